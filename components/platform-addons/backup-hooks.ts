@@ -152,7 +152,11 @@ function restoreStep(addons: readonly AddonPlan[], again: string): Step {
           ? `allows ${itemId(item)} to start without the data of its backups`
           : `restores ${itemId(item)} if it has backups and does not exist`,
       ),
-    run: ({ items }, last, context) => forEach(items, orEmpty(again), (item) => restore(item, last, context)),
+    run: ({ items }, last, context) =>
+      forEach(items, orEmpty(again), async (item) => {
+        await restore(item, last, context);
+        await methodOf(item).acceptExisting?.(item, context);
+      }),
   };
 }
 

@@ -24,7 +24,7 @@ import {
   saveObjects,
   warnIfUnrelated,
 } from "./folders.ts";
-import { createMissing, putObject } from "./objects.ts";
+import { createMissing, mergeInto, placeOf, putObject } from "./objects.ts";
 import { pointFor } from "./point-for.ts";
 import { itemId } from "./record.ts";
 import type { BackupItem, BackupMethod, DataContext, RestorePoint } from "./types.ts";
@@ -43,6 +43,7 @@ export const secretMethod: BackupMethod = {
     for (const object of point ? await load(point, context) : []) await createMissing(context.kubectl, object);
     return point;
   },
+  acceptExisting,
   async drill(_, point, context) {
     const [, secret] = await load(point, context);
     return `keys: ${Object.keys(secret.data ?? {}).join(", ")}`;
@@ -88,8 +89,33 @@ async function continuesLatest(item: BackupItem, secret: KubernetesObject, conte
   if (secret.metadata.annotations?.[restoredAnnotation] !== undefined) return true;
   if ((await foldersOf(item, context)).includes(folderOf(item, secret, context))) return false;
   const latest = latestOf(await list(item, context));
-  if (!latest || !(await isOwnFolder(latest.folder, context))) return false;
-  return isDeepStrictEqual((await load(latest, context))[1].data, secret.data);
+  return latest !== undefined && hasValuesOf(latest, secret, context);
+}
+
+/** An add-on's manifests can create the Secret before its restore. */
+async function acceptExisting(item: BackupItem, context: DataContext): Promise<void> {
+  const secret = item.startEmpty ? undefined : await read(item, context);
+  if (!secret || secret.metadata.annotations?.[restoredAnnotation] !== undefined) return;
+  // The bucket must not block an item that exists.
+  const folder = await equalBackup(item, secret, context).catch(() => undefined);
+  if (folder)
+    await mergeInto(context.kubectl, placeOf(secret), { metadata: { annotations: { [restoredAnnotation]: folder } } });
+}
+
+/** Returns the folder of the backup that a restore would use, if a Secret that was never saved has its values. */
+async function equalBackup(
+  item: BackupItem,
+  secret: KubernetesObject,
+  context: DataContext,
+): Promise<string | undefined> {
+  if ((await foldersOf(item, context)).includes(folderOf(item, secret, context))) return undefined;
+  const point = pointFor(item, await list(item, context), context);
+  return point && (await hasValuesOf(point, secret, context)) ? point.folder : undefined;
+}
+
+async function hasValuesOf(point: RestorePoint, secret: KubernetesObject, context: DataContext): Promise<boolean> {
+  if (!(await isOwnFolder(point.folder, context))) return false;
+  return isDeepStrictEqual((await load(point, context))[1].data, secret.data);
 }
 
 /** A copy of the bucket has other upload times. */

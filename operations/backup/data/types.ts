@@ -93,6 +93,8 @@ export interface BackupMethod {
   holdProvisionally(item: BackupItem, context: DataContext): Promise<unknown>;
   /** Restores a held item from its newest backup, and releases it. Leaves other items alone, and returns undefined. */
   recover(item: BackupItem, context: DataContext): Promise<RestorePoint | undefined>;
+  /** Marks an existing object as restored if it equals its backup. @default its contents cannot be compared */
+  acceptExisting?(item: BackupItem, context: DataContext): Promise<void>;
   /** Restores a backup beside the original, deletes this copy, and returns a description of its contents. */
   drill(item: BackupItem, point: RestorePoint, context: DataContext): Promise<string>;
   /** Replaces the item's data. Deletes nothing until the backup has been restored beside the original. */

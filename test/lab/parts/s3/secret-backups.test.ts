@@ -3,6 +3,7 @@ import { takeBackups } from "../../../../cli/recover/new-keys/verify.ts";
 import { serveHttp } from "../../../../lab/loopback.ts";
 import { latestOf } from "../../../../operations/backup/data/folders.ts";
 import { holdIfDue, holdIfLost } from "../../../../operations/backup/data/hold-step.ts";
+import { isRestored } from "../../../../operations/backup/data/presence.ts";
 import { secretMethod as method } from "../../../../operations/backup/data/secret.ts";
 import type { BackupItem } from "../../../../operations/backup/data/types.ts";
 import { openVolumeRig } from "./volume-rig.ts";
@@ -43,6 +44,20 @@ describe("backups of Secrets", () => {
     await generate("second");
     assert.match(rig.warnings.join(), /secret default\/token was created again without its data/);
     await method.rollBack(item, latestOf(await method.list(item, rig.context)) ?? assert.fail(), rig.context);
+    assert.deepEqual(live()?.data, data);
+  });
+
+  it("count as restored in a Secret that was created again with their values, and in no other", async () => {
+    const isAccepted = async (token?: string) => {
+      if (token) {
+        lose();
+        rig.api.create({ apiVersion: "v1", kind: "Secret", metadata, stringData: { token } });
+      }
+      await method.acceptExisting?.(item, rig.context);
+      return isRestored(item, rig.context.kubectl);
+    };
+    const data = await generate("first");
+    assert.deepEqual([await isAccepted(), await isAccepted("other"), await isAccepted("first")], [false, false, true]);
     assert.deepEqual(live()?.data, data);
   });
 
