@@ -307,6 +307,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     stopTrialTimer(machine);
     machine.active = machine.installed ? machine.persisted : undefined;
     if (!machine.active) {
+      hangIfDue(machine);
       enter(machine, "maintenance");
       return;
     }
@@ -343,6 +344,16 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     retryTime(machine);
     world.record("node.running", nodeName, { cluster: clusterName, talos: machine.installed?.talosVersion });
     etcd.considerJoins(clusterId);
+  }
+
+  /** The machine has its addresses, but its API does not start until the next boot. */
+  function hangIfDue(machine: Machine): void {
+    const { key } = machine.hardware;
+    const { hangingBoots = {} } = part;
+    if (!hangingBoots[key] || platformModeOf(machine) !== "cloud") return;
+    hangingBoots[key] -= 1;
+    machine.apiFault = "refused";
+    world.record("machine.hung", key);
   }
 
   function enter(machine: Machine, phase: MachinePhase, forMs?: number): void {

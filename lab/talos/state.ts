@@ -237,6 +237,8 @@ export interface TalosPart {
   deadServers?: string[];
   /** Versions of Talos or Kubernetes with which no API server starts, such as `v1.13.3`. @default none */
   badReleases?: string[];
+  /** Number of boots that hang at the cloud-init drive, by the key of a machine without a configuration. @default none */
+  hangingBoots?: Record<string, number>;
 }
 
 declare module "../world/state.ts" {

@@ -1,4 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
+import type { VmAddress } from "../../machines/proxmox/vms/vm-control.ts";
 import type { Checkout } from "../../model/checkout.ts";
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf, nameOf, withoutCluster } from "../../model/urn.ts";
@@ -33,6 +34,8 @@ export class DeployedStack {
    * a string: Pulumi's placeholder for an unknown value.
    */
   checkout?: Checkout | string;
+  /** @default the run does not record which VMs it creates */
+  newVms?: NewVms;
   private readonly urns: ReadonlySet<string>;
   private readonly hasGuard: boolean;
 
@@ -69,4 +72,11 @@ export class DeployedStack {
       this.urns.has(withoutCluster(urn)) ? reasonOf((newInputs ?? {}) as Record<string, unknown>) : undefined;
     return refusalHook(guard, name, problemOf);
   }
+}
+
+/** The VMs that a run has created. */
+export interface NewVms {
+  hasCreated(node: string): boolean;
+  /** Returns the VM if it still has the identity that this run has recorded for it. */
+  proveCreated(node: string): Promise<VmAddress | undefined>;
 }

@@ -158,7 +158,7 @@ export class NodeHooks {
       ),
     );
     this.machine = this.withPreviewedSteps("machine", this.machineHooks());
-    this.configuration = this.withPreviewedSteps("configuration", this.configurationHooks());
+    this.configuration = this.withFirstBoot(this.withPreviewedSteps("configuration", this.configurationHooks()));
     this.beforeBootstrap = resourceHook(`${name}-installed`, () =>
       this.step(async ({ end: { arrival } }) => {
         await arrival.beforeBootstrap();
@@ -232,6 +232,19 @@ export class NodeHooks {
     return { ...hooks, beforeCreate: noted(hooks.beforeCreate), beforeUpdate: noted(hooks.beforeUpdate) };
   }
 
+  /** Waits for a VM before the provider does, which would not say why it is silent. */
+  private withFirstBoot(hooks: pulumi.ResourceHookBinding): pulumi.ResourceHookBinding {
+    if (this.isPreview) return hooks;
+    const booted = resourceHook(`${this.name}-booted`, ({ name }) =>
+      this.lock.step(async () => {
+        const { options, configurations } = await this.operations();
+        const node = options.cluster.nodes.find((each) => each.name === name);
+        if (node) await configurations.firstBoots.require(node);
+      }),
+    );
+    return { ...hooks, beforeCreate: [...(hooks.beforeCreate ?? []), booted] };
+  }
+
   /** `up` only needs the resource for repairs if it runs no {@link step} before them. */
   private async announceRepairs(): Promise<void> {
     const { facts, resourceOf, state } = this.args;
@@ -272,12 +285,13 @@ export class NodeHooks {
     const metal = new Set(facts.nodes.filter((node) => node.metal).map((node) => node.name));
     const beforeChanges = once(this.args.beforeChanges);
     const before = resourceHook(`${name}-gate`, ({ name: node, newInputs }) =>
-      this.step(async ({ configurations: { changes, moves, newEndpoint, repairFirst } }) => {
+      this.step(async ({ configurations: { changes, moves, newEndpoint, repairFirst, firstBoots } }) => {
         await beforeChanges();
         await repairFirst.run(node);
         await newEndpoint?.before(node);
         await moves.move(node);
         await changes.before(node, newInputs?.endpoint);
+        firstBoots.exempt(node);
       }),
     );
     const join = resourceHook(`${name}-join`, ({ name: node }) =>

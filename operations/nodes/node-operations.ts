@@ -3,18 +3,21 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import type { Canaries } from "../../model/canaries.ts";
 import type { PlannedUpgrade } from "../../model/effects.ts";
 import type { Deployed, UpgradeTimes } from "../../model/facts.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import type { SnapshotOptions } from "../backup/snapshot.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
-import type { OperationOptions, RunningCluster } from "../clients/cluster-tools.ts";
+import { ClusterTools, type OperationOptions, type RunningCluster } from "../clients/cluster-tools.ts";
 import { changedManifestsWarning } from "../configuration/changed-manifests.ts";
 import { DiskGate } from "../gate/disk-gate.ts";
 import type { Gate } from "../gate/gate.ts";
 import { type ChangeGuards, gateOnly, NodeChanges } from "../gate/node-changes.ts";
+import type { DeployedStack } from "../guards/deployed-stack.ts";
 import type { Created } from "../health/absence.ts";
+import { answerOf } from "../observed/liveness/talos-probe.ts";
 import { SetAside } from "../offline/isolate.ts";
 import { Readmission } from "../offline/readmission.ts";
 import { CatchUp, type PlannedSystems } from "../upgrade/catch-up.ts";
@@ -34,6 +37,7 @@ import { rolloutWaves } from "./rollout.ts";
 import type { EndOperations } from "./rollout-end.ts";
 import { createdIn } from "./running-cluster.ts";
 import { BootImages } from "./vms/boot-images.ts";
+import { FirstBoots } from "./vms/first-boot.ts";
 import { stopEmptied } from "./vms/stop-replaced-vm.ts";
 import type { VmOperations } from "./vms/update-hooks.ts";
 import { VolumeCordon } from "./volume-cordon.ts";
@@ -43,6 +47,8 @@ interface NodeOperationsArgs
   extends Pick<MachineContext, "facts" | "config" | "image" | "emptiedNode">,
     Pick<OperationOptions, "log" | "announce" | "progress" | "lock" | "machineConfiguration"> {
   deployed: Deployed;
+  /** @default no VM counts as new */
+  deployedStack?: Pick<DeployedStack, "newVms">;
   /** Nodes that get the Talos system of another release. @default none */
   canaries?: Canaries;
   /** Systems that the nodes must run. @default they are only checked during an upgrade */
@@ -65,6 +71,7 @@ interface ConfigurationOperations {
   /** True if the last successful `up` had another Kubernetes version. */
   isUpgrade: boolean;
   repairFirst: RepairFirst;
+  firstBoots: FirstBoots;
   /** Undefined if the endpoint stays. */
   newEndpoint?: NewEndpoint;
   moves: AddressMoves;
@@ -94,7 +101,8 @@ export function createOperations(args: NodeOperationsArgs): NodeOperations {
   const isUpgrade = deployed.release !== undefined && deployed.release.kubernetes !== facts.release.kubernetes;
   const leaving = [...deployed.nodes.keys()].filter((name) => !facts.nodes.some((node) => node.name === name));
 
-  const repairs = createRepairs(args, options, created);
+  const firstBoots = createFirstBoots(args, options);
+  const repairs = createRepairs(args, options, created, firstBoots);
   const removal = new Removal({ ...options, leaving, joining: [...created.configurations] });
   const quota = new LargerQuota({ ...options, leaving: leaving.concat(args.emptiedNode ?? []) });
   const warnOfManifests = manifestsWarner(options);
@@ -138,7 +146,7 @@ export function createOperations(args: NodeOperationsArgs): NodeOperations {
     created,
     previews,
     configurations: {
-      ...{ isUpgrade, changes, removal, preview, newEndpoint: repairs.newEndpoint },
+      ...{ isUpgrade, firstBoots, changes, removal, preview, newEndpoint: repairs.newEndpoint },
       // It leaves out the nodes whose versions change.
       repairFirst: new RepairFirst({ ...changeOptions, upgrade: gateOnly.upgrade }),
       moves: new AddressMoves({ ...options, deployed, gate, changes, rejoin }),
@@ -167,11 +175,29 @@ function optionsOf(args: NodeOperationsArgs): OperationOptions {
   return { ...config.rollout, cluster, machineConfiguration, log, announce, progress, lock };
 }
 
+function createFirstBoots(
+  { facts, deployed, deployedStack, proxmox }: NodeOperationsArgs,
+  { cluster, healthTimeoutSeconds, log, progress }: OperationOptions,
+): FirstBoots {
+  return new FirstBoots({
+    ...{ healthTimeoutSeconds, log, progress },
+    withProbe: (work) => new ClusterTools(cluster).use(({ talosctl }) => work((node) => answerOf(node, talosctl))),
+    newVms: deployedStack?.newVms,
+    vms: new VmControl(proxmox),
+    vmOf: (name) => {
+      const { vm } = facts.nodes.find((node) => node.name === name) ?? {};
+      // High availability can have moved it.
+      return vm && { vmId: vm.vmId, host: deployed.nodes.get(name)?.host ?? vm.host };
+    },
+  });
+}
+
 /** Creates the operations for new and absent nodes, which need no gate. */
 function createRepairs(
   { facts, deployed, image, systems, proxmox: api, beforeRepair }: NodeOperationsArgs,
   options: OperationOptions,
   created: Created,
+  firstBoots: FirstBoots,
 ): Omit<EndOperations, "options" | "created" | "gate" | "catchUp" | "describeDrains"> {
   const { endpoint, vip } = facts.addresses;
   const { isRefreshed = false } = systems ?? {};
@@ -183,7 +209,7 @@ function createRepairs(
     bootImages,
     volumeCordon,
     arrival: new Arrival({ ...options, created, beforeRepair }),
-    rejoin: new Rejoin({ ...options, isStarted, created, beforeRepair, bootImages, volumeCordon }),
+    rejoin: new Rejoin({ ...options, isStarted, created, beforeRepair, bootImages, volumeCordon, firstBoots }),
     setAside: new SetAside(options),
     readmission: new Readmission({ ...options, systems }),
     metadata: new NodeMetadata({ ...options, planned: facts.nodes, isRefreshed, beforeRepair }),

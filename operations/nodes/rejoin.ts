@@ -59,6 +59,7 @@ import { waitForJoining } from "./etcd/wait-for-members.ts";
 import { Installations } from "./installations.ts";
 import { renewLonghornDisks } from "./longhorn-disks.ts";
 import type { BootImages } from "./vms/boot-images.ts";
+import type { FirstBoots } from "./vms/first-boot.ts";
 import type { VolumeCordon } from "./volume-cordon.ts";
 import { Arrival } from "./wait-for-install.ts";
 
@@ -69,6 +70,8 @@ interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "
   /** Returns whether this run starts the VM of a node. */
   isStarted: (node: string) => boolean;
   bootImages: Pick<BootImages, "findIdle" | "boot">;
+  /** @default no VM is reset */
+  firstBoots?: Pick<FirstBoots, "requireIfCreated" | "exempt">;
   /** Cordons a node whose user volumes are not ready. */
   volumeCordon: Pick<VolumeCordon, "check">;
 }
@@ -195,6 +198,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     const timeouts = { boot: healthTimeoutSeconds, answer: answerSeconds, registration };
     for (const node of possiblyAbsent(cluster.nodes, membership, created)) {
       if (!isWanted(node, membership)) continue;
+      await this.options.firstBoots?.requireIfCreated(node);
       const find = () => this.remedy(node, membership, tools, timeouts);
       const remedy = (await find()) ?? ((await this.bootIfIdle(node, tools)) ? await find() : undefined);
       if (!remedy || remedy === "configure") await this.checkMachine(node, tools);
@@ -315,6 +319,7 @@ export class Rejoin extends Operation<RejoinOptions> {
   /** Waits for machines that boot, and returns the control planes without data. */
   private async findLost(booting: GateNode[], tools: Tools): Promise<Absence[]> {
     const { cluster, healthTimeoutSeconds } = this.options;
+    await Promise.all(booting.map((node) => this.options.firstBoots?.requireIfCreated(node)));
     await Promise.all(booting.map((node) => stageOf(node, tools.talosctl, healthTimeoutSeconds)));
     await Promise.all(cluster.nodes.map((node) => this.bootIfIdle(node, tools)));
     await Promise.all(cluster.nodes.map((node) => this.checkMachine(node, tools)));
@@ -400,6 +405,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     const options = { ...this.options, machineConfiguration: async () => configuration, log: () => {} };
     await renewLonghornDisks([node.name], tools, this.options.log);
     const installations = new Installations(options, tools);
+    this.options.firstBoots?.exempt(node.name);
     await installations.follow({ node });
     const missing = await installations.wait("waiting for a node", async () => {
       const reasons = await nodeReasons(node, tools.talosctl, await tools.kubectl()).catch((error: unknown) => [
@@ -412,6 +418,7 @@ export class Rejoin extends Operation<RejoinOptions> {
   }
 
   private async apply(node: GateNode, tools: Tools): Promise<void> {
+    this.options.firstBoots?.exempt(node.name);
     const at = (await findWaiting(node, tools))?.at ?? node;
     await install(node, at, await this.options.machineConfiguration(node.name), tools);
   }

@@ -83,6 +83,7 @@ export async function beginClusterRun(
   });
   const { apiContext, leftovers } = guard;
   ownVms.registerHooks();
+  apiContext.deployed.newVms = ownVms;
   const waitForStorage = registerStorageHooks(proxmox.api, files.shared.proxmox.storages);
   const run: ClusterRun = {
     ...purposeOf(options),

@@ -141,6 +141,11 @@ export class VmControl {
     return isCut || state === "paused" ? "lost power" : "clean";
   }
 
+  /** Presses the reset button of a running VM. Requires `VM.PowerMgmt`, like a start. */
+  reset(vm: VmAddress): Promise<void> {
+    return this.api.run("POST", `${pathOf(vm)}/status/reset`);
+  }
+
   async cutPower(vm: VmAddress): Promise<void> {
     await this.api.run("POST", `${pathOf(vm)}/status/stop`);
     if (!(await this.hasStoppedWithin(vm, reactionSeconds))) throw new Error(`VM ${vm.vmId} is still running`);

@@ -8,7 +8,9 @@ import { haComment } from "../../../machines/proxmox/ha/anti-affinity.ts";
 import { foreignMemberProblem } from "../../../machines/proxmox/ha/rule-members.ts";
 import { describedDisks } from "../../../machines/proxmox/vms/disk-ownership.ts";
 import { GuestConfigs } from "../../../machines/proxmox/vms/guest-configs.ts";
+import type { VmAddress } from "../../../machines/proxmox/vms/vm-control.ts";
 import { type Inventory, readInventory } from "../../../machines/proxmox/vms/vm-inventory.ts";
+import { identityIn } from "../../../machines/proxmox/vms/vm-ownership.ts";
 import { addressOf } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { decided } from "../../../model/guards.ts";
@@ -16,6 +18,7 @@ import { types } from "../../../model/resource-types.ts";
 import { chainOf } from "../../../model/urn.ts";
 import { enforce } from "../../../model/verdict.ts";
 import type { VmRecords } from "../../../model/vm-record.ts";
+import type { NewVms } from "../../guards/deployed-stack.ts";
 import { afterUp } from "../../hooks/after-up.ts";
 import { refusalHook } from "../../hooks/guard-hooks.ts";
 import { resourceHook, whenRegistered } from "../../hooks/hooks.ts";
@@ -32,7 +35,7 @@ type Step = pulumi.ResourceHookArgs;
 /** Resources that the provider finds by a VM ID. */
 const guardedTypes: readonly string[] = [types.vm, types.firewallRules, types.firewallOptions, types.haResource];
 
-export class OwnVms {
+export class OwnVms implements NewVms {
   readonly claims: StackClaim[];
   private readonly api: Client;
   /** With the records as they are now. */
@@ -41,6 +44,8 @@ export class OwnVms {
   /** @default the run has no plan yet */
   private planned?: ReadonlyMap<string, PlannedVm>;
   private readonly vms: pulumi.Resource[] = [];
+  /** Names of the VMs that this run has created. */
+  private readonly created = new Set<string>();
   /** MAC addresses that the program gives its VMs, by name. */
   private readonly macAddresses: Map<string, string>;
 
@@ -98,6 +103,18 @@ export class OwnVms {
       const last = { afterCreate: [record, ...afterCreate], afterUpdate: [...afterUpdate, record] };
       return { props, opts: { ...opts, hooks: { ...hooks, ...first, ...last } } };
     });
+  }
+
+  hasCreated(name: string): boolean {
+    return this.created.has(name);
+  }
+
+  async proveCreated(name: string): Promise<VmAddress | undefined> {
+    const { vmId, host, uuid } = this.deployed.vmRecords?.vms[name] ?? {};
+    if (!this.created.has(name) || vmId === undefined || uuid === undefined) return undefined;
+    const [{ ownership } = {}] = await this.judge([{ name, vmId, host }]);
+    if (ownership?.kind !== "own" || identityIn(ownership.guest.config).uuid !== uuid) return undefined;
+    return { vmId, host: ownership.guest.host };
   }
 
   /** The last check before a VM is deleted. The engine only calls the hooks that the state has, so an older one runs it. */
@@ -166,8 +183,10 @@ export class OwnVms {
     const config = await observeConfig(this.api, vm);
     const { revision, vms } = this.deployed.vmRecords ?? vmRecords;
     const { [name]: stored, ...others } = vms;
-    const before = oldOutputs && Object.keys(oldOutputs).length > 0 ? stored : undefined;
+    const isUpdate = oldOutputs !== undefined && Object.keys(oldOutputs).length > 0;
+    const before = isUpdate ? stored : undefined;
     const isImported = this.planned?.get(name)?.isImported === true;
+    if (!isUpdate && !isImported && newOutputs.started !== false) this.created.add(name);
     const evidence = { before, wanted: describedDisks(newInputs), stored: describedDisks(newOutputs), isImported };
     const record = config.isKnown ? recordOf(vm, config.value, evidence) : before;
     this.deployed = { ...this.deployed, vmRecords: { revision, vms: record ? { ...others, [name]: record } : others } };
