@@ -16,6 +16,10 @@ export const ageKey = z
     error: `${expectedKey}; this is a private key, so create a new pair`,
     abort: true,
   })
+  .refine((key) => !/^age1\w+[\s,;]+age1/.test(key), {
+    error: "one key; write several keys as a list: [age1..., age1...]",
+    abort: true,
+  })
   .refine((key) => !key.startsWith("age1pq1"), {
     error: "an X25519 key; post-quantum keys are not supported, so create a pair with age-keygen, without -pq",
     abort: true,

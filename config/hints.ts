@@ -1,6 +1,6 @@
 /** Returns hints for values of the wrong type. */
 import { z } from "zod";
-import { definitionOf, knownKeys } from "./schema-tree.ts";
+import { definitionOf, knownKeys, valueAt } from "./schema-tree.ts";
 import { isPlainSecret } from "./secret-text.ts";
 import { parseDuration, toBytes } from "./units.ts";
 
@@ -20,6 +20,13 @@ export function typeHint(
   if (expected === "array") return entriesHint(found);
   if (Array.isArray(found)) return listHint(found, schemas);
   return countHint(schemas, found) ?? shortHint(schemas, found);
+}
+
+/** Returns how to get an untagged network, for which some tools use the VLAN ID 0. @param parent object with `vlanId` */
+export function untaggedHint(path: readonly PropertyKey[], parent: unknown): string {
+  if (path[0] === "downstream") return "for an untagged network, write false";
+  const isTagged = path.join(".") === "network.vlanId" && valueAt(parent, ["mode"]) !== "external";
+  return `for an untagged network, ${isTagged ? "set network.mode to external, and " : ""}remove the key`;
 }
 
 /** YAML 1.1 and other languages have these words for booleans; YAML 1.2 reads them as text. */
@@ -114,5 +121,7 @@ function shortHint(schemas: readonly z.core.$ZodType[], found: unknown): string 
   if (found === true && knownKeys(schemas).includes("enabled")) return "write { enabled: true }";
   if (accepts({})) return found === true ? "write {}" : undefined;
   const key = knownKeys(schemas).find((each) => accepts({ [each]: found }));
-  return key && `write { ${key}: ${found} }`;
+  // A key that accepts any text does not rule out a secret.
+  const isFree = key !== undefined && typeof found === "string" && accepts({ [key]: `${found}x` });
+  return key && `write { ${key}: ${isFree ? "..." : found} }`;
 }

@@ -1,7 +1,7 @@
 /** Translates zod's issues to readable messages. */
 import type { z } from "zod";
 import { describeCharacter } from "./characters.ts";
-import { booleanHint, typeHint } from "./hints.ts";
+import { booleanHint, typeHint, untaggedHint } from "./hints.ts";
 import { keyHint } from "./key-hints.ts";
 import type { Written } from "./number-problems.ts";
 import { type Problem, pathOf } from "./problems.ts";
@@ -80,8 +80,11 @@ function translate(issue: Issue, schema: z.core.$ZodType, value: unknown, writte
     case "invalid_union":
       return wrongUnion(issue, at, translateInner);
     case "too_small":
-    case "too_big":
-      return [outOfBounds(issue, at, schemasAt(schema, value, issue.path))];
+    case "too_big": {
+      const problem = outOfBounds(issue, at, schemasAt(schema, value, issue.path));
+      if (found !== 0 || issue.path.at(-1) !== "vlanId") return [problem];
+      return [{ ...problem, hint: untaggedHint(issue.path, valueAt(value, issue.path.slice(0, -1))) }];
+    }
     case "invalid_format":
       return [wrongForm(issue, at, schemasAt(schema, value, issue.path))];
     case "not_multiple_of":
@@ -133,7 +136,14 @@ function wrongType(at: Found, expected: string, schemas: Schemas): Problem {
   if (at.value === undefined) return { path: at.path, message: "is missing", allowed: range ?? wanted };
   const key = at.path.match(/\w+$/)?.[0] ?? "";
   const hint = typeHint(key, expected, at.value, at.written ?? String(at.value), schemas);
-  return { ...at, message: `must be ${wanted}`, allowed: range, hint };
+  const shown = wanted === words.object ? withoutText(at) : at;
+  return { ...shown, message: `must be ${wanted}`, allowed: range, hint };
+}
+
+/** Omits a text in the place of keys and values. A secret under a wrong key looks like that, whatever its name is. */
+function withoutText(at: Found): Found {
+  const isHarmless = typeof at.value !== "string" || at.value === "" || booleanHint(at.value) !== undefined;
+  return isHarmless ? at : { path: at.path };
 }
 
 function wrongChoice(at: Found, choices: string[]): Problem {
@@ -182,7 +192,7 @@ function wrongUnion(
   const allowed = either([...new Set(types)]);
   if (at.value === undefined) return [{ path: at.path, message: "is missing", allowed }];
   const hint = types.includes(words.boolean ?? "") ? booleanHint(at.value) : undefined;
-  return [{ ...at, message: `must be ${allowed}`, hint }];
+  return [{ ...(types.includes(words.object ?? "") ? withoutText(at) : at), message: `must be ${allowed}`, hint }];
 }
 
 function outOfBounds(issue: IssueOf<"too_small" | "too_big">, at: Found, schemas: Schemas): Problem {

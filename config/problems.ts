@@ -1,10 +1,11 @@
 import { hasArguments, hintedCall, hintedSite, hintedStack } from "./hint-context.ts";
 import { isObject } from "./is-object.ts";
+import { leavesOf } from "./leaf-values.ts";
 import { type Location, locationOf, locationText } from "./locations.ts";
 import { positionOf } from "./positions.ts";
 import { printable } from "./printable.ts";
 import type { Problem } from "./problem.ts";
-import { canContainSecret } from "./secret-names.ts";
+import { hidesValues } from "./secret-names.ts";
 import { redacted, withoutJoinedSecrets, withoutNamedSecret } from "./secret-text.ts";
 
 export type { Problem };
@@ -42,13 +43,15 @@ export function located(problem: Problem): { location?: Location; message: strin
 }
 
 function sentence(problem: Problem, parts: string[]): string {
-  const isSecret = canContainSecret(problem.path.match(/[\w-]+$/)?.[0] ?? "");
+  const isSecret = (problem.path.match(/[\w:-]+/g) ?? []).some(hidesValues);
   const facts = [
     "value" in problem && !isSecret ? `found ${problem.written ?? show(problem.value)}` : undefined,
     problem.allowed ? `expected ${problem.allowed}` : undefined,
   ].filter((fact) => fact !== undefined);
   const found = problem.written ?? (typeof problem.value === "object" ? "" : String(problem.value ?? ""));
-  let hint = isSecret && found.length > 3 ? problem.hint?.replaceAll(found, "[secret]") : problem.hint;
+  let { hint } = problem;
+  const texts = isSecret ? [found, ...leavesOf(problem.value).map(({ leaf }) => String(leaf ?? ""))] : [];
+  for (const text of texts.filter(({ length }) => length > 3)) hint = hint?.replaceAll(text, "[secret]");
   for (const text of [problem.value].flat()) {
     if (typeof text === "string") hint = hint?.replaceAll(text, () => withoutNamedSecret(text));
   }
@@ -134,7 +137,8 @@ function show(value: unknown): string {
 }
 
 function withoutSecrets(key: string, value: unknown): unknown {
-  if (typeof value === "string") return canContainSecret(key) ? "[secret]" : withoutNamedSecret(value);
+  if (hidesValues(key) && typeof value !== "boolean" && value !== null) return "[secret]";
+  if (typeof value === "string") return withoutNamedSecret(value);
   if (!isObject(value)) return value;
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [withoutNamedSecret(name), each]));
 }

@@ -30,6 +30,14 @@ export function canContainSecret(key: string): boolean {
   return endsWithSecretName(key) || likely.test(key);
 }
 
+/** Flat keys of a stack file, other secrets of the catalogue, and misspellings. */
+const misplaced = /^orrery:(?!(cluster|shared)$)|pas+w[or]*d$|(unseal|master|encryption|router)[-_]?key|pingurl/i;
+
+/** Returns whether an error must not repeat anything below a key. */
+export function hidesValues(key: string): boolean {
+  return canContainSecret(key) || misplaced.test(key);
+}
+
 const propertyEnd =
   /(file|path|dir|name|namespace|ref|ur[il]|endpoint|audiences?|issuer|type|method|ttl|seconds|timeout|duration|interval|lifetime|expir[a-z]+|key[-_]?id|public[-_]?key)$/i;
 

@@ -68,8 +68,8 @@ export const nodeAddresses = z
   );
 
 export const cidr = z
-  .union([z.cidrv4(), z.cidrv6()], { error: 'a range in CIDR notation such as "10.101.0.0/24"' })
-  .refine(startsRange, 'the first address of the range, such as "10.101.0.0/24"');
+  .union([z.cidrv4(), z.cidrv6()], { error: ({ input }) => `a range in CIDR notation such as "${exampleFor(input)}"` })
+  .refine(startsRange, { error: ({ input }) => subnetInstead(String(input)) });
 
 const spanForm = 'a range such as "192.168.1.224/27" or "192.168.1.200-192.168.1.220"';
 
@@ -92,8 +92,24 @@ function spanProblem(range: string): string | undefined {
 const globalRange = 'a global IPv6 range such as "2001:db8:1200::/48"';
 
 export const globalCidr = z
-  .cidrv6({ error: globalRange })
-  .refine((range) => /^[23][0-9a-f]{3}:/i.test(range) && startsRange(range), globalRange);
+  .cidrv6({ error: globalRange, abort: true })
+  .refine((range) => /^[23][0-9a-f]{3}:/i.test(range), { error: globalRange, abort: true })
+  .refine(startsRange, { error: ({ input }) => subnetInstead(String(input)) });
+
+function subnetInstead(range: string): string {
+  return `the subnet instead of an address in it: "${subnetOf(range)}"`;
+}
+
+/** Returns the usual subnet of an address that has no prefix length. */
+function exampleFor(input: unknown): string {
+  if (!ipAddress.safeParse(input).success) return "10.101.0.0/24";
+  return subnetOf(`${input}/${String(input).includes(":") ? 64 : 24}`);
+}
+
+function subnetOf(range: string): string {
+  const parsed = range.includes(":") ? new Address6(range) : new Address4(range);
+  return `${parsed.startAddress().correctForm()}/${parsed.subnetMask}`;
+}
 
 function startsRange(range: string): boolean {
   const parsed = range.includes(":") ? new Address6(range) : new Address4(range);

@@ -95,7 +95,7 @@ export default defineAddon({
   warnings: (_, { url }) =>
     /\/api2\/json\/?$/.test(withApiPath(url))
       ? []
-      : ["settings.url: does not end with /api2/json, the path of the API"],
+      : [`settings.url: does not end with /api2/json, the path of the API; write ${new URL(url).origin}/api2/json`],
   hazards: (_, { tokenId }) => tokenIdProblems("tokenId", tokenId),
   check: ({ nodes, clusterApi }, { storageClasses }) => [
     // The management cluster labels the nodes of a downstream cluster.

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { unencryptedSecrets } from "../../config/ciphertexts.ts";
 import { checkStackFiles, clusterKey, renameHint, type StackFiles, stackFileName } from "../../config/load.ts";
 import { ConfigError, type Problem } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
@@ -87,6 +88,7 @@ export function checkSelection(
     }
     const readable = stacks.filter((name) => name === sharedStack || name in checked.clusters);
     const texts = Object.fromEntries(readable.map((stack) => [stack, textOf(project, stack)]));
+    if (needsSecrets) problems.push(...Object.entries(texts).flatMap((each) => unencryptedSecrets(...each)));
     if (needsSecrets) problems.push(...environmentProblems(process.env, checked.shared, Object.values(texts)));
     const skipped = request.readsStates ? [] : [...withoutCluster].map(([name, missing]) => skippedFile(name, missing));
     if (problems.length > 0) problems.push(...problemsOfOthers(stacks, files));

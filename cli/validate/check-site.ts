@@ -1,5 +1,6 @@
 /** Runs those checks of `preview` that only need the files of a site. */
 
+import { unencryptedSecrets } from "../../config/ciphertexts.ts";
 import { clusterSchema } from "../../config/cluster.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import { isObject } from "../../config/is-object.ts";
@@ -71,6 +72,7 @@ export function checkSite(project: string): SiteFindings {
     // The plan of an invalid file has defaults in place of the mistakes.
     if (isValid) aboutStack({ name: stack }, () => checkPlan(project, stack, plan, selection, found));
   }
+  for (const [stack, text] of Object.entries(texts)) found.errors.push(...unencryptedSecrets(stack, text));
   for (const stack of Object.keys(texts)) {
     aboutStack({ name: stack }, () => {
       found.warnings.push(...plainKeyWarnings(project, stack, found.errors));

@@ -21,6 +21,7 @@ import { receiverWarnings } from "../checks/addons/alert-receivers.ts";
 import { openbaoSetUpWarnings } from "../checks/addons/openbao-set-up.ts";
 import { partialLabelWarnings } from "../checks/addons/partial-labels.ts";
 import { fitWarnings } from "../checks/addons/resource-requests.ts";
+import { bucketEndpointWarnings } from "../checks/backups/bucket-endpoint.ts";
 import { bucketRegionWarnings } from "../checks/backups/bucket-region.ts";
 import { disabledAddonWarnings } from "../checks/downstream/disabled-addons.ts";
 import { downstreamDatapathWarnings, downstreamDataWarnings } from "../checks/downstream/fixed-settings.ts";
@@ -68,6 +69,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...nameServerWarnings(plan),
     ...ineffectiveLabels(config, catalogue()).map(describe),
     ...bucketRegionWarnings(config),
+    ...bucketEndpointWarnings(config),
     ...addonWarnings(addons),
     ...partialLabelWarnings(config),
     ...receiverWarnings(addons, config.provided),

@@ -3,10 +3,10 @@ import { backupSecretKey, downstreamSecretKey } from "../../catalogue/addons/tal
 import { secretKeysOf } from "../../catalogue/plan/own-secrets.ts";
 import { exposedSecret } from "../../config/check-file.ts";
 import { cliWithoutStack } from "../../config/command-name.ts";
+import { isObject } from "../../config/is-object.ts";
 import { clusterKey, stackFileName } from "../../config/load.ts";
 import { secretReferences } from "../../config/plain-secrets.ts";
 import type { Problem } from "../../config/problems.ts";
-import { valueAt } from "../../config/schema-tree.ts";
 import { referenceTo } from "../../config/secret-text.ts";
 import type { ExpectedSecret } from "../../model/facts.ts";
 import { sharedStack } from "../names.ts";
@@ -93,7 +93,7 @@ export function encodingProblems(
 /** Finds secrets that the stack file has in plain text. @param written `config` of the stack file */
 export function exposedSecrets(expected: Expected[], stack: string, written: Record<string, unknown>): Problem[] {
   return [...new Set(expected.map(({ configKey }) => `orrery:${configKey}`))]
-    .filter((key) => key in written && valueAt(written, [key, "secure"]) === undefined)
+    .filter((key) => key in written && !(isObject(written[key]) && Object.keys(written[key]).join() === "secure"))
     .map((key) => exposedSecret(key, stackFileName(stack)));
 }
 

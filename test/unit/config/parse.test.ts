@@ -100,7 +100,7 @@ describe("parseCluster", () => {
     {
       value: { network: { ...externalNetwork, podSubnets: ["10.0.0.0"] } },
       says: [
-        'network.podSubnets[0]: is not valid (found "10.0.0.0", expected a range in CIDR notation such as "10.101.0.0/24")',
+        'network.podSubnets[0]: is not valid (found "10.0.0.0", expected a range in CIDR notation such as "10.0.0.0/24")',
       ],
     },
     {
@@ -198,7 +198,7 @@ describe("parseCluster", () => {
         'workers: must be keys and values (found [{"name":"wk","count":3}]; remove the dashes, and write each name as a key)',
       ],
     },
-    { value: { network: "vlan" }, says: ['network: must be keys and values (found "vlan"; write { mode: vlan })'] },
+    { value: { network: "vlan" }, says: ["network: must be keys and values (write { mode: vlan })"] },
     {
       value: { machine: { patches: { machine: {} } } },
       says: ['machine.patches: must be a list (found {"machine":{}}; begin each entry with a dash and a space)'],

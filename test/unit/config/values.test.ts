@@ -119,11 +119,11 @@ const shared: [value: Record<string, unknown>, says: string][] = [
   ],
   [
     { firewall: { managementRanges: ["10.0.0.5/24"] } },
-    'firewall.managementRanges[0]: is not valid (found "10.0.0.5/24", expected the first address of the range, such as "10.101.0.0/24")',
+    'firewall.managementRanges[0]: is not valid (found "10.0.0.5/24", expected the subnet instead of an address in it: "10.0.0.0/24")',
   ],
   [
     { firewall: { managementRanges: ["fd00::5/64"] } },
-    'firewall.managementRanges[0]: is not valid (found "fd00::5/64", expected the first address of the range, such as "10.101.0.0/24")',
+    'firewall.managementRanges[0]: is not valid (found "fd00::5/64", expected the subnet instead of an address in it: "fd00::/64")',
   ],
   [
     {

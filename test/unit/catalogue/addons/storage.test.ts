@@ -30,6 +30,13 @@ describe("the add-on proxmox-csi", () => {
     assert.equal(urlOf("https://pve01:8006"), "https://pve01:8006/api2/json");
     assert.equal(urlOf("https://proxy/pve/api2/json"), "https://proxy/pve/api2/json");
   });
+
+  it("suggests the URL of the API in place of another path", () => {
+    const settings = { url: "https://pve01:8006/api2", storageClasses: [{ name: "fast", storage: "rbd-vm" }] };
+    assert.deepEqual(planned("sol", "proxmox-csi", { settings }).warnings, [
+      "settings.url: does not end with /api2/json, the path of the API; write https://pve01:8006/api2/json",
+    ]);
+  });
 });
 
 const toleration = { key: "dedicated", operator: "Exists", effect: "NoSchedule" };

@@ -172,10 +172,11 @@ describe("validate", () => {
     };
     assert.deepEqual(withSecret("encryptionsalt: v1:abc\n"), [0, 1]);
     // Pulumi Cloud needs no salt.
-    assert.deepEqual(withSecret("  orrery:proxmoxApiToken:\n    secure: abc\n"), [0, 1]);
+    assert.deepEqual(withSecret("  orrery:proxmoxApiToken:\n    secure: abcd\n"), [0, 1]);
     assert.deepEqual(withSecret(""), [0, 0]);
     assert.match(JSON.stringify(check().skipped), /the site has none yet; real hosts need orrery:piholePassword/);
-    assert.deepEqual(withSecret("  orrery:piholePassword:\n    secure: v1:abc\nencryptionsalt: v1:abc\n"), [0, 0]);
+    assert.deepEqual(withSecret("  orrery:piholePassword:\n    secure: v1:abc:def\nencryptionsalt: v1:abc\n"), [0, 0]);
+    assert.deepEqual(withSecret("  orrery:piholePassword:\n    secure: password\nencryptionsalt: v1:abc\n"), [1, 0]);
     assert.deepEqual(withSecret("  orrery:piholePassword: hunter2\n"), [1, 0]);
     assert.ok(!JSON.stringify(check()).includes("hunter2"));
   });
@@ -202,7 +203,7 @@ describe("validate", () => {
     write("Pulumi.yaml", "name: orrery2\nruntime: nodejs\n");
     writeCluster("mars", { id: 104 }, "orery:cluster");
     writeCluster("venus", { id: 105 }, "homelab:cluster");
-    const keys = "  orrey:cloudflareToken: { secure: a }\n  orrery2:team: a\n  shop:cluster: { name: a, size: 1 }\n";
+    const keys = "  orrey:cloudflareToken: { secure: abcd }\n  orrery2:team: a\n  shop:cluster: { name: a, size: 1 }\n";
     appendFileSync(join(site, "Pulumi.luna.yaml"), keys);
     const { errors, warnings } = check();
     assert.deepEqual(errors, []);

@@ -97,7 +97,7 @@ describe("doctor, on the way through docs/platform.md", function () {
     if (did("login")) text = text.replace(/pending-\w+/g, '"300000000000000001"');
     writeFileSync(file, text);
     const keys = did("secrets") ? [...new Set(expectedSecrets(sol).map(({ configKey }) => `orrery:${configKey}`))] : [];
-    for (const key of keys) appendFileSync(file, `  ${key}: { secure: v1:encrypted }\n`);
+    for (const key of keys) appendFileSync(file, `  ${key}: { secure: v1:nonce:encrypted }\n`);
     writeFileSync(
       join(folder, "config.json"),
       JSON.stringify(Object.fromEntries(keys.map((key) => [key, { value: "x" }]))),

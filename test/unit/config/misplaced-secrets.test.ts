@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { checkCluster } from "../../../config/check-value.ts";
+import { describe as describeProblem } from "../../../config/problems.ts";
+
+describe("an error about a misplaced secret", () => {
+  const secret = "Tr0ub4dor";
+  const credentials = (registryCredentials: unknown) => ({ machine: { registryCredentials } });
+  const mistakes = {
+    "a flat key that is indented too far": { addons: { "orrery:argocdRepositoryToken": secret } },
+    "a flat key among the overrides": { overrides: { "orrery:backupSecretKey": secret } },
+    "a flat key in a list": { addons: [{ "orrery:anyName": secret }] },
+    "a key of the catalogue": { addons: { openbaoUnsealKey: secret } },
+    "a key of the catalogue in the place of a list": { provided: { openbaoUnsealKey: secret } },
+    "a misspelled key": { addons: { grafanaPasword: secret } },
+    "a key with any name": { addons: { shop: secret } },
+    "a password of digits": { addons: { grafanaPasword: 40404040 } },
+    "a registry's password without its keys": credentials({ "registry.example.net": `me:${secret}` }),
+    "a registry's password in a list": credentials({ "registry.example.net": ["me", secret] }),
+    "all credentials as a list": credentials([`me:${secret}`]),
+  };
+
+  for (const [name, mistake] of Object.entries(mistakes)) {
+    it(`does not repeat ${name}`, () => {
+      const { problems } = checkCluster({ id: 50, release: "stable", ...mistake }, "Pulumi.x.yaml", "x");
+      const text = problems.map(describeProblem).join("\n");
+      assert.match(text, new RegExp(`orrery:cluster\\.${Object.keys(mistake)[0]}`));
+      assert.doesNotMatch(text, /Tr0ub4dor|40404040/);
+    });
+  }
+});
