@@ -9,7 +9,8 @@ import { isDeepStrictEqual } from "node:util";
 import { stackFileName, stackFilesIn } from "../../config/load.ts";
 import { stackContent } from "../../config/stack-yaml.ts";
 import type { ExportedState } from "../state/format.ts";
-import { fitsSalt, saltOf } from "../state/passphrase.ts";
+import { saltOf } from "../state/passphrase.ts";
+import { fitsSalt } from "./any-salt.ts";
 import { backendUrl, canBeCloud } from "./login.ts";
 import { currentPassphrase } from "./state-key.ts";
 

@@ -1,6 +1,7 @@
 /** Opens a recovery file from before a change of the site's passphrase. */
 import { gitInSite } from "../../machines/tools/git.ts";
-import { fittingSalt, saltOf } from "../state/passphrase.ts";
+import { fittingSalt } from "../backend/any-salt.ts";
+import { saltOf } from "../state/passphrase.ts";
 import type { RecoveryFile, SavedStack } from "./archive.ts";
 import { decryptedState } from "./saved-secrets.ts";
 

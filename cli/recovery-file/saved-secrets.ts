@@ -1,8 +1,9 @@
 /** Opens the secrets of a saved state without a backend, so that `recover` can read the backups for its plan. */
 import { revealed } from "../../model/secret-marks.ts";
+import { decryptSaved } from "../backend/any-salt.ts";
 import { decryptWithKey } from "../state/decrypt-secrets.ts";
 import type { ExportedState } from "../state/format.ts";
-import { decryptSaved, saltOf } from "../state/passphrase.ts";
+import { saltOf } from "../state/passphrase.ts";
 import type { RecoveryFile } from "./archive.ts";
 
 /** The file has the secrets of other providers in plain text. @throws Error if its passphrase does not fit */

@@ -4,7 +4,6 @@
  */
 import { pbkdf2 } from "node:crypto";
 import { promisify } from "node:util";
-import { cliAccepts, decryptWithCli } from "./cli-passphrase.ts";
 import { decrypt, decryptWithKey } from "./decrypt-secrets.ts";
 import type { ExportedState } from "./format.ts";
 
@@ -17,7 +16,7 @@ export function saltOf({ deployment }: ExportedState): string | undefined {
 const keys = new Map<string, Promise<Buffer>>();
 
 /** The key is derived with PBKDF2. Only the CLI supports other formats, such as `v2` with Argon2. */
-function isKnownFormat(salt: string): boolean {
+export function isKnownFormat(salt: string): boolean {
   return !/^v(?!1:)\d+:/.test(salt);
 }
 
@@ -35,34 +34,14 @@ export function derivedKey(passphrase: string, salt: string): Promise<Buffer> {
   return key;
 }
 
-/**
- * @param salt value of `encryptionsalt`, which contains a known text that the passphrase has encrypted
- * @throws Error if the installed CLI does not support its format either
- */
-export async function fitsSalt(passphrase: string, salt: string): Promise<boolean> {
-  if (!isKnownFormat(salt)) return cliAccepts(passphrase, salt);
+/** @param salt value of `encryptionsalt`, which contains a known text that the passphrase has encrypted */
+export async function fitsKnownSalt(passphrase: string, salt: string): Promise<boolean> {
   const [, proof] = /^v1:[^:]+:(.+)$/.exec(salt) ?? [];
   try {
     return proof !== undefined && decrypt(await derivedKey(passphrase, salt), proof) === "pulumi";
   } catch {
     return false;
   }
-}
-
-/** Returns a state that no backend has as an export with `--show-secrets`. @throws Error if the passphrase does not fit */
-export async function decryptSaved(state: ExportedState, passphrase: string, salt: string): Promise<ExportedState> {
-  if (!isKnownFormat(salt)) return decryptWithCli(state, passphrase, salt);
-  return decryptWithKey(state, await derivedKey(passphrase, salt));
-}
-
-/** Returns the first of the salts that a passphrase fits. */
-export async function fittingSalt(
-  passphrase: string | undefined,
-  salts: Iterable<string>,
-): Promise<string | undefined> {
-  if (passphrase === undefined) return undefined;
-  for (const salt of salts) if (await fitsSalt(passphrase, salt)) return salt;
-  return undefined;
 }
 
 /**
@@ -76,7 +55,7 @@ export async function decryptWithPassphrase(
   if (!state || passphrase === undefined || ![3, 4].includes(Number(state.version))) return undefined;
   const { type } = (state.deployment?.secrets_providers ?? {}) as { type?: string };
   const salt = saltOf(state);
-  if (type !== "passphrase" || !salt || !isKnownFormat(salt) || !(await fitsSalt(passphrase, salt))) return undefined;
+  if (type !== "passphrase" || !salt || !(await fitsKnownSalt(passphrase, salt))) return undefined;
   try {
     return decryptWithKey(state, await derivedKey(passphrase, salt));
   } catch {

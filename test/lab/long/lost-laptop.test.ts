@@ -14,9 +14,10 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { Decrypter, generateIdentity, identityToRecipient } from "age-encryption";
+import { fitsSalt } from "../../../cli/backend/any-salt.ts";
 import { savedTokens, saveToken } from "../../../cli/project/saved-access.ts";
 import { type RecoveryFile, seal, unseal } from "../../../cli/recovery-file/archive.ts";
-import { fitsSalt, saltOf } from "../../../cli/state/passphrase.ts";
+import { saltOf } from "../../../cli/state/passphrase.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
 import { LabBucket } from "../../../lab/s3/buckets.ts";

@@ -3,15 +3,15 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { cliAccepts, decryptWithCli, fitsSalt } from "../../../../cli/backend/any-salt.ts";
 import { createLocalStack } from "../../../../cli/backend/local-backend.ts";
 import { createWithSharedSalt } from "../../../../cli/backend/shared-salt.ts";
 import { Engine } from "../../../../cli/engine/engine.ts";
 import { foldersOf } from "../../../../cli/project/folders.ts";
 import { saveInPath } from "../../../../cli/recovery-file/save.ts";
 import { lastExport } from "../../../../cli/recovery-file/status.ts";
-import { cliAccepts, decryptWithCli } from "../../../../cli/state/cli-passphrase.ts";
 import { type ExportedState, outputsIn, withResources } from "../../../../cli/state/format.ts";
-import { decryptWithPassphrase, fitsSalt, saltOf } from "../../../../cli/state/passphrase.ts";
+import { decryptWithPassphrase, saltOf } from "../../../../cli/state/passphrase.ts";
 import { asSecret } from "../../../../cli/state/secrets.ts";
 import { exampleKey } from "../../../../config/backup.ts";
 import { types } from "../../../../model/resource-types.ts";

@@ -1,20 +1,41 @@
-/** Lets the Pulumi CLI open what is encrypted with a salt in a format that only the CLI supports. */
+/** Uses a passphrase with a salt in any format. The Pulumi CLI handles the formats that Orrery does not support. */
 import { pathToFileURL } from "node:url";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { messageOf } from "../../model/message.ts";
-import { runCli } from "../backend/cli.ts";
-import { type ExportedState, resourcesOf } from "./format.ts";
+import { decryptWithKey } from "../state/decrypt-secrets.ts";
+import { type ExportedState, resourcesOf } from "../state/format.ts";
+import { derivedKey, fitsKnownSalt, isKnownFormat } from "../state/passphrase.ts";
+import { runCli } from "./cli.ts";
 
 type Run = (args: string[], input?: string) => Promise<string>;
 
-/** @throws Error if the CLI does not support the salt either */
+/** @throws Error if the installed CLI does not support the format of the salt either */
+export function fitsSalt(passphrase: string, salt: string): Promise<boolean> {
+  return isKnownFormat(salt) ? fitsKnownSalt(passphrase, salt) : cliAccepts(passphrase, salt);
+}
+
+/** Returns the first of the salts that a passphrase fits. */
+export async function fittingSalt(
+  passphrase: string | undefined,
+  salts: Iterable<string>,
+): Promise<string | undefined> {
+  if (passphrase === undefined) return undefined;
+  for (const salt of salts) if (await fitsSalt(passphrase, salt)) return salt;
+  return undefined;
+}
+
+/** Returns a state that no backend has as an export with `--show-secrets`. @throws Error if the passphrase does not fit */
+export async function decryptSaved(state: ExportedState, passphrase: string, salt: string): Promise<ExportedState> {
+  if (!isKnownFormat(salt)) return decryptWithCli(state, passphrase, salt);
+  return decryptWithKey(state, await derivedKey(passphrase, salt));
+}
+
 export function cliAccepts(passphrase: string, salt: string): Promise<boolean> {
   return withScratchStack(passphrase, salt, async () => true).catch((error: unknown) =>
     /incorrect passphrase/.test(messageOf(error)) ? false : Promise.reject(error),
   );
 }
 
-/** Returns the state as an export with `--show-secrets` has it. @throws Error if the passphrase does not fit */
 export function decryptWithCli(state: ExportedState, passphrase: string, salt: string): Promise<ExportedState> {
   return withScratchStack(passphrase, salt, async (run) => {
     // The URNs are those of another stack. An import drops the pending operations.
