@@ -110,6 +110,20 @@ describe("a site whose laptop is lost", function () {
     assert.equal(read("luna/talosconfig"), site.read(".orrery/luna/talosconfig"));
   });
 
+  it("keeps its latest file while one stack has another passphrase", async () => {
+    const copy = join(outside.folder, "one-passphrase");
+    const [before, earlier] = [site.read("Pulumi.luna.yaml"), files()];
+    cpSync(backend, copy, { recursive: true });
+    await orrery(0, "exec pulumi stack change-secrets-provider passphrase -s luna", {}, "another one");
+    assert.match(
+      await orrery(1, "backup"),
+      /-unrelated.tar.age does not replace the latest recovery file, because its passphrase does not open the stack luna/,
+    );
+    for (const name of files().filter((each) => !earlier.includes(each))) bucket.delete(name);
+    cpSync(copy, backend, { recursive: true });
+    writeFileSync(join(site.folder, "Pulumi.luna.yaml"), before);
+  });
+
   it("changes nothing with a wrong key, a damaged or foreign file, or without a confirmation", async () => {
     loseLaptop();
     assert.match(
