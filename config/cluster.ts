@@ -55,7 +55,7 @@ const sdnNetwork = z.strictObject({
   snat: snat.default(true),
   /** BGP between nodes and hosts. Needs a `bgpSpeaker` in the release. */
   bgp: bgp.default(bgpDefault),
-  /** Name of the router in `routers` of `orrery:shared` that accepts the cluster from the hosts. @default none */
+  /** Name of the router in `routers` of `orrery:shared` that accepts the cluster from the hosts. Orrery never removes a host from the router's peer group `CLUSTERS`, so remove retired ones yourself. @default none */
   router: z.string().optional(),
 });
 

@@ -206,7 +206,7 @@ const downstreamCluster = z.strictObject({
   apps: apps.optional(),
   /** Whether each of its workloads has its own Application. @default `downstream.appsLayout` */
   appsLayout: appsLayout.optional(),
-  /** Patches for the machine configuration of all its nodes. If one enables DHCP on Talos 1.14, also set `machine.network.searchDomains`, or pods inherit the DHCP server's. */
+  /** Patches for the machine configuration of all its nodes. If one enables DHCP on Talos 1.14, also set `machine.network.searchDomains`, or pods inherit the DHCP server's. The cluster's DNS domain is always `cluster.local`. */
   patches: z.array(patch).default([]),
 });
 
@@ -304,6 +304,7 @@ export const downstreamSchema = z.strictObject({
   kubeRoutePassthrough: z.boolean().default(false),
   /**
    * Filters the machines on Proxmox VE with [its firewall](router.md#filter-downstream-clusters). A change replaces all machines.
+   * If the management cluster uses SNAT, every guest behind the hosts' `addresses` can still reach the machines' APIs.
    * @default false
    */
   firewall: z.boolean().optional(),

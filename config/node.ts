@@ -317,7 +317,7 @@ export const metalNode = machineSettings.extend({
   offline: z.boolean().optional(),
   /** MAC address of the network interface. @default `interface`, or the only one of the machine */
   macAddress: macAddress.optional(),
-  /** Name of the network interface. BGP needs it. */
+  /** Name of the network interface. BGP needs it. Without it or `bond`, the machine accepts IPv6 router advertisements. */
   interface: interfaceName.optional(),
   /** Bond that gets the node's addresses. Its name is `interface`, or `bond0`. @default none */
   bond: z

@@ -111,7 +111,7 @@ export const releaseSchema = z.strictObject({
   defaults: z.enum(allDefaults).optional(),
   /** Versions of charts, by the names of their add-ons, of `cluster-autoscaler` and of Cluster API providers such as `cluster-api`. Istio's charts share one version, as do Rook's: [upgrade.md](upgrade.md#pin-a-version). @default those of `defaults` */
   charts: z.record(z.string(), chartVersion).optional(),
-  /** Tags of the images that no chart selects, optionally as `tag@sha256:...`. `powerdns` must be a 5.0 tag, and `external-dns` only applies to downstream clusters: [upgrade.md](upgrade.md#pin-a-version). @default those of `defaults` */
+  /** Tags of the images that no chart selects, optionally as `tag@sha256:...`. If your nodes have mixed architectures, use the digest of the image index. `powerdns` must be a 5.0 tag, and `external-dns` only applies to downstream clusters: [upgrade.md](upgrade.md#pin-a-version). @default those of `defaults` */
   imageTags: z.partialRecord(z.enum(imageNames), imageTag).optional(),
   /** Source of boot image and installer. */
   image: z.discriminatedUnion("source", [factoryImage, imagerImage]),
@@ -335,7 +335,7 @@ export const sharedSchema = z.strictObject({
       mtu: z.number().int().min(1280).max(65_520).default(1450),
       /** Hosts through which traffic leaves the zone. */
       exitNodes: z.array(z.string()).default([]),
-      /** Exit node for all traffic while it is available. Several exit nodes need it for SNAT and the firewall. @default none: all exit nodes share the traffic */
+      /** Exit node for all traffic while it is available. Several exit nodes need it for SNAT and the firewall. If you change it, delete the previous host's BGP weight and route map on your router. @default none: all exit nodes share the traffic */
       primaryExitNode: z.string().optional(),
       /** Additional route target to import, such as `65000:1`. The provider accepts only one. */
       routeTargetImport: z

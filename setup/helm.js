@@ -10,7 +10,10 @@ import { isAtLeast } from "./versions.js";
 
 /** @import { Task } from "./progress.js" */
 
-/** The first version with `--take-ownership`. Helm 4 does not fit, because the Kubernetes provider contains Helm 3. */
+/**
+ * The first version with `--take-ownership`. Helm 4 does not fit, because the Kubernetes provider contains Helm 3.
+ * Security fixes for Helm 3 end on 10 February 2027: https://helm.sh/blog/helm-v3-end-of-life
+ */
 const oldestHelm = "3.17.0";
 
 export const fittingHelm = "Helm 3 (3.17 or newer)";

@@ -11,7 +11,10 @@ brings the nodes back like \`resume\`. It stops at the first failure. Run it aga
 from there.
 
 Your command runs on this machine, with ORRERY_HOST and ORRERY_HOST_ADDRESS in its environment. With --lab, the
-command is skipped, and the simulated host reboots instead.`,
+command is skipped, and the simulated host reboots instead.
+
+The command must exit with 0, or with 255 as ssh does when it loses the connection, and the reboot must then begin
+within 150 seconds. Orrery only waits for storages that its token can see, so grant PVEAuditor on any others.`,
   examples: [
     ["Show the plan for all hosts", "update-hosts --run ./update-host.sh --dry-run"],
     ["Update and reboot each host with your own script", "update-hosts --run ./update-host.sh"],

@@ -1,6 +1,7 @@
 /**
  * Finds the pending changes of other users, which an apply of the SDN commits too. Its reload also replaces
- * `/etc/network/interfaces` of every host with the pending file.
+ * `/etc/network/interfaces` of every host with the pending file. Edits to `/etc/frr/frr.conf.local` take effect too, but
+ * are not detected.
  * Sources: github.com/proxmox/pve-network, 1.3.0: src/PVE/Network/SDN.pm (`commit_config`, `pending_config`) and
  * src/PVE/API2/Network/SDN/Fabrics.pm; from later versions, PrefixLists.pm and RouteMaps.pm in that folder; pve-manager,
  * 9.2.11: PVE/API2/Network.pm (`index`, `reload_network_config`) and www/manager6/sdn/RouteMapPanel.js.
