@@ -40,7 +40,7 @@ const planeSettings = groupSettings.extend({
 });
 
 const scaledWorkers = z.strictObject({
-  /** Minimum number of workers. The autoscaler removes a worker after ten idle minutes, unless its pods have local storage. */
+  /** Minimum number of workers. The autoscaler removes a worker after ten idle minutes, unless it may hold the only copy of a volume, or a pod with `emptyDir` or `hostPath` lacks the annotation `cluster-autoscaler.kubernetes.io/safe-to-evict: "true"`. */
   min: z.number().int().min(1),
   /** Maximum number of workers. */
   max: z.number().int().min(1),

@@ -92,7 +92,7 @@ const downstreamHarvester = z.strictObject({
   namespace: dnsLabel.default("orrery"),
   /** VM network of the VLAN on Harvester, as `namespace/name`. */
   network: z.string().min(1),
-  /** Talos images on Harvester, as `namespace/name`, by release. */
+  /** Talos images on Harvester, as `namespace/name`, by release. They need the platform `nocloud` and the extension `siderolabs/qemu-guest-agent`. */
   images: z.record(z.string(), z.string().min(1)),
   /** Key pair on Harvester. Its provider requires one; Talos does not use it. */
   sshKeyPair: z.string().min(1),
@@ -248,6 +248,7 @@ export const downstreamSchema = z.strictObject({
   /**
    * Deploys `clusters/<name>/apps` of the repository of Argo CD to each cluster. With `push`, the management cluster's
    * Argo CD does it. With `agent`, each cluster runs Argo CD and reports to it through Argo CD Agent.
+   * With `push`, put your own Applications in the management cluster's folder, with `destination.name: <name>`.
    * @default none
    */
   apps: apps.default("none"),
@@ -281,7 +282,8 @@ export const downstreamSchema = z.strictObject({
   platform: z.enum(["sveltos", "argocd"]).default("sveltos"),
   /**
    * Route from `kube.<cluster>.<domain>` to the capsule-proxy of a downstream cluster: an Ingress of the class
-   * `nginx`, or an HTTPRoute of the Gateway `namespace/name` in the management cluster.
+   * `nginx`, or an HTTPRoute of the Gateway `namespace/name` in the management cluster. After you delete a cluster,
+   * run `kubectl delete clusterprofiles -l eventtrigger.lib.projectsveltos.io/clustername=<cluster>`.
    * @default ingress
    */
   kubeRoute: z

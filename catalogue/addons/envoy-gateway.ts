@@ -75,7 +75,7 @@ const byCilium = chartVersionFor("cilium", {
   "1.20": "v1.8.6",
 });
 
-/** Versions for Gateway API v1.6. */
+/** Versions for Gateway API v1.6. From 1.9 on, Lua extensions only run with `enableLua`. */
 const byKubernetes = chartVersionFor("kubernetes", { "1.33": "v1.9.3", "1.34": "v1.10.0" });
 
 const chart = {

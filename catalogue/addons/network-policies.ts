@@ -12,7 +12,8 @@ const settings = z.strictObject({
   exempt: z.array(z.string().min(1)).default([]),
   /**
    * Allows traffic from all nodes, which includes outside requests that they forward for a Service. With `false`, a pod
-   * only accepts its own node and the API servers. @default true
+   * only accepts its own node and the control plane nodes. If Cilium runs in tunnel mode, then check that the API server
+   * still reaches your webhooks. @default true
    */
   allowAllNodes: z.boolean().default(true),
 });

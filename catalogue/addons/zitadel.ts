@@ -39,6 +39,7 @@ type Settings = z.output<typeof settings>;
 const name = "zitadel";
 const database = "zitadel-database";
 const authority = "/database-authority";
+// The schema of its values refers to raw.githubusercontent.com, so Helm needs that host even for a vendored chart.
 // Chart 10 generates the key of the login, and replaces it each time Argo CD renders the chart.
 const chart = { repository: "https://charts.zitadel.com", name: "zitadel", version: "9.34.1" };
 

@@ -29,7 +29,7 @@ const settings = z.strictObject({
     .default([]),
   /** Gateway for the S3 API over TLS. @default none: pods use `http://seaweedfs.seaweedfs.svc:8333` */
   gateway: gatewayReference.optional(),
-  /** Host name of the S3 API. @default s3.<domain of the cluster> */
+  /** Host name of the S3 API. Clients must use path-style requests. @default s3.<domain of the cluster> */
   host: dnsName.optional(),
 });
 
