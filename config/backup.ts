@@ -38,14 +38,20 @@ export const bucketSettings = z.strictObject({
     ),
   /** CA certificate of the S3 server in PEM. @default a public CA */
   authority: pemBundle.optional(),
-  /** Region of the bucket. @default us-east-1 */
+  /**
+   * Region of the bucket. For Amazon S3 and Backblaze B2, it's the one in `endpoint`. Use `auto` for Cloudflare R2, and the
+   * server's `s3_region` for Garage. @default us-east-1
+   */
   region: z
     .string()
     .regex(/^[\w-]+$/, 'a region such as "eu-central-1"')
     .default("us-east-1"),
   /** An existing bucket. Clusters can share it: each has its own folders. */
   bucket: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9.-]{1,61}[A-Za-z0-9]$/, "3 to 63 letters, digits, dots and hyphens"),
-  /** The bucket has Object Lock, so all jobs must send checksums, which some other services refuse. @default false */
+  /**
+   * The bucket has Object Lock, so all jobs must send checksums, which some other services refuse. The etcd backup job then
+   * holds several copies of a snapshot in memory, up to 4 GiB. @default false
+   */
   objectLock: z.boolean().optional(),
   /** ID of the access key; its secret is `orrery:backupSecretKey`. */
   accessKeyId: z.string().min(1),
@@ -64,7 +70,8 @@ export const bucketSettings = z.strictObject({
   keepAtLeast: z.number().int().min(1).default(7),
   /**
    * Each cluster calls the URL in its secret `orrery:backupPingUrl` every hour, as long as all its backups are recent. A
-   * monitor such as Healthchecks or Uptime Kuma notifies you when the calls stop. @default false
+   * monitor such as Healthchecks or Uptime Kuma notifies you when the calls stop. An HTTPS monitor needs a certificate
+   * from a public CA. @default false
    */
   ping: z.boolean().optional(),
 });
@@ -92,12 +99,15 @@ const itemName = z
 export const clusterBackup = z.strictObject({
   /**
    * Your own PVCs, as `<namespace>/<name>`. They enable the add-ons `volsync` and `snapshot-controller`, and each gets a 2 GiB
-   * cache PVC. Raw block volumes and empty volumes are not backed up. @default none
+   * cache PVC. For a static PersistentVolume, that cache needs a default storage class. Raw block volumes and empty volumes
+   * are not backed up. @default none
    */
   volumes: z.array(itemName).optional(),
   /**
    * Your own CloudNativePG clusters, as `<namespace>/<name>`. Those of add-ons need no entry. They use the add-on
-   * `cloudnative-pg-barman` if it can run, and otherwise need an image with Barman, which `standard` and `minimal` lack. @default none
+   * `cloudnative-pg-barman` if it can run, and otherwise need an image with Barman, which `standard` and `minimal` lack.
+   * If your S3 service rejects checksums, a database without the plugin and with its own `spec.env` must set
+   * `AWS_REQUEST_CHECKSUM_CALCULATION` and `AWS_RESPONSE_CHECKSUM_VALIDATION` to `when_required` there. @default none
    */
   databases: z.array(itemName).optional(),
   /**

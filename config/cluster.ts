@@ -296,7 +296,8 @@ export const clusterSchema = z.strictObject({
   adopt: z.array(z.string()).optional(),
   /**
    * Keeps the replicas of Ceph pools and of the add-ons' databases on different `hosts`, or only on different `nodes`:
-   * [volumes.md](volumes.md#copies-on-different-hosts). @default `hosts` for new ones with the delivery `direct`
+   * [volumes.md](volumes.md#copies-on-different-hosts). Set it before you move such an add-on to Git, because `render` only
+   * reads the stack file. @default `hosts` for new ones with the delivery `direct`
    */
   spreadDataOver: z.enum(["hosts", "nodes"]).optional(),
   /**

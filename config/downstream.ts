@@ -349,7 +349,8 @@ export const downstreamSchema = z.strictObject({
   /**
    * Selects what [replaces control plane nodes](downstream-clusters.md#control-plane-changes-from-git-or-tenants)
    * after a change by Git or a tenant. With `up`, the next `up` replaces them and checks their health. With `provider`,
-   * the Cluster API provider replaces them immediately, without a health check.
+   * the Cluster API provider replaces them immediately, without a health check. To keep `provider`, set it before you change
+   * `delivery`, render into an empty directory, or recover with an empty etcd.
    * @default up; provider for clusters that were deployed with it
    */
   controlPlaneUpdates: z.enum(["up", "provider"]).optional(),

@@ -42,7 +42,10 @@ const userVolume = z
   .strictObject({
     /** 1 to 34 characters; mounted at `/var/mnt/<name>`. */
     name: z.string().regex(/^[a-z0-9-]{1,34}$/, "1 to 34 lower-case letters, digits and dashes"),
-    /** CEL expression that selects the disk. */
+    /**
+     * CEL expression that selects the disk. Keep `!system_disk` in it, which tells Orrery that the volume survives a reinstall
+     * even while the node is unreachable.
+     */
     diskMatch: z
       .string()
       .min(1)

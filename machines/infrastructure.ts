@@ -12,7 +12,10 @@ import type { PatchContext } from "./config/types.ts";
 import type { RuleKeeper } from "./proxmox/firewall/rule-keeper.ts";
 import type { WithGroups } from "./proxmox/group-providers.ts";
 
-/** Machines of a cluster whose nodes this program plans. */
+/**
+ * Machines of a cluster whose nodes this program plans. Another hypervisor needs more than this interface, because the node
+ * plan, the images, the network and the VM hooks are specific to Proxmox VE.
+ */
 export interface OwnMachines {
   describe: (node: NodePlan, release: Release) => MachineDescription;
 }

@@ -4,7 +4,8 @@ export default defineCommand({
   names: "<cluster>",
   details: `Defragments the etcd database one member at a time, with the leader last. No node reboots. If all members
 are then within their quota, it disarms the NOSPACE alarm. It refuses to run on a cluster with a CORRUPT alarm. After
-an interruption, run the same command again.`,
+an interruption, run the same command again. If you have just deleted objects, first wait ten minutes for Kubernetes to
+compact its history.`,
   examples: [
     ["Defragment etcd in the cluster luna", "defragment luna"],
     ["Do the same, and print the sizes before and after as JSON", "defragment luna --json"],

@@ -1,4 +1,7 @@
-/** SeaweedFS on the loopback interface. */
+/**
+ * SeaweedFS on the loopback interface. The paths of its sockets in `/tmp` only depend on its ports, so two suites
+ * must not run it at the same time in different network namespaces.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** Validates JSON Schemas of charts and Kubernetes objects. */
+/** Validates JSON Schemas of charts and Kubernetes objects. It doesn't evaluate CEL rules. */
 import type { ErrorObject, Options } from "ajv/dist/2019.js";
 import { Ajv2019 } from "ajv/dist/2019.js";
 import { type Bag, isBag } from "../../catalogue/charts/chart-files.ts";

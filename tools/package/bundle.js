@@ -1,6 +1,7 @@
 /**
  * Builds one file with all modules, because loading them as separate files takes half the time of a short command. It is
- * CommonJS, so a module and the SDKs that it imports only run when something needs them.
+ * CommonJS, so a module and the SDKs that it imports only run when something needs them. The bundled libraries stay in
+ * `dependencies`, so that `npm audit` covers them and a site can import them, but npm's `overrides` don't affect the bundled copy.
  */
 import { writeFileSync } from "node:fs";
 import path from "node:path";

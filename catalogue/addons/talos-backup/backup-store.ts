@@ -21,7 +21,10 @@ export const backupSettings = bucketSettings.extend({
     .strictObject({
       /** Part of each database's folder. Increase it before you recreate databases, because they need an empty one. */
       generation: z.number().int().min(1),
-      /** Generation whose backups new databases start from. @default they start empty */
+      /**
+       * Generation whose backups new databases start from. If Argo CD, Flux or Sveltos delivers a database, pause that tool
+       * before you delete the database, and resume it once it has this setting. @default they start empty
+       */
       restoreFrom: z.number().int().min(1).optional(),
     })
     .optional(),

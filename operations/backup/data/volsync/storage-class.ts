@@ -1,6 +1,6 @@
 /**
  * Chooses the class of a PVC that a restore creates. The class cannot change later, so a chart or a manifest with another
- * one could not adopt the PVC.
+ * one could not adopt the PVC. It reads neither Flux's `valuesFrom` nor Argo CD Applications, so their users create the PVC first.
  */
 import { valueAt } from "../../../../config/schema-tree.ts";
 import { waitUntil } from "../../../../machines/wait.ts";
