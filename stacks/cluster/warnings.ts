@@ -58,7 +58,8 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
   const online = onlineNodes(facts.nodes);
   return [
     ...(plan.tolerated ?? []).map(describe),
-    ...(heldBecause ? [heldBecause] : releaseWarnings(config, shared, published)),
+    ...(heldBecause ? [heldBecause] : []),
+    ...releaseWarnings(config, shared, published, heldBecause !== undefined),
     ...evenCountWarnings(facts.nodes),
     ...networkWarnings(config, facts.nodes),
     ...ignoredDomainWarnings(config, facts.nodes),

@@ -1,10 +1,9 @@
 /** First step of a plan: the addresses and nodes of a cluster, and their conflicts with what exists. */
 
-import { deployCommand } from "../../config/command-name.ts";
-import { type ClusterConfig, type SharedConfig, unknownName } from "../../config/index.ts";
+import { type ClusterConfig, unknownName } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
-import type { AddressPlan, NodePlan, SharedFacts } from "../../model/facts.ts";
+import type { AddressPlan, NodePlan } from "../../model/facts.ts";
 import { contains, parseRange } from "../../model/ranges.ts";
 import { networkPluginProblems } from "../checks/network/cni-change.ts";
 import { importedDeviceProblems } from "../checks/proxmox/imported-devices.ts";
@@ -24,6 +23,7 @@ import type { Draft } from "./draft.ts";
 import { memoryProblems } from "./host-capacity.ts";
 import { planAddresses } from "./network/addresses.ts";
 import { routerProblems } from "./network/router-access.ts";
+import { releaseNameProblems } from "./release-name.ts";
 
 export interface Machines {
   addresses: AddressPlan;
@@ -45,7 +45,7 @@ export function planMachines(draft: Draft): Machines {
   const wanted = isHeld ? shared : site.shared;
   const machines = { addresses, nodes, addressProblems, changesFixedSettings: fixed.length > 0 };
   draft.problems.push(
-    ...releaseProblems(config, site.shared, published),
+    ...releaseNameProblems("release", config.release, site.shared.releases, published?.releases),
     ...(deployed
       ? guards.by("versions", versionProblems(deployed, config, addresses.clusterName, wanted, published))
       : []),
@@ -98,17 +98,6 @@ function hostProblems(draft: Draft, { addresses, nodes }: Machines): Problem[] {
 function canaryProblems({ rollout: { canaries = [] } }: ClusterConfig, nodes: NodePlan[]): Problem[] {
   const names = nodes.map(({ name }) => name);
   return canaries.flatMap((name, index) => unknownName(`rollout.canaries[${index}]`, name, "node", names));
-}
-
-function releaseProblems(config: ClusterConfig, shared: SharedConfig, published?: SharedFacts): Problem[] {
-  const inFile = unknownName("release", config.release, "release", Object.keys(shared.releases));
-  if (inFile.length > 0) return inFile;
-  return problemIf(published && !(config.release in published.releases), {
-    path: "release",
-    value: config.release,
-    message: "is not published yet",
-    hint: `deploy the shared stack first: ${deployCommand("shared")}`,
-  });
 }
 
 /** Without a node for ordinary pods, the platform would never become ready. */

@@ -93,6 +93,7 @@ export function planManagedClusters(
   const { downstream, problems: downstreamProblems } = planDownstream({
     config,
     shared,
+    writtenReleases: site.shared.releases,
     facts,
     taken: { names: others.map(([name, other]) => other.name ?? name), ids: others.map(([, { id }]) => id) },
     hasOlderTemplates: others.some(([, other]) => other.id < config.id && hasMachineTemplates(other)),

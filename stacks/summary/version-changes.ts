@@ -28,7 +28,14 @@ export function versionChanges(old: ReleaseVersions | undefined, next: ReleaseVe
   const before = labeledVersions(old);
   return [...new Set([...after.keys(), ...before.keys()])]
     .filter((label) => before.get(label) !== after.get(label))
-    .map((label) => `${label} ${before.get(label) ?? "unset"} -> ${after.get(label) ?? "unset"}`);
+    .map((label) => `${label} ${changeText(before.get(label), after.get(label))}`);
+}
+
+/** An extension without an image has an empty version, because Talos selects it. */
+function changeText(from: string | undefined, to: string | undefined): string {
+  if (from === undefined && to === "") return "added";
+  if (from === "" && to === undefined) return "removed";
+  return `${from || "unset"} -> ${to || "unset"}`;
 }
 
 function mainVersions({ talos, kubernetes, cilium }: ReleaseVersions): [string, string | undefined][] {
@@ -42,7 +49,7 @@ function labeledVersions(release: ReleaseVersions): Map<string, string | undefin
     ...Object.entries({ "Gateway API": gatewayApi, defaults }),
     ...Object.entries(charts).map(([addon, version]) => [`chart ${addon}`, version] as const),
     ...Object.entries(imageTags).map(([image, tag]) => [`image ${image}`, tag] as const),
-    ...[...extensions, ...customExtensions].map(({ name, image }) => [`extension ${name}`, image ?? "set"] as const),
+    ...[...extensions, ...customExtensions].map(({ name, image }) => [`extension ${name}`, image ?? ""] as const),
   ]);
 }
 
@@ -51,14 +58,23 @@ export function downstreamReleases({ release, downstream }: ClusterConfig): [clu
   return Object.entries(downstream?.clusters ?? {}).map(([name, cluster]) => [name, cluster.release ?? release]);
 }
 
+/** Returns what a cluster waits for before it gets a release; undefined if its next `up` applies it in full. */
+export function delayOf({ release, after, rollout }: ClusterConfig, name: string): string | undefined {
+  // Downstream clusters with another release don't wait.
+  if (name !== release) return undefined;
+  const delays = [after && `after ${after}`, rollout.canaries?.length && "paused by rollout.canaries"];
+  return delays.filter(Boolean).join(", then ") || undefined;
+}
+
 /** Returns the clusters whose stack files select each release, such as `luna`, `sol (after luna)` and `sol/media`. */
 export function followersOf(clusters: Readonly<Record<string, ClusterConfig>>): Record<string, string[]> {
   const followers: Record<string, string[]> = {};
-  const add = (release: string, text: string): void => {
-    followers[release] = [...(followers[release] ?? []), text];
-  };
   for (const [stack, config] of Object.entries(clusters).sort(([a], [b]) => a.localeCompare(b))) {
-    add(config.release, config.after === undefined ? stack : `${stack} (after ${config.after})`);
+    const add = (release: string, name: string): void => {
+      const delay = delayOf(config, release);
+      followers[release] = [...(followers[release] ?? []), delay ? `${name} (${delay})` : name];
+    };
+    add(config.release, stack);
     for (const [name, release] of downstreamReleases(config)) add(release, `${stack}/${name}`);
   }
   return followers;

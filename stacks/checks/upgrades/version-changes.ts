@@ -21,7 +21,7 @@ import type { NodePlan, SharedFacts, Versions } from "../../../model/facts.ts";
 import type { MaybeObserved } from "../../../model/observed.ts";
 import { upgradeOrder } from "../../../operations/upgrade/upgrade-order.ts";
 import { sharedStack } from "../../names.ts";
-import { downstreamReleases, versionChanges } from "../../summary/version-changes.ts";
+import { delayOf, downstreamReleases, versionChanges } from "../../summary/version-changes.ts";
 import { numberOf } from "../proxmox/vm-identities.ts";
 
 /** Components of a release that change by one minor version at a time. */
@@ -169,20 +169,32 @@ export function interfaceProblems(
 /**
  * Returns a warning for each release of the cluster and its downstream clusters that differs between the file of the
  * stack `shared` and its outputs, which the cluster gets.
+ * @param isHeld whether the cluster keeps its own release, which has another warning
  */
-export function releaseWarnings(config: ClusterConfig, shared: SharedConfig, published: SharedFacts): string[] {
+export function releaseWarnings(
+  config: ClusterConfig,
+  shared: SharedConfig,
+  published: SharedFacts,
+  isHeld = false,
+): string[] {
   const downstream = downstreamReleases(config);
   return [...new Set([config.release, ...downstream.map(([, release]) => release)])].flatMap((name) => {
     const changes = releaseChanges(published.releases[name], shared.releases[name]);
-    if (changes.length === 0) return [];
+    if (changes.length === 0 || (isHeld && name === config.release)) return [];
     const others = downstream.flatMap(([cluster, release]) => (release === name ? cluster : []));
     const targets = [...(name === config.release ? ["all nodes"] : []), ...others].join(", ");
-    // Only `orrery` can plan with the file of `shared`, and it cannot run a cluster with arguments.
-    const preview = hasArguments()
-      ? ""
-      : `; to see the whole upgrade now, run \`${orrery(`preview ${hintedStack()}`)}\``;
-    return `release "${name}" has changes that stack "${sharedStack}" has not published (${changes.join(", ")}); after \`${deployCommand(sharedStack)}\`, the next \`up\` of this cluster applies them to ${targets}${preview}`;
+    const delay = delayOf(config, name);
+    const when = delay
+      ? `this cluster applies them to ${targets} (${delay})`
+      : `the next \`up\` of this cluster applies them to ${targets}`;
+    return `release "${name}" has changes that stack "${sharedStack}" has not published (${changes.join(", ")}); after \`${deployCommand(sharedStack)}\`, ${when}${previewHint()}`;
   });
+}
+
+/** Returns the end of a message about an unpublished release, with the command that already plans with it. */
+export function previewHint(): string {
+  // Only `orrery` can plan with the file of `shared`, and it cannot run a cluster with arguments.
+  return hasArguments() ? "" : `; to see the whole upgrade now, run \`${orrery(`preview ${hintedStack()}`)}\``;
 }
 
 /** Returns the versions that change, followed by the names of the other settings that do. */

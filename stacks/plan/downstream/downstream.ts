@@ -43,7 +43,6 @@ import {
   type DownstreamConfig,
   pathOf,
   type SharedConfig,
-  unknownName,
 } from "../../../config/index.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
 import { downstreamRollout } from "../../../config/rollout.ts";
@@ -70,6 +69,7 @@ import type { Delivered } from "../dns/annotation-prefix.compat.ts";
 import { planDownstreamAddresses, unusedAddresses } from "../network/downstream.ts";
 import { downstreamRouterOf, downstreamRouterProblems } from "../network/router-access.ts";
 import { downstreamVyosPlan } from "../network/router-downstream.ts";
+import { releaseNameProblems } from "../release-name.ts";
 import { extensionWarnings, waitingExtensions } from "./extensions.ts";
 import { firewallProblems, machineFirewall } from "./firewall.ts";
 import { addressProblems, linkProblems } from "./fixed-addresses.ts";
@@ -99,6 +99,8 @@ export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" |
 
 interface Management extends RouteSite, Pick<BackupSite, "backups"> {
   shared: SharedConfig;
+  /** Releases in the file of the stack `shared`, including unpublished ones. @default those in `shared` */
+  writtenReleases?: SharedConfig["releases"];
   addons: readonly AddonPlan[];
   /** Names and IDs of clusters with their own stacks. */
   taken: { names: readonly string[]; ids: readonly number[] };
@@ -489,7 +491,7 @@ function clusterProblems(
   name: string,
   cluster: DownstreamClusterConfig,
   path: string,
-  { config, shared, facts, taken, provided, running }: Management,
+  { config, shared, writtenReleases, facts, taken, provided, running }: Management,
 ): Problem[] {
   const { infrastructure, release: releaseName = config.release } = cluster;
   const owner = cluster.labels[clusterLabel] ?? name;
@@ -508,7 +510,10 @@ function clusterProblems(
       value: cluster.id,
       message: "is the ID of a cluster with its own stack",
     }),
-    ...unknownName(`${path}.release`, releaseName, "release", Object.keys(shared.releases)),
+    // A published release is usable even if the file no longer has it.
+    ...(Object.hasOwn(shared.releases, releaseName)
+      ? []
+      : releaseNameProblems(`${path}.release`, releaseName, writtenReleases ?? shared.releases, shared.releases)),
     ...problemIf(owner !== name, {
       path: `${path}.${pathOf(["labels", clusterLabel])}`,
       value: owner,

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { aboutStack } from "../../../config/hint-context.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import { releaseWarnings } from "../../../stacks/checks/upgrades/version-changes.ts";
+import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { viewOf } from "../../../stacks/summary/comparison.ts";
 import { planLines } from "../../../stacks/summary/plan-text.ts";
 import { followersOf } from "../../../stacks/summary/version-changes.ts";
@@ -66,5 +67,51 @@ describe("new versions in Pulumi.shared.yaml", () => {
       'release "downstream" has changes that stack "shared" has not published (Kubernetes 1.36.8 -> 1.36.9, kernelArguments); after `pulumi up -s shared`, the next `up` of this cluster applies them to media, dev';
     assert.deepEqual(warnings(false), [`${waiting}; to see the whole upgrade now, run \`npx orrery preview sol\``]);
     assert.deepEqual(warnings(true), [waiting]);
+  });
+
+  it("name extensions that come and go", () => {
+    const withExtension = (name: string) => ({ stable: { ...stable, extensions: [{ name }] } });
+    assert.equal(
+      lines(withExtension("new"), withExtension("old"))[0],
+      "  release stable: extension new added, extension old removed",
+    );
+  });
+
+  describe("for a cluster that waits for staging and has canaries", () => {
+    const sol = structuredClone({ ...clusters.sol, after: "luna" });
+    sol.rollout.canaries = ["solwk01"];
+    Object.assign(sol.downstream?.clusters.dev ?? {}, { release: undefined });
+    const delay = "(after luna, then paused by rollout.canaries)";
+    const next = { ...stable, talos: "v1.14.2" };
+    const warnings = (isHeld: boolean) =>
+      releaseWarnings(
+        sol,
+        { ...shared, releases: { stable: next, downstream: next } },
+        { releases: before, images: {} },
+        isHeld,
+      );
+
+    it("don't promise the upgrade for the next up", () => {
+      assert.deepEqual(followersOf({ sol }), {
+        stable: [`sol ${delay}`, `sol/dev ${delay}`],
+        downstream: ["sol/media"],
+      });
+      const [own, other] = warnings(false);
+      assert.ok(own?.includes(`\`, this cluster applies them to all nodes, dev ${delay};`), own);
+      assert.match(String(other), /the next `up` of this cluster applies them to media;/);
+    });
+
+    it("still wait in its preview if they are for a downstream cluster with another release", () => {
+      assert.deepEqual(warnings(true), warnings(false).slice(1));
+    });
+  });
+
+  it("are reported as unpublished if they are in a new release of a downstream cluster", () => {
+    const { problems } = checkCluster("sol", { shared, clusters }, { published: { releases: { stable }, images: {} } });
+    assert.deepEqual(
+      problems.map(({ path, message }) => `${path}: ${message}`),
+      ["media", "dev"].map((name) => `orrery:cluster.downstream.clusters.${name}.release: is not published yet`),
+    );
+    assert.match(String(problems[0]?.hint), /first: pulumi up -s shared; .* run `npx orrery preview sol`$/);
   });
 });

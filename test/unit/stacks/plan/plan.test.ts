@@ -346,7 +346,7 @@ describe("planCluster", () => {
     assert.deepEqual(
       problemLines(() => planCluster("sol", files, { published: { releases: {}, images: {} } })),
       [
-        'Pulumi.sol.yaml: orrery:cluster.release: is not published yet (found "stable"; deploy the shared stack first: pulumi up -s shared)',
+        'Pulumi.sol.yaml: orrery:cluster.release: is not published yet (found "stable"; deploy the shared stack first: pulumi up -s shared; to see the whole upgrade now, run `npx orrery preview sol`)',
       ],
     );
   });
