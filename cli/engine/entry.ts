@@ -1,6 +1,8 @@
-import { existsSync, realpathSync, statSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { isObject } from "../../config/is-object.ts";
+import { readYaml } from "../../config/yaml-text.ts";
 import { isCompiled, projectFolder as ownFolder } from "../../setup/places.js";
 import { fleetRun } from "../../stacks/fleet-run.ts";
 import type { Outputs, ProgramOptions } from "../../stacks/options.ts";
@@ -13,9 +15,24 @@ export const defaultEntry = join(ownFolder, "stacks", isCompiled ? "default-entr
 export function entryOf(project: string): string | undefined {
   // Another copy of Orrery's repository would run its own code, not this version.
   if (existsSync(join(project, "stacks", "cluster.ts")) && realpathSync(project) !== ownFolder) return undefined;
-  const main = join(project, String(projectSettings(project).main ?? "."));
+  const named = String(projectSettings(project).main ?? ".");
+  const main = join(project, named === "." ? packageEntryOf(project) : named);
   const files = [main, join(main, "index.ts"), join(main, "index.js")];
   return files.find((file) => existsSync(file) && statSync(file).isFile());
+}
+
+/**
+ * Returns the path that the project's `package.json` names, which Pulumi runs if `Pulumi.yaml` has no `main`.
+ * Source: @pulumi/pulumi 3.280, cmd/run/run.js.
+ */
+function packageEntryOf(project: string): string {
+  const file = join(project, "package.json");
+  const manifest = existsSync(file) && readYaml(readFileSync(file, "utf8")).content;
+  if (!isObject(manifest)) return ".";
+  const { exports, main } = manifest;
+  const target = isObject(exports) ? exports["."] : (exports ?? main);
+  const path = isObject(target) ? target.default || target.require || target.import : target;
+  return typeof path === "string" && existsSync(join(project, path)) ? path : ".";
 }
 
 /**

@@ -15,9 +15,12 @@ const ownFiles =
 const typeImports = /^import type [^;"'`]*\bfrom\s*(["']).*?\1/gm;
 const imports = /\b(?:from|import)\s*(["'])(.*?)\1/g;
 
-/** Ways to read something without a static import. A match in a comment only costs a preview. */
+/**
+ * Ways to read something without another import, including Orrery's own function for other stacks' files.
+ * A match in a comment only costs a preview.
+ */
 const otherInputs =
-  /\b(process|global|globalThis|require|eval|Function|fetch|WebSocket|navigator|Date|Temporal|Intl|performance|crypto|random)\b|\bimport\s*\(|\b(import|from)\s*\/[/*]/;
+  /\b(process|global|globalThis|require|eval|Function|fetch|WebSocket|navigator|Date|Temporal|Intl|performance|crypto|random|readStackFiles)\b|\bimport\s*\(|\b(import|from)\s*\/[/*]/;
 
 /**
  * Returns the entry point of a project, its add-ons, and all files that they import.

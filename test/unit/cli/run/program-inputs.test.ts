@@ -42,6 +42,17 @@ describe("the inputs of a site's program", () => {
     assert.deepEqual(filesOf(texts), ["index.ts", "../common/a.ts", "../common/b.json"]);
   });
 
+  it("begin with the file that Pulumi runs", () => {
+    const files = { "index.ts": entryText, "src/index.ts": entryText, "src/main.ts": entryText };
+    const entry = (manifest: object, project = "name: orrery") =>
+      filesOf({ ...files, "package.json": JSON.stringify(manifest, undefined, "\t"), "Pulumi.yaml": project });
+    assert.deepEqual(entry({ main: "src/main.ts" }), ["src/main.ts"]);
+    assert.deepEqual(entry({ main: "index.ts", exports: "./src/main.ts" }), ["src/main.ts"]);
+    assert.deepEqual(entry({ exports: { ".": { import: "./src/main.ts" } } }), ["src/main.ts"]);
+    assert.deepEqual(entry({ main: "missing.js" }), ["index.ts"]);
+    assert.deepEqual(entry({ main: "src/main.ts" }, "main: src"), ["src/index.ts"]);
+  });
+
   for (const [title, code] of Object.entries({
     "a file": 'import { readFileSync } from "node:fs";',
     "a stack reference": 'import {\n  StackReference,\n} from "@pulumi/pulumi";',
@@ -52,6 +63,7 @@ describe("the inputs of a site's program", () => {
     "a dynamic import": "await import(name);",
     "a variable": "const size = process.env.SIZE;",
     "a URL": "await fetch(url);",
+    "the files of other stacks": 'import { readStackFiles } from "orrery";',
     "the time": "const day = new Date();",
   })) {
     it(`are unknown if the program, a file that it imports or an add-on reads ${title}`, () => {
