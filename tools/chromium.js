@@ -5,14 +5,15 @@ import path from "node:path";
 
 const names = ["chromium", "chromium-browser", "google-chrome"];
 
-function find() {
-  const folders = (process.env.PATH ?? "").split(path.delimiter);
+/** @param {NodeJS.ProcessEnv} env */
+export function findChromium(env = process.env) {
+  const folders = (env.PATH ?? "").split(path.delimiter);
   return names.flatMap((name) => folders.map((folder) => path.join(folder, name))).find(existsSync);
 }
 
 /** @throws {Error} if there is no browser, so that a test fails and is not skipped */
 export function chromiumPath() {
-  const found = find();
+  const found = findChromium();
   if (!found)
     throw new Error(`none of ${names.join(", ")} is on the PATH; install one, or run node tools/test-tools.js`);
   return found;
@@ -20,7 +21,7 @@ export function chromiumPath() {
 
 /** Installs Debian's package unless there is a browser, and returns the path. */
 export function installChromium() {
-  if (find()) return chromiumPath();
+  if (findChromium()) return chromiumPath();
   const asRoot = process.getuid?.() === 0 ? [] : ["sudo", "--non-interactive"];
   for (const args of [["update"], ["install", "--yes", "--no-install-recommends", "chromium", "fonts-dejavu-core"]]) {
     const [command = "", ...rest] = [...asRoot, "env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-qq", ...args];

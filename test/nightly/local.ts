@@ -7,7 +7,7 @@ import { delimiter } from "node:path";
 import { parseArgs } from "node:util";
 import { messageOf } from "../../model/message.ts";
 import { projectFolder } from "../../setup/places.js";
-import { installServers } from "../../tools/test-tools.js";
+import { installServers, installTestTools } from "../../tools/test-tools.js";
 import { type SuiteFile, suiteFiles } from "./plan.ts";
 import { runFiles } from "./run-files.ts";
 
@@ -30,6 +30,8 @@ async function main(): Promise<number> {
   const named = positionals.map((name) => (suite ? `${suite}/${name}` : name));
   const files = select(suite && named.length === 0 ? [suite] : named);
   const { folders, problems } = installServers();
+  const all = files.flatMap(({ runs }) => (typeof runs === "string" ? [] : runs));
+  if (all.some(({ needs }) => needs?.includes("chromium"))) problems.push(...installTestTools(["chromium"]));
   for (const problem of problems) console.error(`set-up: ${problem}`);
   const { passing, failing, skippedFiles } = await runFiles(files, {
     cwd: projectFolder,

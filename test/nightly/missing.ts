@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { missingPlugins } from "../../setup/plugins.js";
 import { findOnPath } from "../../setup/programs.js";
+import { findChromium } from "../../tools/chromium.js";
 
 type Check = (env: NodeJS.ProcessEnv) => boolean | Promise<boolean>;
 
@@ -12,6 +13,7 @@ type Check = (env: NodeJS.ProcessEnv) => boolean | Promise<boolean>;
 const checks: Record<string, Check> = {
   "cgroup-v2": () => existsSync("/sys/fs/cgroup/cgroup.controllers"),
   charts: (env) => Boolean(env.ORRERY_TEST_SOURCES) || hasInternet(env),
+  chromium: (env) => findChromium(env) !== undefined,
   docker: succeeds("docker", "info"),
   internet: hasInternet,
   "ipxe.efi": ({ ORRERY_TEST_SOURCES = "" }) => existsSync(join(ORRERY_TEST_SOURCES, "ipxe.efi")),

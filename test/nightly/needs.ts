@@ -51,6 +51,8 @@ export const sources: Record<string, Source> = {
       `curl --fail --location --create-dirs --output "$ORRERY_TEST_SOURCES/ipxe.efi" ${ipxe}`,
     ],
   },
+  // `tools/run.js` installs it.
+  chromium: {},
   internet: {},
   // Charts and manifests of other projects, from the Internet or the folder `ORRERY_TEST_SOURCES`.
   charts: {},

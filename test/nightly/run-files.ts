@@ -46,7 +46,9 @@ function runFile(name: string, run: Run, options: Options): Omit<Totals, "skippe
   const { output, error, status } = execute(run, options);
   const count = (word: string): number => Number(new RegExp(`^ +(\\d+) ${word}\\b`, "m").exec(output)?.[1] ?? 0);
   const [passing, pending] = [count("passing"), count("pending")];
-  const failing = Math.max(count("failing"), status !== 0 || passing === 0 ? 1 : 0);
+  // A title only has to match in one of the files.
+  const isUnmatched = options.args.length > 0 && /^ +0 passing\b/m.test(output);
+  const failing = Math.max(count("failing"), (status !== 0 || passing === 0) && !isUnmatched ? 1 : 0);
   const details = [`${passing} tests passed`, pending > 0 ? `${pending} skipped` : [], error?.message ?? []].flat();
   const seconds = Math.round((Date.now() - start) / 1000);
   options.print(`${failing > 0 ? "FAILED " : "passed "}  ${name}: ${details.join(", ")} (${seconds}s)`);

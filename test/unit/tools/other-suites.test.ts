@@ -3,6 +3,8 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
+import { projectFolder } from "../../../setup/places.js";
+import { missingIn } from "../../nightly/missing.ts";
 import { suiteFiles } from "../../nightly/plan.ts";
 import { runFiles } from "../../nightly/run-files.ts";
 
@@ -58,6 +60,19 @@ describe("the other suites on this machine", () => {
   it("do not change the machine as a hosted runner does, and clean up after a failure", async () => {
     await run([file("a", "false", { setUp: ["touch set-up"], cleanUp: "touch clean" })]);
     assert.deepEqual([existsSync(join(cwd, "set-up")), existsSync(join(cwd, "clean"))], [false, true]);
+  });
+
+  it("skip the website if there is no browser, under any of its names", async () => {
+    const [{ needs }] = suiteFiles(projectFolder).find(({ name }) => name === "website/browser").runs;
+    assert.deepEqual(await missingIn({ PATH: cwd })(needs), ["chromium"]);
+    writeAtomically(join(cwd, "google-chrome"), "#!/bin/sh\n", 0o755);
+    assert.deepEqual(await missingIn({ PATH: cwd })(needs), []);
+  });
+
+  it("do not fail a file only because it lacks the title", async () => {
+    const files = [file("a", 'echo "  0 passing"; exit 1 #'), file("b", 'echo "  0 passing\n  1 failing"; exit 1 #')];
+    assert.equal((await run(files, ["--grep", "a"])).totals.failing, 1);
+    assert.equal((await run(files)).totals.failing, 2);
   });
 
   it("pass a title to the file as text", async () => {
