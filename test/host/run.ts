@@ -35,15 +35,17 @@ export async function testHost(options: Options, around: Surroundings): Promise<
     const sessions: Record<string, Session> = {};
     const sessionAt = async (url: string) => (sessions[url] ??= await logIn(url, options, env, dialog));
     for (const record of leftRecords(env)) await finishCleanup(record, sessionAt, around);
-    if (options["clean-up"]) return print("No test has anything left to remove.\n");
+    if (options["clean-up"]) return undefined;
     if (!dialog.ask && !options.yes) throw new UsageError("cannot ask for confirmation without a terminal; add --yes");
     const session = await sessionAt(await chooseEndpoint(options, dialog));
     const plan = await planTest(session, options, dialog, probe);
     print(`${describePlan(plan, env).join("\n")}\n`);
-    if (options.yes || (await agrees(dialog, "Start the test?", "no"))) return { session, plan };
-    return print("Nothing was created.\n");
+    return options.yes || (await agrees(dialog, "Start the test?", "no")) ? { session, plan } : undefined;
   });
-  if (!confirmed) return options["clean-up"] ? exitCodes.ok : exitCodes.failed;
+  if (!confirmed) {
+    print(options["clean-up"] ? "No test has anything left to remove.\n" : "Nothing was created.\n");
+    return options["clean-up"] ? exitCodes.ok : exitCodes.failed;
+  }
 
   const stopped = new AbortController();
   const stop = () => {

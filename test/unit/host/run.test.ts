@@ -83,8 +83,10 @@ describe("the test on a spare host", () => {
   };
 
   function run(options: Options = { yes: true }, answers?: Record<string, string>): Promise<number> {
+    // Like a stream, it returns true.
     const print = (text: string) => {
       screen += text;
+      return true;
     };
     const ask = async (question: string) =>
       Object.entries(answers).find(([words]) => question.includes(words))?.[1] ?? "";
