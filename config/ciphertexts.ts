@@ -13,6 +13,8 @@ import { withoutNamedSecret } from "./secret-text.ts";
 import { stackContent } from "./stack-yaml.ts";
 
 const base64 = /^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
+/** Length of an authentication tag in base64. Many passwords are valid base64, but shorter. */
+const shortestCiphertext = 24;
 /** Also matches later versions of the format. */
 const versioned = /^v\d+(:[A-Za-z0-9+/]+=*){2,}$/;
 
@@ -20,14 +22,15 @@ const versioned = /^v\d+(:[A-Za-z0-9+/]+=*){2,}$/;
 export function unencryptedSecrets(stack: string, text: string): Problem[] {
   const { config, encryptionsalt, secretsprovider } = stackContent(text) ?? {};
   const hasOwnKey = Boolean(encryptionsalt) || !["", "default", "passphrase"].includes(secretsprovider ?? "");
-  const isEncrypted = (value: string) => versioned.test(value) || (!hasOwnKey && base64.test(value));
+  const isEncrypted = (value: string) =>
+    versioned.test(value) || (!hasOwnKey && value.length >= shortestCiphertext && base64.test(value));
   return Object.entries(isObject(config) ? config : {}).flatMap(([written, value]) => {
     const key = withoutNamedSecret(written);
     // Pulumi reads `secure: 443` as an ordinary object, which another program can expect.
     const isPlain = ({ path, secure }: Marked) =>
       typeof secure === "string"
         ? !isEncrypted(secure.replace(/[\r\n]/g, ""))
-        : typeof secure === "number" && path.length === 0 && key.startsWith(`${namespace}:`);
+        : typeof secure !== "boolean" && path.length === 0 && key.startsWith(`${namespace}:`);
     return markedIn(value, [])
       .filter(isPlain)
       .map(({ path }) => {

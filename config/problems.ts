@@ -6,7 +6,7 @@ import { positionOf } from "./positions.ts";
 import { printable } from "./printable.ts";
 import type { Problem } from "./problem.ts";
 import { hidesValues } from "./secret-names.ts";
-import { redacted, withoutJoinedSecrets, withoutNamedSecret } from "./secret-text.ts";
+import { redacted, withoutJoinedSecrets, withoutNamedSecret, withoutUrlCredentials } from "./secret-text.ts";
 
 export type { Problem };
 
@@ -57,9 +57,8 @@ function sentence(problem: Problem, parts: string[]): string {
   }
   const details = [facts.join(", "), hint ?? ""].filter((detail) => detail !== "").join("; ");
   const place = parts.filter(Boolean).join(": ");
-  return printable(
-    withoutJoinedSecrets(`${place ? `${place}: ` : ""}${problem.message}${details ? ` (${details})` : ""}`),
-  );
+  const start = withoutUrlCredentials(`${place ? `${place}: ` : ""}${problem.message}`);
+  return printable(withoutJoinedSecrets(`${start}${details ? ` (${details})` : ""}`));
 }
 
 export const argumentsPlace = "arguments of Cluster";
@@ -112,7 +111,7 @@ export function pathOf(segments: readonly PropertyKey[]): string {
   return segments.reduce<string>((path, segment) => {
     if (typeof segment === "number") return `${path}[${segment}]`;
     const key = String(segment);
-    if (!/^[\w-]+$/.test(key)) return `${path}[${JSON.stringify(withoutNamedSecret(key))}]`;
+    if (!/^[\w-]+$/.test(key)) return `${path}[${JSON.stringify(redacted(withoutNamedSecret(key)))}]`;
     return path === "" ? key : `${path}.${key}`;
   }, "");
 }
@@ -138,7 +137,7 @@ function show(value: unknown): string {
 
 function withoutSecrets(key: string, value: unknown): unknown {
   if (hidesValues(key) && typeof value !== "boolean" && value !== null) return "[secret]";
-  if (typeof value === "string") return withoutNamedSecret(value);
+  if (typeof value === "string") return withoutUrlCredentials(withoutNamedSecret(value));
   if (!isObject(value)) return value;
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [withoutNamedSecret(name), each]));
 }

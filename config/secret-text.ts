@@ -30,6 +30,15 @@ export function redacted(text: string): string {
     .replace(tokenOfProxmox, "$1[secret]");
 }
 
+/** Unlike in a valid URL, the password can contain `/` and `@`. A URL that was read as a file path has one slash. */
+const passwordInUrl = /(\w:\/\/?[^\s/:@"[{]*):(?!\d+\/|\$\{secret:)[^\s"]+@(?!sha\d+:)/g;
+const tokenInUrl = /\b((?:https?|oci):\/\/?)[^\s/:@"]+@(?!sha\d+:)/gi;
+
+/** Hides the credentials of URLs that a user has written, which can be invalid. */
+export function withoutUrlCredentials(text: string): string {
+  return text.replace(passwordInUrl, "$1:[secret]@").replace(tokenInUrl, "$1[secret]@");
+}
+
 /** Hides the rest of quoted texts such as `"password:abc"`. Without a space after the colon, a value is part of its key. */
 export function withoutJoinedSecrets(message: string): string {
   return message.replace(/"([\w-]+)([:=])(?:\\.|[^"\\])+/g, (text, key: string, sign: string) =>

@@ -24,13 +24,19 @@ describe("a value under secure:", () => {
   it("can have the form of any provider if the file names none", () => {
     for (const head of [{}, { secretsprovider: "default" }]) {
       for (const value of [symmetric, ofCloud]) assert.ok(!isRefused(value, head), value);
-      for (const value of ["hunter2", "two words", "Tr0ub4dor-made-up!"]) assert.ok(isRefused(value, head), value);
+      for (const value of ["hunter2", "changeme", "", "two words", "Tr0ub4dor-made-up!"])
+        assert.ok(isRefused(value, head), value);
     }
+  });
+
+  it("must be a text in a key of Orrery, because YAML reads a password in brackets as a list or an object", () => {
+    for (const value of [["hunter2"], { hunter2: null }, null]) assert.ok(isRefused(value), JSON.stringify(value));
   });
 
   it("is an ordinary setting where Pulumi reads it as one", () => {
     const own = { "shop:tls": { secure: true }, "shop:ports": { secure: 443 }, "shop:a": { secure: "no!", b: 1 } };
     assert.deepEqual(problemsOf(own, providers.passphrase), []);
+    assert.ok(!isRefused(true));
   });
 
   it("is reported with its place and the command, and is not repeated", () => {

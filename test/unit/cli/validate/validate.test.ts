@@ -21,6 +21,8 @@ import { stackFilesIn } from "../../../../config/load.ts";
 import { exampleFolder, projectFolder } from "../../../../setup/places.js";
 import { runInLab } from "../../../lab/support/lab-command.ts";
 
+const ofCloud = "AAABAJ0c2m1Yb3uQv8T+kq5Zr7Hn4xWd/Ea6Ls9PgFyB2oKtV1iRjU3CeM8=";
+
 describe("validate", () => {
   let root: string;
   let site: string;
@@ -172,7 +174,7 @@ describe("validate", () => {
     };
     assert.deepEqual(withSecret("encryptionsalt: v1:abc\n"), [0, 1]);
     // Pulumi Cloud needs no salt.
-    assert.deepEqual(withSecret("  orrery:proxmoxApiToken:\n    secure: abcd\n"), [0, 1]);
+    assert.deepEqual(withSecret(`  orrery:proxmoxApiToken:\n    secure: ${ofCloud}\n`), [0, 1]);
     assert.deepEqual(withSecret(""), [0, 0]);
     assert.match(JSON.stringify(check().skipped), /the site has none yet; real hosts need orrery:piholePassword/);
     assert.deepEqual(withSecret("  orrery:piholePassword:\n    secure: v1:abc:def\nencryptionsalt: v1:abc\n"), [0, 0]);
@@ -203,7 +205,7 @@ describe("validate", () => {
     write("Pulumi.yaml", "name: orrery2\nruntime: nodejs\n");
     writeCluster("mars", { id: 104 }, "orery:cluster");
     writeCluster("venus", { id: 105 }, "homelab:cluster");
-    const keys = "  orrey:cloudflareToken: { secure: abcd }\n  orrery2:team: a\n  shop:cluster: { name: a, size: 1 }\n";
+    const keys = `  orrey:cloudflareToken: { secure: ${ofCloud} }\n  orrery2:team: a\n  shop:cluster: { name: a, size: 1 }\n`;
     appendFileSync(join(site, "Pulumi.luna.yaml"), keys);
     const { errors, warnings } = check();
     assert.deepEqual(errors, []);
