@@ -12,9 +12,13 @@ import { install } from "../configuration/first-configuration.ts";
 import { startMs } from "../health/wait-causes.ts";
 import { findMachine, type Machine } from "../observed/find-machine.ts";
 import { describeCause, diagnoseNode, isFault, summarizeCause } from "../observed/node-causes.ts";
+import type { FirstBoots } from "./vms/first-boot.ts";
 
 export interface InstallationOptions
-  extends Pick<OperationOptions, "healthTimeoutSeconds" | "log" | "progress" | "machineConfiguration"> {}
+  extends Pick<OperationOptions, "healthTimeoutSeconds" | "log" | "progress" | "machineConfiguration"> {
+  /** @default no VM is reset */
+  firstBoots?: Pick<FirstBoots, "requireIfCreated" | "exempt">;
+}
 
 /** A node that has not arrived yet. */
 export interface Awaited {
@@ -64,6 +68,8 @@ export class Installations {
   async follow({ node, reason }: Awaited): Promise<Unmet[]> {
     const attempt = this.attempts.get(node.name) ?? {};
     const found = await findMachine(node, this.tools);
+    // It is silent again while it installs Talos.
+    if (found) this.options.firstBoots?.exempt(node.name);
     if (found?.status.stage === "maintenance") return [`${node.name}: ${await this.configure(node, found)}`];
     const isInstalling = found?.status.stage === "installing";
     const isAwaited = isInstalling || (!found && this.attempts.has(node.name));

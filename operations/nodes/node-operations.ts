@@ -208,7 +208,7 @@ function createRepairs(
   return {
     bootImages,
     volumeCordon,
-    arrival: new Arrival({ ...options, created, beforeRepair }),
+    arrival: new Arrival({ ...options, created, beforeRepair, firstBoots }),
     rejoin: new Rejoin({ ...options, isStarted, created, beforeRepair, bootImages, volumeCordon, firstBoots }),
     setAside: new SetAside(options),
     readmission: new Readmission({ ...options, systems }),

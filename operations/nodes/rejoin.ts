@@ -405,7 +405,6 @@ export class Rejoin extends Operation<RejoinOptions> {
     const options = { ...this.options, machineConfiguration: async () => configuration, log: () => {} };
     await renewLonghornDisks([node.name], tools, this.options.log);
     const installations = new Installations(options, tools);
-    this.options.firstBoots?.exempt(node.name);
     await installations.follow({ node });
     const missing = await installations.wait("waiting for a node", async () => {
       const reasons = await nodeReasons(node, tools.talosctl, await tools.kubectl()).catch((error: unknown) => [

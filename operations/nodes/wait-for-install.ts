@@ -29,6 +29,7 @@ export class Arrival extends Operation<ArrivalOptions> {
       const staying = workers.filter(({ maintenanceAddress }) => maintenanceAddress === undefined);
       await Promise.allSettled(staying.map((node) => installations.follow({ node })));
       const controlPlanes = controlPlanesOf(cluster.nodes);
+      await Promise.all(controlPlanes.map((node) => this.options.firstBoots?.requireIfCreated(node)));
       const unready = async (): Promise<Awaited[]> => {
         const states = await Promise.all(controlPlanes.map((node) => etcdState(tools.talosctl, node)));
         // A bootstrap whose run was interrupted needs no answer from the others.

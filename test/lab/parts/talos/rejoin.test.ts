@@ -7,9 +7,12 @@ import { openLabTools } from "../../../../lab/tools/register.ts";
 import type { ToolServer } from "../../../../lab/tools/server.ts";
 import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import { stageOf } from "../../../../operations/health/absence.ts";
 import { vipHolder } from "../../../../operations/health/vip.ts";
 import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
 import { Removal } from "../../../../operations/nodes/removal.ts";
+import { FirstBoots } from "../../../../operations/nodes/vms/first-boot.ts";
+import { Arrival } from "../../../../operations/nodes/wait-for-install.ts";
 import { alone } from "../../../support/plain-operations.ts";
 import {
   addNode,
@@ -101,6 +104,44 @@ describe("nodes that come back into a cluster of the lab", () => {
     await (await rejoin(["node12"])).run();
     assert.deepEqual(logged, ["node12 has no configuration: `up` applies it, and the node joins cluster luna again"]);
     assert.deepEqual(members(), ["node11", "node12", "node13"]);
+  });
+
+  describe("a VM that a resumed first `up` has created again", () => {
+    const vm = { vmId: 102012, host: "pve01" };
+    let resets: number;
+
+    /** Returns the first boots of that run, whose probe gets no answer until the VM is reset. */
+    async function waitForBootstrap(role: GateNode["role"]): Promise<FirstBoots> {
+      lab.talos.power.destroyed(hardware(12).key);
+      lab.talos.power.powerOn(hardware(12));
+      resets = 0;
+      const firstBoots = new FirstBoots({
+        withProbe: (work) => work(async () => ({ kind: resets > 0 ? "error" : "closed", reason: "refused" })),
+        newVms: { hasCreated: (name) => name === "node12", proveCreated: async () => vm },
+        vms: { reset: async () => void resets++ },
+        vmOf: () => vm,
+        healthTimeoutSeconds: 60,
+        log: () => {},
+      });
+      const plan = nodes.map((node) => (node.name === "node12" ? { ...node, role } : node));
+      const created = { machines: new Set(["node12"]), configurations: new Set<string>() };
+      const given = await options(plan);
+      await new ClusterTools(given.cluster).use(({ talosctl }) => stageOf(plan[1] ?? assert.fail(), talosctl, 300));
+      await new Arrival({ ...given, created, firstBoots }).beforeBootstrap();
+      assert.match(logged.join("\n"), /node12 is in maintenance mode: it gets its configuration again/);
+      return firstBoots;
+    }
+
+    it("is not reset while it installs the configuration that it got before the bootstrap", async () => {
+      const firstBoots = await waitForBootstrap("worker");
+      await firstBoots.requireIfCreated({ name: "node12", address: address(12) });
+      assert.equal(resets, 0);
+    });
+
+    it("is reset if it hangs, and the bootstrap needs it", async () => {
+      await waitForBootstrap("controlplane");
+      assert.equal(resets, 1);
+    });
   });
 
   it("does not install bare metal on a data disk, from `kept`, or with a bond whose ports it lacks", async () => {
