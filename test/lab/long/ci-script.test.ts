@@ -141,7 +141,7 @@ describe(".ci/run", () => {
     assert.match(output, /failed: npm run website/);
   });
 
-  it("runs the other suites with `all`, repeats their failed and skipped files, and goes on", async () => {
+  it("runs the other suites with `all`, repeats their failed and skipped files, and continues", async () => {
     const report = ["FAILED   website/browser", "3 of 9 files of the other suites were skipped"];
     const suites = `printf '%s\\n' "${report.join('" "')}" "  5 passing" "  1 failing"; exit 1`;
     program("npm", `[ "$3" != test:suites ] || { ${suites}; }; echo "  2 passing (1s)"`);
