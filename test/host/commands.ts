@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, symlinkSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { installedCommand } from "../../cli/init/package/install.ts";
 import { projectFolder, pulumiHome } from "../../setup/places.js";
 
@@ -48,9 +48,13 @@ export const runOrrery: RunOrrery = async ({ args, cwd, env, signal, onOutput })
   return code ?? 130;
 };
 
-/** Variables that select another host, backend, cluster or folder. */
+/** Variables that select another host, backend, cluster or folder, or that change a run. The provider also reads `PM_VE_`. */
 const ofUser =
-  /^(PROXMOX_VE_|PULUMI_(ACCESS|BACKEND|CONFIG|CREDENTIALS|OPTION|STACK)|ORRERY_(PROXMOX|LAB|KUBECONFIG|TALOSCONFIG)|(KUBE|TALOS)CONFIG$|INIT_CWD$|npm_(?!config_)|npm_config_local_prefix$)/;
+  /^((PROXMOX_VE|PM_VE|PULUMI|ORRERY)_|(KUBE|TALOS)CONFIG$|INIT_CWD$|npm_(?!config_)|npm_config_local_prefix$)/;
+
+/** Those of them that only select the source of tools and downloads. */
+const forDownloads =
+  /^(ORRERY_(TOOLS|HELM|GITHUB|(CHART|HELM|IMAGE|KUBECTL)_MIRROR)|PULUMI_(PLUGIN_DOWNLOAD_URL_OVERRIDES|DISABLE_AUTOMATIC_PLUGIN_ACQUISITION|IGNORE_AMBIENT_PLUGINS|SKIP_UPDATE_CHECK))$/;
 
 /** Returns the environment of the commands. Their temporary files, and Pulumi's logs and login, go into the folder. */
 export function isolatedEnvironment(folder: string, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
@@ -58,7 +62,8 @@ export function isolatedEnvironment(folder: string, env: NodeJS.ProcessEnv): Nod
   for (const each of Object.values(own)) mkdirSync(each);
   for (const downloads of ["plugins", "versions"]) {
     mkdirSync(join(pulumiHome(env), downloads), { recursive: true });
-    symlinkSync(join(pulumiHome(env), downloads), join(own.PULUMI_HOME, downloads));
+    symlinkSync(resolve(pulumiHome(env), downloads), join(own.PULUMI_HOME, downloads));
   }
-  return { ...Object.fromEntries(Object.entries(env).filter(([name]) => !ofUser.test(name))), ...own };
+  const kept = Object.entries(env).filter(([name]) => !ofUser.test(name) || forDownloads.test(name));
+  return { ...Object.fromEntries(kept), ...own };
 }

@@ -29,7 +29,10 @@ export async function logIn(url: string, options: Options, env: NodeJS.ProcessEn
   const session = await connect(url, trust, env, dialog);
   const permissions = new Permissions(session.get, session.account);
   if ((await canCreateToken(permissions)) && (await permissions.missing(forCleanup, "/")).length === 0) return session;
-  throw new UsageError(`the test requires the role Administrator, which ${session.account} lacks at ${url}`);
+  // A user with a site often has its token in the environment, and is then not asked for a login.
+  const variables = Object.keys(env).filter((name) => /^PROXMOX_VE_(API_TOKEN|PASSWORD|AUTH_TICKET)/.test(name));
+  const hint = variables.length > 0 ? `; for another login, run: unset ${variables.join(" ")}` : "";
+  throw new UsageError(`the test requires the role Administrator, which ${session.account} lacks at ${url}${hint}`);
 }
 
 /** Returns a client that logs in again. The ticket for a password expires after two hours, and a test can take longer. */

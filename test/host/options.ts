@@ -66,8 +66,8 @@ PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD.
 The test shares nothing with a site on the same host: its user, roles, pool, VMs and boot images have a random ID. The
 images come from the official Image Factory, with that ID as a kernel argument that has no effect.
 
-It removes all of them at the end, also after a failure or Ctrl-C. If it is killed, the next run does that first. Only
-the report stays, and the downloaded tools in ~/.orrery/tools and ~/.pulumi, which all sites share.
+It removes all of them at the end, also after a failure or Ctrl-C. If it is killed, the next run on that host does
+that first. Only the report stays, and the downloads in ~/.orrery/tools, ~/.pulumi and npm's cache.
 
 Options (the test proposes values that fit the host):
 ${lines.join("\n")}

@@ -8,6 +8,7 @@ import { agrees, type Dialog } from "../../cli/command-line/dialog.ts";
 import type { Session } from "../../cli/init/connect.ts";
 import { type IsAnswering, isAnswering } from "../../cli/init/free-addresses.ts";
 import { messageOf } from "../../model/message.ts";
+import { shellWord } from "../../model/shell-word.ts";
 import { projectFolder } from "../../setup/places.js";
 import { isolatedEnvironment, type RunOrrery } from "./commands.ts";
 import { HostObjects } from "./host-objects.ts";
@@ -34,18 +35,30 @@ export async function testHost(options: Options, around: Surroundings): Promise<
   const confirmed = await around.withDialog(async (dialog) => {
     const sessions: Record<string, Session> = {};
     const sessionAt = async (url: string) => (sessions[url] ??= await logIn(url, options, env, dialog));
-    for (const record of leftRecords(env)) await finishCleanup(record, sessionAt, around);
-    if (options["clean-up"]) return undefined;
-    if (!dialog.ask && !options.yes) throw new UsageError("cannot ask for confirmation without a terminal; add --yes");
-    const session = await sessionAt(await chooseEndpoint(options, dialog));
+    const isCleanup = options["clean-up"];
+    if (!isCleanup && !dialog.ask && !options.yes) {
+      throw new UsageError("cannot ask for confirmation without a terminal; add --yes");
+    }
+    const records = leftRecords(env);
+    const endpoint = isCleanup && options.address === undefined ? undefined : await chooseEndpoint(options, dialog);
+    // The login and --insecure are meant for the named host, so another one must not get them.
+    const others = records.filter((record) => endpoint && record.endpoint !== endpoint);
+    for (const record of records) {
+      if (!others.includes(record)) await finishCleanup(record, sessionAt, around);
+      else print(`${unfinished(record)} To finish it, run: ${command} -- ${shellWord(record.endpoint)} --clean-up\n`);
+    }
+    if (isCleanup || !endpoint) {
+      print(`No test has anything left to remove${endpoint ? ` at ${endpoint}` : ""}.\n`);
+      return undefined;
+    }
+    const session = await sessionAt(endpoint);
     const plan = await planTest(session, options, dialog, probe);
     print(`${describePlan(plan, env).join("\n")}\n`);
-    return options.yes || (await agrees(dialog, "Start the test?", "no")) ? { session, plan } : undefined;
+    if (options.yes || (await agrees(dialog, "Start the test?", "no"))) return { session, plan };
+    print("Nothing was created.\n");
+    return undefined;
   });
-  if (!confirmed) {
-    print(options["clean-up"] ? "No test has anything left to remove.\n" : "Nothing was created.\n");
-    return options["clean-up"] ? exitCodes.ok : exitCodes.failed;
-  }
+  if (!confirmed) return options["clean-up"] ? exitCodes.ok : exitCodes.failed;
 
   const stopped = new AbortController();
   const stop = () => {
@@ -112,7 +125,10 @@ async function runSteps(plan: TestPlan, session: Session, report: Report, signal
         return steps[name]();
       });
       if (isPassed) continue;
+      // The bundle and the cleanup can take so long that the user kills the test.
+      report.save();
       if (!signal.aborted) await steps.collectBundle().catch((error) => log(`error: ${messageOf(error)}\n`));
+      report.save();
       break;
     }
   } finally {
@@ -123,12 +139,21 @@ async function runSteps(plan: TestPlan, session: Session, report: Report, signal
 
 async function finishCleanup(record: TestRecord, sessionAt: (url: string) => Promise<Session>, around: Surroundings) {
   const { env, print } = around;
-  print(`The test ${record.id} has not finished its cleanup at ${record.endpoint}.\n`);
-  const session = await sessionAt(record.endpoint).catch((error: unknown) => {
-    print(`If that host no longer exists, delete ${folderOf(record.id, env)}.\n`);
+  print(`${unfinished(record)}\n`);
+  // The token and the state go first, because the host can be gone.
+  removeFiles(record.id, env, true);
+  try {
+    const session = await sessionAt(record.endpoint);
+    await cleanUp(record, new HostObjects(record, () => freshApi(session)), env, print);
+  } catch (error) {
+    const folder = folderOf(record.id, env);
+    if (existsSync(folder)) print(`If that host or its storage no longer exists, delete ${folder}.\n`);
     throw error;
-  });
-  await cleanUp(record, new HostObjects(record, () => freshApi(session)), env, print);
+  }
+}
+
+function unfinished({ id, endpoint }: TestRecord): string {
+  return `The test ${id} has not finished its cleanup at ${endpoint}.`;
 }
 
 /** @throws Error if something can be left */

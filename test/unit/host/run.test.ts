@@ -20,6 +20,13 @@ import { fingerprint } from "../cli/init/fake-host.ts";
 import { password, spareHost, tokenSecret } from "./spare-host.ts";
 
 const passphrase = "Zm9yIHRoZSBzdGF0ZQ";
+const userVariables = {
+  PULUMI_BACKEND_URL: "s3://production",
+  PULUMI_DEFAULT_ORGANIZATION: "production",
+  PM_VE_API_TOKEN: "production",
+  ORRERY_ROLL_BACK_TO: "production",
+  ORRERY_IMAGE_MIRROR: "https://mirror.example.net",
+};
 const probe = async () => false;
 
 describe("the test on a spare host", () => {
@@ -94,7 +101,7 @@ describe("the test on a spare host", () => {
     return testHost(
       { address: host.url, fingerprint: [fingerprint], report: join(home, "report.txt"), ...options },
       {
-        env: { HOME: home, PULUMI_BACKEND_URL: "s3://production", ...login },
+        env: { HOME: home, ...userVariables, ...login },
         withDialog: (work) => work({ tell: print, ask: answers && ask }),
         ...{ print, signals, probe },
         async runOrrery(invocation) {
@@ -142,6 +149,7 @@ describe("the test on a spare host", () => {
   it("refuses a login that could not see the leftovers", async () => {
     host.privileges = host.privileges.filter((name) => name !== "VM.Audit");
     await assert.rejects(run(), /the test requires the role Administrator, which root@pam lacks/);
+    await assert.rejects(run(), /; for another login, run: unset PROXMOX_VE_PASSWORD$/);
   });
 
   const steps = { init: "install", "second init": "init", doctor: "doctor", up: "up", "second up": "upgrade" };
@@ -246,21 +254,62 @@ describe("the test on a spare host", () => {
     assertNothingLeft();
   });
 
-  it("does not clean up after a test that still runs", async () => {
-    const record = { id: "0123abcd", pid: process.ppid, startedMs: Date.now(), endpoint: host.url, vms: [] };
+  /** Returns the folder of an earlier test. */
+  function leaveRecord(changes: object): string {
+    const record = { id: "0123abcd", pid: process.ppid, startedMs: 0, endpoint: host.url, schematic: "0".repeat(64) };
     const folder = join(home, ".orrery/host-tests", record.id);
     mkdirSync(folder, { recursive: true });
-    writeFileSync(
-      join(folder, "record.json"),
-      JSON.stringify({ ...record, schematic: "0".repeat(64), imageStorages: [] }),
-    );
+    writeFileSync(join(folder, "record.json"), JSON.stringify({ ...record, vms: [], imageStorages: [], ...changes }));
+    return folder;
+  }
+
+  it("does not clean up after a test that still runs", async () => {
+    leaveRecord({ startedMs: Date.now() });
     await assert.rejects(run(), /another test is running as process/);
+  });
+
+  it("does not send the login to the host of a killed test if the user names another one", async () => {
+    const other = await spareHost();
+    try {
+      other.state.pools.push("orrery-test-0123abcd");
+      leaveRecord({ endpoint: other.url });
+      assert.equal(await run(), 0, screen);
+      assert.ok(screen.includes(`To finish it, run: npm run test:host -- ${other.url} --clean-up\n`), screen);
+      assert.equal(other.state.pools.length, 2);
+      assert.equal(await run({ address: undefined, "clean-up": true }), 0);
+      assert.deepEqual(other.state.pools, ["orrery"]);
+      assertNothingLeft();
+    } finally {
+      other.close();
+    }
+  });
+
+  for (const [what, failing] of Object.entries({ login: /^GET \/version/, storage: /\/storage\/gone/ })) {
+    it(`deletes the state of a killed test, and says how to forget it, if the ${what} fails`, async () => {
+      const folder = leaveRecord({ imageStorages: [{ host: "pve", storage: "gone" }] });
+      mkdirSync(join(home, ".orrery/sites/orrery-test-0123abcd-1234"), { recursive: true });
+      host.failing = failing;
+      await assert.rejects(run(), /got timeout/);
+      assert.ok(screen.endsWith(`no longer exists, delete ${folder}.\n`), screen);
+      assert.deepEqual(files(), [".orrery/host-tests"]);
+    });
+  }
+
+  it("saves the output of a failed step before it collects the bundle", async () => {
+    let saved = "";
+    after = (command) => {
+      if (command === "support") saved = report();
+      return Number(command === "up");
+    };
+    await run();
+    assert.match(saved, /^error: orrery up has failed/m);
   });
 
   it("keeps the login and the user's backend from the commands, and all secrets from the report", async () => {
     const secrets = [password, tokenSecret, passphrase];
     after = (command, { env, onOutput }) => {
       assert.doesNotMatch(JSON.stringify(env), /horse|production/);
+      assert.equal(env.ORRERY_IMAGE_MIRROR, userVariables.ORRERY_IMAGE_MIRROR);
       // A secret can arrive in two parts.
       const parts = secrets.flatMap((secret) => [`saw ${secret.slice(0, 5)}`, `${secret.slice(5)}\n`]);
       if (command === "up") for (const part of parts) onOutput(part, "stderr");
