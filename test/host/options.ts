@@ -23,7 +23,7 @@ const options = {
       const description = initOptions[name].description.replace(/ \(default: .*/, "");
       return [name, { ...initOptions[name], description }];
     }),
-  ) as Pick<typeof initOptions, (typeof asked)[number]>),
+  ) as Record<(typeof asked)[number], { type: "string"; value: string; description: string }>),
   report: { type: "string", value: "file", description: "new file for the report (default: in the clone's .orrery)" },
   "clean-up": { type: "boolean", description: "only remove what a killed test has left" },
   yes: { type: "boolean", short: "y", description: "use the proposed values, and start without asking" },
