@@ -36,7 +36,7 @@ export type Options = Partial<Call<typeof options>["options"]> & { address?: str
 export function parseOptions(args: string[]): Options | undefined {
   let parsed: { values: Options; positionals: string[] };
   try {
-    parsed = parseArgs({ args, options, allowPositionals: true });
+    parsed = parseArgs({ args, options, allowPositionals: true }) as typeof parsed;
   } catch (error) {
     throw new UsageError(`${messageOf(error).replace(/\. To specify.*/s, "")}; see ${command} -- --help`);
   }
