@@ -118,7 +118,7 @@ export const guardGroups = {
     "ha-rules": warns(atStep, "changing or deleting an HA rule that an administrator has added a guest to"),
     "record-replacement": ends(atStep, "`--replace` for the deletion guard, the firewall or the SDN"),
     "object-replacement": warns(atStep, "`--replace` for a namespace, a delivered add-on or a downstream cluster"),
-    "network-replacement": warns(atStep, "`--replace` for a part of your own network plugin"),
+    "network-replacement": warns(atStep, "`--replace` for a part of a custom network plugin"),
     "router-replacement": warns(atStep, "`--replace` for a router whose stored script also deletes other lines"),
     "vm-changes": warns(atStep, "a VM change that would fail or detach a disk"),
     "node-configuration": warns(atStep, "a machine configuration that cannot work on its node"),

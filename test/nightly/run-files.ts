@@ -49,7 +49,7 @@ function runFile(name: string, run: Run, options: Options): Omit<Totals, "skippe
   // A title only has to match in one of the files.
   const isUnmatched = options.args.length > 0 && /^ +0 passing\b/m.test(output);
   const failing = Math.max(count("failing"), (status !== 0 || passing === 0) && !isUnmatched ? 1 : 0);
-  const details = [`${passing} tests passed`, pending > 0 ? `${pending} skipped` : [], error?.message ?? []].flat();
+  const details = [`tests passed: ${passing}`, pending > 0 ? `skipped: ${pending}` : [], error?.message ?? []].flat();
   const seconds = Math.round((Date.now() - start) / 1000);
   options.print(`${failing > 0 ? "FAILED " : "passed "}  ${name}: ${details.join(", ")} (${seconds}s)`);
   // The bar keeps .ci/run from counting the file's own summary.

@@ -34,13 +34,13 @@ describe("the other suites on this machine", () => {
     ]);
     assert.deepEqual(totals, { passing: 3, failing: 4, skippedFiles: 0 });
     assert.deepEqual(lines, [
-      "FAILED   a: 1 tests passed",
+      "FAILED   a: tests passed: 1",
       "|   1 passing\n|   2 failing",
-      "FAILED   b: 0 tests passed",
+      "FAILED   b: tests passed: 0",
       "| crashed",
-      "FAILED   c: 0 tests passed",
+      "FAILED   c: tests passed: 0",
       "| nothing",
-      "passed   d: 2 tests passed",
+      "passed   d: tests passed: 2",
     ]);
   });
 
@@ -53,7 +53,7 @@ describe("the other suites on this machine", () => {
     assert.deepEqual(lines, [
       "skipped  proxmox/b: run it by hand, because it needs Proxmox VE hosts",
       "skipped  services/a: needs no-bao, no-dex",
-      "passed   c: 2 tests passed",
+      "passed   c: tests passed: 2",
     ]);
   });
 

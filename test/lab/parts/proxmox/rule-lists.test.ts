@@ -71,7 +71,7 @@ describe("Orrery's rules among those of an administrator", () => {
     assert.equal(await updateProblem(list, []), undefined);
   });
 
-  it("are all that a VM loses, because its list is no group", async () => {
+  it("are all that a VM loses, because its list is not a group", async () => {
     const api = {
       call: async (_: string, path: string) => (path.endsWith("/rules") ? [{ ...office, enable: 1 }] : []),
     };

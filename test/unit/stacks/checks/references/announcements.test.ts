@@ -48,8 +48,8 @@ describe("the guard of used objects, for announcements", () => {
     ["BGP in place of ARP", arp, bgp, [broker], "warns about"],
     ["ARP in place of BGP", bgp, arp, [broker], "warns about"],
     ["BGP alone for a Service that only accepts ARP", both, bgp, [ofClass("io.cilium/l2-announcer")], "refuses"],
-    ["an own policy that selects the Service", arp, ownPolicy("home"), [broker], "allows"],
-    ["an own policy that no longer selects it", ownPolicy("home"), ownPolicy("shop"), [broker], "refuses"],
+    ["a custom policy that selects the Service", arp, ownPolicy("home"), [broker], "allows"],
+    ["a custom policy that no longer selects it", ownPolicy("home"), ownPolicy("shop"), [broker], "refuses"],
     ["another tool's policy while the feature is off", arp, off, [broker, policy("home")], "refuses"],
     [
       "removing a policy that had no effect",

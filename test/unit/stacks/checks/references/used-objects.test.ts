@@ -215,7 +215,7 @@ describe("the guard of used objects", () => {
 
     const chart = (version: string) => ({ chart: { repository: "https://charts.example.net", name: "blog", version } });
 
-    it("only warns about the objects of an own chart with another version or other templates", async () => {
+    it("only warns about the objects of a custom chart with another version or other templates", async () => {
       const user = route({}, undefined, ofRelease("blog"));
       const plan = (addons: object, version: string, hash?: string) => {
         const each = planOf({ ...addons, blog: chart(version) });
@@ -447,7 +447,7 @@ describe("the guard of used objects", () => {
       assert.equal((await judge(before, after, [scaler("Resource")])).refusal, "");
     });
 
-    it("accepts an override for an own add-on that is gone", async () => {
+    it("accepts an override for a custom add-on that is gone", async () => {
       const after = planOf({}, undefined, { allowDataLoss: ["shop/networkattachmentdefinition/iot"] });
       assert.equal((await judge(planOf(attachment), after, [attached("iot")])).refusal, "");
     });
