@@ -94,7 +94,11 @@ describe("knowledge about the state", () => {
     );
 
   it("has one place for each subject", () => {
-    assert.deepEqual(filesWith(/"stack", "(import|export)"/), ["cli/engine/engine.ts"]);
+    // The first only uses a temporary backend, and never one of the user.
+    assert.deepEqual(filesWith(/"stack", "(import|export)"/).sort(), [
+      "cli/backend/any-salt.ts",
+      "cli/engine/engine.ts",
+    ]);
     assert.deepEqual(filesWith(/\b__inputs\b/), ["catalogue/delivery/stored-inputs.ts"]);
     assert.deepEqual(filesWith(/\b__(meta|internal|pulumi_\w+)\b/), ["cli/state/private-fields.ts"]);
     assert.deepEqual(filesWith(/"(pulumi|orrery|proxmoxve|talos|command|kubernetes):[\w./-]+:[A-Z]\w+"/), [

@@ -7,7 +7,8 @@ import { check } from "../../plan/images/site.ts";
 function warningsOf(changes: Record<string, unknown>): string {
   const deployed = deployedIn({});
   const { plan } = check(changes, {}, deployed);
-  return clusterWarnings("x", plan, { guests: [], deployed, unfinished: [], heldBecause: "held" } as never).join("\n");
+  const found = { published: plan.shared, guests: [], deployed, unfinished: [], heldBecause: "held" };
+  return clusterWarnings("x", plan, found as never).join("\n");
 }
 
 describe("warnings about likely typos", () => {

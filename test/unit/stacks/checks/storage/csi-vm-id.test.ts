@@ -11,7 +11,8 @@ describe("the VM ID of the volumes of proxmox-csi", () => {
   function verdict(changes: Record<string, unknown>, deployed = deployedIn({})): string {
     const { problems, plan } = check(changes, {}, deployed);
     const guests = [{ kind: "VM", vmId: 9999, name: "template", host: "pve" }];
-    const warnings = clusterWarnings("x", plan, { guests, deployed, unfinished: [], heldBecause: "held" } as never);
+    const found = { published: plan.shared, guests, deployed, unfinished: [], heldBecause: "held" };
+    const warnings = clusterWarnings("x", plan, found as never);
     const count = (texts: string[]) => texts.filter((text) => text.includes("can delete all volumes")).length;
     return "refuses".repeat(count(problems)) + "warns".repeat(count(warnings));
   }
