@@ -105,7 +105,7 @@ describe("a deployed cluster in the lab", () => {
     assert.match(luna.changes[0]?.effect ?? "", /kubelet/);
     const alone = await site.succeed("preview luna --only");
     assert.deepEqual(alone.luna?.changes, []);
-    assert.match(alone.luna?.warnings.join("\n") ?? "", /not published \(kubernetes 1\.31\.4 -> 1\.32\.10\)/);
+    assert.match(alone.luna?.warnings.join("\n") ?? "", /not published \(Kubernetes 1\.31\.4 -> 1\.32\.10\)/);
     site.edit("shared", edit("1.31.4"));
   });
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { newestDefaults } from "../../../config/defaults.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { assumedDefaults, changesOf, events, importOf } from "../support/import.ts";
@@ -55,6 +56,8 @@ describe("import of a cluster whose state is lost", () => {
     assert.deepEqual(events(site, mark), []);
     assert.equal(site.read("Pulumi.luna.yaml"), file);
 
+    // The assumed defaults have another snapshot job, so follow the warning.
+    site.edit("shared", ({ releases }) => Object.assign(releases.stable, { defaults: newestDefaults }));
     const { shared, luna } = await site.succeed("preview luna");
     assert.deepEqual(changesOf(shared), []);
     const ofAddons = /^(update Release|create Secret) /;
@@ -79,7 +82,7 @@ describe("import of a cluster whose state is lost", () => {
     rmSync(join(site.folder, ".orrery/lab/state/.pulumi/stacks/orrery/luna.json"));
     site.changeWorld(({ parts }) => delete parts.talos?.machines["vm/102011"]?.etcd);
     const mark = site.mark();
-    assert.match((await importOf(site, "luna")).warnings[1], /^Kubernetes does not answer/);
+    assert.match((await importOf(site, "luna")).warnings[0], /^Kubernetes does not answer/);
     const { stacks } = await site.run("up luna --only");
     assert.equal(stacks[0]?.failure?.during, "deploying");
     assert.doesNotMatch(events(site, mark).join("\n"), /etcd\.bootstrap|node\.(configure|reboot|reset)/);
