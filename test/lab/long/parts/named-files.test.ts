@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectFolder } from "../../../../setup/places.js";
+import { suiteFiles } from "../../../nightly/plan.ts";
 
 describe("a file of a real suite that skips all its tests", () => {
   const files = {
@@ -49,8 +50,10 @@ describe("a file of a real suite that skips all its tests", () => {
 
   it("is checked by each script that starts Mocha directly", () => {
     const { scripts } = JSON.parse(readFileSync(join(projectFolder, "package.json"), "utf8"));
-    for (const name of ["install", "netboot", "packets", "pulumi", "services"]) {
+    for (const name of ["install", "netboot", "packets", "pulumi"]) {
       assert.ok(scripts[`test:${name}`].includes(`--require ${plugin} --fail-zero`), name);
     }
+    const [{ commands }] = suiteFiles(projectFolder).find(({ name }) => name === "services/login").runs;
+    assert.ok(commands[0].includes(`--require ${plugin} --fail-zero`), "services");
   });
 });
