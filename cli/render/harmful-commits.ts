@@ -2,6 +2,7 @@ import { exampleKey } from "../../catalogue/addons/talos-backup/backup-store.ts"
 import { fixedSettingProblems } from "../../catalogue/plan/fixed-settings.ts";
 import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import { misnamedProblems } from "../../components/downstream-clusters/misnamed-control-planes.ts";
+import { compositionValues } from "../../components/downstream-clusters/new-machines.ts";
 import { uncheckedDeletionProblems } from "../../components/downstream-clusters/rollout-strategy.ts";
 import { schematicId, schematicOf } from "../../components/talos-image/schematic.ts";
 import { stackFileCommand } from "../../config/command-name.ts";
@@ -89,9 +90,18 @@ export function renderedCharts(files: Files): VersionOf {
 function bringsRelease({ release, releaseName }: ClusterPlan["facts"], before: Files, after: Files): boolean {
   // Names of images contain the beginning of the schematic.
   const marks = [release.talos, release.kubernetes, schematicId(schematicOf(release)).slice(0, 12)];
-  const hasRelease = (text = ""): boolean =>
-    marks.every((mark) => text.includes(mark)) || text.includes(`\n  release: ${releaseName}\n`);
+  const hasVersions = (text: string): boolean => marks.every((mark) => text.includes(mark));
+  // A `TenantCluster` only names its release. The composition has the versions, next to those of other releases.
+  const isComposed = (files: Files): boolean =>
+    Object.values(files)
+      .flatMap(objectsIn)
+      .flatMap((object) => compositionValues(object).releases[releaseName] ?? [])
+      .every((versions) => hasVersions(JSON.stringify(versions)));
+  const hasRelease = (files: Files, path: string): boolean => {
+    const text = files[path] ?? "";
+    return hasVersions(text) || (text.includes(`\n  release: ${releaseName}\n`) && isComposed(files));
+  };
   return Object.keys(before).some(
-    (path) => /\/downstream\/[^/]+\.yaml$/.test(path) && hasRelease(after[path]) && !hasRelease(before[path]),
+    (path) => /\/downstream\/[^/]+\.yaml$/.test(path) && hasRelease(after, path) && !hasRelease(before, path),
   );
 }

@@ -554,6 +554,29 @@ describe("fleet render", () => {
     });
   }
 
+  for (const release of ["stable", "next"]) {
+    it(`pauses at canaries for a TenantCluster with the release ${release}, while next already has the new versions`, () => {
+      const stack = parse(forUpgrades(readFileSync(join(fleet, "Pulumi.sol.yaml"), "utf8")));
+      const cluster = stack.config["orrery:cluster"];
+      Object.assign(cluster, { addons: { ...cluster.addons, crossplane: true }, rollout: { canaries: ["solcp01"] } });
+      const media = { ...cluster.downstream.clusters.media, writeAs: "tenant-cluster", controlPlanes: 3, release };
+      Object.assign(cluster.downstream, { delivery: "git", clusters: { media } });
+      writeFileSync(join(folder, "Pulumi.sol.yaml"), stringify(stack));
+      const shared = parse(forUpgrades(readFileSync(join(fleet, "Pulumi.shared.yaml"), "utf8")));
+      const { releases } = shared.config["orrery:shared"];
+      releases.next = structuredClone({ ...releases.stable, talos: "v1.14.1" });
+      const withStable = (talos: string) => {
+        releases.stable.talos = talos;
+        writeFileSync(join(folder, "Pulumi.shared.yaml"), stringify(shared));
+        return renderStack({ verb: "render", stack: "sol", to: repository, json: false }, folder).changed;
+      };
+      withStable("v1.14.0");
+      const upgrade = () => withStable("v1.14.1");
+      if (release === "next") assert.notDeepEqual(upgrade(), []);
+      else assert.throws(upgrade, /rollout.canaries.*would upgrade downstream clusters/s);
+    });
+  }
+
   it("keeps the digests of downstream clusters' installers", () => {
     cpSync(join(fleet, "Pulumi.sol.yaml"), join(folder, "Pulumi.sol.yaml"));
     const file = join(folder, "Pulumi.sol.yaml");
