@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { downstreamData } from "../../../catalogue/plan/lost-volumes.ts";
 import { noSnapshot } from "../../../cli/backup/commands.ts";
 import { backendVerdict, clusterStep, keysVerdict } from "../../../cli/recover/decide.ts";
@@ -57,10 +59,14 @@ describe("the decisions of recover", () => {
       },
     ),
   );
-  // Without the cluster's secrets, no backup can be read.
-  testGuard("recover-backups", /cannot choose the backups of volume shop\/db/, (isHarmful) => {
+  testGuard("recover-backups", /cannot choose the backups of volume shop\/db: .*AccessDenied/, async (isHarmful) => {
+    const server = createServer((_, reply) => reply.writeHead(403).end("<Error><Code>AccessDenied</Code></Error>"));
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const endpoint = `http://127.0.0.1:${server.address().port}`;
+    const access = { endpoint, bucket: "backups", region: "us-east-1", accessKeyId: "id", secretAccessKey: "key" };
     const items = [{ kind: "volume", namespace: "shop", name: "db", startEmpty: !isHarmful }];
-    return withBackups({ journal: { etcd: noSnapshot }, items, downstream: [] }, clusterStateWith(), {});
+    const before = { journal: { etcd: noSnapshot }, items, downstream: [] };
+    return withBackups(before, clusterStateWith(), { access }).finally(() => server.close());
   });
 
   const fitOf = (clusterState: object, settings: object, nodes = []) =>
