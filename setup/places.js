@@ -30,9 +30,6 @@ export const exampleFolder = path.join(projectFolder, "examples", "fleet");
 /** Folder with stack files for an EVPN network and FRR on the nodes, which tests use. */
 export const frrFolder = path.join(projectFolder, "examples", "frr");
 
-/** Example with downstream clusters. It has the last Talos version whose configurations the provider generates. */
-export const platformFolder = path.join(projectFolder, "examples", "platform");
-
 /**
  * Returns the folder for tools that several projects share: `ORRERY_TOOLS`, or `~/.orrery/tools`.
  * @param {NodeJS.ProcessEnv} env

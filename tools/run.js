@@ -1,12 +1,12 @@
 #!/usr/bin/env node
 import { inTests } from "../setup/in-tests.js";
-import { exampleFolder, frrFolder, platformFolder, projectFolder } from "../setup/places.js";
+import { exampleFolder, projectFolder } from "../setup/places.js";
 /**
  * `node tools/run.js <file> [arguments]`: installs missing tools, then runs a file of this project with the supported
  * Node.js. Without a file, it only installs.
  */
 import { fleetEntry, launch } from "./launch.js";
-import { basicTools, helmForTests, installTestTools, needsOf } from "./test-tools.js";
+import { basicTools, helmForTests, installTestTools, needsOf, olderTalosFolders } from "./test-tools.js";
 
 const [file = fleetEntry, ...args] = process.argv.length > 2 ? process.argv.slice(2) : [fleetEntry, "setup"];
 // The workflows that `init` generates in a clone call the command by this name.
@@ -29,7 +29,7 @@ if (entry === fleetEntry) {
   // Tests and benchmarks use the examples, in addition to the user's stack files.
   const folders = [projectFolder];
   if (isMocha || isShortTest || entry.startsWith("test/")) folders.push(exampleFolder);
-  if (needsOlder) folders.push(frrFolder, platformFolder);
+  if (needsOlder) folders.push(...olderTalosFolders);
   await launch(entry, args, folders, forLab, {
     ...(isMocha ? { [inTests]: "1" } : {}),
     ...(isMocha || isOnTalos ? { ORRERY_HELM: helmForTests(needs) } : {}),

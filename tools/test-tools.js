@@ -8,7 +8,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { refuseInTests } from "../setup/in-tests.js";
-import { projectFolder, toolsFolder } from "../setup/places.js";
+import { frrFolder, projectFolder, toolsFolder } from "../setup/places.js";
 import { requiredVersions } from "../setup/talosctl.js";
 import { installChromium } from "./chromium.js";
 
@@ -30,6 +30,9 @@ const environments = {
 const otherTests = ["lab/long", "netboot", "packets", "proxmox", "pulumi", "real", "services", "talos"].map(
   (name) => `test/${name}`,
 );
+
+/** Stack files with the older Talos versions whose `talosctl` those tests get. Without it, the lab uses another version. */
+export const olderTalosFolders = [frrFolder, path.join(projectFolder, "test", "lab", "cases", "ha")];
 
 /** Files and folders with the tests that need a tool which `npm start` does not install. */
 const users = {

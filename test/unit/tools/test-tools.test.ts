@@ -12,9 +12,17 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { exampleFolder, pinnedPulumi, projectFolder } from "../../../setup/places.js";
-import { planTalosctl } from "../../../setup/talosctl.js";
-import { basicTools, needsOf } from "../../../tools/test-tools.js";
+import { exampleFolder, pinnedPulumi, projectFolder, toolModule } from "../../../setup/places.js";
+import { planTalosctl, requiredVersions } from "../../../setup/talosctl.js";
+import { basicTools, needsOf, olderTalosFolders } from "../../../tools/test-tools.js";
+
+describe("the talosctl of the long tests", () => {
+  it("includes Talos 1.13, the last version whose configurations the provider generates, and can be built", () => {
+    const versions = requiredVersions(olderTalosFolders);
+    assert.deepEqual(versions, ["v1.11.5", "v1.13.9"]);
+    for (const version of versions) assert.ok(existsSync(toolModule(`talosctl-${version}`)), version);
+  });
+});
 
 describe("tools while tests run", () => {
   let home: string;
