@@ -121,6 +121,10 @@ function predecessorProblems(clusters: Record<string, ClusterConfig>): Problem[]
       const unused = { path: "soak", value: soak, message: "has no effect without after" };
       return locate([{ ...unused, hint: "set after, or remove it" }], stackFileName(stack), clusterKey);
     }
+    if (after === stack) {
+      const own = { path: "after", value: after, message: "a cluster cannot wait for itself" };
+      return locate([{ ...own, hint: "name another cluster, or remove it" }], stackFileName(stack), clusterKey);
+    }
     const others = Object.keys(clusters).filter((name) => name !== stack);
     const problems = unknownName("after", after, "cluster", others);
     const waiting = [stack];

@@ -369,6 +369,13 @@ describe("stack files", () => {
     assert.deepEqual(refused(), []);
   });
 
+  it("rejects a cluster that waits for itself", () => {
+    write("Pulumi.luna.yaml", `${good}    after: luna\n`);
+    assert.deepEqual(refused(), [
+      'Pulumi.luna.yaml: orrery:cluster.after: a cluster cannot wait for itself (found "luna"; name another cluster, or remove it)',
+    ]);
+  });
+
   it("rejects clusters that wait for each other", () => {
     write("Pulumi.luna.yaml", `${good}    after: terra\n`);
     write("Pulumi.terra.yaml", { config: { "orrery:cluster": { id: 103, release: "stable", after: "luna" } } });
