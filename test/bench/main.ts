@@ -20,7 +20,7 @@ import { measureStatus, type StatusCosts } from "./status.ts";
 import { measureUpgrade } from "./upgrade.ts";
 import { measureValidate } from "./validate.ts";
 
-const help = `Measures the packed package in sites in the lab. Takes 40 to 60 minutes on two cores.
+const help = `Measures the packed package in sites in the lab. Takes 30 to 60 minutes on two cores.
 
 Usage
   npm run bench [-- options]
