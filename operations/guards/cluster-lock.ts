@@ -55,9 +55,12 @@ export class ClusterLock {
   hold(): Promise<void> {
     return this.inTurn(async () => {
       if (Date.now() - this.renewedMs < certainMs) return;
+      // Others can read the lease before the response to its write arrives.
+      running.add(this.identity);
       try {
         await this.withLeases((leases) => this.take(leases));
       } catch (error) {
+        if (!this.renewal) running.delete(this.identity);
         if (error instanceof LockedError) throw error;
         throwIfStopped();
         const { cluster, progress } = this.options;
@@ -98,7 +101,6 @@ export class ClusterLock {
       isTaken = await (lease ? leases.change(name, own, lease) : leases.create(name, own));
       if (isTaken) this.renewedMs = startedMs;
     }
-    running.add(this.identity);
     this.renewal ??= setInterval(() => void this.renew(), renewalMs).unref();
     stopSignal()?.addEventListener("abort", () => this.stopRenewing(), { once: true });
   }

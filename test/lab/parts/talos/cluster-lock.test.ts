@@ -51,6 +51,25 @@ describe("the lock of a cluster", () => {
     }
   });
 
+  it("is refused in the same process while the holder still waits for the response to its write", async () => {
+    let second: unknown;
+    const happens = async () => {
+      second = await lockOf("reboot").hold().catch(String);
+    };
+    rig.lab.world.faults.add({ provider: "kubectl", argument: "create", kind: "meanwhile", times: 1, happens });
+    await lockOf("up").hold();
+    assert.match(String(second), /another run is changing the nodes of cluster luna \(up on /);
+    assert.match(holder(), /^up on /);
+  });
+
+  it("is taken in the same process from a run that has lost the response to its write", async () => {
+    rig.lab.world.faults.add({ provider: "kubectl", argument: "create", kind: "lost", times: 1 });
+    await lockOf("up").hold();
+    assert.match(holder(), /^up on /);
+    await lockOf("reboot").hold();
+    assert.match(holder(), /^reboot on /);
+  });
+
   it("is refused while another machine renews it, even when its clock is behind", async () => {
     const time = new Date(Date.now() - 300_000).toISOString();
     renewElsewhere(time);
