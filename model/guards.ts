@@ -66,6 +66,9 @@ export const guardGroups = {
     state: ends(strict, "a state that does not match the running cluster"),
     conditions: inWholeUpdates(ends(atStep, "a change that a [condition](#cluster-conditions) forbids")),
     "unfinished-keys": inWholeUpdates(ends(strict, "running `up` while `recover --new-keys` is deleting the cluster")),
+    "open-decisions": inWholeUpdates(
+      warns(strict, "a risk that the stack file neither [fixes nor accepts](#open-decisions)"),
+    ),
     rehearsal: inWholeUpdates(fails(strict, "add-ons that would affect production during a rehearsal")),
     canaries: inWholeUpdates(fails(strict, "rolling a control plane node back to an earlier minor version")),
     hosts: inWholeUpdates(fails(strict, "a new VM on a host that is not available")),

@@ -69,6 +69,8 @@ export interface Purpose {
   importing?: { controlPlane?: string };
   /** @default the run is not part of a recovery */
   recovery?: RecoveryRun;
+  /** Whether the run repairs a cluster, and so does not wait for open decisions. @default only in a recovery */
+  isRepair?: boolean;
   /** Checks of charts from a preview of the same command. @default each chart is fully checked */
   chartChecks?: CheckMemory;
 }

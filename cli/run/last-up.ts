@@ -20,6 +20,7 @@ import type { Wait } from "../../operations/downstream/control-plane-waits.ts";
 import { waitsIn } from "../../operations/downstream/rollout-steps.ts";
 import { savedKeys } from "../../operations/downstream/saved-keys.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { checkCluster } from "../../stacks/plan/plan.ts";
 import { clusterFiles, hasClusterFiles } from "../cluster-state/cluster-files.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { usesEsc } from "../engine/stack-secrets.ts";
@@ -127,7 +128,15 @@ async function lacksKeys({ opened, state }: EngineStack): Promise<boolean> {
 
 export async function recordUp(run: StackRun, stack: EngineStack): Promise<void> {
   if (!run.fleet.options.skipUpToDate) return;
-  await stack.setTag(tag, `${today()} ${await fingerprintOf(run, await stack.state.read())}`);
+  const state = await stack.state.read();
+  if (leavesDecisions(run, stack, state)) return;
+  await stack.setTag(tag, `${today()} ${await fingerprintOf(run, state)}`);
+}
+
+/** A repair succeeds with open decisions, so the next run must not be skipped. */
+function leavesDecisions({ plan, fleet }: StackRun, { name, purpose }: EngineStack, state: ExportedState): boolean {
+  if (!plan || !(purpose.isRepair || purpose.recovery)) return false;
+  return checkCluster(name, fleet.selection.files, { deployed: deployedOf(state) }).plan?.decisions !== undefined;
 }
 
 /** Removes the record before an `up` with changes, because it can be interrupted. */

@@ -53,6 +53,7 @@ export async function replaceNode(run: StackRun, node: string): Promise<void> {
   await repairState(run, stack);
   requireSameGroups(stack, run.fleet.selection.files.shared.proxmox);
   await prepareProgram(run, stack);
+  stack.purpose.isRepair = true;
   await leaveToGit(run, stack);
 
   if (run.plan) {

@@ -7,10 +7,11 @@ import type { SharedFacts } from "../../model/facts.ts";
 import type { GuardName } from "../../model/guards.ts";
 import type { Confirmed, Located } from "../../model/observed.ts";
 import { onlineNodes } from "../../model/offline.ts";
-import { allowed, refusedIf, type Verdict } from "../../model/verdict.ts";
+import { allowed, refused, refusedIf, type Verdict } from "../../model/verdict.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
 import { liveFacts } from "../../operations/guards/live-facts.ts";
 import { PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
+import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { unprovenProblem } from "../../operations/observed/owned-vms.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
@@ -30,6 +31,7 @@ import { checkJoiningControlPlanes } from "../checks/nodes/joining-control-plane
 import { offlineProblem } from "../checks/nodes/offline-nodes.ts";
 import { checkRunningNodes } from "../checks/nodes/running-nodes.ts";
 import { unsignedUpgradeProblems } from "../checks/nodes/secure-boot.ts";
+import { decisionsProblem } from "../checks/open-decisions.ts";
 import { stateVerdict } from "../checks/outdated-state.ts";
 import { unfitHostProblem } from "../checks/proxmox/host-requirements.ts";
 import { droppedVmWarnings, unseenVmProblem } from "../checks/proxmox/stale-endpoint-refresh.ts";
@@ -77,6 +79,7 @@ type PlanGuard = (context: CheckContext, releases: ReleaseGuard) => Verdict | Pr
 const planGuards = {
   state: ({ plan, deployed, guests }) => stateVerdict(plan, deployed, guests),
   conditions: ({ run, plan, canaries, deployed }) => run.conditions.check({ ...plan, canaries }, deployed),
+  "open-decisions": checkDecisions,
   rehearsal: ({ plan }) => refusedIf(rehearsalProblem(plan)),
   canaries: ({ deployed, plan, canaries }) => refusedIf(returnProblem(deployed, plan.facts, canaries)),
   hosts: (context) => refusedIf(placementProblem(context)),
@@ -162,6 +165,16 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
   return (
     postponed && ((hasOwnResources) => verdicts.ask("chart-changes", () => postponed(hasOwnResources)).then(conclude))
   );
+}
+
+/** A preview lists the decisions next to its usual result, and a repair does not wait for them. */
+function checkDecisions({ stack, plan, run, isPreview, warn }: CheckContext): Verdict {
+  const problem = decisionsProblem(stack, plan);
+  if (!problem) return allowed;
+  if (run.isRepair) warn(problem);
+  else if (isPreview) verdictLog()({ ...refused(problem), guard: "open-decisions" });
+  else return refused(problem);
+  return allowed;
 }
 
 function placementProblem({ run, plan, deployed }: CheckContext): string | undefined {

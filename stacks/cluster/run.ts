@@ -119,6 +119,7 @@ function purposeOf(options: ProgramOptions): ClusterPurpose {
     emptiedNode,
     importing,
     recovery,
+    isRepair: options.isRepair || recovery !== undefined,
     chartChecks,
     own,
     signal,

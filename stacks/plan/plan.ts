@@ -1,14 +1,13 @@
 /** Plans a cluster stack: everything that is known before the first resource is registered. */
 
 import { relative } from "node:path";
-import { type AddonPlan, machineRequirements } from "../../catalogue/plan/addon-plan.ts";
+import { machineRequirements } from "../../catalogue/plan/addon-plan.ts";
 import { aboutSettingsOf } from "../../config/hint-context.ts";
 import {
   type ClusterConfig,
   checkStackFiles,
   clusterKey,
   locate,
-  type SharedConfig,
   type StackFiles,
   stackFileName,
   unknownName,
@@ -19,16 +18,15 @@ import { checkConfigurations } from "../../machines/config/checks/index.ts";
 import { repeatedSettings } from "../../machines/config/repeated-settings.ts";
 import type { PatchContext } from "../../machines/config/types.ts";
 import { withSourcePositions } from "../../machines/tools/source-positions.ts";
-import type { ClusterFacts } from "../../model/facts.ts";
 import type { GuardName } from "../../model/guards.ts";
-import type { DataBackups } from "../../operations/backup/data/record.ts";
 import { downstreamMachineProblems } from "../checks/downstream/new-machines.ts";
 import { hazardsOf, splitHazards } from "../checks/hazards.ts";
+import { openDecisions } from "../checks/open-decisions.ts";
 import { withPing } from "./backups/ping.ts";
 import { planFacts } from "./cluster-facts.ts";
+import type { ClusterPlan } from "./cluster-plan.ts";
 import { credentialProblems } from "./credentials.ts";
 import { checkedLookups, deadlockProblems, localNameProblems } from "./dns/name-problems.ts";
-import type { Downstream } from "./downstream/downstream.ts";
 import { type Draft, draftOf, type Existing } from "./draft.ts";
 import { planNodeImages } from "./images/node-images.ts";
 import { planMachines } from "./machines.ts";
@@ -38,26 +36,7 @@ import { routerAsnProblems } from "./network/router-asn.ts";
 import { completeAddons, planManagedClusters, planPlatform } from "./platform.ts";
 import type { Site } from "./site.ts";
 
-export type { Existing };
-
-export interface ClusterPlan {
-  facts: ClusterFacts;
-  /** In the order of their installation. */
-  addons: AddonPlan[];
-  downstream?: Downstream;
-  /** @default only etcd can have backups */
-  backups?: DataBackups;
-  config: ClusterConfig;
-  shared: SharedConfig;
-  /** Warnings about the patches of the nodes. @default none */
-  patchWarnings?: string[];
-  /** Warnings about the extensions of the nodes. @default none */
-  imageWarnings?: string[];
-  /** Warnings about names that cannot be resolved. For a cluster that is known to be new, they are problems. @default none */
-  nameWarnings?: string[];
-  /** Harmful settings that the cluster already has, or whose state is unknown. @default none */
-  tolerated?: Problem[];
-}
+export type { ClusterPlan, Existing };
 
 /**
  * Plans a cluster stack.
@@ -175,9 +154,12 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const nameWarnings = checkNames(draft, plan);
   const tolerated = checkHazards(draft, plan);
 
+  const complete = { ...plan, ...(backups && { backups }) };
+  const decisions = openDecisions(complete, draft.known);
+
   const reported = withoutRangeEffects(draft.problems, machines.addressProblems, config);
   return {
-    plan: { ...plan, ...withoutEmpty({ nameWarnings }), ...(backups && { backups }), ...withoutEmpty({ tolerated }) },
+    plan: { ...complete, ...withoutEmpty({ nameWarnings, tolerated, decisions }) },
     problems: locate(reported, file, clusterKey),
     refusedBy: reported.map((problem) => draft.guards.guardOf.get(problem)),
   };

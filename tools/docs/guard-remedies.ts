@@ -30,6 +30,7 @@ export const remedies: Record<GuardName, string> = {
   state: "log in to the backend that has the current state, or restore that state",
   conditions: "clear the condition",
   "unfinished-keys": "run `recover --new-keys` again",
+  "open-decisions": "set the lines of one answer",
   rehearsal: "disable these add-ons in the rehearsal's clone",
   canaries: "keep the minor version in the release",
   hosts: "wait for the host, or choose another",

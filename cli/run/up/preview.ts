@@ -1,8 +1,10 @@
 /** The steps of `up` that decide whether a stack must be deployed, and whether it may be. */
 import { ConfigError } from "../../../config/problems.ts";
+import { enforceGuard } from "../../../model/guards.ts";
 import { factsOfState } from "../../../operations/health/node-states.ts";
 import { hasVolumeCordon } from "../../../operations/nodes/volume-cordon.ts";
 import { dependsOnNodes } from "../../../operations/observed/running-release.ts";
+import { decisionsProblem } from "../../../stacks/checks/open-decisions.ts";
 import { vmsOf } from "../../../stacks/checks/proxmox/vm-id-conflicts.ts";
 import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { hasClusterFiles, writeClusterFiles } from "../../cluster-state/cluster-files.ts";
@@ -77,6 +79,7 @@ function mustStoreCommit({ outcome: { git }, touched }: StackRun): boolean {
 /**
  * Checks the clusters of a run against their states and repositories before the stack `shared` changes.
  * @throws ConfigError with all changes that a deployed cluster does not support
+ * @throws Error with the open decisions of all clusters
  */
 export async function checkClusters({ fleet }: StackRun): Promise<void> {
   const { engine, selection } = fleet;
@@ -93,13 +96,18 @@ export async function checkClusters({ fleet }: StackRun): Promise<void> {
     }),
   );
   const guests = clusters.flatMap(({ deployed }) => vmsOf(deployed));
-  const problems = clusters.flatMap(({ stack, deployed: { release, ...deployed } }) => {
+  const checked = clusters.flatMap(({ stack, deployed: { release, ...deployed } }) => {
     if (!plans[stack]) return [];
     // A cluster that waits for another one keeps its release.
     const isWaiting = files.clusters[stack]?.after !== undefined;
-    return checkCluster(stack, files, { guests, deployed: isWaiting ? deployed : { ...deployed, release } }).problems;
+    return {
+      stack,
+      ...checkCluster(stack, files, { guests, deployed: isWaiting ? deployed : { ...deployed, release } }),
+    };
   });
+  const problems = checked.flatMap((each) => each.problems);
   if (problems.length > 0) throw new ConfigError(problems);
+  enforceGuard("open-decisions", checked.flatMap(({ stack, plan }) => decisionsProblem(stack, plan) || []).join("\n"));
   if (fleet.request.push) await requirePushAccess(fleet, Object.keys(plans));
 }
 

@@ -53,16 +53,20 @@ describe("the guards of a cluster's plan", () => {
     hasChart = true,
     isPreview = false,
     updatesChart = false,
+    decisions = undefined,
+    isRepair = false,
   }): Promise<void> {
     const deployed = { ...deploy(before), talosconfig: () => "context: x", ...state };
     for (const [name, changes] of Object.entries(nodes)) Object.assign(deployed.nodes.get(name), changes);
     const { plan } = check(next, release);
+    plan.decisions = decisions;
     plan.addons = plan.addons.filter(({ name }) => name === addon);
     for (const { chart } of hasChart ? plan.addons : [])
       writeAtomically(join(folder, archivePath(chart)), packChart(chart.name, chart.version));
     const leftovers = { vms: [], start: async ({ name }) => started.push(name) };
     const run = {
       folder,
+      isRepair,
       leftovers,
       ownVms: new OwnVms(apiWith(api), deployed, []),
       groups: [],
@@ -111,6 +115,15 @@ describe("the guards of a cluster's plan", () => {
       nodes: { xwk01: { live: { host: "pve", maintainedHost: "pve" } } },
     }),
   );
+
+  const decisions = [{ risk: "all is open", fix: { set: { "a.b": true } }, accept: { set: { "a.b": false } } }];
+
+  testGuard("open-decisions", /x needs a decision/, (isHarmful) => up({ decisions: isHarmful ? decisions : [] }));
+
+  it("lets a preview and a repair pass with open decisions", async () => {
+    await up({ decisions, isPreview: true });
+    await up({ decisions, isRepair: true });
+  });
 
   testGuard("rehearsal", /would disturb production/, (isHarmful) => {
     process.env[rehearsalVariable] = "1";

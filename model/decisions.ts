@@ -1,0 +1,46 @@
+/** A risk that Orrery cannot fix without asking, because the fix replaces machines, moves data, cuts traffic or locks someone out. */
+import { stackFileName } from "../config/load.ts";
+
+export interface Decision {
+  /** What is exposed, and to whom: `the machines of downstream clusters have no firewall`. */
+  risk: string;
+  fix: Answer;
+  /** Its settings must be listed in config/overrides.ts. */
+  accept: Answer;
+}
+
+export interface Answer {
+  /** Values by their path below `orrery:cluster` or `orrery:shared`: `{ "downstream.firewall": true }`. */
+  set: Record<string, unknown>;
+  /** Consequences, and steps outside the stack file: `this replaces all machines`. @default none */
+  note?: string;
+  /** Whether the settings belong in the file of the stack `shared`. @default false */
+  isShared?: true;
+}
+
+/**
+ * Lists decisions with the lines for either answer; empty if there are none.
+ * @param place where the cluster is defined. @default its stack file
+ */
+export function describeDecisions(stack: string, decisions: readonly Decision[], place = stackFileName(stack)): string {
+  if (decisions.length === 0) return "";
+  const linesOf = (purpose: string, { set, note, isShared }: Answer): string[] => [
+    `    to ${purpose}, set in ${isShared ? stackFileName("shared") : place}${note ? ` (${note})` : ""}:`,
+    ...Object.entries(set).map(([path, value]) => `      ${path}: ${flowYaml(value)}`),
+  ];
+  return [
+    `${stack} needs ${decisions.length === 1 ? "a decision" : `${decisions.length} decisions`} before its next \`up\`:`,
+    ...decisions.flatMap(({ risk, fix, accept }, index) => [
+      `  ${index + 1}. ${risk}`,
+      ...linesOf("fix it", fix),
+      ...linesOf("accept the risk", accept),
+    ]),
+  ].join("\n");
+}
+
+/** JSON is YAML. Only a word that no parser reads as a number or a boolean can do without its quotes. */
+function flowYaml(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(flowYaml).join(", ")}]`;
+  const isWord = typeof value === "string" && /^(?!(true|false|null|yes|no|on|off|y|n)$)[a-z][\w./-]*$/i.test(value);
+  return isWord ? value : JSON.stringify(value);
+}

@@ -1,0 +1,23 @@
+/** Finds the risks for which a stack file must choose between the fix and accepting them. Pure functions. */
+import { hasArguments } from "../../config/hint-context.ts";
+import { type Decision, describeDecisions } from "../../model/decisions.ts";
+import type { MaybeObserved } from "../../model/observed.ts";
+import type { ClusterPlan } from "../plan/cluster-plan.ts";
+
+/**
+ * Returns nothing if the stack file has either answer, or if the cluster is not affected. While a decision is open, the
+ * plan must keep what is deployed, because a recovery deploys it.
+ * @param deployed without nodes for a new cluster; undefined if the state is unknown
+ */
+type Finder = (plan: ClusterPlan, deployed: MaybeObserved | undefined) => Decision[];
+
+const finders: Finder[] = [];
+
+export function openDecisions(plan: ClusterPlan, deployed: MaybeObserved | undefined): Decision[] {
+  return finders.flatMap((find) => find(plan, deployed));
+}
+
+/** Returns why `up` must not start; empty if nothing is open. */
+export function decisionsProblem(stack: string, { decisions = [] }: Pick<ClusterPlan, "decisions"> = {}): string {
+  return describeDecisions(stack, decisions, hasArguments(stack) ? "your program" : undefined);
+}
