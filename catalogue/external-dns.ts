@@ -1,7 +1,6 @@
 import { z } from "zod";
 import { compareVersions } from "../config/compatibility.ts";
 import { type Problem, problemIf } from "../config/problems.ts";
-import { hasChange } from "../model/defaults/changes.ts";
 import { isInZone } from "../model/dns-zones.ts";
 import { type ClusterFacts, deployments, secretPlaceholder, type Values } from "./addon.ts";
 import { gatewayApiNeed } from "./routes.ts";
@@ -63,7 +62,7 @@ type ExternalDnsSettings = z.output<typeof ownedRecordSettings>;
 export function sharedZoneHazards(facts: ClusterFacts, { domains = [], ownerId }: ExternalDnsSettings): Problem[] {
   const { name, domain } = facts;
   const shared = domains.find((each) => domain === undefined || !isInZone(each, domain));
-  return problemIf(shared && ownerId === undefined && hasChange(facts, "dnsOwner"), {
+  return problemIf(shared && ownerId === undefined, {
     path: "domains",
     value: shared,
     message: `is outside the cluster's domain, and external-dns would change or delete the records of any other cluster named ${name} there`,

@@ -64,7 +64,6 @@ const derived = (what: string, change: AddonTiming["change"], details: Details =
 
 const retain = { note: "`Retain` also applies to existing volumes", removal: "existing volumes keep `Retain`" };
 const defaultClass = { note: "bound PVCs keep their class" };
-const keptByLonghorn = "with the defaults `v1.6` or older, Longhorn keeps it, and `up` lists that";
 const keptBucket = { removal: "the bucket stays" };
 const keptClass = { removal: "the PVCs keep their class, which is not listed" };
 const databaseSize = { note: "if the class can expand volumes; otherwise, `up` lists them. A smaller size is refused" };
@@ -95,7 +94,7 @@ export const timingsByAddon: Readonly<Record<string, readonly AddonTiming[]>> = 
       note: "Services that request no fixed address can get another one",
     }),
     derived("a new address family", "unobserved", {
-      note: "[recreate the pods](networks.md#add-an-address-family); with the defaults `v1.6` or older, include the `cilium-envoy` pods",
+      note: "[recreate the pods](networks.md#add-an-address-family)",
     }),
   ],
   "cluster-api-operator": [keys("infrastructure", "immediately", { removal: "the provider's CRDs stay" })],
@@ -132,10 +131,9 @@ export const timingsByAddon: Readonly<Record<string, readonly AddonTiming[]>> = 
     keys("copies", "listed", { note: "its default follows the number of nodes" }),
     keys("defaultClass", "immediately", defaultClass),
     keys("reclaimPolicy", "immediately", retain),
-    derived("the drain policy, and the setting for the autoscaler", "immediately", { removal: keptByLonghorn }),
+    derived("the drain policy, and the setting for the autoscaler", "immediately"),
     derived("the tolerations of the pods that Longhorn creates", "later", {
       note: "at Longhorn's next hourly retry with all volumes detached",
-      removal: keptByLonghorn,
     }),
   ],
   minio: [
@@ -173,10 +171,7 @@ export const timingsByAddon: Readonly<Record<string, readonly AddonTiming[]>> = 
     derived("a new address family", "unobserved", { note: "like all pods, the servers get it when you restart them" }),
   ],
   "proxmox-csi": [
-    keys("url insecure tokenId", "immediately"),
-    keys("authority", "immediately", {
-      note: "**with the defaults `v1.6` or older, restart the Deployment `proxmox-csi-plugin-controller` after you replace it**",
-    }),
+    keys("url insecure tokenId authority", "immediately"),
     keys("region", "refused"),
     keys("storageClasses[].name", "immediately", { removal: "the volumes of the class stay, but cannot grow" }),
     keys("storageClasses[].default", "immediately", defaultClass),
@@ -202,7 +197,6 @@ export const timingsByAddon: Readonly<Record<string, readonly AddonTiming[]>> = 
     }),
     derived("the default size of pools, and the warning about a single copy", "listed", {
       note: "the pool `.mgr` keeps its size; **it is only listed while Ceph warns about a single copy**",
-      removal: "with the defaults `v1.6` or older, Ceph keeps both: [reset them](volumes.md#change-a-storage-setting)",
     }),
   ],
   seaweedfs: [

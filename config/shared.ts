@@ -105,7 +105,7 @@ export const releaseSchema = z.strictObject({
     .regex(/^[1-9]\d*\.\d+\.\d+(-rc\.?\d+)?$/, 'a Gateway API version such as "1.6.1"')
     .optional(),
   /**
-   * Version of Orrery whose charts, images and default values the clusters get: [upgrade.md](upgrade.md#defaults). `next` is only for work on Orrery.
+   * Version of Orrery whose chart and image versions the clusters get: [upgrade.md](upgrade.md#defaults). `next` is only for work on Orrery.
    * @default those that each cluster has; for a new cluster, those that the site began with
    */
   defaults: z.enum(allDefaults).optional(),

@@ -9,6 +9,8 @@ export type Report =
   | { kind: "chart"; release: ReleaseChanges }
   | { kind: "unchecked-release"; release: UncheckedRelease }
   | { kind: "upgrade"; upgrade: PlannedUpgrade }
+  /** The reason for a fix that the cluster gets with this run. */
+  | { kind: "fix"; text: string }
   | { kind: "warning"; warning: Warning }
   /** The state has other overrides, kept namespaces or public values than the stack file, for example because a value has become a secret. */
   | { kind: "outdated-records" };

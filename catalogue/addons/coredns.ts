@@ -1,5 +1,4 @@
 import { z } from "zod";
-import { hasChange } from "../../model/defaults/changes.ts";
 import { defineAddon } from "../addon.ts";
 import {
   canMoveReplicas,
@@ -12,7 +11,7 @@ import {
 const settings = z.strictObject({
   /** Replicas of the server. @default 2, or 1 if the cluster has only one node */
   replicas: z.number().int().min(1).optional(),
-  /** Maximum time in seconds to cache answers. 0 disables the cache, but means an hour with the defaults `v1.6` or older. @default 30 */
+  /** Maximum time in seconds to cache answers. 0 disables the cache. @default 30 */
   cacheSeconds: z.number().int().min(0).default(30),
 });
 
@@ -39,15 +38,8 @@ export default defineAddon({
   namespace: { name: "kube-system" },
   namespaceReason: "it is a part of the cluster itself",
   settings,
-  warnings: (facts, { cacheSeconds }) =>
-    cacheSeconds === 0 && !hasChange(facts, "corednsCache")
-      ? ["with the cluster's defaults, `cacheSeconds: 0` caches answers for up to an hour; set it to 1"]
-      : [],
   // CoreDNS also runs on control planes.
-  values: (
-    { addresses: { dnsServiceAddresses }, nodes, clusterApi, dnsDomain, ...facts },
-    { replicas, cacheSeconds },
-  ) => ({
+  values: ({ addresses: { dnsServiceAddresses }, nodes, clusterApi, dnsDomain }, { replicas, cacheSeconds }) => ({
     replicaCount: replicasOf({ nodes }, replicas, nodes.length),
     priorityClassName: "system-cluster-critical",
     serviceAccount: { create: true },
@@ -78,9 +70,7 @@ export default defineAddon({
           { name: "prometheus", parameters: ":9153" },
           { name: "forward", parameters: ". /etc/resolv.conf", configBlock: "max_concurrent 1000" },
           // The chart drops a parameter of 0, which leaves CoreDNS' default of an hour.
-          ...(cacheSeconds === 0 && hasChange(facts, "corednsCache")
-            ? []
-            : [{ name: "cache", parameters: cacheSeconds }]),
+          ...(cacheSeconds === 0 ? [] : [{ name: "cache", parameters: cacheSeconds }]),
           { name: "loop" },
           { name: "reload" },
           { name: "loadbalance" },

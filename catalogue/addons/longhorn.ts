@@ -1,7 +1,6 @@
 import { z } from "zod";
 import { valueAt } from "../../config/schema-tree.ts";
 import { listAt } from "../../machines/config/patches/stack-patches.ts";
-import { hasChange } from "../../model/defaults/changes.ts";
 import { nodesForPods } from "../../model/scheduling.ts";
 import { type ClusterFacts, defineAddon, type NodePlan, type Values } from "../addon.ts";
 import { fixedFolder, nodeFolder, nodeFolderPath, storageClass } from "../common-needs.ts";
@@ -69,7 +68,7 @@ export default defineAddon({
       persistence: { defaultClass, defaultClassReplicaCount: replicas, reclaimPolicy },
       defaultSettings: {
         // Longhorn keeps a setting that is no longer among the values.
-        ...(hasChange(facts, "longhornSettings") ? usualSettings : {}),
+        ...usualSettings,
         defaultDataPath: dataPath,
         defaultReplicaCount: replicas,
         // By default, a node with the last replica of a volume cannot be drained, and with a single node or replica

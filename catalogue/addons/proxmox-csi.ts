@@ -3,7 +3,6 @@ import { pemCertificate } from "../../config/certificate.ts";
 import { tokenIdProblems } from "../../config/token-id.ts";
 import { objectName } from "../../config/values.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
-import { hasChange } from "../../model/defaults/changes.ts";
 import type { VolumeObject } from "../../operations/clients/objects.ts";
 import { claimLabel } from "../../operations/clients/persistent-volumes.ts";
 import { type ClusterView, defineAddon, type Finding, type Problem, secretPlaceholder } from "../addon.ts";
@@ -109,9 +108,7 @@ export default defineAddon({
     existingConfigSecretKey: "config.yaml",
     ...(chosen.authority ? trustedAuthority : {}),
     // The plugin only reads the certificate when it starts.
-    ...(chosen.authority && hasChange(facts, "proxmoxAuthority")
-      ? { controller: { podAnnotations: { "checksum/authority": sha256(chosen.authority) } } }
-      : {}),
+    ...(chosen.authority ? { controller: { podAnnotations: { "checksum/authority": sha256(chosen.authority) } } } : {}),
     // Every firewall allows control planes to reach the Proxmox API.
     nodeSelector: { [controlPlaneToleration.key]: "" },
     tolerations: [controlPlaneToleration],

@@ -3,7 +3,6 @@ import { unknownName } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { objectName } from "../../config/values.ts";
 import { listAt } from "../../machines/config/patches/stack-patches.ts";
-import { hasChange } from "../../model/defaults/changes.ts";
 import { acceptsPods, nodesForPods } from "../../model/scheduling.ts";
 import { cephShortage } from "../../operations/addons/ceph-start.ts";
 import type { CephCluster } from "../../operations/clients/custom-objects.ts";
@@ -209,17 +208,16 @@ function withoutLastingWarnings(facts: ClusterFacts, { disks, blockPools }: Sett
   const places = Math.max(1, nodesWithDisks(facts, disks));
   const global = {
     // Ceph keeps an option that is no longer among the values.
-    ...(hasChange(facts, "cephOptions") && { osd_pool_default_size: "3", mon_warn_on_pool_no_redundancy: "true" }),
-    // Ceph's own pool `.mgr` has this size.
-    ...(places < 3 && { osd_pool_default_size: String(places) }),
-    ...((places === 1 || blockPools.some(({ copies }) => copies === 1)) && { mon_warn_on_pool_no_redundancy: "false" }),
+    // Its own pool `.mgr` has this size.
+    osd_pool_default_size: String(Math.min(places, 3)),
+    mon_warn_on_pool_no_redundancy: String(places > 1 && !blockPools.some(({ copies }) => copies === 1)),
   };
   const muted = keyTypeWarnings.map((code) => [code, { policy: "mute" }]);
   const version = chartVersionOf("rook-ceph-cluster", chart, facts);
   const canMute = [">=1.19.10 <1.20", ">=1.20.2"].some((range) => inRange(version, range));
   return {
     ...(canMute && { healthCheck: { muteHealthWarning: Object.fromEntries(muted) } }),
-    ...(Object.keys(global).length > 0 && { cephConfig: { global } }),
+    cephConfig: { global },
   };
 }
 

@@ -2,7 +2,6 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { type Defaults, newestDefaults } from "../../config/defaults.ts";
-import { clusterPatches } from "../../machines/config/patches/patches.ts";
 import { type DefaultChange, defaultChanges } from "../../model/defaults/changes.ts";
 import { defaultsOf, includesDefaults } from "../../model/defaults/defaults.ts";
 import { advisoryWarnings } from "../../stacks/charts/advisory-warnings.ts";
@@ -72,23 +71,13 @@ function versionChanges(now: ClusterPlan, then: ClusterPlan): string[] {
 }
 
 /** Returns the texts of the changes, other than versions, that the defaults of `then` bring. */
-export function otherChanges(now: ClusterPlan, then: ClusterPlan): string[] {
+function otherChanges(now: ClusterPlan, then: ClusterPlan): string[] {
   const clusters = [now.facts, ...Object.values(now.downstream?.addonFacts ?? {})];
-  const contentOf = ({ addons, downstream }: ClusterPlan, names: readonly string[]): unknown[] => [
-    ...[...addons, ...Object.values(downstream?.addons ?? {}).flat()].filter(({ name }) => names.includes(name)),
-    ...(names.includes("crossplane") ? (downstream?.interfaces ?? []) : []),
-  ];
-  const patchesOf = (plan: ClusterPlan): string[][] => {
-    const ofNode = clusterPatches({ ...plan, requirements: [] });
-    return plan.facts.nodes.map((node) => ofNode(node, "installer"));
-  };
+  const contentOf = ({ addons, downstream }: ClusterPlan, names: readonly string[]): unknown[] =>
+    [...addons, ...Object.values(downstream?.addons ?? {}).flat()].filter(({ name }) => names.includes(name));
   return Object.values<DefaultChange>(defaultChanges)
     .filter(({ since }) => includesDefaults(defaultsOf(then.facts), since))
     .filter(({ since }) => clusters.some((facts) => !includesDefaults(defaultsOf(facts), since)))
-    .filter(
-      ({ addons, isOfNodes }) =>
-        !isDeepStrictEqual(contentOf(now, addons), contentOf(then, addons)) ||
-        (isOfNodes && !isDeepStrictEqual(patchesOf(now), patchesOf(then))),
-    )
+    .filter(({ addons }) => !isDeepStrictEqual(contentOf(now, addons), contentOf(then, addons)))
     .map(({ text }) => text);
 }

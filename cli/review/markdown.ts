@@ -16,6 +16,7 @@ const lists: [keyof StackReview, string][] = [
   ["deletions", "⚠️ Deleted"],
   ["overrides", "Overrides in force"],
   ["unchecked", "⚠️ Not checked"],
+  ["fixes", "Fixes from a newer Orrery"],
   ["versions", "Versions"],
   ["newNodes", "New nodes"],
   ["nodeChanges", "Changed nodes"],

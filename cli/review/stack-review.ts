@@ -21,6 +21,7 @@ export interface StackReview {
   refusals: string[];
   /** What the guards could not check, except reboots and allowed deletions. */
   unchecked: string[];
+  fixes: string[];
   versions: string[];
   newNodes: string[];
   /** Names of the nodes that reboot, once for each reboot. */
@@ -53,6 +54,7 @@ export function reviewOf(outcome: StackOutcome): StackReview {
     unchecked: (outcome.verdicts ?? []).flatMap((verdict) =>
       verdict.kind === "unknown" && !verdict.losesData && outcome.warnings.includes(verdict.text) ? verdict.text : [],
     ),
+    fixes: outcome.fixes ?? [],
     versions: versionsOf(comparison),
     newNodes: missingIn(before.nodes, after.nodes).map(
       ({ name, role, host }) => `${name}: ${roles[role] ?? role} on ${host ?? "bare metal"}`,

@@ -51,6 +51,10 @@ function reportLog(): (text: string, report: Report, about?: pulumi.Resource) =>
   });
 }
 
+export function reportFix(text: string): void {
+  reportLog()(`fix: ${text}`, { kind: "fix", text });
+}
+
 export function changeLog(): (change: PlannedChange, about: pulumi.Resource | undefined) => void {
   const log = reportLog();
   return (change, about) => log(`changes ${describeChange(change)}`, { kind: "change", change }, about);

@@ -18,10 +18,7 @@ interface Outputs {
   orreryDefaults?: unknown;
 }
 
-/**
- * Returns the stack output that records the defaults.
- * The oldest defaults have no output, because an update of Orrery must not change a stack.
- */
+/** Returns the stack output that records the defaults. A stack without it has the oldest. */
 export function defaultsOutput(defaults: Defaults): { orreryDefaults?: Defaults } {
   return defaults === oldestDefaults ? {} : { orreryDefaults: defaults };
 }

@@ -14,6 +14,7 @@ import { defaultsOutput } from "../charts/kept-defaults.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
 import { chartChanges } from "../charts/stored-charts.ts";
 import { isSameRelease } from "../checks/staging/release-record.ts";
+import { fixesOutput } from "../fixes/pending-fixes.ts";
 import type { Outputs } from "../options.ts";
 import { backupStoreOf, downstreamBackupKeys } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
@@ -71,6 +72,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, outpu
         afterUp(new Date().toISOString()),
     },
     ...defaultsOutput(defaultsOf(facts)),
+    ...fixesOutput,
     addons: addonSummaries(addons).map((addon) => (addon.name === plugin ? { ...addon, isCni: true } : addon)),
     ...(Object.keys(clusterApiProviders).length > 0 ? { clusterApiProviders } : {}),
     ...(changes ? { chartChanges: changes } : {}),

@@ -12,7 +12,7 @@ import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compa
 import { liveFacts } from "../../operations/guards/live-facts.ts";
 import { PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
 import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
-import { hookLog } from "../../operations/hooks/hooks.ts";
+import { hookLog, reportFix } from "../../operations/hooks/hooks.ts";
 import { unprovenProblem } from "../../operations/observed/owned-vms.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import type { ForcedReleases } from "../charts/changed-releases.ts";
@@ -46,6 +46,7 @@ import { leftDiskWarnings, observeRemovedDisks } from "../checks/storage/removed
 import { volumeVerdict } from "../checks/storage/user-volumes.ts";
 import { versionsInState } from "../checks/upgrades/irreversible-steps.ts";
 import { announcedSteps } from "../checks/upgrades/upgrade-notes.ts";
+import { pendingFixes } from "../fixes/pending-fixes.ts";
 import { provideCharts } from "../plan/charts.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import type { ClusterRun } from "./run.ts";
@@ -160,6 +161,7 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
     await warnOfCharts(context);
   }
   if (kind === "up") announceSteps(context);
+  if (kind === "up") for (const text of pendingFixes(context.plan, context.deployed)) reportFix(text);
   warnOfDroppedVms(context);
   const { postponed } = releases;
   return (

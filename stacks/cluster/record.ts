@@ -5,6 +5,7 @@ const plain = [
   "nodes",
   "release",
   "orreryDefaults",
+  "orreryFixes",
   "endpoint",
   "addons",
   "chartChanges",

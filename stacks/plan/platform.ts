@@ -46,7 +46,7 @@ export function planPlatform(draft: Draft, facts: ClusterFacts): Platform {
   );
   const { backups: saved, addons: ordered, problems: backupProblems } = planBackups(facts.name, config, shared, chosen);
   const backups = saved && withRcloneImage(saved, facts);
-  const alerted = withAllAlerts({ addons: ordered, backups }, config, facts);
+  const alerted = withAllAlerts({ addons: ordered, backups }, config);
   const addons = withHostSpread(withCephSizes(alerted, config, facts, deployed), config, facts, deployed);
   const names = addons.map(({ name }) => name);
   // The plan lacks invalid add-ons.

@@ -24,6 +24,7 @@ export function planLines(stack: Plan, isPlanned: boolean, verboseOption?: strin
     ...renderMoves(stack.moves, isPlanned),
     ...warningLines(stack, all),
     ...(isPlanned ? releaseLines(stack) : []),
+    ...(stack.fixes ?? []).map((text) => `  fix: ${text}`),
     ...upgradeSteps(stack),
     ...chartVersionLines(stack),
     ...(isPlanned ? changeLines({ ...stack, changes: withoutRefusals(stack) }) : []),

@@ -31,6 +31,8 @@ export interface Reported {
   /** By URN. */
   changes: Map<string, PlannedChange>;
   upgrade?: PlannedUpgrade;
+  /** @default none */
+  fixes?: string[];
   /** The warnings that have a meaning, by their text, which begins with their resource. */
   warnings: Map<string, Warning>;
 }
@@ -45,6 +47,8 @@ export interface Plan {
   changes: Change[];
   /** Changes inside new and changed charts, as planned; in a preview, and in an `up` that has succeeded. @default none */
   charts?: ReleaseChanges[];
+  /** Reasons for the changes that come from a newer Orrery; in a preview, and in an `up` that has succeeded. @default none */
+  fixes?: string[];
   /** Steps of the planned upgrade; only in a preview. */
   upgrade?: string;
   /** Effects of `up` on nodes and data, as planned. A preview also has all that `up` refuses. @default none */

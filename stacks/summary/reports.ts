@@ -22,6 +22,7 @@ export class Reports {
     else if (report.kind === "unchecked-release") this.uncheckedReleases.push(report.release);
     else if (report.kind === "values") this.values.set(urn, report.lines);
     else if (report.kind === "outdated-records") this.hasOutdatedRecords = true;
+    else if (report.kind === "fix") this.reported.fixes = [...new Set(this.reported.fixes).add(report.text)].sort();
     else if (report.kind === "upgrade") this.reported.upgrade = report.upgrade;
     else {
       const text = labeled(urn, withoutColors(report.warning.text));
@@ -46,6 +47,7 @@ interface Rejection {
 /** Adds the reports to a plan that already has its changes. */
 export function setReports(outcome: Plan, reports: Reported, rejections: Rejection[]): void {
   outcome[reported] = reports;
+  if (reports.fixes) outcome.fixes = reports.fixes;
   if (reports.upgrade) outcome.upgrade = describeUpgrade(reports.upgrade);
   setVerdicts(outcome, reports, rejections);
   const effects = plannedEffects(outcome, reports);

@@ -27,11 +27,10 @@ import { setStatus } from "./support/tenants.ts";
 const [first, ...others] = ["xwk01", "xwk02", "xwk03"] as const;
 const tainted = { workers: { gpu: { count: 1, firstSuffix: 31, taints: [{ key: "gpu", effect: "NoSchedule" }] } } };
 
-function addonWith(defaults: string, count: number, more: object = {}): AddonPlan {
+function addonWith(count: number, more: object = {}): AddonPlan {
   const site = readStackFiles(join(import.meta.dirname, "../lab/cases/longhorn-last-replica"));
-  const shared = mergeValues(site.shared, { releases: { stable: { defaults } } });
   const x = mergeValues(mergeValues(site.clusters.x ?? {}, { workers: { wk: { count } } }), { ...more });
-  return named(planCluster("x", { ...site, shared, clusters: { x } } as never).addons, "longhorn");
+  return named(planCluster("x", { ...site, clusters: { x } } as never).addons, "longhorn");
 }
 
 describe("Longhorn's manager", function () {
@@ -85,7 +84,7 @@ describe("Longhorn's manager", function () {
     servers = new PrivateServers(network);
     longhorn = new Longhorn(servers);
     await servers.startKubernetes(["--allow-privileged"]);
-    await longhorn.install(addonWith("v1.6", 1));
+    await longhorn.install(addonWith(1));
     await longhorn.addNode(first);
     await createVolume();
   });
@@ -114,13 +113,11 @@ describe("Longhorn's manager", function () {
     servers.kubectl(`uncordon ${first}`);
   });
 
-  it("keeps the drain policy and the single replica on three nodes", async () => {
+  it("resets the drain policy, and keeps the single replica on three nodes", async () => {
     for (const node of others) await longhorn.addNode(node);
-    await longhorn.upgrade(addonWith("v1.6", 3));
+    await longhorn.upgrade(addonWith(3));
     await becomes(() => setting("default-replica-count"), '{"v1":"3","v2":"3"}');
-    await becomes(kinds, ["replicas", "addon-setting"]);
-    assert.equal(setting("node-drain-policy"), "allow-if-replica-is-stopped");
-    follow((await remaining())[1]?.next);
+    await becomes(() => setting("node-drain-policy"), "block-if-contains-last-replica");
     await becomes(kinds, ["replicas"]);
   });
 
@@ -145,18 +142,18 @@ describe("Longhorn's manager", function () {
   });
 
   it("replaces its class for Retain, and leaves the volume to the hint", async () => {
-    await longhorn.upgrade(addonWith("v1.6", 3, { addons: { longhorn: { settings: { reclaimPolicy: "Retain" } } } }));
+    await longhorn.upgrade(addonWith(3, { addons: { longhorn: { settings: { reclaimPolicy: "Retain" } } } }));
     await becomes(kinds, ["reclaim-policy", "replicas"]);
     follow((await remaining())[0]?.next);
     assert.deepEqual(await kinds(), ["replicas"]);
   });
 
-  it("resets the drain policy and the autoscaler's setting with the next defaults", async () => {
+  it("resets the drain policy and the autoscaler's setting", async () => {
     const both = () => ["node-drain-policy", "kubernetes-cluster-autoscaler-enabled"].map(setting);
     const values = { defaultSettings: { kubernetesClusterAutoscalerEnabled: true } };
-    await longhorn.upgrade(addonWith("next", 1, { addons: { longhorn: { values } } }));
+    await longhorn.upgrade(addonWith(1, { addons: { longhorn: { values } } }));
     await becomes(both, ["allow-if-replica-is-stopped", "true"]);
-    await longhorn.upgrade(addonWith("next", 3));
+    await longhorn.upgrade(addonWith(3));
     await becomes(both, ["block-if-contains-last-replica", "false"]);
   });
 
@@ -166,7 +163,7 @@ describe("Longhorn's manager", function () {
       await becomes(volumeState, state);
     };
     await attach({ id: "test", type: "longhorn-api", nodeID: first }, "attaching");
-    await longhorn.upgrade(addonWith("v1.6", 3, tainted));
+    await longhorn.upgrade(addonWith(3, tainted));
     await becomes(kinds, ["replicas", "addon-setting"]);
     // Each manager retries a few times before it waits for an hour.
     const hasGivenUp = /Unhandled Error.*failed to sync setting for .*taint-toleration/;
@@ -177,10 +174,8 @@ describe("Longhorn's manager", function () {
     await becomes(tolerated, ["gpu"]);
   });
 
-  it("keeps a removed toleration, except with the next defaults", async () => {
-    await longhorn.upgrade(addonWith("v1.6", 3));
-    assert.match(JSON.stringify(await remaining()), /keeps the value gpu:NoSchedule/);
-    await longhorn.upgrade(addonWith("next", 3));
+  it("removes a toleration", async () => {
+    await longhorn.upgrade(addonWith(3));
     await becomes(tolerated, []);
   });
 

@@ -16,7 +16,7 @@ export const announcementSettings = z.strictObject({
    */
   l2Announcements: z.boolean().optional(),
   /**
-   * Labels of the nodes that can answer ARP and NDP; `{}` selects all nodes. @default the workers, or all nodes if there are none
+   * Labels of the nodes that can answer ARP and NDP; `{}` selects all nodes. @default the workers, and the control plane nodes if they run pods
    */
   l2NodeSelector: labels.optional(),
   /** Router that Cilium peers with. @default the BGP speaker on the same node, if there is one */

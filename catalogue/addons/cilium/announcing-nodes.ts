@@ -5,8 +5,6 @@
 import { compareVersions } from "../../../config/compatibility.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { otherSubnetsOf } from "../../../model/addressing.ts";
-import { hasChange } from "../../../model/defaults/changes.ts";
-import { acceptsPods } from "../../../model/scheduling.ts";
 import type { ClusterFacts, NodePlan, Values } from "../../addon.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -21,7 +19,7 @@ function localNodes({ nodes, addresses }: ClusterFacts): NodePlan[] {
 
 function excludesControlPlanes(facts: ClusterFacts): boolean {
   const hasWorkers = localNodes(facts).some(({ role }) => role === "worker");
-  return hasWorkers && !(facts.podsOnControlPlanes && hasChange(facts, "announcingControlPlanes"));
+  return hasWorkers && !facts.podsOnControlPlanes;
 }
 
 /** Returns the label selector of the announcement policy. @param chosen `l2NodeSelector` */
@@ -38,22 +36,11 @@ export function announcingNodes(facts: ClusterFacts, chosen: Labels | undefined)
   };
 }
 
-/** Warns if the addresses depend on nodes that do not exist, or that are less reliable than those of the pods. */
+/** Warns if `l2NodeSelector` selects no node. */
 export function announcingNodeWarnings(facts: ClusterFacts, chosen: Labels | undefined): string[] {
-  const online = localNodes(facts).filter(({ isOffline }) => !isOffline);
-  if (chosen) {
-    return online.some((node) => canMatch(node, chosen))
-      ? []
-      : [
-          "l2NodeSelector matches no node that can answer ARP, so no load-balancer address is announced unless another tool sets these labels",
-        ];
-  }
-  if (!facts.podsOnControlPlanes || !excludesControlPlanes(facts)) return [];
-  // Two ordinary workers can stand in for each other.
-  if (online.filter((node) => node.role === "worker" && acceptsPods(facts, node)).length > 1) return [];
-  const workers = localNodes(facts).flatMap(({ name, role }) => (role === "worker" ? name : []));
+  if (!chosen || localNodes(facts).some((node) => !node.isOffline && canMatch(node, chosen))) return [];
   return [
-    `only ${workers.join(" and ")} can announce load-balancer addresses with ARP, although the control plane nodes run pods too; to include them, set addons.cilium.settings.l2NodeSelector to {}`,
+    "l2NodeSelector matches no node that can answer ARP, so no load-balancer address is announced unless another tool sets these labels",
   ];
 }
 

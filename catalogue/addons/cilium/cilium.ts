@@ -1,5 +1,11 @@
 import { z } from "zod";
-import { kubernetesByCilium, latestPatch, minorNumber, minorOf } from "../../../config/compatibility.ts";
+import {
+  compareVersions,
+  kubernetesByCilium,
+  latestPatch,
+  minorNumber,
+  minorOf,
+} from "../../../config/compatibility.ts";
 import { problemIf } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { hasChange } from "../../../model/defaults/changes.ts";
@@ -118,7 +124,9 @@ function values(facts: ClusterFacts, chosen: z.output<typeof settings>, override
     ipv6NativeRoutingCIDR: podRange(true),
     MTU: addresses.mtu,
     // Together with BPF host routing, BPF masquerading breaks cluster DNS if Talos forwards it to the host.
-    ...(hasChange(facts, "ciliumMasquerade") ? { bpf: { masquerade: false } } : {}),
+    ...(hasChange(facts, "ciliumMasquerade") || compareVersions(facts.release.cilium, "1.21") >= 0
+      ? { bpf: { masquerade: false } }
+      : {}),
     kubeProxyReplacement: true,
     // KubePrism: an API endpoint on every node that works before the network is up and without the VIP.
     k8sServiceHost: "localhost",
@@ -137,7 +145,7 @@ function values(facts: ClusterFacts, chosen: z.output<typeof settings>, override
     resources: { requests: { cpu: "100m", memory: "384Mi" } },
     envoy: {
       resources: { requests: { cpu: "50m", memory: "96Mi" } },
-      ...(hasChange(facts, "ciliumEnvoy") ? { rollOutPods: true } : {}),
+      rollOutPods: true,
     },
     operator: {
       replicas: operators,

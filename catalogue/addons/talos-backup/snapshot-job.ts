@@ -1,7 +1,6 @@
 /** The CronJob that saves snapshots of etcd, for the cluster itself or for one of its downstream clusters. */
 
 import { keysIn } from "../../../config/public-keys.ts";
-import { hasChange } from "../../../model/defaults/changes.ts";
 import type { DefaultsFacts } from "../../../model/defaults/defaults.ts";
 import { imageOf } from "../../../model/defaults/images.ts";
 import { podTrust } from "../../../operations/backup/authority.ts";
@@ -55,8 +54,7 @@ export function snapshotJob(
       ...trust.volumeMounts,
     ],
   };
-  const sparesOthers = hasChange(facts, "sharedSnapshots");
-  const scripts = ["./unlock.sh", "./keep-earlier.sh", ...(sparesOthers ? ["./keep-shared.sh"] : [])];
+  const scripts = ["./unlock.sh", "./keep-earlier.sh", "./keep-shared.sh"];
   const retention = {
     name: "retention",
     image: imageOf("rclone", facts),
@@ -66,7 +64,7 @@ export function snapshotJob(
       ...rcloneVariables(settings, prefix),
       VOLUMES: `:s3:${bucket}/${prefix.replace(/^etcd/, "data")}/volume`,
       // The names of talos-backup and of Orrery end with a time.
-      PATTERN: sparesOthers ? "/*T??:??:*[0-9Z].snap.age" : "/*.snap.age",
+      PATTERN: "/*T??:??:*[0-9Z].snap.age",
       KEEP_DAYS: String(keepDays),
       KEEP_AT_LEAST: String(keepAtLeast),
       TOKEN_FILE: "/account/token",

@@ -9,7 +9,6 @@ import { helmProvider } from "../../../catalogue/addons/crossplane-helm.ts";
 import { templateFacts } from "../../../catalogue/delivery/sveltos-templates.ts";
 import { hasAddonFile } from "../../../catalogue/plan/addon-folder.ts";
 import { compareVersions } from "../../../config/compatibility.ts";
-import { hasChange } from "../../../model/defaults/changes.ts";
 import { imageVersion } from "../../../model/defaults/images.ts";
 import type { ClusterFacts, KubernetesObject } from "../../../model/facts.ts";
 import { helmBraces } from "./adapted-applications.ts";
@@ -53,7 +52,7 @@ export function withLocalServices(
 
 /** If `imageTags` selects a provider without that option, Kubernetes refuses every release that has it. */
 function canForceConflicts(facts: ClusterFacts): boolean {
-  return !hasChange(facts, "olderHelmProvider") || compareVersions(imageVersion("provider-helm", facts), "1.4") >= 0;
+  return compareVersions(imageVersion("provider-helm", facts), "1.4") >= 0;
 }
 
 /** A chart can contain any kind, including roles. */

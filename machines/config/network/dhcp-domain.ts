@@ -4,11 +4,10 @@
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/network (resolver_merge.go,
  * operator/internal/dhcpparse/dhcp4.go), pkg/machinery/config/types/network/resolver.go.
  */
-import { hasChange } from "../../../model/defaults/changes.ts";
 import type { NodePlan } from "../../../model/facts.ts";
 import { documentOf } from "../forms/paths.ts";
 import { hasDocuments } from "../forms/versions.ts";
-import { listAt, type PlacedPatch, type Plain } from "../patches/stack-patches.ts";
+import { listAt, type PlacedPatch, type Plain, stackPatches } from "../patches/stack-patches.ts";
 import type { PatchContext } from "../types.ts";
 
 /** @param patches after they are merged, which turns a ResolverConfig into the older keys */
@@ -17,11 +16,22 @@ export function withoutDhcpDomain(
   { facts }: PatchContext,
   node: NodePlan,
 ): readonly PlacedPatch[] {
-  if (node.isKept || !hasDocuments(facts.release.talos) || !hasChange(facts, "dhcpDomain")) return patches;
   const contents = patches.map(({ content }) => content);
-  const hasDomains = contents.some((content) => listAt(content, "machine.network.searchDomains").length > 0);
-  if (hasDomains || !canUseDhcp(node, contents)) return patches;
+  if (!getsDhcpDomain(facts, node, contents)) return patches;
   return [...patches, { content: { ...documentOf("ResolverConfig"), searchDomains: { domains: [] } } }];
+}
+
+/** Returns whether `withoutDhcpDomain` changes a node, as far as the stack file shows. */
+export function dropsDhcpDomain({ facts, config }: Pick<PatchContext, "facts" | "config">): boolean {
+  const patchesOf = (node: NodePlan) => stackPatches(config, node).map(({ content }) => content);
+  return (
+    !config.machine.searchDomains?.length && facts.nodes.some((node) => getsDhcpDomain(facts, node, patchesOf(node)))
+  );
+}
+
+function getsDhcpDomain({ release }: PatchContext["facts"], node: NodePlan, patches: readonly Plain[]): boolean {
+  const hasDomains = patches.some((content) => listAt(content, "machine.network.searchDomains").length > 0);
+  return !node.isKept && hasDocuments(release.talos) && !hasDomains && canUseDhcp(node, patches);
 }
 
 /** Talos also uses DHCP on each link that is not configured, and only VMs have all their links in the plan. */

@@ -7,8 +7,6 @@ import {
 } from "../../../catalogue/addons/kube-prometheus-stack/reported-alerts.ts";
 import { backupAddon, maxAgeHours } from "../../../catalogue/addons/talos-backup/backup-store.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
-import { hasChange } from "../../../model/defaults/changes.ts";
-import type { DefaultsFacts } from "../../../model/defaults/defaults.ts";
 import { backupName } from "../../../operations/backup/data/openbao/jobs.ts";
 import type { DataBackups } from "../../../operations/backup/data/record.ts";
 import { downstreamJob } from "../../../operations/backup/scheduled-job.ts";
@@ -20,8 +18,7 @@ interface Planned {
   backups?: DataBackups | undefined;
 }
 
-export function withAllAlerts({ addons, backups }: Planned, config: ClusterConfig, facts: DefaultsFacts): AddonPlan[] {
-  if (!hasChange(facts, "reportedAlerts")) return addons;
+export function withAllAlerts({ addons, backups }: Planned, config: ClusterConfig): AddonPlan[] {
   return withReportedAlerts(addons, [...expectedSnapshots({ addons, backups }, config), ...expectedData(backups)]);
 }
 
@@ -32,11 +29,10 @@ export function withAllAlerts({ addons, backups }: Planned, config: ClusterConfi
 export function withAllDownstreamAlerts(
   { addons, backups }: Planned,
   config: ClusterConfig,
-  facts: DefaultsFacts & { name: string },
+  facts: { name: string },
 ): AddonPlan[] {
-  const isMissing = !config.backup && hasChange(facts, "reportedAlerts");
-  const alerted = isMissing ? withDataAlerts(addons, facts.name, undefined, config.provided) : addons;
-  return withAllAlerts({ addons: alerted, backups }, config, facts);
+  const alerted = config.backup ? addons : withDataAlerts(addons, facts.name, undefined, config.provided);
+  return withAllAlerts({ addons: alerted, backups }, config);
 }
 
 /** Returns the jobs that take snapshots of the downstream clusters. */

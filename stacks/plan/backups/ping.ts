@@ -5,7 +5,6 @@ import { backupAddon, maxAgeHours, snapshotPrefix } from "../../../catalogue/add
 import { type ExpectedBackup, pingJob } from "../../../catalogue/addons/talos-backup/ping-job.ts";
 import { withContent } from "../../../catalogue/plan/addon-content.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
-import { hasChange } from "../../../model/defaults/changes.ts";
 import type { DefaultsFacts } from "../../../model/defaults/defaults.ts";
 import { rootOf } from "../../../operations/backup/data/folders.ts";
 import { type DataBackups, dataOwner } from "../../../operations/backup/data/record.ts";
@@ -45,7 +44,7 @@ export function withPing(
     ...databasesOf(own.backups),
     ...downstream.flatMap(({ name, backups }) => databasesOf(backups, name)),
   ];
-  const job = withArchivingCheck(pingJob(expected, bucket, own), hasChange(own, "pingArchiving") ? databases : [], own);
+  const job = withArchivingCheck(pingJob(expected, bucket, own), databases, own);
   return withContent(addons, backupAddon, ({ objects }) => ({ objects: [...objects, ...job] }));
 }
 

@@ -54,7 +54,6 @@ import { type DeployedAccess, withAccess } from "../../../machines/proxmox/clust
 import { machineHosts, machineStorages, placedGroups } from "../../../machines/proxmox/cluster-api-hosts.ts";
 import { firewallTag } from "../../../machines/proxmox/template-firewall.ts";
 import type { MachineTemplate } from "../../../machines/proxmox/vms/vm-template.ts";
-import { hasChange } from "../../../model/defaults/changes.ts";
 import type { DownstreamAddresses, DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { clusterLabel, sorted } from "../../../model/downstream-names.ts";
 import { factoryMirror } from "../../../model/factory-mirror.ts";
@@ -431,7 +430,7 @@ function tenantInterfaces(base: DownstreamCluster, management: Management, downs
   const applications = applicationsOf(catalogue(), facts, downstream.domain ?? facts.domain);
   return [
     ...crossplaneAccess(),
-    ...(downstream.tenantLimits || hasChange(facts, "tenantIds") ? tenantPolicy(downstream) : []),
+    ...tenantPolicy(downstream),
     tenantClusterDefinition(Object.keys(releases), usual, metal, base.waitsForUp ? applied : undefined),
     tenantClusterComposition(base, releases, blocks, {
       hosts: placeOf(downstream, shared).hosts,

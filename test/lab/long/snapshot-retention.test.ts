@@ -21,7 +21,7 @@ import { measureSnapshot } from "../../bench/snapshot-memory.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { freePort } from "../../support/ports.ts";
 import { startS3 } from "../../support/s3.ts";
-import { planned, plannedWithNext } from "../../unit/catalogue/addons/planned.ts";
+import { planned } from "../../unit/catalogue/addons/planned.ts";
 import { openRig } from "../parts/talos/operations-rig.ts";
 
 describe("old snapshots of etcd, with rclone and SeaweedFS", () => {
@@ -61,10 +61,10 @@ describe("old snapshots of etcd, with rclone and SeaweedFS", () => {
     return times.map(nameOf);
   }
 
-  /** Runs the container that follows talos-backup. */
-  async function expire(otherCommand?: string[], defaults?: "next"): Promise<void> {
+  /** Runs the container that follows talos-backup, with the oldest defaults. */
+  async function expire(otherCommand?: string[]): Promise<void> {
     const settings = { ...ownBackupSettings, endpoint: s3.endpoint, keepAtLeast: 2 };
-    const [, job]: Yaml = (defaults ? plannedWithNext : planned)("luna", "talos-backup", { settings }).objects;
+    const [, job]: Yaml = planned("luna", "talos-backup", { settings }).objects;
     const [container] = job.spec.jobTemplate.spec.template.spec.containers;
     const cwd = mkdtempSync(join(folder, "pod-"));
     const claims = { pod: { name: "job", uid: randomUUID() }, serviceaccount: { name: "default", uid: account } };
@@ -188,7 +188,7 @@ describe("old snapshots of etcd, with rclone and SeaweedFS", () => {
     const runJob = async (of: string): Promise<string[]> => {
       account = of;
       const added = await upload(1);
-      await expire(undefined, "next");
+      await expire();
       return added;
     };
     const shared = [...(await runJob(own)), ...(await runJob(other)), ...(await runJob(own))];
@@ -201,13 +201,13 @@ describe("old snapshots of etcd, with rclone and SeaweedFS", () => {
 
   it("remain if the user has copied them under another name, unlike those of commands", async () => {
     await upload(1);
-    await expire(undefined, "next");
+    await expire();
     const headers = { "x-amz-meta-mtime": String(startMs / 1000 - 40 * 86_400) };
     const copies = ["audit.snap.age", "luna-2020-01-31T04:00:00Z-audit.snap.age"];
     for (const name of [...copies, "manual-2020-01-31T04:00:00.123Z.snap.age"])
       await s3.call(`/etcd/luna/${name}`, { method: "PUT", body: "data", headers });
     const own = await upload(2);
-    await expire(undefined, "next");
+    await expire();
     assert.deepEqual((await names()).sort(), [...copies, ...own].sort());
   });
 

@@ -109,22 +109,17 @@ describe("storage that grows, in the lab", () => {
   });
   afterEach(() => site.remove());
 
-  it("lists Longhorn's drain policy and replicas of a single node, and starts no rebuild", async () => {
+  it("lists the replicas of a single Longhorn node, and starts no rebuild", async () => {
     const extensions = ["siderolabs/iscsi-tools", "siderolabs/util-linux-tools"];
     site.edit("shared", ({ releases: { stable } }) => {
       stable.extensions = [...new Set([...(stable.extensions ?? []), ...extensions])];
-      // Later defaults reset the drain policy themselves.
-      stable.defaults = "v1.6";
     });
     set(site, { addons: { longhorn: true } });
     await site.deploy("luna");
     await addClaim(site, "data");
     set(site, { workers: { wk: { count: 3 } } });
     const left = await remaining(site, "up luna --only");
-    assert.deepEqual(
-      [left.map(({ kind }) => kind), objectsOf(site, "Replica").length],
-      [["replicas", "addon-setting"], 1],
-    );
+    assert.deepEqual([left.map(({ kind }) => kind), objectsOf(site, "Replica").length], [["replicas"], 1]);
     assert.deepEqual(await remaining(site, "status luna"), left);
     await follow(site, left);
     const detached = await remaining(site, "status luna");

@@ -1,4 +1,4 @@
-/** The update from version 1.2, with unchanged stack files. */
+/** The update from version 1.2. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { backUp, restore } from "../../../cli/backup/commands.ts";
@@ -16,11 +16,12 @@ import { withPlainStack } from "../support/plain-stack.ts";
 import { neverStopped, silent } from "../support/site.ts";
 import { databaseOf, readData, storedData, volumeOf } from "../support/stored-data.ts";
 import { storedSite } from "../support/stored-site.ts";
+import { unreviewed } from "../support/stored-suites/unchanged.ts";
 
 const ofDownstream = (changes: (cluster: string) => string[]) => ["dev", "media"].flatMap(changes);
 const account = ["serviceaccount", "role", "rolebinding"];
 
-/** All changes of the first `up`, by their reason. docs/update-orrery.md or the changelog must explain each reason. */
+/** Changes of the first `up` other than those in `reviewedChanges`, by their reason. docs/update-orrery.md or the changelog must explain each reason. */
 const expected = Object.values({
   "pods wait for OpenBAO's injector": ["update sol-openbao: values"],
   "Sveltos gets a token that does not expire": ["update sol-sveltos: values"],
@@ -74,13 +75,16 @@ function unexpected(warnings: string[] = []): string[] {
   return warnings.filter((text) => !known.some((pattern) => pattern.test(text)));
 }
 
+/** Omits the reviewed changes, unless they are also expected. */
 function changesOf(stacks: Record<string, StackOutcome>): string[] {
+  const others = Object.values(stacks).flatMap(unreviewed);
   return Object.values(stacks)
     .flatMap(({ changes }) => changes)
     .map(({ operation, urn, properties }) => {
       const change = `${operation} ${urn.split("::").at(-1)}`;
       return properties.length > 0 ? `${change}: ${properties.join(", ")}` : change;
     })
+    .filter((change) => expected.includes(change) || others.includes(change))
     .sort();
 }
 
@@ -108,7 +112,6 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
       .filter(({ kind }) => kind === wanted);
   const machines = () => new Set(objectsOf("Machine").map(({ metadata }) => `${metadata.name} ${metadata.uid}`));
   const observe = async () => ({
-    files: [site.read("Pulumi.shared.yaml"), site.read("Pulumi.sol.yaml")],
     shared: await outputsOf("shared"),
     sol: await outputsOf("sol"),
     data: await readData(site),
@@ -188,7 +191,7 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
     );
   });
 
-  it("keeps its stack files, outputs, keys and data", async () => {
+  it("keeps its outputs, keys and data", async () => {
     assert.deepEqual(changedPaths(first, await observe()), []);
   });
 

@@ -1,5 +1,8 @@
+import assert from "node:assert/strict";
 import { join } from "node:path";
 import { extract } from "tar";
+import { messageOf } from "../../../model/message.ts";
+import { answerDecisions } from "../../support/decisions.ts";
 import { startVms, stopVms, withLab } from "./outside-pulumi.ts";
 import { setClock } from "./set-clock.ts";
 import { TestSite } from "./site.ts";
@@ -8,9 +11,33 @@ import { TestSite } from "./site.ts";
 const interruptions =
   /^(node\.(reboot|upgrade|reset|install|drain|delete)|vm\.(create|clone|start|delete|renew)|machine\.(create|delete)|etcd\.(bootstrap|leave)|volume\.delete|helm\.uninstall)$/;
 
+/** Accepts the open decisions with the lines that a run prints, and repeats it. One such edit must be enough. */
+class StoredSite extends TestSite {
+  private isEdited = false;
+
+  override async run(...args: Parameters<TestSite["run"]>): ReturnType<TestSite["run"]> {
+    const first = super.run(...args);
+    const output = await first.then(
+      ({ stacks }) =>
+        stacks
+          .flatMap(({ refusals = [], failure }) => [
+            ...refusals,
+            ...(failure?.causes ?? []).map(({ message }) => message),
+          ])
+          .join("\n"),
+      messageOf,
+    );
+    if (!/needs (a|\d+) decisions? before/.test(output)) return first;
+    assert.ok(!this.isEdited, output);
+    this.isEdited = true;
+    answerDecisions(this.folder, output, "accept");
+    return super.run(...args);
+  }
+}
+
 /** Opens the stacks `shared` and `sol` of a release for the current suite, on the day on which they were stored. */
 export function storedSite(commit: string) {
-  const site = new TestSite([]);
+  const site = new StoredSite([]);
   let restoreClock = () => {};
   let mark = 0;
   before(async () => {

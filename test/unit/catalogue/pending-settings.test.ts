@@ -388,36 +388,27 @@ describe("another ACME server", () => {
 });
 
 describe("cacheSeconds of CoreDNS", () => {
-  for (const [defaults, cacheSeconds, parameters, warns] of [
-    ["next", 0, [], false],
-    ["next", 5, [5], false],
-    ["v1.6", 0, [0], true],
-    ["v1.6", 5, [5], false],
+  for (const [cacheSeconds, parameters] of [
+    [0, []],
+    [5, [5]],
   ]) {
-    it(`${warns ? "warns about" : "applies"} ${cacheSeconds} with the defaults ${defaults}`, () => {
-      const { values, warnings } = entryOf("coredns");
-      const args = [withDefaults(factsOf("luna"), defaults), { cacheSeconds }];
+    it(`applies ${cacheSeconds}, even with the oldest defaults`, () => {
+      const { values } = entryOf("coredns");
+      const args = [withDefaults(factsOf("luna"), "v1.4"), { cacheSeconds }];
       const caches = values(...args).servers[0].plugins.filter(({ name }) => name === "cache");
       assert.deepEqual(
         caches.map((plugin) => plugin.parameters),
         parameters,
-      );
-      assert.equal(
-        warnings(...args)
-          .join()
-          .includes("for up to an hour"),
-        warns,
       );
     });
   }
 });
 
 describe("another authority for Proxmox CSI", () => {
-  it("changes the pods of its controller, from the next defaults on", () => {
+  it("changes the pods of its controller, even with the oldest defaults", () => {
     const controllerOf = (defaults: string, authority: string) =>
       entryOf("proxmox-csi").values({ nodes: [], release: { defaults } }, { authority, storageClasses: [] }).controller;
-    assert.notDeepEqual(controllerOf("next", "a"), controllerOf("next", "b"));
-    assert.equal(controllerOf("v1.6", "a"), undefined);
+    assert.notDeepEqual(controllerOf("v1.4", "a"), controllerOf("v1.4", "b"));
   });
 });
 

@@ -21,24 +21,12 @@ describe("the nodes that answer ARP", () => {
   const tainted = { wk: { count: 1, taints: [{ key: "batch", effect: "NoSchedule" }] } };
   const labeled = { wk: { count: 2, labels: { edge: "true" } } };
   const selecting = (l2NodeSelector: object) => ({ addons: { cilium: { settings: { l2NodeSelector } } } });
-  const next = { defaults: "next" };
-
-  it("stay the workers with released defaults, with a warning whose hint includes the control plane nodes", () => {
-    assert.deepEqual(ciliumOf({ machine, workers: tainted }), {
-      selector: workers,
-      warnings: [
-        "only solwk01 can announce load-balancer addresses with ARP, although the control plane nodes run pods too; to include them, set addons.cilium.settings.l2NodeSelector to {}",
-      ],
-    });
-    assert.deepEqual(ciliumOf({ machine, workers: tainted, ...selecting({}) }), { selector: {}, warnings: [] });
-  });
 
   const table: [string, object, object, object][] = [
     ["all nodes without workers", {}, {}, {}],
-    ["two ordinary workers", { machine, workers: labeled }, {}, workers],
+    ["two ordinary workers", { workers: labeled }, {}, workers],
     ["the only worker, if no other node runs pods", { workers: { wk: { count: 1 } } }, {}, workers],
-    ["the same with the next defaults", { workers: { wk: { count: 1 } } }, next, workers],
-    ["control plane nodes that run pods, with the next defaults", { machine, workers: tainted }, next, {}],
+    ["control plane nodes that run pods, also with older defaults", { machine, workers: tainted }, {}, {}],
     ["those with a label", { workers: labeled, ...selecting({ edge: "true" }) }, {}, { matchLabels: { edge: "true" } }],
   ];
   for (const [title, cluster, release, selector] of table) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { secretPlaceholder } from "../../../../catalogue/addon.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { configOf, factsOf } from "../facts.ts";
-import { at, planned, plannedWithNext, refused, storage } from "./planned.ts";
+import { at, planned, refused, storage } from "./planned.ts";
 
 const pihole = { settings: { url: "http://pihole.example.net" } };
 const powerdns = { settings: { url: "https://dns.example.net:8081", domains: ["inside.example.net"] } };
@@ -43,13 +43,12 @@ describe("catalogue: external-dns", () => {
     "external-dns-cloudflare": {},
     "external-dns-powerdns": powerdns,
   })) {
-    it(`${name}: needs an owner outside the cluster's domain, with the next defaults`, () => {
+    it(`${name}: needs an owner outside the cluster's domain, with any defaults`, () => {
       const entry = (more: object) => ({ settings: { ...settings, domains: ["example.net"], ...more } });
-      const hazards = (more: object) => plannedWithNext("sol", name, entry(more)).hazards?.map(({ value }) => value);
+      const hazards = (more: object) => planned("sol", name, entry(more)).hazards?.map(({ value }) => value);
       assert.deepEqual(hazards({}), ["example.net"]);
       for (const more of [{ ownerId: "sol" }, { domains: ["apps.sol.example.net"] }, { domains: undefined }])
         assert.equal(hazards(more), undefined);
-      assert.equal(planned("sol", name, entry({})).hazards, undefined);
       assert.equal(planned("sol", name, entry({ ownerId: "sol.berlin" })).values.txtOwnerId, "sol.berlin");
     });
   }

@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { stringify } from "yaml";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { type AddonPlan, planAddons } from "../../../../catalogue/plan/addon-plan.ts";
-import { allDefaults, type Defaults, nextDefaults, oldestDefaults } from "../../../../config/defaults.ts";
+import { allDefaults, type Defaults, oldestDefaults } from "../../../../config/defaults.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
 import { fleet } from "../../../support/fleet.ts";
@@ -105,13 +105,11 @@ describe("catalogue: results for sol, luna, terra and home", () => {
         assert.fail(`${name}.yaml was missing and is written now: read it`);
       }
       const stored = readFileSync(file, "utf8");
-      const released = (all: string) => all.split(new RegExp(`^\\w+ with ${nextDefaults}:`, "m"))[0];
       assert.equal(
-        released(text),
-        released(stored),
-        'released defaults must not change; see "Change what an add-on deploys" in docs/contributing.md',
+        text,
+        stored,
+        `if this is intended, remove ${name}.yaml and run again; see "Change what an add-on deploys" in docs/contributing.md`,
       );
-      assert.equal(text, stored, `if this is intended, remove ${name}.yaml and run again`);
     });
   }
 

@@ -29,15 +29,6 @@ export function planned(
   return addons.find((addon) => addon.name === name) as AddonPlan;
 }
 
-/** Like {@link planned}, with the defaults that are not released yet. */
-export function plannedWithNext(cluster: Cluster, name: string, configured: unknown): AddonPlan {
-  const facts = factsOf(cluster);
-  const next = { ...facts, release: { ...facts.release, defaults: "next" as const } };
-  const { addons, problems } = planAddons(configOf({ addons: { [name]: configured } }), next);
-  assert.deepEqual(problems, []);
-  return addons.find((addon) => addon.name === name) as AddonPlan;
-}
-
 /** Returns the problems of a selection as sentences. */
 export function refused(cluster: Cluster, addons: Record<string, unknown>): string[] {
   return planAddons(configOf({ addons }), factsOf(cluster)).problems.map(({ path, message, allowed, hint }) =>

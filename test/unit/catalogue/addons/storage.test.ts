@@ -61,7 +61,7 @@ describe("catalogue: volumes on nodes with taints", () => {
   for (const [addon, path, expected] of table) {
     it(`are mounted by ${addon} because of ${path.join(".")}`, () => {
       assert.deepEqual(at(valuesWithTaints(addon, ["solwk03"]), ...path), expected);
-      assert.equal(at(valuesWithTaints(addon, []), ...path), undefined);
+      assert.equal(at(valuesWithTaints(addon, []), ...path), typeof expected === "string" ? "" : undefined);
     });
   }
 });
@@ -111,13 +111,14 @@ describe("catalogue: rook-ceph and its cluster", () => {
   for (const [cluster, ipFamily] of families) {
     it(`has a quorum and listens on the first address family of ${cluster}`, () => {
       const { values, after } = planned(cluster, "rook-ceph-cluster", byPath, operator);
-      const { healthCheck: _, ...spec } = Object(values.cephClusterSpec);
+      const { healthCheck: _, cephConfig, ...spec } = Object(values.cephClusterSpec);
       assert.deepEqual(spec, {
         mon: { count: 3, allowMultiplePerNode: false },
         mgr: { count: 2, allowMultiplePerNode: false },
         network: { ipFamily },
         storage: { useAllNodes: true, useAllDevices: false, devicePathFilter: filter },
       });
+      assert.deepEqual(cephConfig.global, { osd_pool_default_size: "3", mon_warn_on_pool_no_redundancy: "true" });
       assert.deepEqual(after, ["rook-ceph"]);
     });
   }
@@ -136,7 +137,9 @@ describe("catalogue: rook-ceph and its cluster", () => {
       const settings = { disks: { by: "node", devices }, blockPools: [{ name: "small", copies }] };
       return at(planned("sol", "rook-ceph-cluster", { settings }, operator).values, "cephClusterSpec", "cephConfig");
     };
-    assert.deepEqual(configOf(2, "solwk01", "solwk02"), { global: { osd_pool_default_size: "2" } });
+    assert.deepEqual(configOf(2, "solwk01", "solwk02"), {
+      global: { osd_pool_default_size: "2", mon_warn_on_pool_no_redundancy: "true" },
+    });
     assert.deepEqual(configOf(1, "solwk01"), {
       global: { osd_pool_default_size: "1", mon_warn_on_pool_no_redundancy: "false" },
     });
@@ -288,7 +291,7 @@ describe("catalogue: longhorn", () => {
       const longhorn = addons.find(({ name }) => name === "longhorn");
       assert.equal(at(longhorn?.values, "persistence", "defaultClassReplicaCount"), copies);
       assert.equal(at(longhorn?.values, "defaultSettings", "defaultDataPath"), "/var/lib/longhorn");
-      const policy = copies === 1 ? "allow-if-replica-is-stopped" : undefined;
+      const policy = copies === 1 ? "allow-if-replica-is-stopped" : "block-if-contains-last-replica";
       assert.equal(at(longhorn?.values, "defaultSettings", "nodeDrainPolicy"), policy);
       assert.equal(
         at(longhorn?.machine[0]?.patch, "machine", "kubelet", "extraMounts", 0, "destination"),

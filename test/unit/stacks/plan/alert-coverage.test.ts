@@ -135,16 +135,8 @@ describe("alerts that some Prometheus evaluates", function () {
     assert.deepEqual(new Set(due.map((text) => text.split(" ")[1])), new Set(documented));
   });
 
-  it("stay as they were with the defaults v1.6", () => {
-    assert.deepEqual(check(exampleWith("platform", "v1.6")).silent, ["media DataBackupMissing volume plex plex"]);
-    assert.ok(check(withStorage("sveltos-flux", "v1.6")).silent.includes("shop LonghornVolumeFaulted"));
-    assert.ok(check(reportingStack("v1.6")).silent.includes("sol EtcdBackupMissing talos-backup"));
-  });
-
-  it("leave a cluster alone that neither sends nor receives metrics", () => {
-    const [before, after] = (["v1.6", "next"] as const).map((defaults) =>
-      monitoredIn(exampleWith("home", defaults, { home: { addons: monitoring({}) } })).map(groupsOf),
-    );
-    assert.deepEqual(after, before);
+  it("are as complete with older defaults", () => {
+    for (const files of [exampleWith("platform", "v1.6"), withStorage("sveltos-flux", "v1.6"), reportingStack("v1.6")])
+      assert.deepEqual(check(files).silent, []);
   });
 });

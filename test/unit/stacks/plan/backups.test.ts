@@ -297,15 +297,14 @@ describe("notifications", () => {
     assert.deepEqual(others.flatMap(warningsOf), []);
   });
 
-  it("let backup.ping check the WAL from the defaults v1.5 on", () => {
-    const objectsWith = (defaults: "v1.4" | "v1.5") => {
+  it("let backup.ping check the WAL, even with the oldest defaults", () => {
+    const objectsWith = (defaults: "v1.4") => {
       const site = siteWith({ addons: { ...services, "talos-backup": { settings: { ping: true } } } });
       const releases = { ...shared.releases, stable: { ...shared.releases.stable, defaults } };
       const { addons } = planCluster("x", { ...site, shared: { ...site.shared, releases } });
       return addons.flatMap(({ objects }) => objects).filter(({ metadata }) => metadata.name.endsWith("backup-ping"));
     };
-    assert.doesNotMatch(JSON.stringify(objectsWith("v1.4")), /ClusterRole|archiving/);
-    const [, role, , job] = objectsWith("v1.5");
+    const [, role, , job] = objectsWith("v1.4");
     assert.deepEqual(role.rules, [
       {
         apiGroups: ["postgresql.cnpg.io"],

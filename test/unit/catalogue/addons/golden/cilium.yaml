@@ -100,6 +100,7 @@ sol:
         requests:
           cpu: 50m
           memory: 96Mi
+      rollOutPods: true
     operator:
       replicas: 2
       rollOutPods: true
@@ -154,10 +155,7 @@ home:
   values/ipv6NativeRoutingCIDR: null
   objects/0/spec/blocks/0/cidr: 10.0.60.224/27
   objects/0/spec/blocks/1: null
-sol with v1.7:
-  values/envoy/rollOutPods: true
+  objects/1/spec/nodeSelector/matchExpressions: null
 sol with v1.8:
   values/bpf:
     masquerade: false
-home with v1.8:
-  objects/1/spec/nodeSelector/matchExpressions: null

@@ -12,6 +12,9 @@ sol:
       defaultClassReplicaCount: 3
       reclaimPolicy: Delete
     defaultSettings:
+      nodeDrainPolicy: block-if-contains-last-replica
+      kubernetesClusterAutoscalerEnabled: false
+      taintToleration: ""
       defaultDataPath: /var/lib/longhorn
       defaultReplicaCount: 3
       concurrentAutomaticEngineUpgradePerNodeLimit: 1
@@ -45,7 +48,3 @@ sol:
 luna: {}
 terra: {}
 home: {}
-sol with v1.7:
-  values/defaultSettings/nodeDrainPolicy: block-if-contains-last-replica
-  values/defaultSettings/kubernetesClusterAutoscalerEnabled: false
-  values/defaultSettings/taintToleration: ""

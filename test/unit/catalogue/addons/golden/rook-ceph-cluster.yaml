@@ -31,6 +31,10 @@ sol:
             policy: mute
           AUTH_INSECURE_KEYS_CREATABLE:
             policy: mute
+      cephConfig:
+        global:
+          osd_pool_default_size: "3"
+          mon_warn_on_pool_no_redundancy: "true"
     cephBlockPools:
       - name: ceph-block
         spec:
@@ -128,8 +132,3 @@ home:
   values/cephFileSystemVolumeSnapshotClass/enabled: true
 sol with v1.5:
   chart/version: v1.20.7
-sol with v1.7:
-  values/cephClusterSpec/cephConfig:
-    global:
-      osd_pool_default_size: "3"
-      mon_warn_on_pool_no_redundancy: "true"

@@ -108,6 +108,20 @@ sol:
                           rclone copyto "$list" "$FOLDER/$list"
                         fi
                         set -eu
+                        : "${account:?}"
+                        mkdir -p writers
+                        rclone copy "$FOLDER" . --include "/writers/$account"
+                        touch "writers/$account"
+                        rclone lsf "$FOLDER" --recursive --files-only --include '/writers/*' --format tp >writers.txt
+                        others=$(sed "/$account/d" writers.txt | sort)
+                        if [ "$others" != "$(cat "writers/$account")" ]; then
+                          echo "another cluster has written to $FOLDER, so its snapshots do not expire; give each site its own bucket" >&2
+                          rclone lsf "$FOLDER" --files-only --include "$PATTERN" >"kept/shared-$account.txt"
+                          rclone copyto "kept/shared-$account.txt" "$FOLDER/kept/shared-$account.txt"
+                        fi
+                        printf '%s\n' "$others" >"writers/$account"
+                        rclone copyto --ignore-times "writers/$account" "$FOLDER/writers/$account"
+                        set -eu
                         mkdir -p kept
                         find kept -type f -exec cat {} + >kept.txt
                         rclone lsf "$FOLDER" --files-only --include "$PATTERN" --format tp >all.txt
@@ -140,7 +154,7 @@ sol:
                       - name: VOLUMES
                         value: :s3:backups/data/sol/volume
                       - name: PATTERN
-                        value: /*.snap.age
+                        value: /*T??:??:*[0-9Z].snap.age
                       - name: KEEP_DAYS
                         value: "14"
                       - name: KEEP_AT_LEAST
@@ -215,49 +229,3 @@ home:
   objects/1/spec/jobTemplate/spec/template/spec/initContainers/0/env/4/value: home
   objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/0/value: :s3:backups/etcd/home
   objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/8/value: :s3:backups/data/home/volume
-sol with v1.8:
-  objects/1/spec/jobTemplate/spec/template/spec/containers/0/command/2: |
-    set -eu
-    rclone delete "$VOLUMES" --include '/*/*/*/locks/*' --min-age 30m --verbose || echo "cannot delete stale locks" >&2
-    set -eu
-    claims=$(cut -d . -f 2 "$TOKEN_FILE" | tr _- /+ | awk '{ while (length($0) % 4) $0 = $0 "="; print }' | base64 -d)
-    account=$(printf '%s\n' "$claims" | sed -n 's/.*"serviceaccount":{[^}]*"uid":"\([0-9a-f-]*\)".*/\1/p')
-    if [ -z "$account" ]; then
-      echo "the token of the service account has no UID" >&2
-      exit 1
-    fi
-    mkdir -p kept
-    rclone copy "$FOLDER" . --include '/kept/*.txt'
-    list="kept/account-$account.txt"
-    if [ ! -f "$list" ]; then
-      rclone lsf "$FOLDER" --files-only --include "$PATTERN" --format tp >all.txt
-      sort all.txt | sed '$d' | cut -d ';' -f 2 >"$list"
-      rclone copyto "$list" "$FOLDER/$list"
-    fi
-    set -eu
-    : "${account:?}"
-    mkdir -p writers
-    rclone copy "$FOLDER" . --include "/writers/$account"
-    touch "writers/$account"
-    rclone lsf "$FOLDER" --recursive --files-only --include '/writers/*' --format tp >writers.txt
-    others=$(sed "/$account/d" writers.txt | sort)
-    if [ "$others" != "$(cat "writers/$account")" ]; then
-      echo "another cluster has written to $FOLDER, so its snapshots do not expire; give each site its own bucket" >&2
-      rclone lsf "$FOLDER" --files-only --include "$PATTERN" >"kept/shared-$account.txt"
-      rclone copyto "kept/shared-$account.txt" "$FOLDER/kept/shared-$account.txt"
-    fi
-    printf '%s\n' "$others" >"writers/$account"
-    rclone copyto --ignore-times "writers/$account" "$FOLDER/writers/$account"
-    set -eu
-    mkdir -p kept
-    find kept -type f -exec cat {} + >kept.txt
-    rclone lsf "$FOLDER" --files-only --include "$PATTERN" --format tp >all.txt
-    rclone lsf "$FOLDER" --files-only --include "$PATTERN" --min-age "$KEEP_DAYS"d >old.txt
-    sort -r all.txt >sorted.txt
-    awk -F ';' -v minimum="$KEEP_AT_LEAST" '
-      FILENAME == "kept.txt" { kept[$0]; next }
-      FILENAME == "old.txt" { old[$0]; next }
-      !($2 in kept) && ++count > minimum + 0 && ($2 in old) { print $2 }
-    ' kept.txt old.txt sorted.txt >expired.txt
-    if [ -s expired.txt ]; then rclone delete "$FOLDER" --files-from-raw expired.txt --verbose; fi
-  objects/1/spec/jobTemplate/spec/template/spec/containers/0/env/9/value: /*T??:??:*[0-9Z].snap.age

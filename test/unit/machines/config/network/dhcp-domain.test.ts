@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { parse, parseAllDocuments } from "yaml";
-import { otherChanges } from "../../../../../cli/outdated/newer-defaults.ts";
-import type { Defaults } from "../../../../../config/defaults.ts";
 import { generationOf } from "../../../../../machines/config/checks/index.ts";
-import { foldedDocumentsOf } from "../../../../../machines/config/configuration-diff.ts";
-import { take } from "../../../../../machines/config/forms/paths.ts";
+import { dropsDhcpDomain } from "../../../../../machines/config/network/dhcp-domain.ts";
 import { clusterPatches } from "../../../../../machines/config/patches/patches.ts";
 import { generate } from "../../../../../machines/config/talosctl-generate.ts";
 import { type ClusterPlan, planCluster } from "../../../../../stacks/plan/plan.ts";
@@ -14,9 +11,9 @@ import { document, shared } from "../planned.ts";
 const metal = [{ role: "controlplane", suffix: 11, installDisk: "/dev/nvme0n1", dhcp: true }];
 const onMetal = { controlPlanes: { count: 0 }, metal };
 
-function planOf(value: object, defaults: Defaults = "next", release = "next"): ClusterPlan {
+function planOf(value: object, release = "next"): ClusterPlan {
   const sol = testCluster({ network: externalNetwork, controlPlanes: { count: 1 }, workers: {}, release, ...value });
-  const releases = { [release]: { ...(shared.releases[release] ?? assert.fail()), defaults } };
+  const releases = { [release]: { ...(shared.releases[release] ?? assert.fail()), defaults: "v1.4" as const } };
   return planCluster("sol", { shared: { ...shared, releases }, clusters: { sol } });
 }
 
@@ -39,18 +36,12 @@ describe("the search domain of a DHCP server", () => {
   for (const form of [undefined, "v1.13"]) {
     const cluster = form ? "a cluster that was upgraded to Talos 1.14" : "a new cluster";
 
-    it(`is dropped in ${cluster}, and nothing else changes`, () => {
+    it(`is dropped in ${cluster}, even with the oldest defaults`, () => {
       for (const machine of [
         {},
         { searchDomains: [], patches: [{ machine: { sysctls: { "vm.swappiness": "1" } } }] },
       ]) {
-        const [before = "", after = ""] = (["v1.6", "next"] as const).map((defaults) =>
-          textOf(planOf({ ...onMetal, machine }, defaults), form),
-        );
-        assert.deepEqual([domainsIn(before), domainsIn(after)], [undefined, []]);
-        const [main = {}, ...others] = structuredClone(foldedDocumentsOf(after));
-        take(main, "machine.network.searchDomains");
-        assert.deepEqual([main, ...others], foldedDocumentsOf(before));
+        assert.deepEqual(domainsIn(textOf(planOf({ ...onMetal, machine }), form)), []);
       }
     });
 
@@ -58,7 +49,7 @@ describe("the search domain of a DHCP server", () => {
       const searchDomains = ["example.net"];
       for (const machine of [{ searchDomains }, { patches: [{ machine: { network: { searchDomains } } }] }]) {
         const text = textOf(planOf({ ...onMetal, machine }), form);
-        assert.equal(text, textOf(planOf({ ...onMetal, machine }, "v1.6"), form));
+        assert.equal(dropsDhcpDomain(planOf({ ...onMetal, machine })), false);
         assert.match(text, /omains:\n +- example\.net\n/);
       }
     });
@@ -74,12 +65,14 @@ describe("the search domain of a DHCP server", () => {
   });
 
   it("needs no change on Talos 1.13", () => {
-    assert.equal(textOf(planOf(onMetal, "next", "stable")), textOf(planOf(onMetal, "v1.6", "stable")));
+    assert.equal(domainsIn(textOf(planOf(onMetal, "stable"))), undefined);
   });
 
-  it("is a change that `outdated` lists for the clusters concerned", () => {
-    const listed = (value: object) =>
-      otherChanges(planOf(value, "v1.6"), planOf(value)).some((text) => /DHCP/.test(text));
-    assert.deepEqual([listed(onMetal), listed({})], [true, false]);
+  it("is a fix for the clusters concerned", () => {
+    assert.deepEqual([planOf(onMetal), planOf({}), planOf(onMetal, "stable")].map(dropsDhcpDomain), [
+      true,
+      false,
+      false,
+    ]);
   });
 });

@@ -38,7 +38,7 @@ describe("hazards of pools in downstream clusters", () => {
     const { addons } = plan({ workers: 1 }, { addons: { longhorn: true } });
     assert.equal(
       addons.media.find(({ name }) => name === "longhorn").values.defaultSettings.nodeDrainPolicy,
-      undefined,
+      "block-if-contains-last-replica",
     );
   });
 

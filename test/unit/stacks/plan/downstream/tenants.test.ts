@@ -6,13 +6,8 @@ import { plan, specOf } from "./tenant-plan.ts";
 const oidc = { issuerUrl: "https://auth.example.net", clientId: "7", groupsPrefix: "oidc:" };
 
 describe("tenants", () => {
-  it("only get an admission policy with limits or with newer defaults", () => {
-    const hasPolicy = (more: object, defaults: string): boolean =>
-      plan(more, {}, { defaults }).interfaces.some(({ kind }) => kind === "ValidatingAdmissionPolicy");
-    assert.deepEqual(
-      [hasPolicy({}, "v1.5"), hasPolicy({ tenantLimits: {} }, "v1.5"), hasPolicy({}, "next")],
-      [false, true, true],
-    );
+  it("get an admission policy, even without limits and with the oldest defaults", () => {
+    assert.ok(plan({}, {}, { defaults: "v1.4" }).interfaces.some(({ kind }) => kind === "ValidatingAdmissionPolicy"));
   });
 
   it("get their own address for CoreDNS", () => {
@@ -81,7 +76,7 @@ describe("PlatformService inside a cluster", () => {
     }
   });
 
-  it("leaves these options out for an older tag of the provider, from the defaults v1.5 on", () => {
+  it("leaves these options out for an older tag of the provider", () => {
     const clusters = { media: { id: 1, labels: { crossplane: "true", "crossplane-helm": "true" } } };
     const hasOptions = (defaults: string, tag: string): boolean =>
       JSON.stringify(plan({ clusters }, {}, { defaults, imageTags: { "provider-helm": tag } }).platform).includes(
@@ -89,7 +84,7 @@ describe("PlatformService inside a cluster", () => {
       );
     assert.equal(hasOptions("v1.5", "v1.3.0"), false);
     assert.equal(hasOptions("v1.5", "v1.4.0"), true);
-    assert.equal(hasOptions("v1.4", "v1.3.0"), true);
+    assert.equal(hasOptions("v1.4", "v1.3.0"), false);
   });
 
   it("needs Crossplane, and replaces no machine", () => {

@@ -1,0 +1,100 @@
+/** The fixes that change a deployed cluster although its stack files are the same. The preview shows their reasons. */
+import type { AddonPlan } from "../../catalogue/addon.ts";
+import { compareVersions } from "../../config/compatibility.ts";
+import type { Defaults } from "../../config/defaults.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import { dropsDhcpDomain } from "../../machines/config/network/dhcp-domain.ts";
+import type { ClusterPlan } from "../plan/cluster-plan.ts";
+
+export interface Fix {
+  /** What changes and why, and what restarts, without a full stop. Begin with the add-on or the object. */
+  text: string;
+  /** Returns whether the fix changes anything in this cluster or its downstream clusters. */
+  concerns: (plan: ClusterPlan) => boolean;
+  /** Defaults with which Orrery 1.8 already deployed the fix. @default none */
+  inDefaults?: Defaults;
+}
+
+/** Matches a plan in which the cluster or one of its downstream clusters has such an add-on. */
+function withAddon(name: string, test: (addon: AddonPlan) => unknown = () => true): Fix["concerns"] {
+  return ({ addons, downstream }) =>
+    [...addons, ...Object.values(downstream?.addons ?? {}).flat()].some((each) => each.name === name && test(each));
+}
+
+const mentions = (value: unknown, text: string): boolean => JSON.stringify(value ?? null).includes(text);
+
+/** States store the keys, so never rename one. */
+export const fixes: Readonly<Record<string, Fix>> = {
+  announcingControlPlanes: {
+    text: "cilium: control plane nodes that run pods also answer ARP, so load-balancer addresses stay reachable while the workers are down",
+    concerns: ({ facts, addons }) =>
+      facts.podsOnControlPlanes === true &&
+      facts.nodes.some(({ role }) => role === "worker") &&
+      addons.some(({ objects }) => objects.some(({ kind }) => kind === "CiliumL2AnnouncementPolicy")),
+    inDefaults: "v1.8",
+  },
+  cephOptions: {
+    text: "rook-ceph-cluster: Ceph gets its default pool size and its warning about single copies back once the cluster has three nodes",
+    concerns: withAddon("rook-ceph-cluster"),
+    inDefaults: "v1.7",
+  },
+  ciliumEnvoy: {
+    text: "cilium: cilium-envoy now restarts when its configuration changes, instead of ignoring it. It restarts once, which ends open connections through Cilium's gateways and L7 policies",
+    concerns: withAddon("cilium"),
+    inDefaults: "v1.7",
+  },
+  ciliumMasquerade: {
+    text: "cilium: bpf.masquerade is off, because Cilium 1.21 enables it by default, which breaks cluster DNS on Talos. The agents restart once",
+    concerns: withAddon("cilium", ({ version }) => compareVersions(version, "1.21") >= 0),
+    inDefaults: "v1.8",
+  },
+  corednsCache: {
+    text: "coredns: cacheSeconds: 0 disables the cache, instead of caching answers for an hour",
+    concerns: withAddon("coredns", ({ values }) => !mentions(values.servers, '"cache"')),
+    inDefaults: "v1.7",
+  },
+  dhcpDomain: {
+    text: "nodes no longer pass a DHCP server's search domain on to new pods, where a wildcard record could capture external names. To keep it, add it to machine.searchDomains",
+    concerns: dropsDhcpDomain,
+    inDefaults: "v1.7",
+  },
+  longhornSettings: {
+    text: "longhorn: the drain policy, tolerations and autoscaler setting follow the stack file, so a cluster that has grown no longer drains a volume's last replica. This overwrites what you set for them in Longhorn's UI; to keep that, move it to values.defaultSettings",
+    concerns: withAddon("longhorn"),
+    inDefaults: "v1.7",
+  },
+  olderHelmProvider: {
+    text: "crossplane-helm: PlatformService also works with a provider-helm before 1.4",
+    concerns: (plan) =>
+      plan.facts.release.imageTags?.["provider-helm"] !== undefined && withAddon("crossplane-helm")(plan),
+    inDefaults: "v1.5",
+  },
+  pingArchiving: {
+    text: "talos-backup: backup.ping stops while a database cannot archive its WAL, instead of reporting success",
+    concerns: withAddon("talos-backup", ({ objects }) => mentions(objects, '"DATABASES"')),
+    inDefaults: "v1.5",
+  },
+  proxmoxAuthority: {
+    text: "proxmox-csi: the controller restarts once, and then whenever its authority changes, instead of keeping the old one",
+    concerns: withAddon("proxmox-csi", ({ values }) =>
+      valueAt(values, ["controller", "podAnnotations", "checksum/authority"]),
+    ),
+    inDefaults: "v1.7",
+  },
+  reportedAlerts: {
+    text: "kube-prometheus-stack: the alerts for backups and storage also cover downstream clusters and those that report their metrics, whose backups could stop unnoticed",
+    concerns: withAddon("kube-prometheus-stack", (addon) => mentions(addon, "orrery_backup_max_age_seconds")),
+    inDefaults: "v1.7",
+  },
+  sharedSnapshots: {
+    text: "talos-backup: the job no longer deletes etcd snapshots that you have renamed, or those of another site's cluster with the same name",
+    concerns: withAddon("talos-backup"),
+    inDefaults: "v1.8",
+  },
+  tenantIds: {
+    text: "crossplane: an admission policy keeps tenants from requesting the ID, and thus the addresses, of another cluster",
+    concerns: ({ config, downstream }) =>
+      !config.downstream?.tenantLimits && mentions(downstream?.interfaces, '"ValidatingAdmissionPolicy"'),
+    inDefaults: "v1.6",
+  },
+};
