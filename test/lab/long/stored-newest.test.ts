@@ -2,5 +2,5 @@
 import { describeTotalLoss } from "../support/stored-suites/total-loss.ts";
 import { describeUnchanged } from "../support/stored-suites/unchanged.ts";
 
-describeUnchanged("69989fd8");
-describeTotalLoss("69989fd8");
+describeUnchanged("c23112dd");
+describeTotalLoss("c23112dd");
