@@ -14,6 +14,7 @@ import { serveProvider } from "./protocol/serve.ts";
 import { hostTokens } from "./proxmox/endpoints.ts";
 import { endpoint, openProxmox } from "./proxmox/open.ts";
 import { openRest } from "./proxmox/rest.ts";
+import type { VirtualMachines } from "./proxmox/vm.ts";
 import { createPulumiHome } from "./pulumi-home.ts";
 import { serveBuckets } from "./s3/server.ts";
 import type { MachinePower } from "./talos/interface.ts";
@@ -59,6 +60,8 @@ export interface Lab {
   providers: LabProvider[];
   /** Starts and stops Talos machines, for a hypervisor outside the lab. */
   power: MachinePower;
+  /** The VMs of Proxmox VE, for work that is done by hand. */
+  vms: VirtualMachines;
   /** Environment variables for a Pulumi engine. */
   env: Record<string, string>;
   /** URL of the secrets provider for the lab's stacks. */
@@ -142,6 +145,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
     world,
     providers,
     power: talos.power,
+    vms: proxmox.vms,
     env,
     secretsProvider: hasDefaultCosts ? "passphrase" : secretsProvider,
     async close() {

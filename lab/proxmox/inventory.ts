@@ -32,9 +32,18 @@ export function inventory(state: ProxmoxState, pathname: string, query: URLSearc
       return lastShutdown ? [{ upid: `UPID:${host}:${lastShutdown.number}:0:0:qmshutdown:${vmId}:root@pam:` }] : [];
     }
     case "/nodes/{node}/storage":
-      return Object.entries(state.storages).map(([storage, { shared, content, sizeGiB }]) => {
-        return { storage, content: content.join(), shared: +shared, enabled: 1, active: 1, avail: sizeGiB * 1024 ** 3 };
-      });
+      return Object.entries(state.storages)
+        .filter(([, { content }]) => !query.has("content") || content.includes(query.get("content") ?? ""))
+        .map(([storage, { shared, content, sizeGiB }]) => {
+          return {
+            storage,
+            content: content.join(),
+            shared: +shared,
+            enabled: 1,
+            active: 1,
+            avail: sizeGiB * 1024 ** 3,
+          };
+        });
     case "/pools": {
       const poolid = query.get("poolid") ?? "";
       if (!state.pools.includes(poolid)) throw new ProxmoxError(500, `pool '${poolid}' does not exist`);

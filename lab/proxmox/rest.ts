@@ -1,12 +1,12 @@
 /** The part of Proxmox' REST API that the program calls without its provider. Source: pve.proxmox.com/pve-docs/api-viewer. */
 import type { IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
-import { speedOptions } from "../../machines/proxmox/vms/manual-settings.ts";
 import { messageOf } from "../../model/message.ts";
 import { type LoopbackServer, serveHttp } from "../loopback.ts";
 import type { Properties } from "../protocol/properties.ts";
 import { privilegesOn } from "./access.ts";
 import type { DataCenter } from "./datacenter.ts";
+import { printOptions } from "./disk-options.ts";
 import { atEndpoint, isDown } from "./endpoints.ts";
 import { ProxmoxError, rejected, TaskError } from "./errors.ts";
 import { scopeOf } from "./firewall.ts";
@@ -112,10 +112,11 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
     return { ...optionsOf(vm), ...identitySettings(vm), ...configFile(vm) };
   }
   if (method === "GET" && rest === "/status/current") return { status: await vms.status(vmId), ...vms.counters(vmId) };
-  if (method === "POST" && rest === "/config") await vms.renewDisk(vmId, new URLSearchParams(await text(request)));
+  if (method === "POST" && rest === "/config") await vms.setDisk(vmId, new URLSearchParams(await text(request)));
   else if (method === "POST" && rest === "/status/stop") await vms.stop(vmId);
   else if (method === "POST" && rest === "/status/start") await vms.start(vmId);
-  else if (method === "DELETE" && rest === "") await vms.destroy(vmId);
+  else if (method === "DELETE" && rest === "")
+    await vms.destroy(vmId, searchParams.get("destroy-unreferenced-disks") === "1");
   else throw new ProxmoxError(501, `Method '${method} ${pathname}' not implemented`);
   return upidOf(host, vmId);
 }
@@ -126,12 +127,10 @@ function configFile(vm: VmState) {
   const { cpu, memory, cdrom, initialization, bootOrders = [], networkDevices = [] } = config;
   const disks = Object.entries(volumes).map(([name, { sizeGiB }]) => {
     if (name.startsWith("unused")) return [name, volumeIdOf(vm, name)];
-    const media = initialization && name === (initialization.interface || "ide2") ? ",media=cdrom" : "";
-    const { speed = {}, aio } = config.disks?.find((disk: Properties) => disk.interface === name) ?? {};
-    const limits = Object.entries(speedOptions).flatMap(([key, option]) =>
-      speed[key] ? `,${option}=${speed[key]}` : [],
-    );
-    return [name, `${volumeIdOf(vm, name)}${aio ? `,aio=${aio}` : ""}${media}${limits.join("")},size=${sizeGiB}G`];
+    const disk = config.disks?.find((each: Properties) => each.interface === name) ?? {};
+    const options =
+      initialization && name === (initialization.interface || "ide2") ? ["media=cdrom"] : printOptions(disk);
+    return [name, [volumeIdOf(vm, name), ...[...options, `size=${sizeGiB}G`].sort()].join()];
   });
   const networks = networkDevices.map(({ macAddress, bridge, vlanId, firewall }: Properties, index: number) => [
     `net${index}`,

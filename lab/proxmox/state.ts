@@ -63,7 +63,12 @@ export interface VolumeState {
   number?: number;
   /** Volume that was already attached to the interface and belongs to another VM: `rbd-vm:vm-9999-pvc-1`. */
   takenOver?: string;
+  /** What a test has written to it. A copy has the content of that moment. @default it is empty */
+  content?: string;
 }
+
+/** A snapshot or a backup. */
+export type SavedVm = Pick<VmState, "config" | "volumes" | "identity">;
 
 export interface VmState {
   vmId: number;
@@ -71,20 +76,24 @@ export interface VmState {
   status: "running" | "stopped";
   /** Content of its configuration file, in the format of `VmLegacy`. */
   config: Properties;
-  /** Its SMBIOS UUID, and the time of its creation in seconds. The provider stores neither. @default see `identityOf` */
+  /** Its SMBIOS UUID, which is empty without `smbios1`, and the time of its creation in seconds. @default see `identityOf` */
   identity?: { uuid: string; ctime?: number };
   /** Memory since the last start; a change requires a power cycle. */
   running?: { memory?: Properties };
   /** Hardware that it still runs with, as in the configuration file. @default no change is pending */
   applied?: Record<string, string>;
+  /** The `smbios1` that it still runs with. @default no change is pending */
+  appliedSmbios?: string;
   /** Address in the cloud-init image that Cluster API has uploaded. @default none */
   address?: string;
   /** Bytes that the guest has sent. @default 0 */
   sent?: number;
   /** Task that blocks others, such as `backup`. @default none */
   lock?: string;
-  /** Names of its snapshots, each of which has all its volumes. @default none */
+  /** Names of its snapshots. @default none */
   snapshots?: string[];
+  /** By the name of a snapshot. @default the snapshot has all volumes of the VM */
+  savedStates?: Record<string, SavedVm>;
   /** Hosts to which its volumes are replicated. @default none */
   replicas?: string[];
   /** Its last task `qmshutdown`. @default none */
@@ -144,7 +153,7 @@ export interface ProxmoxState {
   downloads: Record<string, number>;
   vms: Record<string, VmState>;
   /** Volumes of a CSI plugin and of deleted VMs, by {@link fileKey}. @default none */
-  volumes?: Record<string, { sizeGiB: number }>;
+  volumes?: Record<string, Pick<VolumeState, "sizeGiB" | "content">>;
   /** Containers by ID; the lab does not create any. @default none */
   containers?: Record<string, { host: string; name: string; net0?: string }>;
   /** Configured and applied objects, by `<kind>/<id>`. */

@@ -5,7 +5,7 @@ import type { DataCenter } from "./datacenter.ts";
 import { mappingsOn } from "./endpoints.ts";
 import type { VmState, VolumeState } from "./state.ts";
 import { findFile } from "./storage.ts";
-import { identityOf } from "./vm-identity.ts";
+import { guestUuid } from "./vm-identity.ts";
 
 export function runningMemoryMiB({ running, config }: VmState): number {
   return (running ?? config).memory?.dedicated ?? 512;
@@ -39,7 +39,7 @@ export function detectedHardware(dataCenter: DataCenter, vm: VmState): MachineHa
   const disks = [...(config.disks ?? []), ...pluggedDisks(dataCenter, vm)].toSorted((a, b) => order(a) - order(b));
   return {
     key: `vm/${vm.vmId}`,
-    uuid: identityOf(vm).uuid,
+    uuid: guestUuid(vm),
     cores: (cpu?.cores ?? 1) * (cpu?.sockets ?? 1),
     memoryMiB: memory?.dedicated ?? 512,
     // Linux names disks in the order in which they answer. In the lab, the system disk answers last.
@@ -101,7 +101,7 @@ export function talosImage(text: string | undefined): MachineHardware["bootImage
  */
 export function hardwareSettings({ agent, cpu, memory, scsiHardware, hostpcis = [], usbs = [] }: Properties) {
   const devices = (prefix: string, list: Properties[]) =>
-    list.map(({ mapping }, index) => [`${prefix}${index}`, `mapping=${mapping}`]);
+    list.map((device, index) => [`${prefix}${index}`, sourceOf(device)]);
   const { cores, sockets, numa, type } = cpu ?? {};
   const sizes = { cores, sockets, numa: numa && 1, cpu: type, memory: memory?.dedicated, scsihw: scsiHardware };
   const all = [["agent", agent?.enabled && "enabled=1"], ...Object.entries(sizes)];
@@ -109,13 +109,21 @@ export function hardwareSettings({ agent, cpu, memory, scsiHardware, hostpcis = 
   return Object.fromEntries(set.map(([key, value]) => [key, String(value)])) as Record<string, string>;
 }
 
+function sourceOf({ mapping, id, host }: Properties): string {
+  return mapping ? `mapping=${mapping}` : `host=${id ?? host}`;
+}
+
+/** Returns the keys of the USB devices that are given without a mapping, which bind a VM to its host. */
+export function localDevices({ usbs = [] }: Properties): string[] {
+  return usbs.flatMap(({ mapping }: Properties, index: number) => (mapping ? [] : `usb${index}`));
+}
+
 /** Returns the devices of the configuration file, except disks and NICs. */
 export function deviceSettings(config: Properties): Record<string, string> {
   const { hostpcis = [], usbs = [], serialDevices = [], virtiofs = [], audioDevice, watchdog } = config;
-  const source = ({ mapping, id, host }: Properties): string => (mapping ? `mapping=${mapping}` : `host=${id ?? host}`);
   return Object.fromEntries([
-    ...hostpcis.map((each: Properties, index: number) => [each.device ?? `hostpci${index}`, source(each)]),
-    ...usbs.map((each: Properties, index: number) => [`usb${index}`, source(each)]),
+    ...hostpcis.map((each: Properties, index: number) => [each.device ?? `hostpci${index}`, sourceOf(each)]),
+    ...usbs.map((each: Properties, index: number) => [`usb${index}`, sourceOf(each)]),
     ...serialDevices.map(({ device }: Properties, index: number) => [`serial${index}`, device]),
     ...virtiofs.map(({ mapping }: Properties, index: number) => [`virtiofs${index}`, `dirid=${mapping}`]),
     ...(audioDevice ? [["audio0", `device=${audioDevice.device}`]] : []),

@@ -25,16 +25,41 @@ export function identityOf({ identity, vmId, config }: VmState): Identity {
   return { uuid: digest.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, "$1-$2-$3-$4-$5") };
 }
 
+export const smbiosFields = ["family", "manufacturer", "product", "serial", "sku", "version"];
+
+/** Returns the value of `smbios1`, including a pending change; empty if the VM has none. */
+export function smbiosSetting(vm: VmState): string {
+  const { uuid } = identityOf(vm);
+  const { smbios = {} } = vm.config;
+  const fields = smbiosFields.flatMap((name) =>
+    smbios[name] ? `${name}=${Buffer.from(smbios[name]).toString("base64")}` : [],
+  );
+  return [...(uuid ? [`uuid=${uuid}`] : []), ...fields, ...(fields.length > 0 ? ["base64=1"] : [])].join();
+}
+
+/** Replaces or deletes all of `smbios1`. A running VM keeps the old value until it stops. */
+export function setSmbios(vm: VmState, smbios: Properties | undefined): void {
+  if (vm.status === "running") vm.appliedSmbios ??= smbiosSetting(vm);
+  vm.identity = { ...identityOf(vm), uuid: smbios?.uuid ?? "" };
+  if (smbios) vm.config.smbios = smbios;
+  else delete vm.config.smbios;
+}
+
+/** Returns the UUID that the guest reads. Without one in `smbios1`, QEMU reports zeros. */
+export function guestUuid(vm: VmState): string {
+  return /uuid=([^,]+)/.exec(vm.appliedSmbios ?? smbiosSetting(vm))?.[1] ?? "00000000-0000-0000-0000-000000000000";
+}
+
 /** Returns the lines of the configuration file that identify a VM. */
 export function identitySettings(vm: VmState): Record<string, string | number | undefined> {
-  const { uuid, ctime } = identityOf(vm);
+  const { ctime } = identityOf(vm);
   const { name, template, initialization } = vm.config;
   const { ipv4, ipv6 }: Properties = initialization?.ipConfigs?.[0] ?? {};
   const options = Object.entries({ gw: ipv4?.gateway, gw6: ipv6?.gateway, ip: ipv4?.address, ip6: ipv6?.address });
   return {
     name,
     template: template ? 1 : undefined,
-    smbios1: `uuid=${uuid}`,
+    smbios1: smbiosSetting(vm) || undefined,
     meta: ctime === undefined ? undefined : `creation-qemu=10.1.2,ctime=${ctime}`,
     ipconfig0: options.flatMap(([key, value]) => (value ? `${key}=${value}` : [])).join() || undefined,
   };

@@ -8,7 +8,9 @@ import { assertUnlocked, ProxmoxError } from "./errors.ts";
 import { blockingResources } from "./ha.ts";
 import type { VmState } from "./state.ts";
 import type { VirtualMachines } from "./vm.ts";
-import { hardwareSettings } from "./vm-config.ts";
+import { hardwareSettings, localDevices } from "./vm-config.ts";
+import { snapshotsWith } from "./vm-disks.ts";
+import { smbiosSetting } from "./vm-identity.ts";
 import { driveName, volumeIdOf } from "./volumes.ts";
 
 /** Result of a request that has run a task. */
@@ -92,9 +94,13 @@ function setOptions(vms: VirtualMachines, vm: VmState, parameters: URLSearchPara
   return null;
 }
 
-function settingsOf({ config, applied }: VmState) {
-  const wanted = hardwareSettings(config);
-  const running = applied ?? wanted;
+function settingsOf(vm: VmState) {
+  const { config, applied, appliedSmbios } = vm;
+  const wanted: Record<string, string | undefined> = hardwareSettings(config);
+  const running = { ...(applied ?? wanted) };
+  wanted.smbios1 = smbiosSetting(vm) || undefined;
+  running.smbios1 = (appliedSmbios ?? wanted.smbios1) || undefined;
+  if (!running.smbios1 && !wanted.smbios1) for (const each of [running, wanted]) delete each.smbios1;
   return Object.keys({ ...running, ...wanted }).map((key) => {
     const change = wanted[key] === undefined ? { delete: 1 } : { pending: wanted[key] };
     return { key, value: running[key], ...(wanted[key] === running[key] ? {} : change) };
@@ -103,10 +109,11 @@ function settingsOf({ config, applied }: VmState) {
 
 function preconditionsOf({ dataCenter: { state } }: VirtualMachines, vm: VmState) {
   const { vmId, host, config, volumes, plugged = {} } = vm;
-  const referenced = vm.snapshots?.length ? Object.fromEntries(vm.snapshots.map((name) => [name, 1])) : undefined;
+  const referenced = (names: string[]) =>
+    names.length > 0 ? Object.fromEntries(names.map((name) => [name, 1])) : undefined;
   const own = Object.keys(volumes).map((name) => ({
     volid: volumeIdOf(vm, name),
-    referenced_in_snapshot: referenced,
+    referenced_in_snapshot: referenced(snapshotsWith(vm, name)),
     ...(name === driveName(config) ? { cdrom: 1, is_cloudinit: 1 } : {}),
   }));
   const image = config.cdrom ? [{ volid: String(config.cdrom.fileId), cdrom: 1 }] : [];
@@ -119,7 +126,9 @@ function preconditionsOf({ dataCenter: { state } }: VirtualMachines, vm: VmState
   return {
     not_allowed_nodes: Object.fromEntries(others.map((name) => [name, problemsOn(name)])),
     local_disks: all.filter(({ volid }) => state.storages[volid.split(":")[0] ?? ""]?.shared === false),
-    local_resources: [],
-    "mapped-resources": Object.keys(hardwareSettings(config)).filter((key) => /^(hostpci|usb)\d/.test(key)),
+    local_resources: localDevices(config),
+    "mapped-resources": Object.keys(hardwareSettings(config)).filter(
+      (key) => /^(hostpci|usb)\d/.test(key) && !localDevices(config).includes(key),
+    ),
   };
 }

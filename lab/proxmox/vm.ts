@@ -2,15 +2,31 @@ import type { Properties } from "../protocol/properties.ts";
 import type { MachinePower } from "../talos/interface.ts";
 import { migrationProblem, pluggedSizeGiB, unplug } from "./csi-volumes.ts";
 import type { DataCenter } from "./datacenter.ts";
+import { parseOptions } from "./disk-options.ts";
 import { assertUnlocked, ProxmoxError, TaskError } from "./errors.ts";
 import { blockingResources, haStateOf, purgeResource, requestState } from "./ha.ts";
 import type { VmState } from "./state.ts";
 import { hasImage, reserve } from "./storage.ts";
-import { detectedHardware, hardwareSettings, volumesOf } from "./vm-config.ts";
+import { detectedHardware, hardwareSettings, localDevices, volumesOf } from "./vm-config.ts";
+import {
+  assertCanDeleteSource,
+  attachDisk,
+  detachDisk,
+  diskAt,
+  freeNumber,
+  isUnused,
+  keepAsUnused,
+  numberVolumes,
+  pinNumbers,
+  removeDisk,
+  renameAfterMigration,
+  snapshotsWith,
+  volumeAt,
+} from "./vm-disks.ts";
 import { newIdentity } from "./vm-identity.ts";
 import { interruptsNetwork, isIsolated, mtuProblem } from "./vm-network.ts";
 import { addressConflicts, assertCanStart } from "./vm-start.ts";
-import { driveName, freeVolumes, lockStorage, lockTimeout, newDrive, volumeIdOf, withUnused } from "./volumes.ts";
+import { driveName, freeVolumes, kindOf, lockStorage, lockTimeout, newDrive, volumeIdOf } from "./volumes.ts";
 
 /** Duration of tasks in seconds. */
 const seconds = {
@@ -46,9 +62,10 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     reset,
     changeMedium,
     configure,
-    renewDisk,
+    setDisk,
     renewDrive,
     resize,
+    enlarge,
     migrate,
     destroy,
   };
@@ -100,8 +117,10 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
         const drive = config.initialization && {
           initialization: newDrive(state, { vmId, host }, config.initialization),
         };
-        const identity = newIdentity(world.clock.nowMs);
-        state.vms[vmId] = { vmId, host, status: "stopped", config: { ...config, ...drive }, volumes, identity };
+        const identity = { ...newIdentity(world.clock.nowMs), ...(config.smbios && { uuid: config.smbios.uuid }) };
+        const vm: VmState = { vmId, host, status: "stopped", config: { ...config, ...drive }, volumes, identity };
+        numberVolumes(state, vm);
+        state.vms[vmId] = vm;
         world.record("vm.create", `vm/${vmId}`, { host });
       });
     });
@@ -196,13 +215,16 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
   function change(vm: VmState, config: Properties, unplugged: readonly string[]): void {
     const key = `vm/${vm.vmId}`;
     for (const name of unplugged) unplug(dataCenter, vm, name, "vm.unplug");
+    pinNumbers(vm);
     const volumes = volumesOf(config);
+    const moved: [string, string][] = [];
     for (const [name, volume] of Object.entries(volumes)) {
-      if (vm.snapshots?.length && (vm.volumes[name] ?? volume).storage !== volume.storage) {
-        throw new Error("you can't move a disk with snapshots and delete the source");
+      if (vm.volumes[name] && vm.volumes[name].storage !== volume.storage) {
+        assertCanDeleteSource(vm, name);
+        moved.push([name, volume.storage]);
       }
       const present = vm.plugged?.[name];
-      if (vm.volumes[name]) volumes[name] = { ...vm.volumes[name], storage: volume.storage };
+      if (vm.volumes[name]) volumes[name] = vm.volumes[name];
       else if (present !== undefined) {
         // Keeps the volume on the interface, with the name and options of the new disk.
         volumes[name] = { ...volume, sizeGiB: pluggedSizeGiB(dataCenter, vm, present), takenOver: present };
@@ -215,8 +237,17 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     }
     const isCut = vm.status === "running" && interruptsNetwork(vm.config, config);
     if (vm.status === "running") vm.applied ??= hardwareSettings(vm.config);
-    vm.volumes = withUnused(vm, volumes);
-    vm.config = config;
+    const left = Object.entries(vm.volumes).filter(([name]) => !volumes[name]);
+    for (const [name, volume] of left) if (isUnused(name)) volumes[name] = volume;
+    for (const [name, volume] of left.filter(([name]) => /^(scsi|sata|virtio)/.test(name))) {
+      keepAsUnused({ volumes }, volume, diskAt(vm, name)?.fileFormat);
+    }
+    Object.assign(vm, { volumes, config });
+    numberVolumes(state, vm);
+    for (const [name, storage] of moved) {
+      const number = name === driveName(config) ? {} : { number: freeNumber(state, vm, storage) };
+      volumes[name] = { ...volumeAt(vm, name), storage, ...number };
+    }
     world.record("vm.config", key);
     if (vm.status === "running") power.changeDisks?.(detectedHardware(dataCenter, vm));
     if (vm.status === "running" && isIsolated(dataCenter, vm)) world.record("vm.cut-off", key);
@@ -227,43 +258,49 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
   }
 
   /**
-   * Gives a disk an empty volume, `scsi0=<storage>:<size>`, and keeps the old one as unused disk; or deletes that,
-   * `delete=unused0`.
+   * Changes one disk like `qm set`. `scsi0=<storage>:<size>` creates a volume, and `scsi0=<volume>` uses an existing one;
+   * another disk on that interface becomes an unused one. `delete=<key>` detaches a disk, or deletes an unused one.
    */
-  async function renewDisk(vmId: number, parameters: URLSearchParams): Promise<void> {
+  async function setDisk(vmId: number, parameters: URLSearchParams): Promise<void> {
     await act(`POST ${path}/{vmid}/config`, vmId, "qmconfig", (vm) => {
-      const [[name = "", value = ""] = []] = [...parameters];
-      if (name === "delete" && vm.snapshots?.length) {
-        throw new Error(`unable to delete '${volumeIdOf(vm, value)}' - volume is still in use (snapshot?)`);
-      }
-      if (name === "delete") return void delete vm.volumes[value];
-      const volume = vm.volumes[name];
-      if (!volume) throw new Error(`disk '${name}' does not exist`);
-      reserve(dataCenter, vm.host, volume.storage, volume.sizeGiB);
-      const free = Array.from({ length: 256 }, (_, index) => `unused${index}`).find((each) => !vm.volumes[each]);
-      vm.volumes[free ?? ""] = { storage: volume.storage, sizeGiB: volume.sizeGiB };
+      const [[name = "", value = ""] = []] = [...parameters].filter(([key]) => key !== "digest");
+      if (name === "delete") return removeDisk(vm, value);
+      const [file = "", ...rest] = value.split(",");
+      const { format, ...given } = Object.fromEntries(rest.map((option) => option.split("=")));
+      const options = parseOptions(given);
+      const existing = Object.keys(vm.volumes).find((key) => volumeIdOf(vm, key) === file);
+      if (existing === name) return attachDisk(state, vm, name, detachDisk(vm, name), options);
+      if (existing && isUnused(existing)) return attachDisk(state, vm, name, existing, options);
+      const [, storage = "", size] = /^([^:]+):(\d+)$/.exec(file) ?? [];
+      if (!size) throw new Error(`volume '${file}' does not exist`);
+      reserve(dataCenter, vm.host, storage, Number(size));
+      attachDisk(state, vm, name, { storage, sizeGiB: Number(size), format }, options);
       world.record("vm.renewDisk", `vm/${vmId}`, { disk: name });
       // The guest has lost its installation.
-      power.destroyed(`vm/${vmId}`);
+      if (name === "scsi0") power.destroyed(`vm/${vmId}`);
     });
   }
 
   /** Deletes the cloud-init drive, and creates another one. Returns it. */
   function renewDrive(vm: VmState, wanted: Properties): Properties {
+    pinNumbers(vm);
     delete vm.volumes[driveName(vm.config) ?? ""];
     vm.config.initialization = { ipConfigs: vm.config.initialization?.ipConfigs };
     return newDrive(state, vm, wanted);
   }
 
   async function resize(vmId: number, disk: string, sizeGiB: number): Promise<void> {
-    await act(`PUT ${path}/{vmid}/resize`, vmId, "resize", ({ host, volumes }) => {
-      const volume = volumes[disk];
-      if (!volume) throw new Error(`disk '${disk}' does not exist`);
-      if (sizeGiB < volume.sizeGiB) throw new Error("shrinking disks is not supported");
-      reserve(dataCenter, host, volume.storage, sizeGiB - volume.sizeGiB);
-      volume.sizeGiB = sizeGiB;
-      world.record("vm.resize", `vm/${vmId}`, { disk, sizeGiB });
-    });
+    await act(`PUT ${path}/{vmid}/resize`, vmId, "resize", (vm) => enlarge(vm, disk, sizeGiB));
+  }
+
+  function enlarge(vm: VmState, disk: string, sizeGiB: number): void {
+    const volume = volumeAt(vm, disk);
+    if (sizeGiB < volume.sizeGiB) throw new Error("shrinking disks is not supported");
+    reserve(dataCenter, vm.host, volume.storage, sizeGiB - volume.sizeGiB);
+    volume.sizeGiB = sizeGiB;
+    Object.assign(diskAt(vm, disk) ?? {}, { size: sizeGiB });
+    world.record("vm.resize", `vm/${vm.vmId}`, { disk, sizeGiB });
+    if (vm.status === "running") power.changeDisks?.(detectedHardware(dataCenter, vm));
   }
 
   /** Migrates a VM to another host, online if it runs. */
@@ -273,31 +310,39 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
       if (vm.status === "running" && vm.config.hostpcis?.length > 0) {
         throw new Error("can't migrate running VM which uses passed-through devices: hostpci0");
       }
+      const devices = localDevices(vm.config);
+      if (devices.length > 0) throw new Error(`can't migrate VM which uses local devices: ${devices.join(", ")}`);
       const [blocking] = blockingResources(state, vmId, target);
       if (blocking) throw new Error(`resource '${blocking}' on target node '${target}' in negative affinity`);
       const problem = migrationProblem(dataCenter, vm);
       if (problem !== undefined) throw new Error(problem);
-      for (const { storage, sizeGiB } of Object.values(vm.volumes)) {
+      for (const [name, { storage, sizeGiB }] of Object.entries(vm.volumes)) {
         if (state.storages[storage]?.shared) continue;
-        if (vm.status === "running" && vm.snapshots?.length && !vm.replicas?.includes(target)) {
-          throw new Error("online storage migration not possible if non-replicated snapshot exists");
+        if (name !== driveName(vm.config) && snapshotsWith(vm, name).length > 0 && !vm.replicas?.includes(target)) {
+          if (vm.status === "running") {
+            throw new Error("online storage migration not possible if non-replicated snapshot exists");
+          }
+          const canCopy = kindOf(storage) === "zfspool" || volumeIdOf(vm, name).endsWith(".qcow2");
+          if (!canCopy) throw new Error("non-migratable snapshot exists");
         }
         reserve(dataCenter, target, storage, sizeGiB);
       }
       if (vm.status === "running") assertCanStart(dataCenter, { ...vm, host: target });
       world.record("vm.migrate", `vm/${vmId}`, { from: vm.host, to: target });
       vm.host = target;
+      renameAfterMigration(state, vm);
     };
     await act(`POST ${path}/{vmid}/migrate`, vmId, "qmigrate", move, check);
   }
 
-  async function destroy(vmId: number): Promise<void> {
+  /** @param withUnreferenced also deletes the volumes with its ID that it does not refer to */
+  async function destroy(vmId: number, withUnreferenced = false): Promise<void> {
     const check = async (vm: VmState) => {
       const { config, status } = vm;
       if (vm.lock !== "suspended") assertUnlocked(vm);
       if (config.protection === true) throw new ProxmoxError(500, `can't remove VM ${vmId} - protection mode enabled`);
       if (status === "running") throw new ProxmoxError(500, `VM ${vmId} is running - destroy failed`);
-      await freeVolumes(dataCenter, vm);
+      await freeVolumes(dataCenter, vm, withUnreferenced);
     };
     const remove = () => {
       // Attached volumes of other VMs are always kept.
@@ -334,6 +379,7 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     if (vm.status === "stopped") return;
     vm.status = "stopped";
     delete vm.running;
+    delete vm.appliedSmbios;
     delete vm.applied;
     world.record(kind, `vm/${vm.vmId}`, { host: vm.host });
     power.powerOff(`vm/${vm.vmId}`);

@@ -6,9 +6,9 @@
 import type { Properties } from "../protocol/properties.ts";
 import { privilegesOn } from "./access.ts";
 import type { DataCenter } from "./datacenter.ts";
-import { fileKey, type ProxmoxState, type VmState } from "./state.ts";
+import { fileKey, type ProxmoxState, type VmState, type VolumeState } from "./state.ts";
 
-type Vm = Pick<VmState, "vmId" | "host" | "config" | "volumes">;
+type Vm = Pick<VmState, "vmId" | "host" | "config" | "volumes" | "plugged">;
 
 const volumeMs = 1000;
 const lockTimeoutMs = 10_000;
@@ -28,34 +28,24 @@ export function driveName({ initialization }: Properties): string | undefined {
 export function volumeIdOf({ vmId, config, volumes }: Vm, name: string): string {
   const storage = volumes[name]?.storage ?? "";
   if (name === driveName(config)) return driveId(vmId, config.initialization);
-  const disk = config.disks?.find((each: Properties) => each.interface === name);
+  const disk = name === "efidisk0" ? config.efiDisk : config.disks?.find((each: Properties) => each.interface === name);
   return idOf(vmId, storage, `disk-${numberOf(volumes, name)}`, volumes[name]?.format ?? disk?.fileFormat ?? "raw");
 }
 
-function numberOf(volumes: Vm["volumes"], name: string): number {
+export function numberOf(volumes: Vm["volumes"], name: string): number {
   return volumes[name]?.number ?? Object.keys(volumes).indexOf(name);
 }
 
-/**
- * Returns the volumes of a new configuration, plus the unused disks. A disk that has left it becomes one, and no volume
- * changes its name.
- * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`vmconfig_delete_or_detach_drive`).
- */
-export function withUnused({ volumes: before, config }: Vm, wanted: Vm["volumes"]): Vm["volumes"] {
-  const left = Object.entries(before).filter(([name]) => /^(scsi|unused)/.test(name) && !wanted[name]);
-  if (left.length === 0 && !Object.values(before).some(({ number }) => number !== undefined)) return wanted;
-  const taken = Object.keys(before).map((name) => numberOf(before, name));
-  const lowest = (isTaken: (number: number) => boolean, from = 0): number =>
-    isTaken(from) ? lowest(isTaken, from + 1) : from;
-  const volumes: Vm["volumes"] = {};
-  for (const [name, volume] of [...Object.entries(wanted), ...left]) {
-    const number = before[name] ? numberOf(before, name) : lowest((each) => taken.includes(each));
-    taken.push(number);
-    const disk = !wanted[name] && config.disks?.find((each: Properties) => each.interface === name);
-    const key = disk ? `unused${lowest((each) => `unused${each}` in { ...before, ...volumes })}` : name;
-    volumes[key] = { ...volume, number, ...(disk && { format: disk.fileFormat }) };
+/** Returns the volumes that a VM owns by their names and its host can reach, except `vm.volumes`, by {@link fileKey}. */
+export function strayVolumes(state: ProxmoxState, { vmId, host }: Vm): Record<string, VolumeState> {
+  const name = new RegExp(`([^/:]+):(?:${vmId}/)?vm-${vmId}-(?:disk-(\\d+)|[^.]+)(?:\\.(\\w+))?$`);
+  const strays: Record<string, VolumeState> = {};
+  for (const [key, volume] of Object.entries(state.volumes ?? {})) {
+    const [id, storage = "", number, format] = name.exec(key) ?? [];
+    if (!id || key !== fileKey(state, host, id)) continue;
+    strays[key] = { ...volume, storage, format, number: number === undefined ? undefined : Number(number) };
   }
-  return volumes;
+  return strays;
 }
 
 function driveId(vmId: number, { datastoreId, fileFormat }: Properties): string {
@@ -102,14 +92,23 @@ export function lockTimeout(storage: string): string {
   return `can't lock file '/var/lock/pve-manager/pve-storage-${storage}' - got timeout`;
 }
 
-/** Deletes the volumes of a VM. One whose storage is locked stays, with a warning in the log of the task. */
-export async function freeVolumes(dataCenter: DataCenter, vm: Vm): Promise<void> {
+/**
+ * Deletes the attached and unused volumes that a VM owns by their names, even if another guest uses them. One whose
+ * storage is locked stays, with a warning in the log of the task.
+ * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`destroy_vm`).
+ * @param withUnreferenced also deletes all other volumes with its ID
+ */
+export async function freeVolumes(dataCenter: DataCenter, vm: Vm, withUnreferenced: boolean): Promise<void> {
   const { state } = dataCenter;
+  const referenced = Object.values(vm.plugged ?? {}).map((id) => fileKey(state, vm.host, id));
+  for (const key of Object.keys(strayVolumes(state, vm))) {
+    if (withUnreferenced || referenced.includes(key)) delete state.volumes?.[key];
+  }
   const log: string[] = [];
-  for (const [name, { storage, sizeGiB }] of Object.entries(vm.volumes)) {
+  for (const [name, { storage, sizeGiB, content }] of Object.entries(vm.volumes)) {
     if (await lockStorage(dataCenter, vm.host, storage)) continue;
     const id = volumeIdOf(vm, name);
-    state.volumes = { ...state.volumes, [fileKey(state, vm.host, id)]: { sizeGiB } };
+    state.volumes = { ...state.volumes, [fileKey(state, vm.host, id)]: { sizeGiB, ...(content && { content }) } };
     log.push(`WARN: Could not remove disk '${id}', check manually: ${lockTimeout(storage)}`);
   }
   state.deletionLogs = { ...state.deletionLogs, [vm.vmId]: log };
@@ -129,12 +128,19 @@ export function respondVolumes(state: ProxmoxState, pathname: string, query: URL
   if (deleted) return state.deletionLogs?.[deleted]?.map((t) => ({ t }));
   const [, storage] = /^\/storage\/([^/]+)\/content$/.exec(path) ?? [];
   if (!storage || query.get("content") !== "images") return undefined;
-  const attached = Object.values(state.vms).flatMap((vm) =>
-    Object.keys(vm.volumes).map((name) => fileKey(state, vm.host, volumeIdOf(vm, name))),
+  const referenced = Object.values(state.vms).flatMap((vm) =>
+    Object.entries(vm.volumes).map(
+      ([name, volume]) => [fileKey(state, vm.host, volumeIdOf(vm, name)), volume] as const,
+    ),
   );
   const prefix = fileKey(state, host, `${storage}:`);
-  return [...attached, ...Object.keys(state.volumes ?? {})]
-    .filter((key) => key.startsWith(prefix))
-    .map((key) => ({ volid: `${storage}:${key.slice(prefix.length)}`, vmid: Number(/vm-(\d+)-/.exec(key)?.[1]) }))
+  return [...referenced, ...Object.entries(state.volumes ?? {})]
+    .filter(([key]) => key.startsWith(prefix))
+    .map(([key, { sizeGiB }]) => ({
+      volid: `${storage}:${key.slice(prefix.length)}`,
+      vmid: Number(/vm-(\d+)-/.exec(key)?.[1]),
+      size: sizeGiB * 1024 ** 3,
+    }))
+    .filter(({ vmid }) => String(vmid) === (query.get("vmid") ?? String(vmid)))
     .filter(({ vmid }) => privilegesOn(state, `/vms/${vmid}`).includes("VM.Config.Disk"));
 }

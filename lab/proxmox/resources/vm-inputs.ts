@@ -77,6 +77,7 @@ export const vmType = withSome({
       interface: z
         .string()
         .regex(/^(scsi([0-9]|[12][0-9]|30)|sata[0-5]|virtio([0-9]|1[0-5]))$/, "scsi0-30, sata0-5 or virtio0-15"),
+      serial: z.string().max(20),
       size: z.int().min(1).max(131_072),
     }),
   ),

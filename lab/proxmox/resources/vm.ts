@@ -8,9 +8,20 @@ import { assertUnlocked, ProxmoxError } from "../errors.ts";
 import { haOf, purgeResource } from "../ha.ts";
 import type { VmState } from "../state.ts";
 import type { VirtualMachines } from "../vm.ts";
+import { setSmbios } from "../vm-identity.ts";
 import { kindOf, volumeIdOf } from "../volumes.ts";
 import { changedInputs, define, hasValue } from "./define.ts";
+import {
+  assertNoShrinking,
+  disksDiffer,
+  movedDisks,
+  otherOptions,
+  plannedDisks,
+  resizedDisks,
+  sentDisks,
+} from "./vm-disks.ts";
 import { validateVm, vmDefaults, vmType } from "./vm-inputs.ts";
+import { readSmbios, sentSmbios, smbiosDiffers } from "./vm-smbios.ts";
 
 /** Inputs that only affect the provider, not Proxmox. */
 const providerOnly = [
@@ -40,7 +51,7 @@ export function vmResource(vms: VirtualMachines): [string, ResourceType] {
       // Source: github.com/bpg/terraform-provider-proxmox, proxmoxtf/resource/vm/vm.go (`Importer`).
       const isImport = Object.keys({ ...inputs, ...outputs }).length === 0;
       if (isImport && !/^.+\/\d+$/.test(id)) throw new Error(`unexpected format of ID (${id}), expected node/id`);
-      return read(vms, id, inputs, outputs.disks);
+      return read(vms, id, inputs, outputs);
     },
     async update(id, olds, outputs, inputs, { ignoreChanges = [] }) {
       const news = planOf(inputs, outputs, ignoreChanges);
@@ -53,7 +64,9 @@ export function vmResource(vms: VirtualMachines): [string, ResourceType] {
       ];
       const known = unsent.map((name) => [name, actual[name]]);
       try {
-        const updated = await update(vms, Number(id), olds, { ...news, ...Object.fromEntries(known) });
+        const stored = { ...outputs, ...(ignoreChanges.includes("disks") && { disks: actual.disks }) };
+        const sent = { ...news, ...Object.fromEntries(known), smbios: news.smbios };
+        const updated = await update(vms, Number(id), olds, sent, stored);
         // The provider only compares the old disks with the new ones after it has changed the VM.
         if (outputs.disks?.some((disk: Properties) => !disk.interface))
           throw new Error(
@@ -61,7 +74,7 @@ export function vmResource(vms: VirtualMachines): [string, ResourceType] {
           );
         return updated;
       } catch (error) {
-        const planned = [...hardware, "disks"].map((name) => [name, withoutNotes(news[name])]);
+        const planned = [...hardware, "disks", "smbios"].map((name) => [name, withoutNotes(news[name])]);
         throw new PartialFailure(messageOf(error), { id, outputs: { ...outputs, ...Object.fromEntries(planned) } });
       }
     },
@@ -90,7 +103,7 @@ const hardware = [
   "watchdog",
 ];
 
-/** Returns the inputs with the stored values of what is computed or ignored in the small volumes. */
+/** Returns the inputs with the stored values of what is computed or ignored. */
 function planOf(inputs: Properties, outputs: Properties, ignoreChanges: string[]): Properties {
   const plan = { ...inputs };
   for (const name of ["efiDisk", "initialization"].filter((each) => isRecord(inputs[each]))) {
@@ -98,6 +111,16 @@ function planOf(inputs: Properties, outputs: Properties, ignoreChanges: string[]
       ([key]) => ignoreChanges.includes(`${name}.${key}`) || (key === "fileFormat" && !inputs[name].fileFormat),
     );
     plan[name] = { ...inputs[name], ...Object.fromEntries(stored) };
+  }
+  if (Array.isArray(inputs.disks)) plan.disks = plannedDisks(inputs.disks, outputs.disks, ignoreChanges);
+  if (ignoreChanges.includes("smbios")) plan.smbios = outputs.smbios;
+  else if (isRecord(inputs.smbios)) {
+    const ignored = Object.entries(outputs.smbios ?? {}).filter(([key]) => ignoreChanges.includes(`smbios.${key}`));
+    plan.smbios = {
+      ...inputs.smbios,
+      uuid: inputs.smbios.uuid || outputs.smbios?.uuid,
+      ...Object.fromEntries(ignored),
+    };
   }
   return plan;
 }
@@ -141,7 +164,9 @@ function endlessDifferences(news: Properties, { ignoreChanges = [] }: CallContex
   );
   const plan = planOf(news, outputs, ignoreChanges);
   const outdated = hardware.filter((name) => isOutdated(name, outputs, plan));
-  return [...(hasSpeeds || hasFormats ? ["disks"] : []), ...outdated].filter((name) => !ignoreChanges.includes(name));
+  if (smbiosDiffers(outputs, plan)) outdated.push("smbios");
+  if (hasSpeeds || hasFormats || disksDiffer(outputs.disks, plan.disks)) outdated.unshift("disks");
+  return outdated.filter((name) => !ignoreChanges.includes(name));
 }
 
 /**
@@ -152,9 +177,11 @@ function endlessDifferences(news: Properties, { ignoreChanges = [] }: CallContex
 async function create(vms: VirtualMachines, inputs: Properties): Promise<ResourceState> {
   const host = String(inputs.nodeName);
   const vmId = Number(inputs.vmId ?? (await vms.nextId()));
-  await vms.create(vmId, host, configOf(vmId, inputs)).catch((error) => {
-    if (!messageOf(error).includes(`VM ${vmId} already exists on node '${host}'`)) throw error;
-  });
+  await vms
+    .create(vmId, host, configOf(vmId, { ...inputs, ...(inputs.smbios && { smbios: sentSmbios(inputs.smbios) }) }))
+    .catch((error) => {
+      if (!messageOf(error).includes(`VM ${vmId} already exists on node '${host}'`)) throw error;
+    });
   try {
     if (inputs.started === true && inputs.template !== true && (await vms.status(vmId)) === "stopped") {
       await vms.start(vmId);
@@ -165,20 +192,20 @@ async function create(vms: VirtualMachines, inputs: Properties): Promise<Resourc
     if (!vm) throw error;
     throw new PartialFailure(messageOf(error), { id: String(vmId), outputs: outputsOf(vm, inputs) });
   }
-  const state = await read(vms, String(vmId), inputs);
+  const state = await read(vms, String(vmId), inputs, { smbios: inputs.smbios });
   if (!state) throw new Error(`VM ${vmId} does not exist after it was created`);
   return { id: state.id, outputs: state.outputs };
 }
 
 /**
  * Also used for imports, which have no inputs and the ID `<host>/<vm id>`.
- * @param recorded disks in the state. @default those of the VM
+ * @param stored the state, which decides which disks and SMBIOS settings are read
  */
 async function read(
   vms: VirtualMachines,
   id: string,
   inputs: Properties,
-  recorded: Properties[] = [],
+  stored: Properties,
 ): Promise<ResourceState | undefined> {
   const vmId = Number(id.split("/").at(-1));
   const vm = await vms.locate(vmId);
@@ -200,10 +227,13 @@ async function read(
   // Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/disk/disk.go (`Read`).
   const imported = Object.keys(inputs).length === 0;
   const attached: Properties[] = [...own, ...pluggedDisks(vms.dataCenter, vm)];
+  const recorded: Properties[] = stored.disks ?? [];
   const refreshed = recorded.map((disk) => attached.find((each) => each.interface === disk.interface) ?? {});
   const disks = imported ? attached : refreshed.length > 0 ? refreshed : own;
+  const { smbios: _, ...config } = vm.config;
   const current: Properties = {
-    ...vm.config,
+    ...config,
+    ...readSmbios(vm, stored),
     ...(disks.length > 0 ? { disks } : {}),
     ...providerSettings,
     nodeName: vm.host,
@@ -233,40 +263,46 @@ async function move(vms: VirtualMachines, { vmId, status }: VmState, target: str
   }
 }
 
-async function update(vms: VirtualMachines, vmId: number, olds: Properties, inputs: Properties): Promise<Properties> {
+/** @param stored the outputs in the state, with which the provider compares the inputs */
+async function update(
+  vms: VirtualMachines,
+  vmId: number,
+  olds: Properties,
+  inputs: Properties,
+  stored: Properties,
+): Promise<Properties> {
   const vm = await assertOnHost(vms, vmId, olds.nodeName);
   const own = Object.entries(vm.config).filter(([name]) => kept.includes(name) && !hasValue(inputs[name]));
   const news = { ...inputs, ...Object.fromEntries(own) };
   if (vm.host !== news.nodeName) await move(vms, vm, String(news.nodeName));
-  assertPossible(vm, olds, news);
-  const config = configOf(vmId, news, vm);
   const disks: Properties[] = news.disks ?? [];
+  const known: Properties[] = (hasValue(inputs.disks) ? stored.disks : undefined) ?? vm.config.disks ?? [];
+  const disksChange = disksDiffer(known, disks) || changedInputs(otherOptions(olds), otherOptions(news)).length > 0;
+  assertPossible(vm, olds, { ...news, disks: disksChange ? disks : [] }, known);
+  const config = configOf(vmId, { ...news, smbios: vm.config.smbios }, vm);
+  if (!config.smbios) delete config.smbios;
+  if (config.disks) config.disks = disksChange ? sentDisks(vm, known, disks) : vm.config.disks;
   const wanted = disks.map((disk) => disk.interface);
   const present: Properties[] = vm.config.disks ?? [];
   const actual = (disk: Properties) => present.find((each) => each.interface === disk.interface) ?? disk;
-  if (config.disks) config.disks = disks.map((disk) => ({ ...disk, fileFormat: actual(disk).fileFormat }));
-  // If a disk changes, the provider deletes all disks that are not in its arguments.
-  const known = { disks: present.filter((disk) => wanted.includes(disk.interface)) };
-  const disksChange = [...changedInputs(known, config), ...changedInputs(olds, news)].includes("disks");
-  if (!disksChange) config.disks = vm.config.disks;
+  const misplaced = movedDisks(known, disks).find((disk) => vm.volumes[disk.interface]?.storage === disk.datastoreId);
   const changed = changedInputs(vm.config, config);
-  if (disks.some((disk) => actual(disk).aio !== disk.aio)) changed.push("aio");
+  if (disksChange && disks.some((disk) => actual(disk).aio !== disk.aio)) changed.push("aio");
+  if (smbiosDiffers(stored, news)) changed.push("smbios");
   await moveSmallVolumes(vms, vm, config, news);
   const unplugged = disksChange ? Object.keys(vm.plugged ?? {}).filter((name) => !wanted.includes(name)) : [];
   const isConverted = news.template === true && vm.config.template !== true;
   if (changed.length > 0 || unplugged.length > 0) await vms.configure(vmId, config, unplugged);
+  if (changed.includes("smbios")) setSmbios(vm, news.smbios && sentSmbios(news.smbios));
   if (isConverted && vm.status === "running") await shutDown(vms, vmId, news);
-  assertNoShrinking(vm, disks);
-  // The provider does not resize attached volumes of other VMs, and reports no error.
-  const grown = disks.filter(({ interface: name, size }) => {
-    const volume = vm.volumes[name];
-    return volume && !volume.takenOver && volume.sizeGiB < size;
-  });
+  assertNoShrinking(vm, known, disks);
+  if (misplaced) throw new Error("you can't move to the same storage with same format");
+  const grown = resizedDisks(vm, known, disks);
   const isPending = vm.status === "running" && news.rebootAfterUpdate === false && needsRestart(changed);
   if (grown.length > 0 && isPending) throw new Error(needsPowerOff("resize disks"));
   for (const { interface: name, size } of grown) await vms.resize(vmId, name, size);
   await settlePower(vms, vmId, changed, olds, news);
-  const state = await read(vms, String(vmId), news, disks);
+  const state = await read(vms, String(vmId), news, news);
   if (!state) throw new Error(`VM ${vmId} went away while it was updated`);
   return state.outputs;
 }
@@ -297,19 +333,17 @@ async function assertOnHost(vms: VirtualMachines, vmId: number, host: unknown): 
 }
 
 /** @throws Error if the provider cannot make the change in the VM's current state */
-function assertPossible(vm: VmState, olds: Properties, news: Properties): void {
+function assertPossible(vm: VmState, olds: Properties, news: Properties, known: Properties[]): void {
   const blocked = vm.status === "running" && news.rebootAfterUpdate === false;
-  for (const [index, { interface: name, datastoreId }] of (news.disks ?? []).entries()) {
-    const volume = vm.volumes[name];
-    if (!volume) {
-      // The provider would attach the old disk's volume to the new interface, because `path_in_datastore` is computed and
-      // stays at its position in the list.
-      const old = olds.disks?.[index];
-      if (old?.interface)
-        throw new Error(`the new disk ${name} would get the volume of ${old.interface}, and destroy its data`);
-      continue;
-    }
-    if (volume.storage !== datastoreId && blocked) throw new Error(needsPowerOff("move disks between datastores"));
+  for (const [index, { interface: name }] of news.disks.entries()) {
+    // The provider would attach the old disk's volume to the new interface, because `path_in_datastore` is computed and
+    // stays at its position in the list.
+    const old = olds.disks?.[index];
+    if (!vm.volumes[name] && old?.interface)
+      throw new Error(`the new disk ${name} would get the volume of ${old.interface}, and destroy its data`);
+  }
+  if (blocked && movedDisks(known, news.disks).length > 0) {
+    throw new Error(needsPowerOff("move disks between datastores"));
   }
   if (blocked && changedInputs(vm.config, news).includes("tpmState")) {
     throw new Error(needsPowerOff("add, remove, or update the TPM device"));
@@ -317,15 +351,6 @@ function assertPossible(vm: VmState, olds: Properties, news: Properties): void {
   const [old, drive] = [vm.config.initialization, news.initialization];
   const isMoved = old && drive && (drive.interface !== old.interface || drive.datastoreId !== old.datastoreId);
   if (isMoved && blocked) throw new Error(needsPowerOff("move the Cloud-Init drive"));
-}
-
-/** The provider only compares the sizes after it has rewritten the configuration, and has converted the VM to a template. */
-function assertNoShrinking({ vmId, volumes }: VmState, disks: Properties[]): void {
-  const disk = disks.find(({ interface: name, size }) => {
-    const volume = volumes[name];
-    return volume && !volume.takenOver && size < volume.sizeGiB;
-  });
-  if (disk) throw new Error(`Cannot shrink resize vm:${disk.interface} in VM ${vmId}, it is not supported!`);
 }
 
 function needsPowerOff(operation: string): string {
@@ -346,6 +371,7 @@ const changedInPlace = [
   "onBoot",
   "poolId",
   "protection",
+  "smbios",
   "startup",
   "tags",
 ];
@@ -382,13 +408,14 @@ async function shutDown(vms: VirtualMachines, vmId: number, { timeoutShutdownVm 
   throw new Error(`VM shutdown: timeout while waiting for task "qmshutdown:${vmId}" to complete`);
 }
 
-async function remove(vms: VirtualMachines, vmId: number, { nodeName, stopOnDestroy }: Properties): Promise<void> {
+async function remove(vms: VirtualMachines, vmId: number, inputs: Properties): Promise<void> {
+  const { nodeName, stopOnDestroy, deleteUnreferencedDisksOnDestroy } = inputs;
   await assertOnHost(vms, vmId, nodeName);
   if ((await vms.status(vmId)) === "running") {
     if (stopOnDestroy === true) await vms.stop(vmId);
     else await vms.shutdown(vmId);
   }
-  await vms.destroy(vmId);
+  await vms.destroy(vmId, deleteUnreferencedDisksOnDestroy !== false);
 }
 
 /** Returns the content of the configuration file. A missing MAC address is generated once. */
@@ -430,8 +457,10 @@ function pathOf(vm: VmState, name: string): string {
 /** Returns the state that the provider reads. */
 function outputsOf(vm: VmState, inputs: Properties): Properties {
   const providerSettings = Object.entries(inputs).filter(([name]) => providerOnly.includes(name));
+  const { smbios: _, ...config } = vm.config;
   return {
-    ...withoutNotes(vm.config),
+    ...withoutNotes(config),
+    ...readSmbios(vm, inputs),
     ...Object.fromEntries(providerSettings),
     nodeName: vm.host,
     vmId: vm.vmId,

@@ -123,7 +123,7 @@ describe("volumes of pods on Proxmox disks in the lab", () => {
         `node.uncordon lunawk0${number}`,
       ]),
     );
-    assert.deepEqual(vm("lunawk01")?.volumes.scsi1, { storage: "rbd-vm", sizeGiB: 10 });
+    assert.deepEqual(vm("lunawk01")?.volumes.scsi1, { storage: "rbd-vm", sizeGiB: 10, number: 2 });
     assert.deepEqual(volumes(), ["rbd-vm:vm-9999-pvc-data", "rbd-vm:vm-9999-pvc-more"]);
   });
 
@@ -253,7 +253,7 @@ describe("volumes of pods on Proxmox disks in the lab", () => {
     const errors = await withPulumi(site, "luna", (stack, options) => stack.up(options));
     assert.match(errors.join(), /the disk scsi3 of lunawk01 does not exist, and the state has the volume of a pod/);
     await site.succeed("up luna --only");
-    assert.deepEqual(vm("lunawk01")?.volumes.scsi3, { ...vm("lunawk01")?.volumes.scsi2, sizeGiB: 30 });
+    assert.deepEqual(vm("lunawk01")?.volumes.scsi3, { ...vm("lunawk01")?.volumes.scsi2, sizeGiB: 30, number: 4 });
     assert.ok(volumes().includes("rbd-vm:vm-9999-pvc-early"));
   });
 });

@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { readStackFiles } from "../../../config/load.ts";
 import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
 import type { Properties } from "../../../lab/protocol/properties.ts";
+import { Administration } from "../../../lab/proxmox/administration.ts";
 import { haOf } from "../../../lab/proxmox/ha.ts";
-import type { ProxmoxState, VmState } from "../../../lab/proxmox/state.ts";
+import type { VmState } from "../../../lab/proxmox/state.ts";
 import { copiedIdentity, identityOf } from "../../../lab/proxmox/vm-identity.ts";
-import { volumeIdOf, withUnused } from "../../../lab/proxmox/volumes.ts";
 import { commit, save } from "../../../lab/vyos/router.ts";
 import { types } from "../../../model/resource-types.ts";
 
@@ -21,17 +21,12 @@ export async function asAdministrator<T>(site: { folder: string }, work: (admin:
   }
 }
 
-export class Administrator {
-  readonly state: ProxmoxState;
-  private readonly lab: Lab;
+export class Administrator extends Administration {
+  readonly lab: Lab;
 
   constructor(lab: Lab) {
+    super(lab.vms);
     this.lab = lab;
-    this.state = lab.world.state.parts.proxmox ?? assert.fail("no Proxmox VE");
-  }
-
-  vm(vmId: number): VmState {
-    return this.state.vms[vmId] ?? assert.fail(`no VM ${vmId}`);
   }
 
   /** Creates a running VM with one disk. @param inputs of the provider, which replace the usual ones */
@@ -86,49 +81,12 @@ export class Administrator {
     return this.vm(newId);
   }
 
-  /** Leaves a disk as an unused one. Returns its volume. */
-  detach(vmId: number, name: string): string {
-    const vm = this.vm(vmId);
-    const volume = volumeIdOf(vm, name);
-    const { [name]: _, ...others } = vm.volumes;
-    vm.volumes = withUnused(vm, others);
-    vm.config.disks = vm.config.disks.filter((disk: Properties) => disk.interface !== name);
-    return volume;
-  }
-
-  /** Adds a new disk, which gets the lowest free number. Returns its volume. */
-  attach(vmId: number, name: string, sizeGiB: number): string {
-    const vm = this.vm(vmId);
-    const storage = vm.volumes.scsi0?.storage ?? assert.fail("no system disk");
-    for (const [index, volume] of Object.values(vm.volumes).entries()) volume.number ??= index;
-    vm.volumes = withUnused(vm, { ...vm.volumes, [name]: { storage, sizeGiB } });
-    vm.config.disks.push({ interface: name, datastoreId: storage, size: sizeGiB, fileFormat: "raw" });
-    return volumeIdOf(vm, name);
-  }
-
-  /** Attaches an unused disk again. @param unused its key: `unused0` */
-  reattach(vmId: number, unused: string, name: string): void {
-    const vm = this.vm(vmId);
-    const { format = "raw", ...volume } = vm.volumes[unused] ?? assert.fail(`no ${unused}`);
-    delete vm.volumes[unused];
-    vm.volumes[name] = volume;
-    vm.config.disks.push({ interface: name, datastoreId: volume.storage, size: volume.sizeGiB, fileFormat: format });
-  }
-
-  /** Gives an attached or unused disk to another VM, like `qm disk move --target-vmid`. */
-  reassign(vmId: number, name: string, targetId: number): void {
-    const vm = this.vm(vmId);
-    const { sizeGiB } = vm.volumes[name] ?? assert.fail(`no ${name}`);
-    for (const [index, volume] of Object.values(vm.volumes).entries()) volume.number ??= index;
-    delete vm.volumes[name];
-    vm.config.disks = vm.config.disks.filter((disk: Properties) => disk.interface !== name);
-    this.attach(targetId, `scsi${this.vm(targetId).config.disks.length}`, sizeGiB);
-  }
-
   /** Changes the UUID and the first MAC address, as `qm set` and a restart do. */
   setIdentity(vmId: number, { uuid, macAddress }: { uuid: string; macAddress?: string }): void {
     const vm = this.vm(vmId);
     vm.identity = { ...identityOf(vm), uuid };
+    if (vm.config.smbios) vm.config.smbios.uuid = uuid;
+    delete vm.appliedSmbios;
     if (macAddress) vm.config.networkDevices[0].macAddress = macAddress;
     const machine = this.lab.world.state.parts.talos?.machines[`vm/${vmId}`];
     if (machine) machine.hardware.uuid = uuid;

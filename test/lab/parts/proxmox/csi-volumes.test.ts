@@ -84,7 +84,7 @@ describe("attached volumes of other VMs in the lab", () => {
     const state = await create();
     diskHost(dataCenter.dataCenter).plug("test11", shared);
     await dataCenter.update(tokens.vm, state, vmArgs(102_011, disks(40, 10)));
-    assert.deepEqual(vm()?.volumes.scsi1, { storage: "rbd-vm", sizeGiB: 5, takenOver: shared });
+    assert.deepEqual(vm()?.volumes.scsi1, { storage: "rbd-vm", sizeGiB: 5, number: 2, takenOver: shared });
     assert.deepEqual(kinds(), ["csi.attach", "vm.takeOver"]);
   });
 

@@ -18,7 +18,13 @@ export interface TestDataCenter extends Proxmox {
   create(token: string, inputs: Properties): Promise<Required<ResourceState>>;
   check(token: string, inputs: Properties): { inputs: Properties; failures: string[] };
   diff(token: string, state: Required<ResourceState>, inputs: Properties, ignore?: string[]): Promise<DiffSummary>;
-  update(token: string, state: Required<ResourceState>, inputs: Properties): Promise<Required<ResourceState>>;
+  update(
+    token: string,
+    state: Required<ResourceState>,
+    inputs: Properties,
+    ignore?: string[],
+  ): Promise<Required<ResourceState>>;
+  refresh(token: string, state: Required<ResourceState>): Promise<Required<ResourceState>>;
   /** Reads an object, as an import does without inputs, or as a refresh does with them. */
   read(token: string, id: string, inputs?: Properties): Promise<ResourceState | undefined>;
   remove(token: string, state: Required<ResourceState>): Promise<void>;
@@ -103,11 +109,13 @@ export function newDataCenter(faults: FaultRule[] = []): TestDataCenter {
       const news = accepted(token, inputs);
       return typeOf(token).diff(state.id, state.inputs, state.outputs, news, context(ignore));
     },
-    async update(token, state, inputs) {
+    async update(token, state, inputs, ignore) {
       const news = accepted(token, inputs);
-      const outputs = await typeOf(token).update(state.id, state.inputs, state.outputs, news, context());
+      const outputs = await typeOf(token).update(state.id, state.inputs, state.outputs, news, context(ignore));
       return { id: state.id, inputs: news, outputs };
     },
+    refresh: async (token, { id, inputs, outputs }) =>
+      (await typeOf(token).read(id, inputs, outputs, context())) as Required<ResourceState>,
     read: async (token, id, inputs = {}) => typeOf(token).read(id, inputs, {}, context()),
     remove: (token, state) => typeOf(token).delete(state.id, state.inputs, state.outputs, context()),
     calls: () =>
