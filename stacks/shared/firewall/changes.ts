@@ -69,11 +69,16 @@ export function enablingPlan(
   return { changes, warnings };
 }
 
-/** Restores the options before it removes the entries that they can need. */
+/**
+ * Restores the options before it removes the entries that they can need. The firewall stays enabled: guests, hosts and
+ * other sites can have started to rely on it, and their own options do not show that it is off.
+ */
 export function restoringPlan(requests: FirewallRequests, found: Firewall): ChangePlan {
   const now = found.options;
   const saved = parseSaved(found.sets[savedSet]);
-  const options = originalOptions(now, saved);
+  const original = originalOptions(now, saved);
+  const staysOn = isOn(now) && !isOn(original);
+  const options = staysOn ? { enable: now.enable, policy_in: "ACCEPT" } : original;
   const wasClosed = saved !== undefined && saved.before.policy_in !== "unknown" && isClosed(saved.before);
   const removed = removals(requests, found, { ranges: [], rules: [] });
   if (isClosed(options) && !wasClosed && removed.length > 0) {
@@ -82,11 +87,12 @@ export function restoringPlan(requests: FirewallRequests, found: Firewall): Chan
   }
   const record = saved ? [{ text: `- IP set ${savedSet}`, apply: () => requests.deleteSet(savedSet) }] : [];
   const changes = [...setOptions(requests, now, options), ...removed, ...record];
-  return { changes, warnings: openingWarnings(now, options) };
+  const left =
+    "the firewall of the data center stays enabled, with the input policy ACCEPT; if no guest or host uses it, you can disable it in Datacenter > Firewall > Options";
+  return { changes, warnings: [...openingWarnings(now, options), ...(staysOn ? [left] : [])] };
 }
 
 function openingWarnings(now: Options, next: Options): string[] {
-  if (isOn(now) && !isOn(next)) return ["the firewall of the data center is disabled again, for all hosts and guests"];
   if (!isClosed(now) || isClosed(next)) return [];
   return ["the input policy of the data center changes to ACCEPT, which opens all ports of the hosts"];
 }

@@ -16,6 +16,7 @@ const hostRule = { source: "10.0.0.1", comment: "orrery: host pve01" };
 const enabled = { isEnabled: true, ranges: ["10.0.0.0/8"], rules: [hostRule], hasZone: false };
 const dropping = { ...enabled, inputPolicy: "DROP" };
 const accepting = { ...enabled, inputPolicy: "ACCEPT" };
+const leftOn = { enabled: true, inputPolicy: "ACCEPT" };
 const opened = "the input policy of the data center changes to ACCEPT, which opens all ports of the hosts";
 
 type Settings = Parameters<typeof planFirewall>[1];
@@ -125,6 +126,17 @@ describe("changes of the data center's firewall", () => {
     );
   });
 
+  for (const options of [undefined, { enabled: false }, { inputPolicy: "DROP" }]) {
+    it(`leave the firewall on for other guests, and the hosts open, after it was ${JSON.stringify(options)}`, async () => {
+      const { before, firewall, deploy } = await dataCenterWith(options);
+      await deploy(dropping);
+      assert.match(String(await deploy(undefined, dropping)), /stays enabled, with the input policy ACCEPT/);
+      assert.deepEqual(firewall, { ...before, options: leftOn });
+      await deploy(enabled);
+      assert.deepEqual([await deploy(undefined, enabled), firewall.options], [[], leftOn]);
+    });
+  }
+
   it("warn before they open a firewall, and close it again", async () => {
     const { before, firewall, deploy } = await dataCenterWith({ enabled: true });
     assert.ok((await deploy(accepting))?.includes(opened));
@@ -150,7 +162,7 @@ describe("changes of the data center's firewall", () => {
     const same = { ...dropping, ranges: [office.name] };
     await deploy(same);
     await deploy(undefined, same);
-    assert.deepEqual(firewall, before);
+    assert.deepEqual(firewall, { ...before, options: leftOn });
   });
 
   it("delete no other rule if the list changes just before a deletion", async () => {
@@ -171,13 +183,13 @@ describe("changes of the data center's firewall", () => {
       const twice = (wanted: Settings, deployed?: Settings) =>
         deploy(wanted, deployed).catch(() => {
           failures += 1;
-          if (firewall.options) assert.deepEqual(entries(), complete);
+          if (firewall.options?.inputPolicy === "DROP") assert.deepEqual(entries(), complete);
           return deploy(wanted, deployed);
         });
       await twice(dropping);
       assert.deepEqual([firewall.options?.inputPolicy, entries()], ["DROP", complete]);
       await twice(undefined, dropping);
-      assert.deepEqual(firewall, before);
+      assert.deepEqual(firewall, { ...before, options: leftOn });
     }
     assert.equal(failures, 10);
   });
