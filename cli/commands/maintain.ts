@@ -4,8 +4,8 @@ import { commonOptions, defineCommand, verbose } from "../command-line/command.t
 export default defineCommand({
   names: "<host>",
   details: `Shows a plan, and then takes every cluster's nodes off a Proxmox VE host. It migrates VMs where it can,
-and drains and shuts down the other nodes. It refuses if a cluster would lose quorum or its last schedulable node. Run
-\`resume\` to bring the nodes back.`,
+and drains and shuts down the other nodes. It refuses if a cluster would lose quorum or its last schedulable node, or if
+Ceph or high availability can't spare the host. Run \`resume\` to bring the nodes back.`,
   examples: [
     ["Show what would happen to each node on the host pve01", "maintain pve01 --dry-run"],
     ["Take the nodes off that host", "maintain pve01"],

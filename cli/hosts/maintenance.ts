@@ -3,6 +3,7 @@
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
 import type { Step } from "../../operations/hosts/evacuation.ts";
+import { HostHealth } from "../../operations/hosts/host-health.ts";
 import type { HostedCluster } from "../../operations/hosts/hosted-cluster.ts";
 import { inventoryFor } from "../../operations/hosts/hosted-cluster.ts";
 import { type OtherGuest, planMaintenance, requireOnline } from "../../operations/hosts/maintenance.ts";
@@ -51,10 +52,13 @@ export async function maintainHost(request: MaintainRequest, terminal: Terminal)
     await withClusters(request, terminal, async (clusters, vms) => {
       await requireMaintainable("maintain", host, clusters, vms);
       const { steps, others, problems, strays, run } = await planMaintenance(host, clusters, vms, !noMigration);
+      // A success tells the user that the host can reboot.
+      const own = await new HostHealth(vms, host).objections(false);
       Object.assign(outcome, { plan: steps, others });
-      for (const line of describePlan(outcome)) terminal.log(line);
+      for (const line of [...describePlan(outcome), ...own.notes]) terminal.log(line);
       const isIdle = dryRun || steps.length === 0;
-      if (problems.length > 0 || (isIdle && strays.length > 0)) throw new Error([...problems, ...strays].join("\n"));
+      const reasons = [...problems, ...own.problems];
+      if (reasons.length > 0 || (isIdle && strays.length > 0)) throw new Error([...reasons, ...strays].join("\n"));
       if (dryRun) return;
       if (confirm && !isIdle && !(await confirm())) throw new Error("the plan was not confirmed");
       hasStarted = true;

@@ -37,8 +37,11 @@ export class HostHealth {
     return { storages, ceph: ceph && { warnings: ceph.checks.map(({ name }) => name), upOsds: ceph.upOsds } };
   }
 
-  /** Returns why the host must not reboot now, and what the user should know if it does. */
-  async objections(): Promise<{ problems: string[]; notes: string[] }> {
+  /**
+   * Returns why the host must not reboot now, and what the user should know if it does.
+   * @param setsNoout whether the caller sets Ceph's flag `noout` if the token can
+   */
+  async objections(setsNoout = true): Promise<{ problems: string[]; notes: string[] }> {
     const { host, hosts } = this;
     const membership = await hosts.membership();
     if (!membership.isQuorate) return { problems: ["Proxmox VE has no quorum; start its other hosts"], notes: [] };
@@ -62,7 +65,12 @@ export class HostHealth {
     }
     const accepted = ceph.checks.filter((check) => !blocks(check)).map(({ name }) => name);
     if (accepted.length > 0) notes.push(`Ceph has warnings that do not stop the update: ${accepted.join(", ")}`);
-    if (!(await this.ceph.hasNoout()) && !(await this.ceph.canSetFlags())) {
+    if (await this.ceph.hasNoout()) return { problems, notes };
+    if (!setsNoout) {
+      notes.push(
+        "Ceph moves data if the host is off for ten minutes; to avoid that, run `ceph osd set noout` first, and `ceph osd unset noout` afterwards",
+      );
+    } else if (!(await this.ceph.canSetFlags())) {
       notes.push("the token lacks Sys.Modify on / to set noout, so Ceph moves data if a reboot takes ten minutes");
     }
     return { problems, notes };

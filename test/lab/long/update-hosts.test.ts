@@ -62,6 +62,20 @@ describe("update-hosts in the lab", () => {
     assert.deepEqual([commands, site.recordsSince(mark, "vm.migrate"), existsSync(file)], [[], [], false]);
   });
 
+  it("shares its check of Ceph with `maintain`", async () => {
+    const setCeph = (ceph?: object) => site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { ceph }));
+    const lines: string[] = [];
+    const maintain = (dryRun: boolean) =>
+      maintainHost({ ...place, host: "pve1", dryRun }, { ...terminal, log: (line) => void lines.push(line) });
+    setCeph({ checks: { PG_DEGRADED: "HEALTH_WARN" } });
+    assert.match((await maintain(false)).error ?? "", /^Ceph reports PG_DEGRADED: .*\nnothing was changed$/);
+    assert.deepEqual(places(), initial);
+    setCeph({ checks: { PG_DEGRADED: "HEALTH_WARN" }, muted: ["PG_DEGRADED"] });
+    assert.equal((await maintain(true)).ok, true);
+    assert.match(lines.join("\n"), /run `ceph osd set noout` first/);
+    setCeph(undefined);
+  });
+
   it("stops at a failure, and continues there", async () => {
     const { error, updated, remaining } = await update({}, "pve2");
     assert.match(
