@@ -1,10 +1,11 @@
-/** Reads answers from the terminal. Questions go to standard error, so that standard output can be JSON. */
+/** Reads answers from the terminal. */
 import { spawnSync } from "node:child_process";
 import { createInterface } from "node:readline";
 import { printable } from "../../config/printable.ts";
 import { UsageError } from "./arguments.ts";
 import { agrees } from "./dialog.ts";
 import { PromptSession } from "./prompt-session.ts";
+import { questionOutput } from "./question-output.ts";
 import { forScreen } from "./screen-text.ts";
 
 /**
@@ -14,7 +15,7 @@ import { forScreen } from "./screen-text.ts";
 export async function confirm(consequence: string, word: string): Promise<boolean> {
   if (!process.stdin.isTTY) throw new UsageError("cannot ask for confirmation without a terminal; add --yes");
   tell(consequence);
-  const session = new PromptSession();
+  const session = new PromptSession(process.stdin, questionOutput());
   const answer = await session.ask(`Type "${word}" to continue:`).finally(() => session.close());
   return answer?.trim() === word;
 }
@@ -40,7 +41,8 @@ export async function askForText(question: string, isSecret: boolean, signal: Ab
 }
 
 export function tell(line: string): void {
-  process.stderr.write(`${forScreen(printable(line), process.stderr)}\n`);
+  const output = questionOutput();
+  output.write(`${forScreen(printable(line), output)}\n`);
 }
 
 /**
@@ -49,7 +51,7 @@ export function tell(line: string): void {
  */
 async function readLine(prompt: string, signal: AbortSignal): Promise<string> {
   if (process.stdin.readableEnded) return "";
-  const reader = createInterface({ input: process.stdin, output: process.stderr, prompt, terminal: false, signal });
+  const reader = createInterface({ input: process.stdin, output: questionOutput(), prompt, terminal: false, signal });
   const next = reader[Symbol.asyncIterator]().next();
   reader.prompt();
   const { done, value } = await next.finally(() => reader.close());

@@ -25,7 +25,7 @@ export function openTerminal({ json, lab }: { json: boolean; lab: boolean }): Te
     if (isTerminal) screen.notice = text;
     else process.stderr.write(`\n${text}\n`);
   };
-  const canAsk = process.stdin.isTTY && process.stderr.isTTY;
+  const canAsk = process.stdin.isTTY;
   const options: RunOptions = {
     display: (stacks) => (isTerminal ? terminalDisplay(stacks, screen) : plainDisplay(log)),
     stop: stopOn(process, process.stdin.isTTY || process.stderr.isTTY, notify),

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { UsageError } from "../../../../cli/command-line/arguments.ts";
 import { withDialog } from "../../../../cli/command-line/dialog.ts";
 import { askToContinue } from "../../../../cli/command-line/prompts.ts";
 import { plainDisplay } from "../../../../cli/progress/display.ts";
 import { confirm, openTerminal } from "../../../../cli/progress/terminal.ts";
+import { projectFolder } from "../../../../setup/places.js";
+import { inTerminal } from "../../../proxmox/support/terminal.ts";
 import { withKeyboard } from "../../../support/keyboard.ts";
 
 const options = () => openTerminal({ json: false, lab: false }).options;
@@ -77,6 +80,19 @@ describe("the question before reboots and deletions", () => {
 
   it("does not wait for an input that has already ended", async () => {
     assert.deepEqual((await withKeyboard([], async () => [await ask(), await ask()])).result, [false, false]);
+  });
+
+  it("is asked on the terminal if the output is redirected", async function () {
+    if (spawnSync("script", ["--version"]).status !== 0) this.skip();
+    const program = `
+      const { openTerminal } = await import("./cli/progress/terminal.ts");
+      const { ask } = openTerminal({ json: false, lab: false }).options;
+      process.exitCode = (await ask(["This reboots lunacp01."])) ? 7 : 8;`;
+    const env = { ...process.env, NODE: process.execPath, PROGRAM: program };
+    const line = '"$NODE" --input-type=module -e "$PROGRAM" >/dev/null 2>&1';
+    const { code, screen } = await inTerminal(line, { cwd: projectFolder, env }, () => "yes");
+    assert.equal(code, 7);
+    assert.match(screen, /This reboots lunacp01.\nContinue\?/);
   });
 
   it("is not asked without a terminal, like that of replace", async () => {
