@@ -6,7 +6,6 @@ import { TalosCluster } from "../components/talos-cluster.ts";
 import { TalosImage } from "../components/talos-image.ts";
 import type { StackFiles } from "../config/index.ts";
 import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
-import { warnOfDefaultKubernetes } from "./checks/default-provider.ts";
 import { outputsBeforeRestore } from "./cluster/before-restore.ts";
 import { checkedPlan } from "./cluster/checked-plan.ts";
 import { composeCluster } from "./cluster/composition.ts";
@@ -29,7 +28,6 @@ function fourComponents(plan: StackPlan): undefined {
 /** Registers the resources of a cluster, and returns the outputs of its stack. */
 export async function runCluster(stack: string, site: StackFiles, options: ProgramOptions): Promise<Outputs> {
   const compose = options.compose ?? fourComponents;
-  warnOfDefaultKubernetes();
   if (isMocked()) return mockedCluster(stack, site, options, compose);
 
   // Read the state, the outputs of `shared`, and the guests on the hosts.
@@ -43,7 +41,7 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
     await observeRuleLists(plan);
 
     // Build the components, followed by `DownstreamClusters` if the stack file has any.
-    const composed = await composeCluster(plan, stackInputs, compose);
+    const composed = await composeCluster(plan, stackInputs, compose, options.checkProviders);
 
     // Apply: the engine now calls the providers, and hooks decide when a running node can change. The program only
     // waits for that, and returns the outputs.

@@ -104,6 +104,8 @@ export interface ProgramOptions extends Purpose {
   own?: OwnProgram;
   /** @default the four components, and nothing else */
   compose?: Compose;
+  /** Fails if a Kubernetes object so far has no provider. @default they are not checked */
+  checkProviders?: () => Promise<unknown>;
   /** Is aborted if the cluster must not be deployed. @default never */
   signal?: AbortSignal;
 }

@@ -13,6 +13,7 @@ import { acceptHooksInMocks, isMocked } from "../operations/sdk-patches/mock-mon
 import { checkSdk, sdkWarnings } from "../operations/sdk-patches/supported-sdk.ts";
 import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
 import { requireRehearsalBackend } from "./checks/backups/rehearsal-isolation.ts";
+import { refuseDefaultKubernetes } from "./checks/default-provider.ts";
 import { fleetRun } from "./fleet-run.ts";
 import type { Outputs, OwnProgram, ProgramOptions, SiteOptions } from "./options.ts";
 import { readExistingImages } from "./read/existing-images.ts";
@@ -33,7 +34,9 @@ export async function runInSite(
   own?: OwnProgram,
 ): Promise<Outputs> {
   if (isMocked()) await prepareMocks();
-  const options = { ...prepareSite(site, own), own, signal, compose: site.compose };
+  const prepared = prepareSite(site, own);
+  const checkProviders = prepared.destroying ? undefined : refuseDefaultKubernetes();
+  const options = { ...prepared, own, signal, compose: site.compose, checkProviders };
   checkSdk();
   for (const warning of sdkWarnings()) void pulumi.log.warn(warning);
   if (!isMocked()) requireRehearsalBackend(options.folder);

@@ -1,23 +1,42 @@
 import * as pulumi from "@pulumi/pulumi";
+import { isOfFamily } from "../../model/resource-types.ts";
+import { nameOf } from "../../model/urn.ts";
+import { readOwnState, type State } from "../../operations/hooks/read-state.ts";
+import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 
 /**
- * Warns of the first Kubernetes object without a provider. Pulumi would create it in the cluster that the user has last
- * worked with, unless the stack's configuration selects one.
+ * Refuses a new Kubernetes object without a provider. Pulumi would create it in the cluster that the user has last worked
+ * with, unless the stack's configuration selects one. An object in the state only gets a warning, because another
+ * provider would replace it.
+ * @returns a function that waits for the checks of the objects so far
  */
-export function warnOfDefaultKubernetes(): void {
+export function refuseDefaultKubernetes(): () => Promise<unknown> {
+  const checks: Promise<void>[] = [];
+  const whenChecked = (): Promise<unknown> => Promise.all(checks);
   const config = new pulumi.Config("kubernetes");
-  if (["kubeconfig", "context", "cluster", "renderYamlToDirectory"].some((key) => config.get(key))) return;
+  if (["kubeconfig", "context", "cluster", "renderYamlToDirectory"].some((key) => config.get(key))) return whenChecked;
   let hasWarned = false;
-  pulumi.runtime.registerStackTransformation(({ resource, type, name }) => {
-    if (!type.startsWith("kubernetes:")) return undefined;
-    // The constructor selects the provider after all transformations.
-    queueMicrotask(() => {
-      if (hasWarned || resource.getProvider(type)) return;
-      hasWarned = true;
-      void pulumi.log.warn(
-        `${type.split(":").at(-1)} ${name} has no provider, so it goes to the current context of your kubeconfig, which can be another cluster; pass \`provider: platform.kubernetes\`, where \`platform\` is your PlatformAddons or Cluster`,
-      );
-    });
-    return undefined;
+  const check = async ({ resource, type, name }: pulumi.ResourceTransformationArgs): Promise<void> => {
+    // The constructor selects the provider after all transformations, which is before this returns.
+    const state: State = await (isMocked() ? {} : readOwnState());
+    if (resource.getProvider(type)) return;
+    const problem = `${type.split(":").at(-1)} ${name} has no provider, so it goes to the current context of your kubeconfig, which can be another cluster; pass \`provider: platform.kubernetes\`, where \`platform\` is your PlatformAddons or Cluster, or set \`kubernetes:context\` in the stack's configuration`;
+    const isStored = Object.entries(state).some(([urn, each]) => each.type === type && nameOf(urn) === name);
+    // After a program has returned, the SDK prints the stack trace of every error.
+    if (!isStored) throw Object.assign(new pulumi.RunError(problem), { stack: problem });
+    if (!hasWarned) void pulumi.log.warn(problem);
+    hasWarned = true;
+  };
+  pulumi.runtime.registerStackTransformation((args) => {
+    const { type, props, opts } = args;
+    if (!isOfFamily(type, "kubernetes") || opts.provider || opts.parent?.getProvider(type)) return undefined;
+    // A hook would be too late, because the engine calls the provider first.
+    const checked = check(args);
+    checks.push(checked);
+    const dependsOn = checked.then(() => opts.dependsOn ?? []);
+    // The SDK only awaits it when the object is no longer held.
+    dependsOn.catch(() => {});
+    return { props, opts: { ...opts, dependsOn: dependsOn as pulumi.ResourceOptions["dependsOn"] } };
   });
+  return whenChecked;
 }

@@ -9,7 +9,7 @@ import type { SharedFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import { HeldResources } from "../../operations/guards/held-resources.ts";
 import { abandonRegistrations } from "../../operations/sdk-patches/whole-program.ts";
-import type { Compose } from "../options.ts";
+import type { Compose, ProgramOptions } from "../options.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import { downstreamArgs } from "./component-args.ts";
 import { ComponentWiring } from "./component-wiring.ts";
@@ -26,6 +26,7 @@ export async function composeCluster(
   plan: CheckedPlan,
   { available, reference }: { available: SharedFacts; reference: pulumi.StackReference },
   compose: Compose,
+  checkProviders?: ProgramOptions["checkProviders"],
 ): Promise<Composed> {
   const { name } = plan.facts;
   const held = plan.deployedStack.preflight ?? new HeldResources();
@@ -36,6 +37,7 @@ export async function composeCluster(
   try {
     const outputs = ownOutputs(compose(shown));
     const components = calls.end();
+    await checkProviders?.();
     if (plan.checkComposed) await plan.checkComposed(calls.own.hasResources);
     const downstream = !plan.recovery?.awaitsEtcd && downstreamArgs(plan, components);
     if (downstream) withShortTraces(() => new DownstreamClusters(name, downstream, place(types.downstreamClusters)));

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { exampleFolder as folder } from "../../../setup/places.js";
 import { Protection } from "../../../stacks/cluster/protection.ts";
@@ -27,13 +28,16 @@ describe("a user's Kubernetes object", () => {
     return program({ folder, compose });
   };
 
-  it("gets one warning without a provider", async () => {
-    const warnings = await warningsOf(() => withOwn(() => [namespace("shop"), namespace("blog")]));
-    assert.equal(warnings.length, 1);
-    assert.match(warnings[0], /Namespace shop has no provider.*another cluster.*platform.kubernetes/);
+  it("is refused without a provider", async () => {
+    await assert.rejects(
+      warningsOf(() => withOwn(() => [namespace("shop"), namespace("blog")])),
+      /Namespace shop has no provider.*another cluster.*platform.kubernetes/,
+    );
+    // The components must finish their registrations with these mocks.
+    await sleep(200);
   });
 
-  it("gets none with its own provider, or with that of its parent", async () => {
+  it("is accepted with its own provider, or with that of its parent", async () => {
     const add = (provider) => {
       namespace("shop", { provider });
       namespace("blog", {
@@ -43,7 +47,7 @@ describe("a user's Kubernetes object", () => {
     assert.deepEqual(await warningsOf(() => withOwn(add)), []);
   });
 
-  it("gets none if the stack's configuration selects a cluster", async () => {
+  it("is accepted if the stack's configuration selects a cluster", async () => {
     const before = pulumi.runtime.allConfig();
     const main = () => {
       pulumi.runtime.setConfig("kubernetes:context", "other");
