@@ -1,19 +1,20 @@
-import { mkdirSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
-import { issueCredentials, type Person } from "../../operations/access/personal-credentials.ts";
+import { issueCredentials } from "../../operations/access/personal-credentials.ts";
+import type { Person } from "../../operations/access/roles.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
 import { notDeployed, withStoredCluster } from "../context/with-cluster.ts";
 import type { Terminal } from "../progress/terminal.ts";
 
 /** `kubeconfig` and `talosconfig` are paths. */
-type Written = Record<"cluster" | "name" | "role" | "expires" | "kubeconfig" | "talosconfig", string>;
+type Written = Record<"cluster" | "name" | "role" | "expires" | "kubeconfig", string> & { talosconfig?: string };
 
 /** Issues a person's credentials with the cluster's authorities, and saves them in its folder. */
 export async function writeCredentials(
   cluster: string,
   person: Person,
-  request: ProjectRequest,
+  request: ProjectRequest & { talos?: boolean },
   terminal: Terminal,
 ): Promise<Written> {
   const { name, role, untilMs } = person;
@@ -21,14 +22,25 @@ export async function writeCredentials(
     const kubeconfig = await found.kubeconfig();
     if (!kubeconfig) throw new Error(`cluster ${cluster} has no kubeconfig yet`);
     const authorities = { talos: await found.authority("talos"), kubernetes: await found.authority("kubernetes") };
-    const issued = await issueCredentials({ ...found, kubeconfig, authorityOf: (api) => authorities[api] }, person);
+    // The other roles are about the nodes, or give access to all keys anyway.
+    const hasTalos = request.talos === true || role !== "reader";
+    const issued = await issueCredentials(
+      { ...found, kubeconfig, authorityOf: (api) => authorities[api] },
+      person,
+      hasTalos,
+    );
     mkdirSync(found.files, { recursive: true, mode: 0o700 });
-    const save = (kind: keyof typeof issued): string => {
-      const path = join(found.files, `${name}.${kind}`);
-      writeAtomically(path, issued[kind], 0o600);
-      return path;
+    const pathOf = (kind: keyof typeof issued): string => join(found.files, `${name}.${kind}`);
+    const save = (kind: keyof typeof issued, text: string): string => {
+      writeAtomically(pathOf(kind), text, 0o600);
+      return pathOf(kind);
     };
-    return { kubeconfig: save("kubeconfig"), talosconfig: save("talosconfig") };
+    // An earlier one can have another role, and would be handed over with the new kubeconfig.
+    rmSync(pathOf("talosconfig"), { force: true });
+    return {
+      kubeconfig: save("kubeconfig", issued.kubeconfig),
+      talosconfig: issued.talosconfig && save("talosconfig", issued.talosconfig),
+    };
   });
   const expires = new Date(untilMs).toISOString().replace(/\.\d+/, "");
   return { cluster, name, role, expires, ...(paths ?? notDeployed(cluster)) };

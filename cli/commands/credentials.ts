@@ -9,18 +9,22 @@ const mostHours = 365 * 24;
 /** It is part of a file name, a label and a common name, which has at most 64 characters. */
 const personName = /^[a-z0-9]([a-z0-9._-]{0,38}[a-z0-9])?$/;
 
+const talosNote =
+  "The talosconfig cannot be revoked, and can read the token with which nodes join: only hand it to people you trust.";
+
 export default defineCommand({
   names: "<cluster> <name>",
-  details: `Writes <name>.kubeconfig and <name>.talosconfig to .orrery/<cluster>, for you to hand to that person. A
-reader can read most objects and all logs, but not Secrets. An operator can also reboot nodes and take etcd snapshots.
-Talos can't revoke a certificate, so choose a short lifetime. See docs/inspect.md for what each role can do.`,
+  details: `Writes <name>.kubeconfig to .orrery/<cluster>, for you to hand to that person. A reader can read most
+objects and all pod logs, but not Secrets. An operator can also reboot nodes and take etcd snapshots. Operators and admins
+also get <name>.talosconfig, which can't be revoked, so choose a short lifetime. See docs/inspect.md for what each role can do.`,
   examples: [
     ["Give alice read access to the cluster luna", "credentials luna alice"],
     ["Give bob the role operator for two hours", "credentials luna bob --role operator --hours 2"],
   ],
   options: {
     role: { type: "string", choices: roles, description: "what the person can do (default: reader)" },
-    hours: { type: "string", value: "number", description: `lifetime of both files (default: ${defaultHours})` },
+    hours: { type: "string", value: "number", description: `lifetime of the files (default: ${defaultHours})` },
+    talos: { type: "boolean", description: "also give a reader a talosconfig, which can read the nodes' join token" },
     ...commonOptions,
   },
   check({ names: [, name = ""], options: { hours = defaultHours } }) {
@@ -45,8 +49,7 @@ Talos can't revoke a certificate, so choose a short lifetime. See docs/inspect.m
       [
         `${name} has the role ${role} in ${cluster} until ${expires}`,
         `  ${kubeconfig}`,
-        `  ${talosconfig}`,
-        "The talosconfig cannot be revoked, and can read the token with which nodes join: only hand it to people you trust.",
+        ...(talosconfig ? [`  ${talosconfig}`, talosNote] : []),
         `To revoke the kubeconfig: ${cli("kubectl", cluster)} delete clusterrolebindings -l ${userLabel}=${name}`,
       ].join("\n"),
     );

@@ -8,13 +8,8 @@ import { fieldManager, readObject, withKubectl } from "../clients/kubectl.ts";
 import { credentialsIn, withCredentials } from "../rotation/certificates.ts";
 import { issueCertificate } from "../rotation/client-certificate.ts";
 import type { Api, Authority } from "../rotation/record.ts";
-import { grantsOf, type Role, userOf } from "./roles.ts";
-
-export interface Person {
-  name: string;
-  role: Role;
-  untilMs: number;
-}
+import { deleteExpiredBindings } from "./bindings.ts";
+import { grantsOf, newUser, type Person, type Role } from "./roles.ts";
 
 interface Issuer {
   cluster: RunningCluster;
@@ -32,23 +27,28 @@ const bindingSeconds = 30;
 
 /**
  * Issues the credentials, binds their user in Kubernetes, and tries both.
+ * @param hasTalos whether the person also gets a talosconfig, which cannot be revoked
  * @throws Error if an API does not accept them, or a node ignores their role
  */
 export async function issueCredentials(
   issuer: Issuer,
-  { name, role, untilMs }: Person,
-): Promise<{ kubeconfig: KubeconfigText; talosconfig: string }> {
+  person: Person,
+  hasTalos: boolean,
+): Promise<{ kubeconfig: KubeconfigText; talosconfig?: string }> {
   const { cluster } = issuer;
+  const { name, role, untilMs } = person;
+  const user = newUser(person);
   const personal = (config: string, api: Api, group: string): string => {
-    const client = { user: userOf(name, role), group, fromMs: Date.now() - clockSkewMs, untilMs };
+    const client = { user, group, fromMs: Date.now() - clockSkewMs, untilMs };
     return withCredentials(config, { ...credentialsIn(config), ...issueCertificate(issuer.authorityOf(api), client) });
   };
-  const talosconfig = personal(await cluster.talosconfig(), "talos", `os:${role}`);
+  const talosconfig = hasTalos ? personal(await cluster.talosconfig(), "talos", `os:${role}`) : undefined;
   const kubeconfig = personal(issuer.kubeconfig, "kubernetes", `orrery:${role}`).replaceAll(" admin@", ` ${name}@`);
 
-  await tryOnNodes({ ...cluster, talosconfig: async () => talosconfig }, role, issuer.log);
+  if (talosconfig) await tryOnNodes({ ...cluster, talosconfig: async () => talosconfig }, role, issuer.log);
   await withKubectl(issuer.kubeconfig, `cannot give ${name} the role ${role}`, async (kubectl, write) => {
-    for (const object of grantsOf(name, role)) {
+    await deleteExpiredBindings(kubectl);
+    for (const object of grantsOf(user, person)) {
       if (await readObject(kubectl, object.kind.toLowerCase(), object.metadata.name)) continue;
       await kubectl("create", "--filename", await write("object.json", JSON.stringify(object)), fieldManager);
     }

@@ -1,5 +1,7 @@
 /** The roles of personal credentials, and their rights in Kubernetes. */
 
+import { randomBytes } from "node:crypto";
+
 const rbac = "rbac.authorization.k8s.io";
 
 /** Kubernetes' role `view` has no objects outside of namespaces. */
@@ -28,19 +30,38 @@ export const roles = Object.keys(clusterRoles) as Role[];
 /** Label of a person's bindings. */
 export const userLabel = "orrery/user";
 
-/** Returns the user in Kubernetes. It contains the role, so that older credentials never gain the rights of newer ones. */
-export function userOf(name: string, role: Role): string {
-  return `orrery:${role}:${name}`;
+/** Annotation of a binding with the time at which its credentials expire. */
+export const expiryAnnotation = "orrery/expires";
+
+export interface Person {
+  name: string;
+  role: Role;
+  untilMs: number;
+}
+
+/**
+ * Returns a user that no earlier credentials have, so that new bindings never revive revoked ones. With the longest name,
+ * it has the 64 characters that a common name allows.
+ */
+export function newUser({ name, role }: Person): string {
+  return `orrery:${role}:${name}:${randomBytes(4).toString("hex").slice(1)}`;
 }
 
 /** Returns the objects that give a person a role. Unlike a group in the certificate, they can be deleted. */
-export function grantsOf(name: string, role: Role): { kind: string; metadata: { name: string } }[] {
+export function grantsOf(
+  user: string,
+  { name, role, untilMs }: Person,
+): { kind: string; metadata: { name: string } }[] {
   const bindings = clusterRoles[role].map((clusterRole) => ({
     apiVersion: `${rbac}/v1`,
     kind: "ClusterRoleBinding",
-    metadata: { name: `${userOf(name, role)}:${clusterRole}`, labels: { [userLabel]: name } },
+    metadata: {
+      name: `${user}:${clusterRole}`,
+      labels: { [userLabel]: name },
+      annotations: { [expiryAnnotation]: new Date(untilMs).toISOString() },
+    },
     roleRef: { apiGroup: rbac, kind: "ClusterRole", name: clusterRole },
-    subjects: [{ apiGroup: rbac, kind: "User", name: userOf(name, role) }],
+    subjects: [{ apiGroup: rbac, kind: "User", name: user }],
   }));
   return clusterRoles[role].includes(clusterReader.metadata.name) ? [clusterReader, ...bindings] : bindings;
 }

@@ -11,6 +11,7 @@ import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { etcdPartition } from "../../machines/nodes/system-partitions.ts";
 import { requireWithin, waitUntil } from "../../machines/wait.ts";
 import { messageOf, withoutHint } from "../../model/message.ts";
+import { revokeAfterRestore } from "../access/bindings.ts";
 import { type BackupOptions, fileTime } from "../backup/backup.ts";
 import { identityOf } from "../backup/identity.ts";
 import { keepSnapshots, renewJobAccount } from "../backup/kept-snapshots.ts";
@@ -101,6 +102,7 @@ export class Restore extends Operation<RestoreOptions> {
         const { workers } = begun;
         // Until now, there was no API to hold the lock.
         await new ClusterLock({ cluster, command: "restore", progress: log }).use(async () => {
+          await revokeAfterRestore((await tools.kubectl()).kubectl, log);
           if (hasJob && !areKept) await renewJobAccount((await tools.kubectl()).kubectl);
           // The snapshot can be older than the cordon.
           await new SetAside(this.options).run();

@@ -50,7 +50,7 @@ async function assertSettled(): Promise<void> {
   });
 
   it("gives a reader credentials that read, but change nothing", async () => {
-    const files = await cluster.dataCenter.command("credentials luna alice --role reader --hours 1");
+    const files = await cluster.dataCenter.command("credentials luna alice --role reader --talos --hours 1");
     const kubectl = (line: string) => run("kubectl", ["--kubeconfig", files.kubeconfig, ...line.split(" ")]);
     const target = ["--talosconfig", files.talosconfig, "-n", cluster.addressOf("worker")];
     const talosctl = (line: string) =>
@@ -60,7 +60,7 @@ async function assertSettled(): Promise<void> {
     assert.match((await kubectl("get pods -A")).stdout, /kube-apiserver-one/);
     assert.match((await talosctl("services")).stdout, /kubelet\s+Running/);
     for (const line of ["get secrets", "create configmap a", "label node worker a=b", "delete node worker"]) {
-      assert.match((await kubectl(line)).stderr, /User "orrery:reader:alice" cannot/, line);
+      assert.match((await kubectl(line)).stderr, /User "orrery:reader:alice:\w{7}" cannot/, line);
     }
     for (const line of ["get machineconfig", "reboot --wait=false", "service kubelet restart"]) {
       assert.match((await talosctl(line)).stderr, /not authorized/, line);

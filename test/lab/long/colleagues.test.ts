@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { appendFileSync, readFileSync, statSync } from "node:fs";
+import { appendFileSync, copyFileSync, existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { withEngine } from "../../../cli/context/with-engine.ts";
 import { readStackFiles } from "../../../config/load.ts";
@@ -37,13 +37,14 @@ describe("files for other people", () => {
       "credentials",
       "luna",
       "alice",
+      "--talos",
       "--hours",
       "2",
     );
     assert.equal(Math.round((Date.parse(expires) - Date.now()) / 3_600_000), 2);
     for (const path of [kubeconfig, talosconfig]) {
       const { subject, validToDate } = new X509Certificate(pemOf(credentialsIn(readFileSync(path, "utf8")).crt));
-      assert.match(subject, /^CN=orrery:reader:alice$/m);
+      assert.match(subject, /^CN=orrery:reader:alice:\w{7}$/m);
       assert.deepEqual([validToDate, statSync(path).mode & 0o777], [new Date(expires), 0o600]);
     }
     await inLab(async () => {
@@ -55,6 +56,41 @@ describe("files for other people", () => {
       await tool("kubectl", "kubeconfig", "delete clusterrolebindings -l orrery/user=alice");
       assert.match(await tool("kubectl", "alice.kubeconfig", "get nodes"), /Forbidden/);
     });
+  });
+
+  it("stay revoked when their owner gets new ones", async () => {
+    await runCommand(site, 0, "credentials", "luna", "carol", "--role", "admin");
+    copyFileSync(join(files, "carol.kubeconfig"), join(files, "stolen"));
+    await inLab(async () => {
+      assert.match(await tool("kubectl", "stolen", "get nodes"), /Ready/);
+      await tool("kubectl", "kubeconfig", "delete clusterrolebindings -l orrery/user=carol");
+    });
+    await runCommand(site, 0, "credentials", "luna", "carol", "--role", "admin");
+    await inLab(async () => {
+      assert.match(await tool("kubectl", "stolen", "get nodes"), /Forbidden/);
+      assert.match(await tool("kubectl", "carol.kubeconfig", "get nodes"), /Ready/);
+    });
+  });
+
+  it("include no talosconfig for a reader, not even an earlier one", async () => {
+    await runCommand(site, 0, "credentials", "luna", "dave", "--role", "operator");
+    assert.ok(existsSync(join(files, "dave.talosconfig")));
+    const { talosconfig } = await runCommand(site, 0, "credentials", "luna", "dave");
+    assert.deepEqual([talosconfig, existsSync(join(files, "dave.talosconfig"))], [undefined, false]);
+  });
+
+  it("leave no bindings behind once they have expired", async () => {
+    const bindings = (name) =>
+      inLab(() => tool("kubectl", "kubeconfig", `get clusterrolebindings -l orrery/user=${name} -o name`));
+    await runCommand(site, 0, "credentials", "luna", "erin", "--hours", "1");
+    await runCommand(site, 0, "credentials", "luna", "frank", "--hours", "3");
+    assert.match(await bindings("erin"), /erin/);
+    const past = "orrery/expires=2000-01-01T00:00:00Z --overwrite";
+    for (const name of (await bindings("erin")).trim().split("\n"))
+      await inLab(() => tool("kubectl", "kubeconfig", `annotate clusterrolebinding ${name.split("/")[1]} ${past}`));
+    await runCommand(site, 0, "credentials", "luna", "grace");
+    assert.doesNotMatch(await bindings("erin"), /erin/);
+    assert.match(await bindings("frank"), /frank/);
   });
 
   it("have no secret in a support bundle, even if a node logs all of them", async () => {

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
+import { grantsOf, newUser } from "../../../../operations/access/roles.ts";
 import { Backup } from "../../../../operations/backup/backup.ts";
 import { identityOf } from "../../../../operations/backup/identity.ts";
 import { type NodeAddress, Talosctl } from "../../../../operations/clients/talosctl.ts";
@@ -60,6 +61,20 @@ describe("backup and restore of etcd", () => {
     changesBefore = 0;
   });
   afterEach(() => rig.close());
+
+  it("does not revive a personal kubeconfig that was revoked after the snapshot", async () => {
+    const person = { name: "alice", role: "admin", untilMs: Date.now() + 3_600_000 } as const;
+    const [binding = assert.fail()] = grantsOf(newUser(person), person);
+    const keys = () => Object.keys(objects()).filter((key) => key.includes(":alice:"));
+    rig.kubernetes().create(binding as never);
+    file = await new Backup(base()).run();
+    delete objects()[keys()[0] ?? assert.fail()];
+    await lose(...names);
+    const lines: string[] = [];
+    await restore({ log: (line) => void lines.push(line) });
+    assert.deepEqual(keys(), []);
+    assert.match(lines.join("\n"), /revoked the kubeconfigs of alice/);
+  });
 
   it("refuses while etcd has a quorum, then restores new machines from a file in the format of openssl", async () => {
     await assert.rejects(restore({ wipe: names }), {
