@@ -1,6 +1,7 @@
 import { orrery } from "../../config/command-name.ts";
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../model/urn.ts";
+import { factsOfState } from "../../operations/health/node-states.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { backendNote } from "../backend/missing-stack.ts";
 import { select } from "../cluster-state/stack-selection.ts";
@@ -63,8 +64,20 @@ export async function replaceNode(run: StackRun, node: string): Promise<void> {
   }
   await deploy(run, stack);
   await finishDeployment(run, stack);
+  requireReady(run, node);
 
   await reportResult(run, stack);
+}
+
+/** `up` only warns about a node that is not ready, because its machine can be off on purpose. */
+function requireReady({ stack, outcome: { summary } }: StackRun, node: string): void {
+  if (summary?.kind !== "cluster") return;
+  const { state = "unknown" } = summary.nodes.find(({ name }) => name === node) ?? {};
+  if (factsOfState(state).isReady) return;
+  const problem = state === "unknown" ? "the cluster does not report its state" : `it is ${state}`;
+  throw new Error(
+    `the replacement of ${node} is not finished: ${problem}; check its console and \`${orrery(`status ${stack}`)}\`, fix the cause, then run \`up\``,
+  );
 }
 
 /** Empties a node, so that the next operation creates it again. A VM that no longer exists only has to leave the state. */

@@ -74,7 +74,7 @@ export class DeployedStack {
   }
 }
 
-/** The VMs that a run has created. */
+/** The VMs that a run has created, or has started after `replace` has emptied them. */
 export interface NewVms {
   hasCreated(node: string): boolean;
   /** Returns the VM if it still has the identity that this run has recorded for it. */

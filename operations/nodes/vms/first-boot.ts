@@ -1,6 +1,6 @@
 /**
- * Waits until Talos answers in a VM that has no configuration yet. Talos can hang on its first boot, when it reads the
- * cloud-init drive twice at the same time. Only a reset ends that.
+ * Waits until Talos answers in a VM that has no configuration yet. Talos can hang on every such boot, when it reads
+ * the cloud-init drive twice at the same time: for its configuration, and for its network. Only a reset ends that.
  */
 import { RunError } from "@pulumi/pulumi";
 import type { VmAddress, VmControl } from "../../../machines/proxmox/vms/vm-control.ts";
@@ -39,7 +39,7 @@ export class FirstBoots {
   }
 
   /**
-   * Must be called before a node gets its first configuration. Resets its VM once, if this run has created it.
+   * Must be called before a node gets its first configuration. Resets its VM once, if this run has created or emptied it.
    * @throws RunError if Talos does not answer in time
    */
   require(node: NodeAddress): Promise<void> {
@@ -48,7 +48,7 @@ export class FirstBoots {
     return wait;
   }
 
-  /** Like {@link require}, for a node whose lost VM this run has created again. Skips all other nodes. */
+  /** Like {@link require}, for a node whose VM this run has created again or emptied. Skips all other nodes. */
   async requireIfCreated(node: NodeAddress): Promise<void> {
     if (this.options.newVms?.hasCreated(node.name)) await this.require(node);
   }
@@ -72,8 +72,9 @@ export class FirstBoots {
     throw new RunError(
       `${node.name} does not answer at ${node.address}${attempt}: ${reason}\n` +
         `Talos can hang on its first boot while it reads the cloud-init drive: if the console of VM ${vm.vmId} stops at ` +
-        `"downloading config", run \`qm reset ${vm.vmId}\` on ${vm.host}, then run \`up\` again\n` +
-        `if the console shows maintenance mode, check the route from this machine to port 50000 of ${node.address}`,
+        `"downloading config", or shows maintenance mode without the address ${node.address}, ` +
+        `run \`qm reset ${vm.vmId}\` on ${vm.host}, then run \`up\` again\n` +
+        `if the console shows maintenance mode with that address, check the route from this machine to port 50000 of ${node.address}`,
     );
   }
 
@@ -100,7 +101,7 @@ export class FirstBoots {
       await vms.reset(vm);
       log(
         `reset VM ${vm.vmId} on ${vm.host}, because ${name} has not answered for ${hangSeconds / 60} minutes ` +
-          "after its creation; Talos can hang on its first boot",
+          "after its start; Talos can hang on its first boot",
       );
       return ", even after a reset of its VM";
     } catch (error) {

@@ -8,6 +8,7 @@ import { haComment } from "../../../machines/proxmox/ha/anti-affinity.ts";
 import { foreignMemberProblem } from "../../../machines/proxmox/ha/rule-members.ts";
 import { describedDisks } from "../../../machines/proxmox/vms/disk-ownership.ts";
 import { GuestConfigs } from "../../../machines/proxmox/vms/guest-configs.ts";
+import { isEmptied } from "../../../machines/proxmox/vms/vm-changes.ts";
 import type { VmAddress } from "../../../machines/proxmox/vms/vm-control.ts";
 import { type Inventory, readInventory } from "../../../machines/proxmox/vms/vm-inventory.ts";
 import { identityIn } from "../../../machines/proxmox/vms/vm-ownership.ts";
@@ -44,7 +45,7 @@ export class OwnVms implements NewVms {
   /** @default the run has no plan yet */
   private planned?: ReadonlyMap<string, PlannedVm>;
   private readonly vms: pulumi.Resource[] = [];
-  /** Names of the VMs that this run has created. */
+  /** Names of the VMs that this run has started with an empty system disk: new ones, and those of `replace`. */
   private readonly created = new Set<string>();
   /** MAC addresses that the program gives its VMs, by name. */
   private readonly macAddresses: Map<string, string>;
@@ -186,7 +187,8 @@ export class OwnVms implements NewVms {
     const isUpdate = oldOutputs !== undefined && Object.keys(oldOutputs).length > 0;
     const before = isUpdate ? stored : undefined;
     const isImported = this.planned?.get(name)?.isImported === true;
-    if (!isUpdate && !isImported && newOutputs.started !== false) this.created.add(name);
+    const hasEmptyDisk = !isUpdate || isEmptied(oldOutputs);
+    if (hasEmptyDisk && !isImported && newOutputs.started !== false) this.created.add(name);
     const evidence = { before, wanted: describedDisks(newInputs), stored: describedDisks(newOutputs), isImported };
     const record = config.isKnown ? recordOf(vm, config.value, evidence) : before;
     this.deployed = { ...this.deployed, vmRecords: { revision, vms: record ? { ...others, [name]: record } : others } };

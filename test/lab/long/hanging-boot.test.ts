@@ -36,6 +36,24 @@ describe("a VM whose first boot hangs", () => {
     );
   });
 
+  it("is reset after `replace` has emptied it, and fails that command if it hangs again", async () => {
+    await site.succeed("up luna --only");
+    hang(1);
+    await site.replace("luna", "lunawk01");
+    assert.deepEqual([resets(), phases()], [[worker], ["running", "running"]]);
+
+    hang(2);
+    await assert.rejects(site.replace("luna", "lunawk01"), /even after a reset of its VM.*qm reset 102021/);
+    assert.deepEqual(resets(), [worker, worker]);
+
+    // A probe that fails proves no silence, so only the result shows that the node is missing.
+    hang(1);
+    const faults = [{ provider: "talosctl", argument: "fd00:102::21", kind: "error" as const }];
+    const { stacks } = await site.run("up luna --only", undefined, { replacedNode: "lunawk01", faults });
+    assert.match(JSON.stringify(stacks[0]?.failure), /the replacement of lunawk01 is not finished: it is not joined/);
+    assert.deepEqual(resets(), [worker, worker]);
+  });
+
   it("is reset only once, and a later up leaves that to the user", async () => {
     hang(2);
     const failure = async () => {

@@ -38,8 +38,8 @@ describe("the first boot of a VM", () => {
     await assert.rejects(boots.require(node), {
       message: [
         "lunawk01 does not answer at 10.102.0.21, even after a reset of its VM: connection refused",
-        'Talos can hang on its first boot while it reads the cloud-init drive: if the console of VM 102021 stops at "downloading config", run `qm reset 102021` on pve02, then run `up` again',
-        "if the console shows maintenance mode, check the route from this machine to port 50000 of 10.102.0.21",
+        'Talos can hang on its first boot while it reads the cloud-init drive: if the console of VM 102021 stops at "downloading config", or shows maintenance mode without the address 10.102.0.21, run `qm reset 102021` on pve02, then run `up` again',
+        "if the console shows maintenance mode with that address, check the route from this machine to port 50000 of 10.102.0.21",
       ].join("\n"),
     });
     await assert.rejects(boots.requireIfCreated(node));
