@@ -215,7 +215,7 @@ const routerSchema = z.strictObject({
   /** VyOS version. The commands for DHCP differ. @default 1.4 */
   version: z.enum(["1.4", "1.5"]).default("1.4"),
   /**
-   * Replaces an outdated script in the state, which would also delete the lines that you have added to this router.
+   * Replaces an outdated script in the state, which would also delete lines that you have added or need.
    * `up` reports an update. @default the script is replaced with the next change to the router
    */
   updateScript: z.boolean().optional(),

@@ -56,6 +56,11 @@ export function isReplaced({ config, plan }: RouterStep, stored: StoredRouter): 
   return config.host !== stored.connection.host || plan.own[0] !== stored.plan.own[0];
 }
 
+/** Returns whether an earlier version of Orrery has stored a script that differs from the current one. */
+export function isOutdated({ plan, script }: StoredRouter): boolean {
+  return routerScript(plan) !== script;
+}
+
 /** Returns the stored script unless the step runs anyway, so that an update of Orrery changes no resource. */
 export function nextScript(step: RouterStep, privateKey: string, stored: StoredRouter | undefined): string {
   const { config, plan } = step;
@@ -64,7 +69,7 @@ export function nextScript(step: RouterStep, privateKey: string, stored: StoredR
     (["own", "need", "prefer", "set"] as const).every((verb) => isDeepStrictEqual(plan[verb], stored.plan[verb])) &&
     (["host", "port", "user", "hostKey"] as const).every((key) => config[key] === stored.connection[key]) &&
     privateKey === stored.connection.privateKey;
-  if (isUnchanged && !(stored.plan.deletesPaths && config.updateScript)) return stored.script;
+  if (isUnchanged && !(config.updateScript && isOutdated(stored))) return stored.script;
   // Without their settings, NAT and DHCP are no longer managed, and stay as they are.
   const released = without(stored.plan.own, plan.own).filter((path) => /^(nat|service) /.test(path));
   const drop = without(stored.plan.set, plan.set).filter(

@@ -35,3 +35,9 @@ export function foreignLines({ plan }: StoredRouter, output: string): string[] {
   const isOurs = (line: string): boolean => plan.set.some((own) => own === line || own.startsWith(`${line} `));
   return output.split("\n").filter((line) => line !== "" && !isOurs(line));
 }
+
+/** Returns a script of version 1.8 or later whose plan also has the lines of other steps. It is only meant for a check. */
+export function withLinesOf(others: readonly StoredRouter[], script: string): string {
+  const lines = others.flatMap(({ plan }) => plan.set.map((line) => `set ${line}\n`));
+  return script.replace(/^PLAN$/m, (end) => lines.join("") + end);
+}

@@ -2,7 +2,8 @@
  * Decides which lines a router has after a change. It is an awk program, because it must run on the router: the provider
  * cannot read a configuration before it changes it.
  * Source: vyos/vyos-1x, branches sagitta (1.4) and current: `interface-definitions/` (`<multi/>`); `src/conf_mode/`:
- * `service_dhcp-server.py` (a subnet needs an address of the router, a range or a reservation, and in 1.5 an ID),
+ * `service_dhcp-server.py` (a subnet needs a range or a reservation, and in 1.5 an ID; an enabled server needs an active
+ * network with an address of the router, or any active network and a `listen-address` that the router has),
  * `protocols_bgp.py` and `policy.py` (what a line refers to must exist); `src/migration-scripts/dhcp-server`.
  */
 
@@ -15,6 +16,7 @@ export const conflictCode = 3;
  */
 const terms = String.raw`
     function path(line,  at) { at = index(line, " \047"); return at ? substr(line, 1, at - 1) : line }
+    function value(line) { line = substr(line, length(path(line)) + 3); sub(/.$/, "", line); return line }
     function start(line, pattern) { return match(line, "^(" pattern ")") ? substr(line, 1, RLENGTH) : "" }
     function object(line) {
       return start(line, "policy [^ ]+ CLUSTERS-V[46] rule [^ ]+|policy [^ ]+ [^ ]+|interfaces ethernet [^ ]+ vif [^ ]+" \
@@ -46,7 +48,7 @@ const claims = String.raw`
     }`;
 
 /** Lines of Orrery stay if the lines of others would be invalid or useless without them. */
-const dependencies = `
+const dependencies = String.raw`
     function is_needed(part) { return part != "" && !(part in wanted) && ((part in shared) || (part in used)) }
     function stays(line,  o) {
       o = object(line)
@@ -56,15 +58,39 @@ const dependencies = `
       if (entry(line) != "" && (subnet(line) in leased)) return 0
       return is_needed(subnet(line)) || is_needed(o)
     }
-    function refer(line,  name, o, word, n) {
-      name = substr(line, length(path(line)) + 3); sub(/.$/, "", name)
+    function refer(line,  name, o, word, n, own) {
+      name = value(line)
       for (o in recorded) {
         n = split(o, word, " ")
         if (is_vlan(o)) {
           if (line ~ /(source|listen)-interface / && name == word[3] "." word[5]) used[o] = 1
+          if (path(line) ~ / listen-address$/) for (own in ours) if (index(own, o " address \047" name "/") == 1) used[o] = 1
           if (line ~ /^service dhcp-server / && (object(line) in recorded) && !(object(line) in wanted)) used[o] = 1
         } else if (name == word[n] && o ~ /^(policy [^ ]+|protocols bgp peer-group) [^ ]+$/ && path(line) !~ / description$/) used[o] = 1
       }
+    }`;
+
+/** The router refuses to delete the last working network of a DHCP server that has other settings. */
+const dhcpServer = String.raw`
+    function block(address, bits,  byte) {
+      split(address, byte, "[./]")
+      return int((((byte[1] * 256 + byte[2]) * 256 + byte[3]) * 256 + byte[4]) / 2 ^ (32 - bits))
+    }
+    function is_connected(cidr,  part, line) {
+      sub(/.* /, "", cidr); split(cidr, part, "/")
+      for (line in has) if (line ~ /^interfaces .* address .[0-9.]+\// && block(value(line), part[2]) == block(cidr, part[2])) return 1
+      return 0
+    }
+    function lacks_network(  server, line, o, is_used) {
+      server = "service dhcp-server "
+      if ((server "disable") in has) return 0
+      for (o in wanted) if (index(o, server) == 1) return 0
+      for (line in kept) if (index(line, server) == 1) {
+        is_used = 1
+        if (subnet(line) == "" || (object(line) " disable") in has) continue
+        if ((server "listen-address") in at || is_connected(subnet(line))) return 0
+      }
+      return is_used
     }`;
 
 /**
@@ -72,7 +98,7 @@ const dependencies = `
  * ever deleted. A value that was edited on the router stays until the plan changes it, which is a conflict. The file
  * `notes` gets the conflicts, and the lines that differ from the plan.
  */
-export const targetProgram = String.raw`${terms}${claims}${dependencies}
+export const targetProgram = String.raw`${terms}${claims}${dependencies}${dhcpServer}
     NR == FNR { verb[++words] = $1; said[words] = line = substr($0, length($1) + 2); listed[$1, line] = 1; next }
     { now[++lines] = $0; has[$0] = 1; at[path($0)] = $0; exists[object($0)] = 1; parents($0, filled) }
     END {
@@ -98,6 +124,7 @@ export const targetProgram = String.raw`${terms}${claims}${dependencies}
         }
       }
       delete leased[""]
+      if (lacks_network()) for (o in recorded) if (o ~ /^service dhcp-server /) used[o] = 1
       do {
         more = 0
         for (i = 1; i <= lines; i++) if (!(now[i] in kept) && stays(now[i])) {

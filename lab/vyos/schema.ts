@@ -104,7 +104,12 @@ export function schemaOf(version: VyosVersion): ConfigNode {
       static: node({ route: tag({ interface: tag({}) }), route6: tag({ interface: tag({}) }) }),
     }),
     service: node({
-      "dhcp-server": node({ "shared-network-name": tag({ authoritative: flag, subnet: dhcpSubnet(version) }) }),
+      "dhcp-server": node({
+        disable: flag,
+        "hostfile-update": flag,
+        "listen-address": multi,
+        "shared-network-name": tag({ authoritative: flag, disable: flag, subnet: dhcpSubnet(version) }),
+      }),
       ssh: node({ port: leaf }),
     }),
     system: node({ "host-name": leaf }),

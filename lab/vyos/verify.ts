@@ -85,17 +85,18 @@ function verifyBgp(candidate: Tree): string | undefined {
 
 function verifyDhcp(candidate: Tree, version: VyosVersion): string | undefined {
   const server = treeAt(candidate, "service", "dhcp-server");
-  if (!server) return undefined;
+  if (!server || server.disable) return undefined;
   const networks = Object.entries(server["shared-network-name"] ?? {});
   if (networks.length === 0) return "No DHCP shared networks configured.";
+  const addresses = addressesOf(candidate).map((address) => address.replace(/\/.*$/, ""));
+  let isConnected = false;
   for (const [name, network] of networks) {
     if (!network.subnet) return `No subnets defined for ${name}. At least one lease subnet must be configured.`;
     for (const [cidr, subnet] of Object.entries(network.subnet)) {
       if (version === "1.5" && !subnet["subnet-id"]) return `Unique subnet ID not specified for subnet "${cidr}"`;
       const range = parseRange(cidr);
-      const inside = (address: string) => contains(range, parseRange(address.replace(/\/.*$/, "")));
-      if (!addressesOf(candidate).some(inside))
-        return `None of the configured subnets of "${name}" is connected to an interface!`;
+      const inside = (address: string) => contains(range, parseRange(address));
+      isConnected ||= !network.disable && addresses.some(inside);
       if (!subnet.range && !subnet["static-mapping"]) {
         return `No DHCP address range or active static-mapping configured within shared-network "${name}, ${cidr}"!`;
       }
@@ -107,5 +108,10 @@ function verifyDhcp(candidate: Tree, version: VyosVersion): string | undefined {
       }
     }
   }
-  return undefined;
+  if (networks.every(([, { disable }]) => disable)) return "At least one shared network must be active!";
+  const listening = Object.keys(server["listen-address"] ?? {});
+  const missing = listening.find((address) => !addresses.includes(address));
+  if (missing) return `listen-address "${missing}" not configured on any interface`;
+  if (isConnected || listening.length > 0) return undefined;
+  return "None of the configured subnets have an appropriate primary IP address on any broadcast interface configured";
 }

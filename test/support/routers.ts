@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { delimiter, resolve } from "node:path";
 import { planIn, type StoredRouter } from "../../components/network/router-record.ts";
-import { applyCommand, removeCommand } from "../../components/network/router-script.ts";
+import { applyCommand, removeCommand, routerScript } from "../../components/network/router-script.ts";
 import type { VyosPlan } from "../../components/network/router-vyos.ts";
 import type { RouterConfig } from "../../config/index.ts";
 import { openCommand } from "../../lab/command/index.ts";
@@ -29,6 +29,12 @@ export function earlierScript(plan: Omit<VyosPlan, "notes">): string {
   );
   const script = readFileSync(resolve(import.meta.dirname, "router-script-1.7.txt"), "utf8");
   return script.replace("@PLAN@", () => lines.join("\n"));
+}
+
+/** Returns the script that version 1.8 has stored for a plan. */
+export function scriptOf18(plan: Omit<VyosPlan, "notes">): string {
+  const [lines = ""] = /(?<=<<'PLAN'\n).*?(?=\nPLAN\n)/s.exec(routerScript(plan)) ?? [];
+  return readFileSync(resolve(import.meta.dirname, "router-script-1.8.txt"), "utf8").replace("@PLAN@", () => lines);
 }
 
 export function storedRouter(script: string): StoredRouter {

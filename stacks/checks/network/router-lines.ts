@@ -3,14 +3,20 @@ import * as pulumi from "@pulumi/pulumi";
 import { routerSteps } from "../../../components/network/router.ts";
 import {
   deletedLines,
+  isOutdated,
   isReplaced,
   nextScript,
   type RouterStep,
   type StoredRouter,
   storedRouters,
 } from "../../../components/network/router-record.ts";
-import { deletionProbe, foreignLines, updateScriptHint } from "../../../components/network/router-script.compat.ts";
-import { routerCommand } from "../../../components/network/router-script.ts";
+import {
+  deletionProbe,
+  foreignLines,
+  updateScriptHint,
+  withLinesOf,
+} from "../../../components/network/router-script.compat.ts";
+import { routerCommand, routerScript } from "../../../components/network/router-script.ts";
 import { conflictCode } from "../../../components/network/router-target.ts";
 import type { ToolResult } from "../../../machines/tools/run-tool.ts";
 import type { WarningLog } from "../../../model/effects.ts";
@@ -49,12 +55,14 @@ export async function checkRouterLines(plan: ClusterPlan, state: State, warn: Wa
 export async function checkRemovedRouters(plan: ClusterPlan, state: State, warn: WarningLog): Promise<Verdict> {
   const steps = plannedSteps(plan);
   const problems: string[] = [];
+  const removed: StoredRouter[] = [];
   for (const [name, stored] of storedRouters(state)) {
     const step = steps.find((each) => each.name === name);
     if (step && !isReplaced(step, stored)) continue;
+    removed.push(stored);
     if (!step && pulumi.runtime.isDryRun()) deletionLog()({ what: deletionText(stored), impact: "none" }, stored.urn);
     // The next script decides what stays of a replaced configuration.
-    problems.push(...(await removalProblems(stored, plan.config.allowDataLoss, step ? () => {} : warn)));
+    problems.push(...(await removalProblems(stored, removed, plan.config.allowDataLoss, step ? () => {} : warn)));
   }
   return refusedIf(problems.join("\n"));
 }
@@ -66,10 +74,12 @@ export function destroyedRoutersCheck(
 ): () => Promise<string | undefined> {
   const check = async (): Promise<string | undefined> => {
     const problems: string[] = [];
+    const removed: StoredRouter[] = [];
     for (const stored of storedRouters(state).values()) {
+      removed.push(stored);
       if (pulumi.runtime.isDryRun())
         hookLog("info")(`the router ${stored.connection.host} loses ${deletionText(stored)}`);
-      problems.push(...(await removalProblems(stored, allowDataLoss, hookLog("warn"))));
+      problems.push(...(await removalProblems(stored, removed, allowDataLoss, hookLog("warn"))));
     }
     return problems.join("\n") || undefined;
   };
@@ -77,19 +87,27 @@ export function destroyedRoutersCheck(
   return () => (result ??= check());
 }
 
+/** @param removed the configurations that the run removes, up to this one */
 async function removalProblems(
   stored: StoredRouter,
+  removed: readonly StoredRouter[],
   allowDataLoss: readonly string[],
   warn: WarningLog,
 ): Promise<string[]> {
   const { urn, connection, plan, script } = stored;
   const { host } = connection;
   const answer = await ask(connection, "check-remove", () => (plan.deletesPaths ? deletionProbe(stored) : script));
-  if (!plan.deletesPaths) {
-    if (answer.code === 0) warnOfNotes(host, answer, warn);
-    return [];
-  }
   const removal = `an earlier Orrery version has stored the script that removes the cluster from the router ${host}`;
+  if (!plan.deletesPaths) {
+    if (answer.code !== 0) return [];
+    warnOfNotes(host, answer, warn);
+    const lines = isOutdated(stored) ? await wronglyDeleted(stored, removed) : [];
+    if (lines.length === 0) return [];
+    const list = lines.map((line) => `  ${line}\n`).join("");
+    return [
+      `${removal}, and it would delete lines that your own settings need:\n${list}to keep them, ${updateScriptHint}`,
+    ];
+  }
   if (answer.code === 0) {
     const lines = foreignLines(stored, answer.stdout).map((line) => `  ${line}\n`);
     if (lines.length === 0) return [];
@@ -101,6 +119,20 @@ async function removalProblems(
     ? "retry when it responds, or see docs/router.md#a-router-that-no-longer-exists"
     : updateScriptHint;
   return [`${removal}, and Orrery cannot check whether it would delete other lines: ${reasonIn(answer)}; ${hint}`];
+}
+
+/** Returns the lines that the current script would keep, and that the stored one deletes. */
+async function wronglyDeleted(stored: StoredRouter, removed: readonly StoredRouter[]): Promise<string[]> {
+  const { connection, plan, script } = stored;
+  // A cluster and its downstream clusters each have a DHCP network, and either can be the last one.
+  const others = removed.filter((each) => each !== stored && each.connection.host === connection.host);
+  const keptBy = async (text: string): Promise<string[] | undefined> => {
+    const { code, stdout } = await ask(connection, "check-remove", () => withLinesOf(others, text));
+    return code === 0 ? (stdout.match(/(?<=^stays, because .*? depend on it: ).*/gm) ?? []) : undefined;
+  };
+  const needed = (await keptBy(routerScript(plan))) ?? [];
+  const kept = (needed.length > 0 && (await keptBy(script))) || needed;
+  return needed.filter((line) => !kept.includes(line));
 }
 
 function plannedSteps({ facts, config, shared, downstream }: ClusterPlan): RouterStep[] {

@@ -3,10 +3,18 @@ import { vyosPlan } from "../../../../components/network/router.ts";
 import { changedLines, nextScript } from "../../../../components/network/router-record.ts";
 import { routerScript } from "../../../../components/network/router-script.ts";
 import { downstreamSchema } from "../../../../config/downstream.ts";
+import { destroyedRoutersCheck } from "../../../../stacks/checks/network/router-lines.ts";
 import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
 import { planDownstreamAddresses } from "../../../../stacks/plan/network/downstream.ts";
 import { downstreamVyosPlan } from "../../../../stacks/plan/network/router-downstream.ts";
-import { earlierScript, routerConfig, simulatedRouter, storedRouter } from "../../../support/routers.ts";
+import {
+  earlierScript,
+  routerConfig,
+  routerState,
+  scriptOf18,
+  simulatedRouter,
+  storedRouter,
+} from "../../../support/routers.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
 const services = { ...routerConfig, nat: "eth0", dhcp: { first: 200, last: 249, nameServers: ["10.0.0.53"] } };
@@ -46,6 +54,12 @@ const neighbor = (suffix: number) => `protocols bgp neighbor fe80::be24:11ff:fe0
 const rule = (list: string, number: number) =>
   ["action 'deny'", "prefix '192.168.0.0/16'"].map((line) => `policy prefix-list ${list} rule ${number} ${line}`);
 
+const server = "service dhcp-server";
+const office = (prefix: string) =>
+  [`start '${prefix}.10'`, `stop '${prefix}.20'`].map(
+    (line) => `${server} shared-network-name OFFICE subnet ${prefix}.0/24 range a ${line}`,
+  );
+
 describe("the lines of others on a router", () => {
   const lab = simulatedRouter();
   const add = (lines: string[]) => lab.edit(...lines.map((line) => `set ${line}`));
@@ -77,6 +91,20 @@ describe("the lines of others on a router", () => {
     "a second address": ["bgp", [`${vif} address '192.168.50.1/24'`], /vif 50 description/],
     "a reservation": ["bgp", nas, /vif 50|default-router|name-server| lease /],
     "a nameserver": ["arp", [`${subnet} name-server '10.0.0.54'`], /vif 50|dhcp-server/],
+    "a global DHCP option": ["arp", [`${server} hostfile-update`], /vif 50|dhcp-server/],
+    "a global DHCP option and another network": ["arp", [`${server} hostfile-update`, ...office("192.0.2")], /^$/],
+    "a disabled DHCP server": ["arp", [`${server} disable`], /^$/],
+    "a disabled DHCP network": [
+      "arp",
+      [...office("192.0.2"), `${server} shared-network-name OFFICE disable`],
+      /vif 50|dhcp-server/,
+    ],
+    "a DHCP network behind a relay": ["arp", office("192.0.3"), /vif 50|dhcp-server/],
+    "a DHCP server that listens in the VLAN": [
+      "arp",
+      [...office("192.0.3"), `${server} listen-address '10.50.0.254'`],
+      /vif 50/,
+    ],
     "a rule in a list": ["bgp", rule("CLUSTER-50-V4", 5), /prefix-list CLUSTER-50-V4/],
     "a neighbor in the group": [
       "bgp",
@@ -216,14 +244,38 @@ describe("the lines of others on a router", () => {
     assert.deepEqual(left(plan), [lines[1]]);
   });
 
-  it("move to another VLAN with their DHCP network", async () => {
-    const stored = await deploy(clusterPlan());
-    await add(nas);
-    await lab.remove(stored);
-    const moved = clusterPlan({ network: { vlanId: 500 } });
-    await lab.apply(scriptAfter(stored, moved));
-    assert.deepEqual(missing([...nas, ...moved.set]), []);
-    assert.ok(!lab.lines().some((line) => line.startsWith(`${vif} `)));
+  for (const [what, lines] of Object.entries({ reservation: nas, "global option": [`${server} hostfile-update`] })) {
+    it(`move to another VLAN with their DHCP network: a ${what}`, async () => {
+      const stored = await deploy(clusterPlan());
+      await add(lines);
+      await lab.remove(stored);
+      const moved = clusterPlan({ network: { vlanId: 500 } });
+      await lab.apply(scriptAfter(stored, moved));
+      assert.deepEqual(missing([...lines, ...moved.set]), []);
+      assert.ok(!lab.lines().some((line) => line.startsWith(`${vif} `)));
+    });
+  }
+
+  it("stop a destroy before it starts if the scripts of 1.8 would delete the last DHCP network", async () => {
+    const [own, downstream] = [await deploy(clusterPlan(), scriptOf18), await deploy(downstreamPlan(), scriptOf18)];
+    const problemWith = (...scripts: string[]) => {
+      const steps = scripts.flatMap((script) => Object.entries(routerState(script)));
+      return destroyedRoutersCheck(Object.fromEntries(steps.map(([urn, step], index) => [urn + index, step])), [])();
+    };
+    assert.equal(await problemWith(own, downstream), undefined);
+    await add([`${server} hostfile-update`]);
+    assert.equal(await problemWith(own), undefined);
+    assert.match(await problemWith(own, downstream), /your own settings need:\n.*CLUSTER-50.*updateScript/s);
+    await lab.remove(downstream);
+    assert.match(await problemWith(own), /your own settings need/);
+    await assert.rejects(lab.remove(own), /No DHCP shared networks configured/);
+
+    const step = { ...stepOf(clusterPlan()), config: { ...routerConfig, updateScript: true } };
+    const updated = nextScript(step, "key", storedRouter(own));
+    assert.equal(nextScript(step, "key", storedRouter(updated)), updated);
+    await lab.apply(updated);
+    assert.equal(await problemWith(updated), undefined);
+    await lab.remove(updated);
   });
 
   it("do not include what the upgrade to VyOS 1.5 has rewritten", async () => {

@@ -81,7 +81,7 @@ describe("routers of the lab", () => {
     [
       "DHCP on an unconnected network",
       ["set service dhcp-server shared-network-name A subnet 10.9.0.0/24 range a start 10.9.0.5"],
-      /is connected to an interface/,
+      /None of the configured subnets have an appropriate primary IP address/,
     ],
   ];
   for (const [what, lines, message] of refused) {
