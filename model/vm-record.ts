@@ -14,7 +14,7 @@ export interface RecordedDisk {
 export interface VmRecord {
   vmId: number;
   host: string;
-  /** SMBIOS UUID, in lower case. Orrery never sets it, because `diskEncryption: nodeID` derives its key from it. */
+  /** SMBIOS UUID, in lower case. Orrery never changes it, because `diskEncryption: nodeID` derives its key from it. */
   uuid?: string;
   macAddress?: string;
   /** Time of its creation in seconds, which a clone and a restored backup keep. Old VMs have none. */

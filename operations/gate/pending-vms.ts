@@ -6,6 +6,7 @@
 import { orrery } from "../../config/command-name.ts";
 import { pendingKeys, shutdownSeconds, type VmAddress, type VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import { requireUnlocked } from "../../machines/proxmox/vms/vm-lock.ts";
+import { pendingUuidProblem } from "../../machines/proxmox/vms/vm-uuid.ts";
 import type { Deployed } from "../../model/facts.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
@@ -20,6 +21,8 @@ interface PendingVm extends VmAddress {
   keys: string[];
   /** Whether `up` restarts it. As for other changes of hardware, that needs a guest agent and a VM of Orrery. */
   isRestarted: boolean;
+  /** Why it must not be restarted. @default it can be */
+  danger?: string;
 }
 
 /** Settings that follow from the stack file. Others were changed by an administrator, who also decides on the restart. */
@@ -38,15 +41,17 @@ export async function findPendingVms(
       if (keys.length === 0 || !(await vms.isRunning(guest))) return [];
       const agent = String(settings.find(({ key }) => key === "agent")?.value);
       const hasAgent = /(^|enabled=)1/.test(agent) && !keys.includes("agent");
-      const isRestarted = hasAgent && !vm?.isImported && keys.some((key) => ownKeys.test(key));
-      return [{ node: name, vmId: guest.vmId, host: guest.host, keys, isRestarted }];
+      const danger = pendingUuidProblem(guest, settings);
+      const isRestarted = hasAgent && !vm?.isImported && !danger && keys.some((key) => ownKeys.test(key));
+      return [{ node: name, vmId: guest.vmId, host: guest.host, keys, isRestarted, ...(danger && { danger }) }];
     },
   );
   return (await Promise.all(found.map((each) => each.catch(() => [])))).flat();
 }
 
-export function describePending({ node, keys, isRestarted }: PendingVm, stack: string): string {
+export function describePending({ node, keys, isRestarted, danger }: PendingVm, stack: string): string {
   const subject = `the VM of ${node} has pending changes (${keys.join(", ")})`;
+  if (danger) return `${subject}: ${danger}`;
   if (isRestarted) return `${subject}: \`up\` drains and restarts it`;
   return `${subject}, and \`up\` leaves the VM running; \`${orrery(`reboot ${stack} ${node} --power-cycle`)}\` drains and restarts it`;
 }
@@ -64,6 +69,8 @@ export async function restartVm(
 ): Promise<void> {
   const unlocked = () => requireUnlocked(vms.api, vm, `${node} was not restarted`, log);
   await unlocked();
+  const danger = pendingUuidProblem(vm, await vms.settings(vm));
+  if (danger) throw new Error(`${node} was not restarted: ${danger}`);
   const restart = async ({ talosctl }: Tools, address: NodeAddress, { isHung }: NodeUpdate) => {
     await unlocked();
     // A second drain by Talos would wait for pods that tolerate the cordon. A node that does not answer restarts anyway.

@@ -86,10 +86,10 @@ function hostNameFindings({ node: { name, role }, plan, configuration }: NodeVie
 
 async function vmFindings({ stack, cluster, planned = [], vms, deployed }: RemainingOptions): Promise<Finding[]> {
   const online = planned.filter(({ name }) => cluster.nodes.some((node) => node.name === name));
-  return (vms ? await findPendingVms(vms, online, deployed) : []).map(({ node, keys }) => ({
+  return (vms ? await findPendingVms(vms, online, deployed) : []).map(({ node, keys, danger }) => ({
     node,
     kind: "vm",
     reason: `the VM has pending changes (${keys.join(", ")})`,
-    next: (nodes) => `run \`${orrery(`reboot ${stack} ${nodes.join(" ")} --power-cycle`)}\``,
+    next: (nodes) => danger ?? `run \`${orrery(`reboot ${stack} ${nodes.join(" ")} --power-cycle`)}\``,
   }));
 }

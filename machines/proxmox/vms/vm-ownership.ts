@@ -11,6 +11,7 @@ import { hasOtherOwner, hasPlannedIdentity, macAddressIn, type PlannedIdentity }
 import { isNodeDescription } from "./vm-arguments.ts";
 import type { VmConfig } from "./vm-control.ts";
 import { gapIn, type Inventory, isSameVm } from "./vm-inventory.ts";
+import { uuidIn } from "./vm-uuid.ts";
 
 /** A VM that a stack expects at an ID. It contains nothing that a refresh can have copied from another guest. */
 export interface VmClaim extends PlannedIdentity {
@@ -127,10 +128,9 @@ export function isRecorded({ record, vmId }: VmClaim): boolean {
 
 /** Returns the parts of a record that identify a VM. */
 export function identityIn(config: VmConfig): Pick<VmRecord, "uuid" | "macAddress" | "ctime" | "ipConfig"> {
-  const { smbios1 = "", meta = "", ipconfig0 } = config;
-  const uuid = optionsIn(String(smbios1), "").uuid?.toLowerCase();
+  const { smbios1, meta = "", ipconfig0 } = config;
   return {
-    uuid: uuid && /[1-9a-f]/.test(uuid) ? uuid : undefined,
+    uuid: uuidIn(smbios1),
     macAddress: macAddressIn(config),
     ctime: Number(optionsIn(String(meta), "").ctime) || undefined,
     ipConfig: ipconfig0 === undefined ? undefined : String(ipconfig0),

@@ -22,13 +22,14 @@ import type { VmRecords } from "../../../model/vm-record.ts";
 import type { NewVms } from "../../guards/deployed-stack.ts";
 import { afterUp } from "../../hooks/after-up.ts";
 import { refusalHook } from "../../hooks/guard-hooks.ts";
-import { resourceHook, whenRegistered } from "../../hooks/hooks.ts";
+import { hookLog, resourceHook, whenRegistered } from "../../hooks/hooks.ts";
 import { lentVolumeProblems } from "../../observed/deleted-disks.ts";
 import { type Observation, observe } from "../../observed/observation.ts";
 import { type ObservedVms, type OwnedVm, observeOwnership } from "../../observed/owned-vms.ts";
 import { claimOf, type StackClaim, stackClaims, vmIdIn, type WantedVm } from "../../observed/vm-claims.ts";
 import { observeConfig } from "../../observed/vm-devices.ts";
 import { type PlannedVm, recordOf, recordsAfterSuccess } from "../../observed/vm-records.ts";
+import { keepingUuid } from "./kept-inputs.ts";
 import { stepVerdict, type Verb } from "./ownership-verdict.ts";
 
 type Step = pulumi.ResourceHookArgs;
@@ -86,6 +87,7 @@ export class OwnVms implements NewVms {
     const update = hook("changed", ({ type, oldOutputs, newInputs }) => (type === types.vm ? oldOutputs : newInputs));
     const remove = hook("deleted", ({ oldOutputs }) => oldOutputs);
     const record = resourceHook("record-vm", (step) => this.record(step));
+    const warn = hookLog("warn");
     const rule = refusalHook("ha-rules", "own-ha-rule", (step) => this.ruleProblem(step));
     pulumi.runtime.registerStackTransformation(({ resource, type, name, props, opts }) => {
       const { hooks = {} } = opts;
@@ -102,8 +104,15 @@ export class OwnVms implements NewVms {
       const macAddress: unknown = props.networkDevices?.[0]?.macAddress;
       if (typeof macAddress === "string" && !this.macAddresses.has(name)) this.macAddresses.set(name, macAddress);
       const last = { afterCreate: [record, ...afterCreate], afterUpdate: [...afterUpdate, record] };
-      return { props, opts: { ...opts, hooks: { ...hooks, ...first, ...last } } };
+      const hooked = { name, props, opts: { ...opts, hooks: { ...hooks, ...first, ...last } } };
+      return this.planned?.has(name) ? keepingUuid(hooked, this.uuidOf(name), warn) : hooked;
     });
+  }
+
+  /** A VM that takes the place of a lost one must not pass for it. */
+  private uuidOf(name: string): string | undefined {
+    const record = this.deployed.vmRecords?.vms[name];
+    return record?.mayBeReplaced ? undefined : record?.uuid;
   }
 
   hasCreated(name: string): boolean {
@@ -190,7 +199,9 @@ export class OwnVms implements NewVms {
     const hasEmptyDisk = !isUpdate || isEmptied(oldOutputs);
     if (hasEmptyDisk && !isImported && newOutputs.started !== false) this.created.add(name);
     const evidence = { before, wanted: describedDisks(newInputs), stored: describedDisks(newOutputs), isImported };
-    const record = config.isKnown ? recordOf(vm, config.value, evidence) : before;
+    const read = config.isKnown ? recordOf(vm, config.value, evidence) : before;
+    // The recorded UUID can be the last copy of the key for the node's disks.
+    const record = read && before?.uuid ? { ...read, uuid: before.uuid } : read;
     this.deployed = { ...this.deployed, vmRecords: { revision, vms: record ? { ...others, [name]: record } : others } };
   }
 }

@@ -13,6 +13,7 @@ import { devicesDiffer, isEmptied, mtuProblem } from "../../../machines/proxmox/
 import { type VmAddress, type VmConfig, VmControl } from "../../../machines/proxmox/vms/vm-control.ts";
 import { lockProblem } from "../../../machines/proxmox/vms/vm-lock.ts";
 import { localSnapshots, snapshotsOf } from "../../../machines/proxmox/vms/vm-snapshots.ts";
+import { pendingUuidProblem, sentUuidProblem } from "../../../machines/proxmox/vms/vm-uuid.ts";
 import {
   addressOf,
   cloudInit,
@@ -64,6 +65,8 @@ export async function findObstacle(api: Api, update: VmUpdate): Promise<Rejectio
   // Proxmox VE has no preconditions for a VM during its backup. `up` checks after it has waited.
   const migrates = old.nodeName !== next.nodeName && old.started !== false && !lock;
   const checks: [part: string, applies: boolean, find: () => Promise<string | undefined>][] = [
+    ["UUID", config.isKnown, async () => pendingUuidProblem(vm, await new VmControl(api).settings(vm))],
+    ["UUID", next.smbios !== undefined, async () => sentUuidProblem(old, next, read())],
     ["hardware", true, () => revertProblem(update, read)],
     ["disks", changes("disks"), async () => misplacedDiskProblem(update, read())],
     ["disks", changes("disks"), async () => diskProblem(update, read())],

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CustomResource, type ResourceHook, runtime } from "@pulumi/pulumi";
+import { CustomResource, output, type ResourceHook, runtime } from "@pulumi/pulumi";
 import { deployedOf } from "../../../cli/state/deployed.ts";
 import { types } from "../../../model/resource-types.ts";
 import { urnOf } from "../../../model/urn.ts";
@@ -268,6 +268,12 @@ describe("the record of a VM after its step", () => {
 
   const rows: [situation: string, event: string, config: object, expected: object | undefined, more?: object][] = [
     ["keeps our disks after an update", "afterUpdate", config, { ...record, disks: [system, data] }],
+    [
+      "keeps its UUID if an update has dropped that",
+      "afterUpdate",
+      { ...config, smbios1: undefined },
+      { ...record, disks: [system, data] },
+    ],
     ["stays if the VM cannot be read after an update", "afterUpdate", unread, before],
     ["only has the planned disks of a new VM", "afterCreate", config, { ...record, disks: [system] }],
     ["is dropped if a new VM cannot be read", "afterCreate", unread, undefined],
@@ -323,6 +329,32 @@ describe("the record of a VM after its step", () => {
     ];
     assert.deepEqual(found, [undefined, 0, 1]);
   });
+});
+
+describe("the SMBIOS settings that a VM is registered with", () => {
+  for (const [situation, each, given, smbios, isIgnored] of [
+    ["a new VM", undefined, { serial: "a" }, { serial: "a" }, true],
+    ["a VM in the place of a lost one", { ...record, mayBeReplaced: true }, undefined, undefined, true],
+    ["an existing VM", record, undefined, { uuid }, true],
+    ["an existing VM with a serial number", record, { serial: "a" }, { serial: "a", uuid }, false],
+    ["an existing VM with another UUID", record, { uuid: "1" }, { uuid }, false],
+  ]) {
+    it(`of ${situation} cannot change its UUID`, async () => {
+      const ownVms = new OwnVms(proxmoxWith({}), deployedWith(), []);
+      ownVms.begin({ revision: 1, vms: each ? { xwk01: each } : {} }, new Map([["xwk01", { disks: [] }]]));
+      let found: unknown[];
+      await withHooks(async () => {
+        ownVms.registerHooks();
+        let seen: object;
+        runtime.registerStackTransformation((args) => {
+          seen = args;
+        });
+        new CustomResource(types.vm, "xwk01", { ...vm, smbios: given }, { ignoreChanges: ["tags"] });
+        found = [await output(seen.props.smbios).promise(), seen.opts.ignoreChanges];
+      }, "none");
+      assert.deepEqual(found, [smbios, isIgnored ? ["tags", "smbios"] : ["tags"]]);
+    });
+  }
 });
 
 describe("the records of a stack's VMs", () => {

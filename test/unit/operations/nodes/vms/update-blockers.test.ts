@@ -22,7 +22,8 @@ describe("obstacles to the update of a VM", () => {
     replies: Record<string, unknown> = {},
     more = {},
   ): Promise<string> {
-    const call = async (_: string, path: string) => replies[path.replace(/.*\/|\?.*/g, "")] ?? assert.fail("no reply");
+    const all = { pending: [], ...replies };
+    const call = async (_: string, path: string) => all[path.replace(/.*\/|\?.*/g, "")] ?? assert.fail("no reply");
     const config = value ? { isKnown: true as const, value } : { isKnown: false as const, reason: "no reply" };
     const update = {
       stack: "x",
@@ -56,6 +57,13 @@ describe("obstacles to the update of a VM", () => {
     const added = (size: number) => find({ disks: [...old.disks, disk("scsi1", size)] }, { scsi1: "lvm:a,size=500G" });
     assert.match(await added(100), /take over scsi1/);
     assert.equal(await added(500), "");
+  });
+
+  it("are a UUID that the update or the next power cycle would replace", async () => {
+    const smbios1 = "uuid=7d3a01ca-1d21-4a74-b2c4-6acf5985d315";
+    assert.match(await find({ smbios: { serial: "a" } }, { smbios1 }), /would replace its UUID/);
+    const pending = [{ key: "smbios1", value: smbios1, delete: 1 }];
+    assert.match(await find({ tags: ["a"] }, {}, { pending }), /qm set 7 --revert smbios1/);
   });
 
   it("are foreign network cards", async () => {
