@@ -6,6 +6,7 @@ import { TalosCluster } from "../components/talos-cluster.ts";
 import { TalosImage } from "../components/talos-image.ts";
 import type { StackFiles } from "../config/index.ts";
 import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
+import { backupStoreOf } from "./cluster/backup-store.ts";
 import { outputsBeforeRestore } from "./cluster/before-restore.ts";
 import { checkedPlan } from "./cluster/checked-plan.ts";
 import { composeCluster } from "./cluster/composition.ts";
@@ -16,6 +17,7 @@ import { beginClusterRun } from "./cluster/run.ts";
 import { readStackInputs } from "./cluster/stack-inputs.ts";
 import { mockedCluster } from "./mocked-stack.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
+import { RecoveryFileSaver } from "./recovery-file.ts";
 
 /** The four components of a cluster. A site's program can pass its own function `compose` instead. */
 function fourComponents(plan: StackPlan): undefined {
@@ -39,9 +41,12 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
     // Plan the cluster as plain values, and check the plan against what runs.
     const plan = await checkedPlan(stack, files, stackInputs, run);
     await observeRuleLists(plan);
+    const recoveryFile = RecoveryFileSaver.of(stack, files, options);
+    await recoveryFile?.begin(backupStoreOf(plan) !== undefined && !run.deployed.outputs?.().backupStore);
 
     // Build the components, followed by `DownstreamClusters` if the stack file has any.
     const composed = await composeCluster(plan, stackInputs, compose, options.checkProviders);
+    if (!run.deployed.hasSecrets) recoveryFile?.saveWith(composed.talos.snapshotPassword);
 
     // Apply: the engine now calls the providers, and hooks decide when a running node can change. The program only
     // waits for that, and returns the outputs.

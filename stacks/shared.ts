@@ -21,6 +21,7 @@ import { openStack } from "./open-stack.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
 import { connectGroups, type ProxmoxGroups } from "./proxmox-groups.ts";
 import { isEmpty, scriptsIn } from "./read/deployed.ts";
+import { RecoveryFileSaver } from "./recovery-file.ts";
 import { warnOfClusters } from "./shared/cluster-warnings.ts";
 import { keepUnknownImages, neededFiles, problemOfUsers } from "./shared/dependent-clusters.ts";
 import { runningPeers } from "./shared/evpn-routing.ts";
@@ -61,6 +62,7 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     const stacks = clusterStacksIn(folder);
     await checkSharedPlan(files, stacks, proxmox, guard.apiContext, options);
     if (!destroying) await warnOfClusters(files, state);
+    await RecoveryFileSaver.of(stack, files, options)?.begin(false);
 
     // Plan which images stay, because clusters still use them.
     const config = await keepUnknownImages(files, proxmox, stacks);

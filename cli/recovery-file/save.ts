@@ -20,17 +20,16 @@ import { findExposures } from "./exposure.ts";
 import { type Recipients, recipientsOf } from "./recipients.ts";
 import { conflictHint, lastExport, missingHint, recordExport } from "./status.ts";
 import { latestFile } from "./store.ts";
-import { changedStacks, versionOf } from "./versions.ts";
+import { changedStacks, duringRun, versionOf } from "./versions.ts";
 
 /** The states were saved, but the file does not replace the latest one. */
-class UnrelatedStates extends Error {}
+export class UnrelatedStates extends Error {}
 
 /** Runs at the end of a command that can have changed states. A failure must not hide the result of that command. */
 export async function saveAfterChanges(engine: Engine): Promise<void> {
   if (isRehearsal()) return;
   await saveInBucket(engine).catch((error: unknown) => {
-    const failure = `the recovery file was not saved: ${messageOf(error)}; afterwards, run ${orrery("backup")}`;
-    process.stderr.write(`warning: ${printable(error instanceof UnrelatedStates ? error.message : failure)}\n`);
+    process.stderr.write(`warning: ${printable(failureText(error))}\n`);
   });
   // `status` and `doctor` report a search that fails.
   for (const { message, fix, isKnown } of await findExposures(engine).catch(() => [])) {
@@ -38,17 +37,24 @@ export async function saveAfterChanges(engine: Engine): Promise<void> {
   }
 }
 
+export function failureText(error: unknown): string {
+  if (error instanceof UnrelatedStates) return error.message;
+  return `the recovery file was not saved: ${messageOf(error)}; afterwards, run ${orrery("backup")}`;
+}
+
 interface SaveOptions {
   /** Whether a file is saved although no state has changed. @default false */
   isRequested?: boolean;
   /** Whether the file becomes the latest one although its states do not continue that. @default false */
   acceptsStates?: boolean;
+  /** Stack that plain Pulumi is deploying. @default none */
+  running?: string;
 }
 
 /** Returns the location of the new file; undefined without a bucket for all clusters, or if there is nothing to save. */
 export async function saveInBucket(
   engine: Engine,
-  { isRequested, acceptsStates }: SaveOptions = {},
+  { isRequested, acceptsStates, running }: SaveOptions = {},
 ): Promise<string | undefined> {
   const isCovered = (choices: Choices): boolean => {
     const gap = coverageGap(choices);
@@ -72,7 +78,8 @@ export async function saveInBucket(
   for (const [name, { opened, openedMs }] of engine.changed)
     [before[name], readMs[name]] = [versionOf(await usedState(engine, name, opened)), openedMs];
   const conflict = acceptsStates ? undefined : await store.conflictOrDoubt(files, before, readMs);
-  const content = await collect(engine, states, Object.keys(isRequested ? states : readMs));
+  const content = await collect(engine, states, running ? [running] : Object.keys(isRequested ? states : readMs));
+  if (running) stacks[running] = duringRun(states[running] ?? {});
   const locked = await lockedStacks(content);
   // The mark keeps `recover` from choosing the file, and has no effect on later ones.
   const doubt = locked.length > 0 ? { reason: lockedReason(locked), isUnchecked: true as const } : undefined;

@@ -14,7 +14,7 @@ import { type Exposure, findExposures } from "./exposure.ts";
 import { recipientsOf } from "./recipients.ts";
 import { parseJson, textIfAny, writePrivate } from "./records.ts";
 import { latestFile, summarySchema } from "./store.ts";
-import { changedStacks, type Versions } from "./versions.ts";
+import { beforeClosing, changedStacks, type Versions } from "./versions.ts";
 
 export interface RecoveryStatus {
   state: "current" | "outdated" | "missing" | "unrelated" | "unknown";
@@ -86,8 +86,10 @@ async function statusInBucket(engine: Engine, destination: Destination): Promise
     const message = `the recovery file does not match the backend: ${conflict.reason}`;
     return { state: "unrelated", ...found, problem: { message, fix: conflictHint() } };
   }
-  if (saved?.publicKey === recipientsOf(engine, states, destination).publicKey)
-    return compare({ ...saved, ...found }, own, fix);
+  if (saved?.publicKey === recipientsOf(engine, states, destination).publicKey) {
+    const compared = Object.entries(states).map(([name, state]) => [name, beforeClosing(state, saved.stacks[name])]);
+    return compare({ ...saved, ...found }, versionsOf(Object.fromEntries(compared)), fix);
+  }
   return {
     state: "outdated",
     ...found,

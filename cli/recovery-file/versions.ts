@@ -10,6 +10,8 @@ export const versionSchema = z.object({
   /** Time of the last operation or rotation, which an import keeps. */
   timeMs: z.number(),
   digest: z.string(),
+  /** Set if a run has saved its own state: until when the engine can write that state again, with a later time. */
+  endsByMs: z.number().optional(),
 });
 export type Version = z.infer<typeof versionSchema>;
 
@@ -23,6 +25,9 @@ export const conflictSchema = z.object({
   isUnchecked: z.boolean().optional(),
 });
 export type Conflict = z.infer<typeof conflictSchema>;
+
+/** Time in which the engine ends after its last step. */
+const closingMs = 60_000;
 
 export function versionOf(state: ExportedState): Version {
   const resources = resourcesOf(state);
@@ -38,9 +43,24 @@ export function versionOf(state: ExportedState): Version {
   };
 }
 
+/** Returns the version of a state whose run has not ended yet. */
+export function duringRun(state: ExportedState): Version {
+  return { ...versionOf(state), endsByMs: Date.now() + closingMs };
+}
+
+/** Returns the state without the time that the engine gave it when it ended the run that had saved it. */
+export function beforeClosing(state: ExportedState, saved: Version | undefined): ExportedState {
+  const { timeMs } = versionOf(state);
+  return saved?.endsByMs && saved.timeMs < timeMs && timeMs <= saved.endsByMs ? withTime(state, saved.timeMs) : state;
+}
+
 /** Dates an edited state, so that copies from before the edit count as older. */
 export function dated(state: ExportedState): ExportedState {
-  const time = new Date(Math.max(Date.now(), versionOf(state).timeMs + 1)).toISOString();
+  return withTime(state, Math.max(Date.now(), versionOf(state).timeMs + 1));
+}
+
+function withTime(state: ExportedState, timeMs: number): ExportedState {
+  const time = new Date(timeMs).toISOString();
   return {
     ...state,
     deployment: { ...state.deployment, manifest: { ...(state.deployment?.manifest as object), time } },

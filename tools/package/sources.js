@@ -7,7 +7,7 @@ import { projectFolder } from "../../setup/places.js";
 export const publicModules = ["stacks/public.ts", "catalogue/public.ts"];
 
 /** TypeScript files that Node.js or Pulumi start by their path. Only these can use `await` outside of a function. */
-const isProgram = /^(cli\/main|stacks\/default-entry|components\/[^/]+\/lifecycle\/[^/]+)\.ts$/;
+const isProgram = /^(cli\/(main|save-recovery-file)|stacks\/default-entry|components\/[^/]+\/lifecycle\/[^/]+)\.ts$/;
 
 /** @param {string} name */
 export function readSource(name) {

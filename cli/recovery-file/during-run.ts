@@ -1,0 +1,29 @@
+/** Saves the recovery file for a program that plain Pulumi runs. */
+import { messageOf } from "../../model/message.ts";
+import { BucketError } from "../../operations/backup/bucket.ts";
+import type { SaveResult } from "../../stacks/recovery-file.ts";
+import { Engine } from "../engine/engine.ts";
+import { copyStackFiles } from "../engine/work-copy.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
+import { usableFiles } from "../project/usable-files.ts";
+import { resourcesOf } from "../state/format.ts";
+import { backendName } from "./backend-states.ts";
+import { failureText, saveInBucket, UnrelatedStates } from "./save.ts";
+
+/** @param lab whether the environment is that of an open lab */
+export async function saveDuringRun(project: string, lab: boolean, stack: string): Promise<SaveResult> {
+  try {
+    const folders = foldersOf(projectFolder({ folder: project }), lab);
+    // In the lab, the run itself uses the copies.
+    if (!lab) copyStackFiles(folders, false, project, usableFiles(folders).skipped);
+    const engine = new Engine(folders, { lab: lab ? { env: {}, secretsProvider: "" } : undefined });
+    const state = await engine.readState(stack);
+    if (!state) return { obstacle: `the backend ${backendName(engine)} has no stack ${stack}` };
+    // Until a destroy has ended, its state looks like a lost one.
+    if (resourcesOf(state).length > 0) await saveInBucket(engine, { running: stack });
+    return {};
+  } catch (error) {
+    const isOfBucket = error instanceof BucketError || error instanceof UnrelatedStates;
+    return isOfBucket ? { warning: failureText(error) } : { obstacle: messageOf(error) };
+  }
+}

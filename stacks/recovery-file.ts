@@ -1,0 +1,96 @@
+/**
+ * Saves the recovery file during a run of plain Pulumi, because backups are useless without the keys in the state.
+ * The program only sees the outputs of its state, so a child process reads the whole states from the backend.
+ */
+import { join } from "node:path";
+import * as pulumi from "@pulumi/pulumi";
+import { commandName } from "../config/command-name.ts";
+import type { StackFiles } from "../config/load.ts";
+import { run } from "../machines/tools/run-tool.ts";
+import { messageOf } from "../model/message.ts";
+import { hookLog, whenSettled } from "../operations/hooks/hooks.ts";
+import { aroundDeletions } from "../operations/sdk-patches/end-of-plan.ts";
+import { isCompiled, projectFolder } from "../setup/places.js";
+import { fleetRun } from "./fleet-run.ts";
+import type { ProgramOptions } from "./options.ts";
+import { bucketOf } from "./plan/backups/settings.ts";
+
+/** What `cli/save-recovery-file.ts` prints. */
+export interface SaveResult {
+  /** @default the bucket has the states */
+  warning?: string;
+  /** Why this machine cannot create a file, even if the bucket works. @default it can */
+  obstacle?: string;
+}
+
+const script = join(projectFolder, "cli", `save-recovery-file.${isCompiled ? "js" : "ts"}`);
+
+export class RecoveryFileSaver {
+  private readonly args: string[];
+  private readonly warn = hookLog("warn");
+  private readonly shown = new Set<string>();
+  private last: Promise<unknown> = Promise.resolve();
+
+  private constructor(stack: string, folder: string) {
+    this.args = ["--disable-warning=ExperimentalWarning", script, folder, stack];
+  }
+
+  /** Returns undefined in a preview, without a bucket, and if a command of `orrery` saves the file itself. */
+  static of(stack: string, files: StackFiles, { folder, recovery }: ProgramOptions): RecoveryFileSaver | undefined {
+    if (fleetRun.getStore() || recovery || pulumi.runtime.isDryRun()) return undefined;
+    const hasBucket = files.shared.backup || Object.values(files.clusters).some(bucketOf);
+    return hasBucket ? new RecoveryFileSaver(stack, folder) : undefined;
+  }
+
+  /**
+   * Saves the file now, and again after the engine's last step. The first file also shows whether the state is older than
+   * the saved one, which the run would hide.
+   * @throws pulumi.RunError if the run sets up backups whose keys this machine cannot save
+   */
+  async begin(setsUpBackups: boolean): Promise<void> {
+    const result = await this.save();
+    if (result.obstacle && setsUpBackups) {
+      throw new pulumi.RunError(
+        `cannot set up backups, because the recovery file with their keys cannot be saved: ${result.obstacle}; ` +
+          `the program needs Pulumi's backend and passphrase in its own environment, which \`${commandName()} exec\` provides`,
+      );
+    }
+    this.report(result);
+    aroundDeletions(
+      async () => {},
+      async () => this.report(await this.save()),
+    );
+  }
+
+  /** Also saves the file as soon as a new cluster has its keys, because a run that fails has no last step. */
+  saveWith(keys: pulumi.Output<string>): void {
+    whenSettled(keys).then(
+      async () => this.report(await this.save()),
+      () => {},
+    );
+  }
+
+  private async save(): Promise<SaveResult> {
+    if (/^(1|true)$/i.test(process.env.PULUMI_SKIP_CHECKPOINTS ?? "")) {
+      return {
+        warning: `with PULUMI_SKIP_CHECKPOINTS, no recovery file is saved; afterwards, run ${commandName()} backup`,
+      };
+    }
+    const saved = this.last.then(async (): Promise<SaveResult> => {
+      const options = { env: process.env, timeoutSeconds: 600, what: "saving it" };
+      const { code, stdout, stderr } = await run(process.execPath, this.args, options);
+      return code === 0 ? JSON.parse(stdout) : { obstacle: stderr.trim() };
+    });
+    const result = saved.catch((error: unknown) => ({ obstacle: messageOf(error) }));
+    this.last = result;
+    return result;
+  }
+
+  private report({ warning, obstacle }: SaveResult): void {
+    const text = obstacle
+      ? `the recovery file was not saved: ${obstacle}; afterwards, run ${commandName()} backup`
+      : warning;
+    if (text && !this.shown.has(text)) this.warn(text);
+    if (text) this.shown.add(text);
+  }
+}
