@@ -6,6 +6,7 @@
 import { orrery } from "../config/command-name.ts";
 import {
   classBeside,
+  lacksSnapshots,
   type SnapshotClass,
   snapshotClassType,
   usableSnapshotClasses,
@@ -49,6 +50,8 @@ export async function copyMethodCheck({ list, stack }: ClusterView): Promise<Fin
 function reasonFor(used: string | undefined, storage: StorageClass | undefined, all: readonly SnapshotClass[]): string {
   if (used === undefined) return "its backups still read the live volume, although its storage now has snapshots";
   if (!storage) return "its backups fail, because they copy the volume in a storage class that no longer exists";
+  if (lacksSnapshots(storage.provisioner))
+    return "its backups fail, because Proxmox CSI cannot take snapshots with an API token";
   if (storage.reclaimPolicy === "Retain")
     return `each backup leaves a volume behind, because the storage class ${storage.metadata.name} now has the policy Retain`;
   return all.some(({ metadata, deletionPolicy }) => metadata.name === used && deletionPolicy === "Retain")

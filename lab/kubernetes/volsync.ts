@@ -6,6 +6,7 @@
  * docs/usage/volume-populator; github.com/backube/volsync, v0.16.0: mover-restic/entry.sh (the same, but a repository
  * holds one volume).
  */
+import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject, Yaml } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
 import type { World } from "../world/world.ts";
@@ -108,6 +109,13 @@ function synchronize(api: ClusterApi, object: KubernetesObject): object | undefi
   return object.kind === "ReplicationSource" ? backUp(api, object, backups, key) : restore(api, object, backups[key]);
 }
 
+/** Proxmox CSI only takes snapshots with the password of root@pam. */
+function waitsForSnapshot(api: ClusterApi, { spec: { restic } }: KubernetesObject): boolean {
+  const name = restic.copyMethod === "Snapshot" ? restic.volumeSnapshotClassName : undefined;
+  const found = name && api.get("snapshot.storage.k8s.io/v1", "VolumeSnapshotClass", name);
+  return valueAt(found, ["driver"]) === "csi.proxmox.sinextra.dev";
+}
+
 function runMover(api: ClusterApi, object: KubernetesObject, secret: KubernetesObject): object | undefined {
   const { metadata, spec, status } = object;
   const { nowMs } = api.world.clock;
@@ -116,7 +124,7 @@ function runMover(api: ClusterApi, object: KubernetesObject, secret: KubernetesO
     { ...metadata, labels: spec.restic.moverPodLabels },
     spec.sourcePVC ?? spec.restic.destinationPVC,
   );
-  if (!volume || nowMs < status?.nextPodAtMs) return undefined;
+  if (!volume || nowMs < status?.nextPodAtMs || waitsForSnapshot(api, object)) return undefined;
   const files = volumeFiles(api.world);
   files[volume] ??= {};
   const restoreMs = spec.sourcePVC ? 0 : (api.world.state.parts.transfers?.restoreSeconds ?? 0) * 1000;

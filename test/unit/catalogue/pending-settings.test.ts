@@ -239,7 +239,8 @@ describe("the data locality of a Longhorn volume", () => {
 });
 
 describe("the scheduled backup of a volume", () => {
-  for (const [what, copyMethod, policy, snapshots, expected] of [
+  const proxmox = "csi.proxmox.sinextra.dev";
+  for (const [what, copyMethod, policy, snapshots, expected, driver = "csi"] of [
     ["an unchanged storage", "Snapshot", "Delete", { added: "Delete", snap: "Delete" }, /^$/],
     ["Retain", "Snapshot", "Retain", { snap: "Delete" }, /leaves a volume behind.*backup luna.*live volume$/],
     ["Retain, after the step", "Direct", "Retain", { snap: "Delete" }, /^$/],
@@ -253,6 +254,8 @@ describe("the scheduled backup of a volume", () => {
     ],
     ["a removed storage class", "Snapshot", undefined, { snap: "Delete" }, /storage class that no longer exists/],
     ["a first snapshot class", "Direct", "Delete", { snap: "Delete" }, /still read the live volume/],
+    ["a class for Proxmox CSI", "Direct", "Delete", { snap: "Delete" }, /^$/, proxmox],
+    ["snapshots of Proxmox CSI", "Snapshot", "Delete", { snap: "Delete" }, /fail.*API token.*live volume$/, proxmox],
   ]) {
     it(`is judged with ${what}`, async () => {
       const metadata = { name: "data", namespace: "shop" };
@@ -260,10 +263,10 @@ describe("the scheduled backup of a volume", () => {
       const text = await remaining("volsync", {
         "replicationsources.volsync.backube": [{ metadata, spec: { sourcePVC: "data", restic } }],
         persistentvolumeclaims: [{ metadata, spec: { storageClassName: "fast" } }],
-        storageclasses: policy ? [storageClass("fast", "csi", policy)] : [],
+        storageclasses: policy ? [storageClass("fast", driver, policy)] : [],
         "volumesnapshotclasses.snapshot.storage.k8s.io": Object.entries(snapshots).map(([name, deletionPolicy]) => ({
           metadata: { name },
-          driver: "csi",
+          driver,
           deletionPolicy,
         })),
       });

@@ -107,11 +107,19 @@ export async function snapshotClassFor(claim: ClaimObject, kubectl: Kubectl): Pr
 }
 
 /**
+ * Returns whether a driver accepts snapshot classes, but never finishes a snapshot. Proxmox CSI needs the password of
+ * `root@pam` for that, and has an API token. Source: github.com/sergelogvinov/proxmox-csi-plugin: docs/volumesnapshot.md.
+ */
+export function lacksSnapshots(driver: string): boolean {
+  return driver === "csi.proxmox.sinextra.dev";
+}
+
+/**
  * With `Retain`, each backup would leave a volume or a snapshot behind. Longhorn's other type of snapshots needs its own
  * backup target.
  */
 export function usableSnapshotClasses(storage: StorageClass | undefined, all: readonly SnapshotClass[]): string[] {
-  if (!storage || storage.reclaimPolicy === "Retain") return [];
+  if (!storage || storage.reclaimPolicy === "Retain" || lacksSnapshots(storage.provisioner)) return [];
   return all
     .filter(
       ({ driver, deletionPolicy, parameters }) =>

@@ -299,6 +299,7 @@ describe("backups of volumes", () => {
     for (const [driver, policy, type, expected] of [
       ["rbd.csi.ceph.com", "Delete", undefined, "Snapshot"],
       ["rbd.csi.ceph.com", "Retain", undefined, "Direct"],
+      ["csi.proxmox.sinextra.dev", "Delete", undefined, "Direct"],
       ["driver.longhorn.io", "Delete", "snap", "Snapshot"],
       ["driver.longhorn.io", "Delete", undefined, "Direct"],
     ] as const) {
