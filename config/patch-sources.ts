@@ -140,14 +140,17 @@ function withPlainDirectives(document: Document.Parsed): Document.Parsed {
 
 const textMaps = /^(sysctls|sysfs|env|variables|extraArgs|nodeLabels|nodeAnnotations|nodeTaints)$/;
 
-/** Reads numbers as Talos does: `0644` is octal, and in a map of texts `1.30` keeps its zero. */
+/** Reads numbers as Talos does: `0644` is octal, `9_000` is a number, and in a map of texts `1.30` keeps its zero. */
 function withNumbersOfTalos(document: Document.Parsed): Document.Parsed {
   visit(document, {
     Pair(_index, { key, value }, ancestors) {
-      if (!isScalar(value) || typeof value.value !== "number" || value.source === String(value.value)) return;
+      if (!isScalar(value)) return;
       const parent = ancestors.at(-2);
       const source = value.source ?? "";
+      const isGrouped = value.type === "PLAIN" && !value.tag && /^[1-9]\d*(_\d+)+$/.test(source);
+      if (!isGrouped && (typeof value.value !== "number" || source === String(value.value))) return;
       if (isPair(parent) && textMaps.test(String(parent.key))) value.value = source;
+      else if (isGrouped) value.value = Number(source.replaceAll("_", ""));
       else if (String(key) === "permissions" && /^0[0-7]+$/.test(source)) value.value = Number.parseInt(source, 8);
     },
   });

@@ -4,12 +4,10 @@
  */
 
 import { Document, isCollection, isScalar, parseDocument, type ScalarTag, type ToStringOptions, visit } from "yaml";
+import { goText } from "./go-yaml.ts";
 import { leavesOf } from "./leaf-values.ts";
 import { withRecentResults } from "./recent-results.ts";
 import { parseYaml } from "./yaml-errors.ts";
-
-/** Characters that the library writes as they are, but that the CLI rejects or reads as line breaks. */
-const needsEscape = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
 
 /**
  * The CLI shortens text with several lines that starts with white space, or fails on it, in any style. In a working copy,
@@ -83,7 +81,7 @@ export function stackYaml(content: unknown, source: string): string {
   return formatWithQuotes(document, (text) => !/^[a-z][\w.:/+=-]*$/i.test(text));
 }
 
-/** Formats a document. Selected texts, and those that need escapes, are in double quotes on one line. */
+/** Formats a document. Selected texts, and those that Go would misread, are in double quotes on one line. */
 export function formatWithQuotes(
   document: Document,
   isQuoted: (text: string) => boolean,
@@ -91,11 +89,8 @@ export function formatWithQuotes(
 ): string {
   visit(document, {
     Scalar(_key, node) {
-      if (typeof node.value !== "string") return;
-      if (isQuoted(node.value) || node.value.match(needsEscape)) node.type = "QUOTE_DOUBLE";
+      if (typeof node.value === "string" && isQuoted(node.value)) node.type = "QUOTE_DOUBLE";
     },
   });
-  return document
-    .toString({ ...options, lineWidth: 0, doubleQuotedAsJSON: true })
-    .replace(needsEscape, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  return goText(document, { ...options, doubleQuotedAsJSON: true });
 }

@@ -28,6 +28,8 @@ export interface DownstreamCluster {
    * @default none
    */
   keptForms?: string[];
+  /** Deployed lists of patches that keep their text; see unquoted-patches.compat.ts. @default none */
+  unquotedPatches?: string[][];
   /** Installer with the release's extensions. */
   installer: string;
   /** Tags of the VM template on Proxmox that boots the release. */

@@ -1,4 +1,4 @@
-import { stringify } from "yaml";
+import { goText, kubernetesDocument } from "../../config/go-yaml.ts";
 import { nodeRanges } from "../../model/addressing.ts";
 import { type ClusterFacts, defineAddon, noSettings } from "../addon.ts";
 import { disruptionBudgetOf, replicasOf } from "../placement.ts";
@@ -32,7 +32,9 @@ export default defineAddon({
     bypassDnsResolution: true,
     // Also runs on control planes.
     replicas: replicasOf(facts, undefined, facts.nodes.length),
-    extraObjects: disruptionBudgetOf(facts, 2, approver, facts.nodes.length).map((budget) => stringify(budget)),
+    extraObjects: disruptionBudgetOf(facts, 2, approver, facts.nodes.length).map((budget) =>
+      goText(kubernetesDocument(budget)),
+    ),
     priorityClassName: "system-cluster-critical",
   }),
   after: [],

@@ -1,4 +1,5 @@
-import { Document } from "yaml";
+import type { Document } from "yaml";
+import { goText, kubernetesDocument } from "../../config/go-yaml.ts";
 import { sorted } from "../../model/downstream-names.ts";
 import type { KubernetesObject } from "../addon.ts";
 
@@ -11,17 +12,12 @@ export function manifestText(objects: readonly KubernetesObject[]): string {
 }
 
 export function yamlText(value: unknown): string {
-  return documentText(documentOf(value));
+  return goText(documentOf(value));
 }
 
 /** Converts a plain value to a YAML document with sorted keys. */
 export function documentOf(value: unknown): Document {
-  // Kubernetes reads YAML 1.1, where `No` is a boolean.
-  return new Document(sorted(value, rank), { aliasDuplicateObjects: false, compat: "yaml-1.1" });
-}
-
-export function documentText(document: Document): string {
-  return document.toString({ lineWidth: 0 });
+  return kubernetesDocument(sorted(value, rank));
 }
 
 function rank(key: string): number {

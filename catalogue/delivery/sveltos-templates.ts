@@ -7,9 +7,10 @@
  * is instantiated twice, that in ConfigMaps once); libsveltos, lib/funcmap/funcmap.go (the functions of Sprig).
  */
 import { parseDocument, Scalar, visit } from "yaml";
+import { goText } from "../../config/go-yaml.ts";
 import { familyOf } from "../../model/ranges.ts";
 import type { ClusterFacts, Values } from "../addon.ts";
-import { documentOf, documentText } from "./manifests.ts";
+import { documentOf } from "./manifests.ts";
 import { factAnnotations } from "./sveltos-cluster.ts";
 
 const placeholders = {
@@ -117,7 +118,7 @@ function yamlWith(used: readonly string[], value: unknown): string {
       }
     },
   });
-  return documentText(document);
+  return goText(document);
 }
 
 /** `sol.example.net` contains the name of its cluster. */

@@ -1,7 +1,7 @@
 /** Read-only view of a cluster's stored state, for commands. The Pulumi program does not run, and no state changes. */
 import { existsSync } from "node:fs";
-import { stringify } from "yaml";
 import type { ClusterConfig } from "../../config/cluster.ts";
+import { talosYaml } from "../../config/go-yaml.ts";
 import type { ProxmoxServer } from "../../config/host-groups.ts";
 import { storedGroups } from "../../machines/proxmox/stored-groups.ts";
 import { requireCredential } from "../../model/credentials.ts";
@@ -107,7 +107,7 @@ export class ClusterState {
     const { caCertificate: ca, clientCertificate: crt, clientKey: key } = client as Bag;
     const { name: context, nodes } = this.stored;
     const endpoints = nodes.flatMap(({ role, address }) => (role === "controlplane" && address) || []);
-    return stringify({ context, contexts: { [context]: { endpoints, ca, crt, key } } });
+    return talosYaml({ context, contexts: { [context]: { endpoints, ca, crt, key } } });
   }
 
   /** Returns valid credentials for Talos. It needs no node. */

@@ -1,5 +1,6 @@
 /** Formats the files that an import writes. */
-import { Document, isMap, isScalar, visit } from "yaml";
+import { type Document, isMap, isScalar, visit } from "yaml";
+import { kubernetesDocument } from "../../config/go-yaml.ts";
 import { clusterKey } from "../../config/index.ts";
 import { formatWithQuotes } from "../../config/stack-yaml.ts";
 import type { Plain } from "../../machines/config/patches/stack-patches.ts";
@@ -28,7 +29,7 @@ export function yamlText(content: Plain): string {
 
 function documentOf(content: Plain): Document {
   // Pulumi reads YAML 1.1, in which `on` and `0644` need quotes.
-  const document = new Document(content, { aliasDuplicateObjects: false, compat: "yaml-1.1" });
+  const document = kubernetesDocument(content);
   visit(document, {
     Seq(_key, list) {
       list.flow = list.items.every((item) => isScalar(item) && /^[\w.:/-]{1,40}$/.test(String(item.value)));

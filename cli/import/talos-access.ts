@@ -4,8 +4,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { parse, stringify } from "yaml";
+import { parse } from "yaml";
 import { cliWithoutStack } from "../../config/command-name.ts";
+import { talosYaml } from "../../config/go-yaml.ts";
 import { UsageError } from "../command-line/arguments.ts";
 
 interface TalosContext {
@@ -35,7 +36,7 @@ export function readTalosconfig(cluster: string, given: string | undefined, save
   const withoutPort = (address: string) =>
     isIP(address) ? address : address.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
   return {
-    text: stringify({ context: name, contexts: { [name]: { ca, crt, key } } }),
+    text: talosYaml({ context: name, contexts: { [name]: { ca, crt, key } } }),
     addresses: [...new Set([...(endpoints ?? []), ...(nodes ?? [])].map(String).map(withoutPort))],
   };
 }

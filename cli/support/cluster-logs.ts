@@ -1,4 +1,4 @@
-import { stringify } from "yaml";
+import { talosYaml } from "../../config/go-yaml.ts";
 import { leavesOf } from "../../config/leaf-values.ts";
 import { authorityInBundle, parseBundle, readBundle } from "../../operations/downstream/keys.ts";
 import { readNodeLogs } from "../../operations/nodes/node-logs.ts";
@@ -43,6 +43,6 @@ function readAsReader(cluster: ClusterCommand["cluster"], authority: Authority):
     untilMs: Date.now() + hourMs,
   };
   const context = { ca: authority.crt, ...issueCertificate(authority, reader) };
-  const talosconfig = stringify({ context: name, contexts: { [name]: context } });
+  const talosconfig = talosYaml({ context: name, contexts: { [name]: context } });
   return readNodeLogs({ ...cluster, talosconfig: async () => talosconfig });
 }

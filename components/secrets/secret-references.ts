@@ -1,6 +1,7 @@
 /** Inserts secrets: `${secret:<name>}` in settings, and values in the Secrets of add-ons. */
 import * as pulumi from "@pulumi/pulumi";
-import { parse, stringify } from "yaml";
+import { parse } from "yaml";
+import { talosYaml } from "../../config/go-yaml.ts";
 import { keysIn, replaceIn, secretReference } from "../../config/secret-text.ts";
 import { type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../model/facts.ts";
 
@@ -14,7 +15,7 @@ export function resolveTexts(texts: string[], secrets: SecretKeys): pulumi.Input
     if (keys.length === 0) return text;
     return pulumi
       .all(keys.map((key) => secrets[key]))
-      .apply((values) => stringify(replaceIn(parse(text), keys, values as string[]), { lineWidth: 0 }));
+      .apply((values) => talosYaml(replaceIn(parse(text), keys, values as string[])));
   });
 }
 

@@ -1,4 +1,5 @@
 /** Content of a boot image in addition to plain Talos, and the ID that identifies it. */
+import { isOtherTypeInGo } from "../../config/go-yaml.ts";
 import type { Release } from "../../config/index.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import type { Overlay } from "../../model/node-image.ts";
@@ -94,7 +95,7 @@ const ambiguous =
 const unplain = /^(?:[,[\]{}#&*!|>'"%@`]|[-?:](?:\s|$))|: |:$| #|^\s|\s$/;
 
 function scalar(value: string): string {
-  if (value === "" || ambiguous.test(value)) return JSON.stringify(value);
+  if (value === "" || ambiguous.test(value) || isOtherTypeInGo(value)) return JSON.stringify(value);
   return unplain.test(value) ? `'${value.replaceAll("'", "''")}'` : value;
 }
 

@@ -14,10 +14,11 @@ import { commonPatches } from "./common.ts";
 import { oidcArguments } from "./control-plane.ts";
 import { nodeMetadataPatch } from "./kubelet.ts";
 import { familyMasksSince, withFamilyMask } from "./node-masks.ts";
-import { leastMerged, patchTexts, requiredPatches } from "./patches/patches.ts";
+import { leastMerged, requiredPatches } from "./patches/patches.ts";
 import { type PlacedPatch, type Plain, placedPatches } from "./patches/stack-patches.ts";
 import { installPatch } from "./system.ts";
 import type { MachinePatch, Patch } from "./types.ts";
+import { keptPatchTexts } from "./unquoted-patches.compat.ts";
 
 const cloudControllerManager =
   "https://raw.githubusercontent.com/siderolabs/talos-cloud-controller-manager/v1.12.0/docs/deploy/cloud-controller-manager.yml";
@@ -39,14 +40,17 @@ export function clusterApiPatches(
   });
   const external = machines.selfManaged ? [{ cluster: { externalCloudProvider: { enabled: true } } }] : [];
   return [
-    ...patchTexts([
-      joined([installPatch(machines, cluster.installer), ...base, ...external]),
-      ...(role === "controlplane" ? controlPlanePatches(cluster, machines) : []),
-      ...(role === "controlplane" && cluster.oidc
-        ? [{ cluster: { apiServer: { extraArgs: oidcArguments(cluster.oidc) } } }]
-        : []),
-      ...optional,
-    ]),
+    ...keptPatchTexts(
+      [
+        joined([installPatch(machines, cluster.installer), ...base, ...external]),
+        ...(role === "controlplane" ? controlPlanePatches(cluster, machines) : []),
+        ...(role === "controlplane" && cluster.oidc
+          ? [{ cluster: { apiServer: { extraArgs: oidcArguments(cluster.oidc) } } }]
+          : []),
+        ...optional,
+      ],
+      cluster,
+    ),
     ...specificPatches(cluster, group),
   ];
 }
@@ -69,7 +73,10 @@ export function specificPatches(cluster: DownstreamCluster, group: MachineGroup)
     content: patch as Plain,
   }));
   const merged = mergedDownstreamPatches([...own, ...placedPatches("patches", patches)], cluster, role);
-  return patchTexts(merged.map(({ content }) => content));
+  return keptPatchTexts(
+    merged.map(({ content }) => content),
+    cluster,
+  );
 }
 
 /** The default pool has no label with its name, because that would replace the machines of a cluster without pools. */

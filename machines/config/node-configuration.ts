@@ -1,6 +1,7 @@
 /** Generates the configuration that a node gets, with the `talosctl` of its release and the cluster's secrets. */
-import { parse, stringify } from "yaml";
+import { parse } from "yaml";
 import { orrery } from "../../config/command-name.ts";
+import { talosYaml } from "../../config/go-yaml.ts";
 import { isObject } from "../../config/is-object.ts";
 import { withPrivateFolder } from "../tools/private-folder.ts";
 import { talosctlPath } from "../tools/required-tools.ts";
@@ -46,5 +47,5 @@ export function secretsBundle(secrets: object): string {
     const entries = Object.entries(value).map(([key, inner]) => [key === "cert" ? "crt" : key.toLowerCase(), inner]);
     return Object.fromEntries(entries.map(([key, inner]) => [key, renamed(inner)]));
   };
-  return stringify(renamed(secrets));
+  return talosYaml(renamed(secrets));
 }

@@ -6,8 +6,9 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseAllDocuments, stringify } from "yaml";
+import { parseAllDocuments } from "yaml";
 import { minorOf } from "../../config/compatibility.ts";
+import { talosYaml } from "../../config/go-yaml.ts";
 import { secretReference } from "../../config/secret-text.ts";
 import { sha256 } from "../tools/checksums.ts";
 import { talosctlPath } from "../tools/required-tools.ts";
@@ -75,7 +76,7 @@ export function generateAsWritten(generation: Generation, patches: readonly Plai
 
 /** Returns the text that `talosctl` gets for a patch. */
 export function patchText(patch: Plain): string {
-  const text = stringify(patch, { lineWidth: 0, aliasDuplicateObjects: false });
+  const text = talosYaml(patch, { aliasDuplicateObjects: false });
   return text.replace(secretReference, (_, name) => standInFor(name));
 }
 

@@ -3,7 +3,8 @@
  * YAML library of JavaScript indents like that of Talos.
  */
 import { isDeepStrictEqual } from "node:util";
-import { type Document, isMap, isScalar, isSeq, type ParsedNode, stringify } from "yaml";
+import { type Document, isMap, isScalar, isSeq, type ParsedNode } from "yaml";
+import { goText, kubernetesDocument } from "../../config/go-yaml.ts";
 import { isObject } from "../../config/is-object.ts";
 import { parseConfiguration } from "../../machines/config/talos-yaml.ts";
 
@@ -38,7 +39,7 @@ export function editedConfiguration(text: string, edit: (main: Document, find: F
     document.errors.length === 0 ? document.toJS() : undefined,
   );
   if (isDeepStrictEqual(result, wanted)) return spliced;
-  return documents.map((document) => document.toString({ lineWidth: 0 })).join("");
+  return documents.map((document) => goText(document)).join("");
 }
 
 /** Returns the changes of the text in their order. Those that it cannot express are missing. */
@@ -75,5 +76,5 @@ function splicesOf(text: string, node: ParsedNode | null, before: unknown, after
 /** Talos reads `on` and `no` as booleans unless they have quotes. */
 function format(value: unknown, type?: string): string {
   const defaultStringType = type === "QUOTE_SINGLE" || type === "QUOTE_DOUBLE" ? type : "PLAIN";
-  return stringify(value, { lineWidth: 0, compat: "yaml-1.1", defaultStringType });
+  return goText(kubernetesDocument(value), { defaultStringType });
 }

@@ -1,5 +1,5 @@
 /** Reads the secrets of a cluster from the machine configuration of a control plane. */
-import { stringify } from "yaml";
+import { talosYaml } from "../../config/go-yaml.ts";
 import { documentsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { etcdSection, sectionOf } from "../../machines/config/forms/sections.ts";
 import { settingAt } from "../../machines/config/patches/stack-patches.ts";
@@ -53,7 +53,7 @@ export function secretsBundleOf(configuration: string, node: string): string {
       os: pair("machine.ca"),
     },
   };
-  return stringify(bundle, { lineWidth: 0 });
+  return talosYaml(bundle);
 }
 
 /** @throws Error if the etcd documents of Talos 1.15 say something that `cluster.etcd`, which Orrery writes, cannot say */

@@ -5,8 +5,8 @@
  * github.com/Masterminds/sprig v3.3.0.
  */
 
-import { stringify } from "yaml";
 import { type Infrastructure, infrastructures } from "../../../config/downstream.ts";
+import { goText, kubernetesDocument } from "../../../config/go-yaml.ts";
 import { downstreamForm } from "../../../machines/config/forms/versions.ts";
 import { vmIdRange } from "../../../machines/proxmox/cluster-api.ts";
 import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
@@ -130,8 +130,7 @@ function documents(base: DownstreamCluster, infrastructure: Infrastructure): { d
     ]),
     ...expressions(),
   ];
-  const text = (value: unknown) =>
-    stringify(sorted(value), { lineWidth: 0, compat: "yaml-1.1" }).replaceAll("{{", '{{ "{{" }}');
+  const text = (value: unknown) => goText(kubernetesDocument(sorted(value))).replaceAll("{{", '{{ "{{" }}');
   const expressed = (value: unknown, kind: string) =>
     replacements.reduce((result, [from, to]) => result.replaceAll(from, to), withPatches(text(value), kind));
   const define = (name: string, content: string) =>

@@ -9,11 +9,21 @@ import { clusterApiPatches, mergedDownstreamPatches } from "../cluster-api-patch
 import { formOf } from "../forms/versions.ts";
 import { patchProblems } from "../patches/patch-problems.ts";
 import { placedPatches } from "../patches/stack-patches.ts";
+import { unquotedWarnings } from "../unquoted-patches.compat.ts";
 import { type CheckedConfigurations, checkCandidates } from "./index.ts";
 import { findingAt } from "./subject.ts";
 
 /** Lists that keep Orrery's entries first. Another text of a patch would replace all machines. */
 const defaultLists = { "machine.network.nameservers": "dns.servers", "machine.time.servers": "ntpServers" };
+
+export function unquotedPatchWarnings(cluster: DownstreamCluster): string[] {
+  const groups = cluster.unquotedPatches ? inUse(poolsOf(cluster.config)) : [];
+  const machines = clusterApiMachines[cluster.config.infrastructure];
+  return unquotedWarnings(
+    cluster,
+    groups.flatMap((group) => clusterApiPatches(cluster, group, machines)),
+  );
+}
 
 export function checkDownstreamConfigurations(cluster: DownstreamCluster): CheckedConfigurations {
   const { name, config, release, addresses } = cluster;

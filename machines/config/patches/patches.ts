@@ -1,6 +1,6 @@
 /** All patches of a node in order: for all nodes, for the role, for the node, for add-ons, and from the stack file. */
 
-import { stringify } from "yaml";
+import { talosYaml } from "../../../config/go-yaml.ts";
 import { hasOtherCni } from "../../../config/network-plugin.ts";
 import { factoryMirror } from "../../../model/factory-mirror.ts";
 import type { MachineRequirement, NodePlan } from "../../../model/facts.ts";
@@ -183,7 +183,7 @@ export function requiredPatches(
 
 /** Formats patches as YAML. Keys keep their order, so that the text is deterministic. */
 export function patchTexts(patches: Patch[]): string[] {
-  return patches.map((patch) => stringify(patch, { lineWidth: 0 }));
+  return patches.map((patch) => talosYaml(patch));
 }
 
 function present(patches: (Patch | undefined)[]): Patch[] {

@@ -46,7 +46,8 @@ import {
 } from "../../../config/index.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
 import { downstreamRollout } from "../../../config/rollout.ts";
-import { checkDownstreamConfigurations } from "../../../machines/config/checks/downstream.ts";
+import { checkDownstreamConfigurations, unquotedPatchWarnings } from "../../../machines/config/checks/downstream.ts";
+import { unquotedPatchesOf } from "../../../machines/config/unquoted-patches.compat.ts";
 import { clusterApiMachines } from "../../../machines/infrastructures.ts";
 import { tagsOnHost } from "../../../machines/proxmox/cluster-api.ts";
 import { accessWarnings } from "../../../machines/proxmox/cluster-api-access.compat.ts";
@@ -199,7 +200,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   const planned = targets
     .map((target) =>
       argsOf(
-        { ...target, keptForms: kept },
+        { ...target, keptForms: kept, ...unquotedPatchesOf(target.name, management.delivered?.() ?? []) },
         planImage(target.release, shared.proxmox),
         downstream,
         management,
@@ -261,6 +262,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
       ...(kept && { keptForms: kept }),
       warnings: [
         ...forms.warnings,
+        ...planned.flatMap(unquotedPatchWarnings),
         ...configurations.flatMap((checked) => checked.warnings),
         ...accessWarnings(downstream, shared),
         ...planned.flatMap((cluster) => groupWarnings(cluster, shared)),
@@ -301,7 +303,7 @@ function placeOf(downstream: DownstreamConfig, shared: SharedConfig) {
 }
 
 function argsOf(
-  { labels: _, ...target }: PlatformTarget & Pick<DownstreamCluster, "keptForms">,
+  { labels: _, ...target }: PlatformTarget & Pick<DownstreamCluster, "keptForms" | "unquotedPatches">,
   image: ImagePlan,
   downstream: DownstreamConfig,
   management: Management,

@@ -63,6 +63,11 @@ describe("patches in files and as text", () => {
     assert.deepEqual(patchesIn(folder), [{ machine: { nodeLabels: { version: "1.30" }, files } }]);
   });
 
+  it("have numbers with underscores, unless they are quoted or in a map of texts", () => {
+    cluster({ machine: { patches: ['machine: { env: { A: 1_000 }, a: { mtu: 9_000, name: "9_000" } }'] } });
+    assert.deepEqual(patchesIn(folder), [{ machine: { env: { A: "1_000" }, a: { mtu: 9000, name: "9_000" } } }]);
+  });
+
   it("change the plan when only their file changes", () => {
     cluster({ machine: { patches: ["@a.yaml"] } });
     const plans = ["1", "2"].map((value) => {

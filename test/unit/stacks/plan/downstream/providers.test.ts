@@ -60,6 +60,30 @@ describe("the providers of Cluster API", () => {
     });
   }
 
+  for (const writeAs of ["cluster-api", "tenant-cluster"]) {
+    it(`get quoted dates, but deployed machines are only replaced for that on request (${writeAs})`, () => {
+      const withMedia = (more: object, existing = {}) => {
+        const { media } = homeCluster({}, {}).downstream.clusters;
+        const patches = [{ machine: { env: { SINCE: "2026-03-14" } } }];
+        return plan({}, { writeAs, clusters: { media: { ...media, patches, ...more } } }, existing);
+      };
+      const textOf = (planned) => JSON.stringify(objectsOf(planned));
+      const quoted = 'SINCE: \\"2026-03-14\\"';
+      assert.ok(textOf(withMedia({})).includes(quoted));
+      const before = stateWith(JSON.parse(textOf(withMedia({})).replaceAll(quoted, "SINCE: 2026-03-14")));
+
+      const kept = withMedia({}, before);
+      assert.ok(textOf(kept).includes("SINCE: 2026-03-14") && !textOf(kept).includes(quoted));
+      assert.match(
+        String(kept.downstream?.warnings),
+        /set downstream.clusters.media.renewal to 1, which replaces them/,
+      );
+      const renewed = withMedia({ renewal: 1 }, before);
+      assert.ok(!textOf(renewed).includes("SINCE: 2026-03-14"));
+      assert.doesNotMatch(String(renewed.downstream?.warnings), /renewal/);
+    });
+  }
+
   it("keep the form of rendered files, and of a state without the objects", () => {
     const render = (release: object, talosForm?: string) => {
       plan(release, { delivery: "git", talosForm });
