@@ -12,6 +12,7 @@ import { leavesOf } from "./leaf-values.ts";
 import { limits } from "./limits.ts";
 import { largestPatch, type PatchReader, tooLarge } from "./patch-sources.ts";
 import type { Problem } from "./problems.ts";
+import { isSecretKey } from "./secret-keys.ts";
 import { isPlainSecret, withoutNamedSecret } from "./secret-text.ts";
 import { type SharedConfig, sharedSchema } from "./shared.ts";
 import { type ChartFolder, readChartFolder } from "./site-files.ts";
@@ -226,6 +227,10 @@ function strayKeys(config: Record<string, unknown>, file: string): Problem[] {
   return Object.entries(config).flatMap(([written, value]): Problem[] => {
     const key = withoutNamedSecret(written);
     if (key === sharedKey || key === clusterKey || (isObject(value) && "secure" in value)) return [];
+    // Any namespace counts, because Pulumi gives a key without one that of the project.
+    const name = key.replace(/^.*:/, "");
+    if (typeof value !== "object" && value !== "" && isSecretKey(name, String(value)))
+      return [{ ...exposedSecret(`${namespace}:${name}`, file), path: key }];
     if (!key.startsWith(`${namespace}:`)) return foreignSecret(key, value, file);
     const place = settingPlace(key.slice(namespace.length + 1));
     if (place) return [{ file, path: key, message: "is not a separate key", hint: `set ${place}` }];

@@ -10,7 +10,6 @@ import { hookLog, whenRegistered } from "../operations/hooks/hooks.ts";
 import { readOwnState, type State } from "../operations/hooks/read-state.ts";
 import { ignoredSettings } from "./checks/settings/ignored-settings.ts";
 import { misspelledKeys } from "./checks/settings/misspelled-keys.ts";
-import { plainKeys } from "./checks/settings/plaintext-secrets.ts";
 import { fleetRun } from "./fleet-run.ts";
 import { guardCheckout } from "./guards/checkout-guard.ts";
 import { ConditionGuard } from "./guards/condition-guard.ts";
@@ -61,6 +60,4 @@ function warnOfSettings(stack: string, folder: string): void {
       problem.file === stackFileName(stack) && ignored.some((text) => text.startsWith(`${problem.path} `));
     if (!isReported) hookLog("warn")(describe(problem));
   }
-  for (const { message, hint } of plainKeys(stack, writtenConfig(folder, stack)))
-    hookLog("warn")(`${message}; ${hint}`);
 }

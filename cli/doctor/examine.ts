@@ -2,11 +2,9 @@
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { usesProxmox } from "../../config/index.ts";
-import { parseStackYaml } from "../../config/stack-yaml.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasCredentials, stackVariables, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
 import { messageOf } from "../../model/message.ts";
-import { plainKeys } from "../../stacks/checks/settings/plaintext-secrets.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
 import { type Selection, select } from "../cluster-state/stack-selection.ts";
@@ -20,7 +18,7 @@ import { checkBucketKeys } from "./bucket-keys.ts";
 import { type Access, checkClusters } from "./clusters.ts";
 import { withoutApi } from "./data-center.ts";
 import { checkEtcd } from "./etcd.ts";
-import { type CheckResult, error, findingOf, type Get, resultOf, skipped, warning } from "./findings.ts";
+import { type CheckResult, error, findingOf, type Get, resultOf, skipped } from "./findings.ts";
 import { checkGroups } from "./groups.ts";
 import { accountOf } from "./missing-privileges.ts";
 import { type Probes, realProbes } from "./probes.ts";
@@ -61,9 +59,6 @@ async function runChecks(
   const secrets = Object.entries(plans).flatMap(([stack, plan]) =>
     secretProblems(stack, texts[stack] ?? "", plan, folder),
   );
-  const plain = Object.entries(texts)
-    .flatMap(([stack, text]) => plainKeys(stack, parseStackYaml(text)?.config ?? {}))
-    .map(({ message, hint }) => warning(message, hint));
   const addresses = Object.values(plans).map((plan) => checkAddresses(plan, guests, probes?.port ?? probeInLab));
   const found = (await Promise.all(addresses)).flat();
   const isUnknown = guests === undefined && found.length === 0;
@@ -71,7 +66,7 @@ async function runChecks(
   const checks = [
     resultOf("tools", [...checkTools(selection), ...(await checkDownloads(folder))]),
     resultOf("backend", backend),
-    lab ? skipped("secrets", "the lab has its own") : resultOf("secrets", [...secrets.map(findingOf), ...plain]),
+    lab ? skipped("secrets", "the lab has its own") : resultOf("secrets", secrets.map(findingOf)),
     ...results,
     isUnknown ? skipped("addresses", "needs the API") : resultOf("addresses", found),
     ...(await checkClusters(selection, { probes, api, secretOf })),

@@ -4,10 +4,8 @@ import { aboutStack } from "../../config/hint-context.ts";
 import { stackFileName } from "../../config/load.ts";
 import { netbootServers } from "../../config/netboot.ts";
 import { describe } from "../../config/problems.ts";
-import { stackContent } from "../../config/stack-yaml.ts";
 import { pinCheckout } from "../../stacks/checks/checkout/compare-site.ts";
 import { misspelledKeys } from "../../stacks/checks/settings/misspelled-keys.ts";
-import { plainKeys } from "../../stacks/checks/settings/plaintext-secrets.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { GitHistory } from "../../stacks/read/git-history.ts";
 import { isRefused } from "../../stacks/summary/findings-text.ts";
@@ -220,8 +218,6 @@ function addChangesAndWarnings(run: StackRun): void {
     outcome.moves = [...own, ...downstreamMovesOf(stack, outcome.changes)];
   }
   outcome.warnings.unshift(...run.warnings);
-  // The program has not run, which would repeat this warning.
-  if (outcome.upToDate) outcome.warnings.push(...plainKeyWarnings(stack, fleet.selection.texts[stack]));
   if (fleet.selection.withoutCluster.has(stack)) outcome.definedByProgram = true;
 }
 
@@ -269,8 +265,4 @@ function lineOf(outcome: StackOutcome): LineResult {
     changed: describeChanges(outcome),
   };
   return { kind: "done", text: texts[result] ?? countChanges(changes) };
-}
-
-function plainKeyWarnings(stack: string, text = ""): string[] {
-  return plainKeys(stack, stackContent(text)?.config ?? {}).map(({ message, hint }) => `${message}; ${hint}`);
 }

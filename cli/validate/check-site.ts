@@ -13,7 +13,6 @@ import { keptDefaults, needsState, siteDefaults } from "../../stacks/charts/kept
 import { chartKey, plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { ignoredSettings } from "../../stacks/checks/settings/ignored-settings.ts";
 import { misspelledKeys } from "../../stacks/checks/settings/misspelled-keys.ts";
-import { plainKeys } from "../../stacks/checks/settings/plaintext-secrets.ts";
 import { clusterWarnings, versionWarnings } from "../../stacks/cluster/warnings.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
@@ -75,7 +74,6 @@ export function checkSite(project: string): SiteFindings {
   for (const [stack, text] of Object.entries(texts)) found.errors.push(...unencryptedSecrets(stack, text));
   for (const stack of Object.keys(texts)) {
     aboutStack({ name: stack }, () => {
-      found.warnings.push(...plainKeyWarnings(project, stack, found.errors));
       found.warnings.push(...ignoredKeyWarnings(project, stack, [...found.errors, ...found.warnings]));
     });
   }
@@ -192,18 +190,4 @@ function withPath(text: string): Problem {
     Object.hasOwn(clusterSchema.shape, key),
   );
   return { path: [addon && `addons.${addon}`, path].filter(Boolean).join(".") || (hinted?.[1] ?? ""), message };
-}
-
-function plainKeyWarnings(project: string, stack: string, errors: readonly Problem[]): Problem[] {
-  const file = stackFileName(stack);
-  return Object.entries(writtenConfig(project, stack))
-    .filter(([key]) => !errors.some((error) => error.file === file && error.path === key))
-    .flatMap(([key, value]) =>
-      plainKeys(stack, { [key]: value }).map(({ hint }) => ({
-        file,
-        path: key,
-        message: "is a secret in plain text",
-        hint,
-      })),
-    );
 }

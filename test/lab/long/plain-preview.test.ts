@@ -117,15 +117,12 @@ describe("plain Pulumi with a deployed cluster", function () {
     assert.ok(x.changes.some(({ urn, operation }) => urn.endsWith("x-namespace-seaweedfs") && operation === "create"));
   });
 
-  it("warns of a secret in plain text while its add-on is off", async () => {
+  it("refuses a secret in plain text while its add-on is off", async () => {
     writeFileSync(join(site.folder, "Pulumi.x.yaml"), `${file}  orrery:cloudflareToken: made-up-value\n`);
-    const ofFleet = (await runInLab(site.folder, ["preview", "x", "--only"])).stdout;
-    const ofPulumi = await exec("pulumi", "preview", "-s", "x");
-    await runInLab(site.folder, ["up", "x", "--only"]);
-    const skipped = (await runInLab(site.folder, ["preview", "x", "--only"])).stdout;
-    assert.match(skipped, /no changes since the last/);
-    for (const output of [ofFleet, ofPulumi, skipped]) {
-      assert.match(output, /warning: Pulumi.x.yaml has the secret orrery:cloudflareToken in plain text; .* --secret /);
+    const ofFleet = await runInLab(site.folder, ["preview", "x", "--only"]);
+    assert.equal(ofFleet.code, 2);
+    for (const output of [ofFleet.stderr, await summaryOf(() => program({ folder }))]) {
+      assert.match(output, /orrery:cloudflareToken: is a secret in plain text/);
       assert.doesNotMatch(output, /made-up-value/);
     }
   });

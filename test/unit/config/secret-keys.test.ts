@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { checkFile } from "../../../config/check-file.ts";
+import { isSecretKey } from "../../../config/secret-keys.ts";
+import { projectFolder } from "../../../setup/places.js";
+
+describe("secret keys in plain text", () => {
+  const folder = mkdtempSync(join(tmpdir(), "orrery-test-"));
+  after(() => rmSync(folder, { recursive: true }));
+
+  function problemsWith(config: object) {
+    const file = "Pulumi.luna.yaml";
+    writeFileSync(join(folder, file), JSON.stringify({ config }));
+    return checkFile(join(folder, file), file).problems;
+  }
+
+  it("are errors without their values, in any namespace, even if no add-on uses them", () => {
+    assert.deepEqual(problemsWith({ "clusters:cloudflareToken": "abc" }), [
+      {
+        file: "Pulumi.luna.yaml",
+        path: "clusters:cloudflareToken",
+        message: "is a secret in plain text",
+        hint: "revoke it, and set a new one with pulumi config set --secret orrery:cloudflareToken",
+      },
+    ]);
+    const others = {
+      "orrery:downstreamCloudflareToken": "a",
+      "orrery:alertsChat": "https://chat.example.net/b",
+      "orrery:piholePassword": 471100,
+    };
+    assert.equal(problemsWith(others).length, 3);
+  });
+
+  it("do not include encrypted values and the user's own keys", () => {
+    const written = {
+      "orrery:cloudflareToken": { secure: "v1:a" },
+      "orrery:tokenName": "a",
+      "site:alertsChannel": "ops",
+    };
+    assert.deepEqual(problemsWith(written), []);
+  });
+
+  it("include every key in the sources", () => {
+    const files = globSync("{catalogue,components,machines,stacks}/**/*.ts", { cwd: projectFolder });
+    const keys = files.flatMap(
+      (file) => readFileSync(join(projectFolder, file), "utf8").match(/(?<=configKey: ")\w+/g) ?? [],
+    );
+    assert.ok(keys.includes("cloudflareToken"));
+    assert.deepEqual(
+      keys.filter((key) => !isSecretKey(key)),
+      [],
+      "add them to config/secret-keys.ts",
+    );
+  });
+});
