@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { annotateErrorsIn, annotateProblems } from "../../config/annotations.ts";
 import { commandName } from "../../config/command-name.ts";
 import { ConfigError } from "../../config/problems.ts";
+import { deleteAbandonedFolders } from "../../machines/tools/abandoned-folders.ts";
 import { withSourcePositions } from "../../machines/tools/source-positions.ts";
 import { projectFolder } from "../../setup/places.js";
 import { SetupError, SetupInterrupted } from "../../setup/run-quietly.js";
@@ -36,6 +37,7 @@ export async function dispatch(argv: string[]): Promise<number> {
     // The program and the commands that it starts read the variable, as they do with plain Pulumi.
     if (call.options.verbose) process.env.ORRERY_VERBOSE = "1";
     if (!command.passesOn && name !== "completion") checkPulumiVariables(name, call.options);
+    if (name !== "completion") deleteAbandonedFolders();
     const request = call.options as Partial<EngineRequest>;
     // A host can have the name of a cluster.
     const stacks = /cluster|stack/.test(command.names ?? "") ? call.names : [];

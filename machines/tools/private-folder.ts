@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { deleteAbandonedFolders, folderPrefix } from "./abandoned-folders.ts";
 
 /** A folder that only this user can read, for tools that require credentials in files. */
 export interface PrivateFolder {
@@ -12,17 +13,20 @@ export interface PrivateFolder {
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 const paths = new Set<string>();
+let hasCleanedUp = false;
 
 /**
  * Runs `work` with a private folder, and deletes the folder afterwards, even if the process exits or is stopped by a
- * signal.
+ * signal. After SIGKILL or a power failure, the next run deletes it.
  */
 export async function withPrivateFolder<T>(work: (folder: PrivateFolder, path: string) => Promise<T>): Promise<T> {
+  if (!hasCleanedUp) deleteAbandonedFolders();
+  hasCleanedUp = true;
   if (paths.size === 0) {
     process.on("exit", removeAll);
     for (const signal of signals) process.on(signal, stop);
   }
-  const path = mkdtempSync(join(tmpdir(), "orrery-"));
+  const path = mkdtempSync(join(tmpdir(), folderPrefix()));
   paths.add(path);
   try {
     return await work(

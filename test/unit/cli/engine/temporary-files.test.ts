@@ -37,4 +37,15 @@ describe("the Kubernetes provider's copies of a kubeconfig", () => {
     deleteCopies([own], folder, 2000);
     assert.deepEqual(readdirSync(folder).sort(), Object.keys(kept));
   });
+
+  it("of a killed run are deleted by the next one, unless a provider from that time still runs", () => {
+    const [own, file] = ["client-key-data: b3du\n", join(folder, "kubeconfig333333")];
+    writeFileSync(file, own);
+    utimesSync(file, 100, 100);
+    const provider = (startMs: number) => ({ startMs, text: "/plugins/pulumi-resource-kubernetes\x00127.0.0.1" });
+    deleteCopies([own], folder, 200_000, [provider(99_000), provider(201_000)]);
+    assert.ok(existsSync(file));
+    deleteCopies([own], folder, 200_000, [{ startMs: 0, text: "bash" }, provider(201_000)]);
+    assert.ok(!existsSync(file));
+  });
 });

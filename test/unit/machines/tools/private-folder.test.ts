@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { deleteAbandonedFolders, folderPrefix } from "../../../../machines/tools/abandoned-folders.ts";
+import { ownProcesses } from "../../../../machines/tools/own-processes.ts";
 import { withPrivateFolder } from "../../../../machines/tools/private-folder.ts";
 import { nodeFlags } from "../../../../tools/node-flags.js";
 
@@ -61,5 +63,43 @@ describe("private folders", () => {
     const lenient = `process.on("SIGINT", () => setTimeout(() => process.exit(3), 50));${program}`;
     assert.deepEqual(await run(lenient, "SIGINT"), [3, null]);
     assert.deepEqual(readdirSync(folder), []);
+  });
+
+  it("of a killed run are deleted by the next run", async () => {
+    await run(program, "SIGKILL");
+    assert.equal(readdirSync(folder).length, 2);
+    // `run` only finds the two folders of its own program.
+    await run(program, "SIGTERM");
+    assert.deepEqual(readdirSync(folder), []);
+  });
+
+  it("of a killed run stay while a tool of that run uses them", async function () {
+    if (process.platform !== "linux") this.skip();
+    await run(program, "SIGKILL");
+    const [used = ""] = readdirSync(folder);
+    const tool = spawn("sleep", ["600"], { env: { ...process.env, TMPDIR: join(folder, used) } });
+    try {
+      await once(tool, "spawn");
+      const { startMs = 0 } = ownProcesses()?.find(({ text }) => text.includes(used)) ?? {};
+      assert.ok(startMs > performance.timeOrigin - 5000 && startMs < Date.now() + 5000);
+      deleteAbandonedFolders(folder);
+      assert.deepEqual(readdirSync(folder), [used]);
+    } finally {
+      tool.kill();
+    }
+    await once(tool, "exit");
+    deleteAbandonedFolders(folder);
+    assert.deepEqual(readdirSync(folder), []);
+  });
+
+  it("of a running process, of another container, and other folders stay", () => {
+    const { pid: ended } = spawnSync("true");
+    const names = [`${folderPrefix()}abcdef`, `orrery-${ended}-0123456789-abcdef`, "orrery-abcdef"];
+    for (const name of names) mkdirSync(join(folder, name));
+    const link = `${folderPrefix(ended)}linked`;
+    symlinkSync(join(folder, "orrery-abcdef"), join(folder, link));
+    mkdirSync(join(folder, `${folderPrefix(ended)}abcdef`));
+    deleteAbandonedFolders(folder);
+    assert.deepEqual(readdirSync(folder).sort(), [...names, link].sort());
   });
 });
