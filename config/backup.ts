@@ -96,6 +96,13 @@ const itemName = z
     'a namespace and a name, such as "photos/library"',
   );
 
+const excludedName = z
+  .string()
+  .regex(
+    /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\/[a-z0-9.-]{0,252}[a-z0-9*]$/,
+    'a namespace and a name, such as "photos/cache" or "monitoring/*"',
+  );
+
 export const clusterBackup = z.strictObject({
   /**
    * Your own PVCs, as `<namespace>/<name>`. They enable the add-ons `volsync` and `snapshot-controller`, and each gets a 2 GiB
@@ -110,6 +117,11 @@ export const clusterBackup = z.strictObject({
    * `AWS_REQUEST_CHECKSUM_CALCULATION` and `AWS_RESPONSE_CHECKSUM_VALIDATION` to `when_required` there. @default none
    */
   databases: z.array(itemName).optional(),
+  /**
+   * PVCs and databases that need no backups, as `<namespace>/<name>`. A `*` at the end matches the rest of a name.
+   * `status --strict` fails for any other one without backups. An entry does not stop existing backups. @default none
+   */
+  exclude: z.array(excludedName).optional(),
   /**
    * Secrets that are generated in the cluster, as `<namespace>/<name>`. `up` and `backup` save them, and only keep their
    * latest values. Those of a volume's Helm release, and `cert-manager/cluster-ca`, need no entry. @default none

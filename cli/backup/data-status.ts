@@ -19,12 +19,23 @@ export interface ItemStatus extends Pick<BackupItem, "kind" | "namespace" | "nam
   newest?: { time: string; ageSeconds: number };
   /** Database or OpenBAO whose backups have the data of this volume. @default none */
   partOf?: string;
+  /** True for a volume that needs no backup now. @default false */
+  hasNoData?: true;
   /** @default none */
   problem?: string;
 }
 
+export interface DataGaps {
+  /** IDs of the items that have no backups, and are not excluded. */
+  missing: string[];
+  /** Problems of the backups that the other items should have. */
+  failing: string[];
+}
+
 export interface DataStatus {
   items: ItemStatus[];
+  /** @default the cluster has no bucket */
+  gaps?: DataGaps;
   /** Why only the items of the setting `backup` are listed. @default all are */
   problem?: string;
 }
@@ -89,7 +100,7 @@ export async function dataStatus(
     const failure = problem && { problem: `${itemId(place)}: ${problem}` };
     const own = others.get(itemId(place));
     if (others.delete(itemId(place)) && own)
-      return { ...failure, ...(failure ? beforeFailure(own, lastBackup, nowMs) : own) };
+      return { ...place, ...failure, ...(failure ? beforeFailure(own, lastBackup, nowMs) : own) };
     const whole = stored.find((item) => contains(item, place));
     if (whole)
       return { ...place, backup: whole.backup, ...(whole.newest && { newest: whole.newest }), partOf: whole.name };

@@ -6,7 +6,7 @@ import { commonOptions, defineCommand } from "../command-line/command.ts";
 export default defineCommand({
   names: "[cluster]",
   details: `Saves an encrypted etcd snapshot to the bucket, or to .orrery/snapshots if you have no bucket. It then
-backs up the cluster's data and saves the site's recovery file. If you don't name a cluster, it only saves the
+backs up the cluster's data and saves the site's recovery file. It fails if a listed item is missing or can't be backed up. If you don't name a cluster, it only saves the
 recovery file.
 
 With a bucket, it also runs the scheduled etcd backup job, unless that job has already succeeded with its current

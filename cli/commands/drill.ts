@@ -9,6 +9,8 @@ import { projectFolder } from "../project/folders.ts";
 
 type Result = { cluster: string; data?: DrilledItem[] } & (Drilled | { error: string });
 
+const nothingTested = "nothing was tested, because no deployed cluster has backups; set them up: docs/backups.md";
+
 export default defineCommand({
   names: "[clusters...]",
   details: `Restores the latest snapshot into a temporary etcd on this machine, counts its objects, and checks that
@@ -16,8 +18,8 @@ the recovery file can be decrypted. The drill fails if the snapshot is from anot
 has missed two snapshots. It also restores each volume and database listed under \`backup\` next to the original, and
 then deletes the copy.
 
-Without names, it tests every deployed cluster that has the talos-backup add-on. The etcd binaries must be on your
-PATH.`,
+Without names, it tests every deployed cluster that has the talos-backup add-on, and fails if there is none. The etcd
+binaries must be on your PATH.`,
   examples: [
     ["Test the newest backups of all clusters", "drill --key ~/backup-key.txt"],
     ["Test luna's backups, but skip application data", "drill luna --key ~/backup-key.txt --no-data"],
@@ -74,9 +76,9 @@ PATH.`,
       if (result) clusters.push({ cluster, ...result });
       else if (names.length > 0) deployed.notDeployed(cluster);
     }
+    if (clusters.length === 0) throw new Error(nothingTested);
     const { drillRecoveryFile, drilledFileLines } = await import("../backup/recovery-file.ts");
-    const recoveryFile =
-      clusters.length > 0 && options.from === undefined ? await drillRecoveryFile(options) : undefined;
+    const recoveryFile = options.from === undefined ? await drillRecoveryFile(options) : undefined;
     const ok =
       !recoveryFile?.error &&
       clusters.flatMap((result) => [result, ...(result.data ?? [])]).every((each) => !("error" in each));
@@ -84,9 +86,7 @@ PATH.`,
       lineOf(result),
       ...(result.data ?? []).map((item) => `${result.cluster}: ${drilledText(item)}`),
     ]);
-    const text =
-      [...lines, ...drilledFileLines(recoveryFile ?? {})].join("\n") ||
-      "no deployed cluster has the add-on talos-backup";
+    const text = [...lines, ...drilledFileLines(recoveryFile ?? {})].join("\n");
     await print(`${options.json ? resultJson({ ok, clusters, recoveryFile }) : text}\n`);
     return ok ? exitCodes.ok : exitCodes.failed;
   },

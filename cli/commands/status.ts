@@ -15,7 +15,10 @@ export default defineCommand({
   names: "[stacks...]",
   details: `Shows the health, nodes and add-ons of the named stacks, or of all stacks, with the cause of each problem.
 It warns about a failed up, undeployed changes, pending restarts, expiring certificates and unused boot images. It
-doesn't run the Pulumi program. Health only affects the exit code with --wait or --strict.`,
+doesn't run the Pulumi program. Health only affects the exit code with --wait or --strict.
+
+If the site has a bucket, --strict also fails for a PVC or database without a current backup, unless it's listed in
+\`backup.exclude\`.`,
   examples: [
     ["Show all stacks", "status"],
     ["Show the stacks in the lab", "status --lab"],
@@ -27,7 +30,7 @@ doesn't run the Pulumi program. Health only affects the exit code with --wait or
     timeout: { type: "string", value: "seconds", description: `timeout for --wait (default: ${waitSeconds})` },
     strict: {
       type: "boolean",
-      description: "exit with 1 unless the add-ons are healthy too; --wait then waits for them",
+      description: "exit with 1 unless the add-ons and data backups are healthy too; --wait then waits for them",
     },
     yes: unusedYes,
     ...engineOptions,

@@ -72,7 +72,7 @@ export interface ClusterSummary extends Omit<z.output<typeof clusterOutputs>, "n
     etcd?: EtcdSummary;
     /** Only if the management cluster has a bucket. */
     backup?: BackupStatus;
-    /** Only if the command names the cluster, or its data has backups. */
+    /** Only if the command names the cluster, or its data has or lacks backups. */
     data?: DataStatus;
     /** Why Cluster API is paused. @default it is not */
     paused?: PauseCause;

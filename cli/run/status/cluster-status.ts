@@ -1,3 +1,4 @@
+import { settingsPlace } from "../../../config/command-name.ts";
 import { coverageAt } from "../../../operations/backup/data/coverage.ts";
 import type { Store } from "../../../operations/backup/store.ts";
 import type { Condition } from "../../../operations/conditions/conditions.ts";
@@ -10,6 +11,7 @@ import { otherImages } from "../../../operations/observed/running-release.ts";
 import { expiringCertificates } from "../../../operations/rotation/expiring-certificates.ts";
 import { backupStatus } from "../../backup/backup-status.ts";
 import { dataStatus, dataTimeMs, listedItems } from "../../backup/data-status.ts";
+import { gapsIn, missingText } from "../../backup/uncovered.ts";
 import { clusterFiles, storeOf } from "../../cluster-state/cluster-files.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { knownFaults } from "../../cluster-state/vulnerabilities.ts";
@@ -101,6 +103,10 @@ async function reportDataBackups(
   const coverage = isAvailable(summary) ? coverageAt(summary.kubeconfig) : undefined;
   summary.data = await dataStatus(coverage, listed, dataTimeMs());
   run.outcome.warnings.push(...summary.data.items.flatMap(({ problem }) => problem ?? []));
+  const setting = (run.plan?.config ?? clusterState.settings)?.backup;
+  const gaps = store && gapsIn(summary.data, { setting, deployed: listed?.items ?? [] });
+  if (gaps) summary.data.gaps = gaps;
+  if (gaps?.missing.length) run.outcome.warnings.push(missingText(gaps.missing, setting, ["backup"], settingsPlace()));
 }
 
 async function reportCertificates({ run, summary }: DeployedCluster): Promise<void> {

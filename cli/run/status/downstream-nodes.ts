@@ -1,4 +1,6 @@
 /** The part of `status` that looks into downstream clusters. It reads all of them at the same time. */
+
+import { settingsPlace } from "../../../config/command-name.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
 import { type Coverage, coverageAt } from "../../../operations/backup/data/coverage.ts";
@@ -19,6 +21,7 @@ import { stateOf } from "../../../operations/health/node-states.ts";
 import { type Observation, observe } from "../../../operations/observed/observation.ts";
 import { backupStatus } from "../../backup/backup-status.ts";
 import { dataStatus, dataTimeMs, listedItems } from "../../backup/data-status.ts";
+import { gapsIn, missingText } from "../../backup/uncovered.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { downstreamBackups } from "../../cluster-state/downstream-command.ts";
 import { findDownstream, fullName } from "../../project/downstream-names.ts";
@@ -30,7 +33,7 @@ type Inside = Pick<Entry, "nodes" | "etcd" | "problems">;
 
 /** @param store of the management cluster */
 export async function addDownstreamNodes(
-  { stack, fleet, outcome: { warnings } }: StackRun,
+  { stack, fleet, plan, outcome: { warnings } }: StackRun,
   summary: ClusterSummary,
   clusterState: ClusterState | undefined,
   store: Store | undefined,
@@ -49,6 +52,7 @@ export async function addDownstreamNodes(
         ).catch(() => undefined),
       ])
     : [];
+  const place = settingsPlace();
   const read = async (entry: Entry): Promise<string[]> => {
     const { name, machines } = entry;
     const backups = clusterState && downstreamBackups(clusterState, store, name);
@@ -57,15 +61,23 @@ export async function addDownstreamNodes(
     const [inside, backup, data] = await Promise.all([
       machines?.total ? observe(() => readInside(management, name)) : undefined,
       backups?.store && backupStatus(backups.store),
-      hasData ? dataStatus(machines?.total ? readData(management, name) : undefined, listed, dataTimeMs()) : undefined,
+      hasData || listed
+        ? dataStatus(machines?.total ? readData(management, name) : undefined, listed, dataTimeMs())
+        : undefined,
     ]);
-    if (data) entry.data = data;
+    const setting = (plan?.config ?? clusterState?.settings)?.downstream?.clusters[name]?.backup;
+    // A user can lack a route to a cluster, so only one that is named or has backups must answer.
+    const seen = data && (hasData ? data : { items: data.items });
+    const gaps = seen && listed && gapsIn(seen, { setting, deployed: listed.items });
+    if (seen && (hasData || gaps?.missing.length)) entry.data = { ...seen, ...(gaps && { gaps }) };
     addInside(entry, inside, named.includes(name));
     // Without a schedule, no snapshot is overdue.
     if (backup) entry.backup = backups?.hasJob ? backup : { ...backup, problem: undefined };
     entry.paused = pauseOf(objects?.get(name));
     if (entry.paused) entry.problems = [...(entry.problems ?? []), "Cluster API is paused"];
-    return warningsOf(stack, entry);
+    const keys = ["downstream", "clusters", name, "backup"];
+    const missing = gaps?.missing.length ? [missingText(gaps.missing, setting, keys, place)] : [];
+    return [...warningsOf(stack, entry), ...missing.map((text) => `downstream cluster ${name}: ${text}`)];
   };
   const readings = summary.downstream.map((entry) =>
     aboutStack({ name: fullName({ stack, cluster: entry.name }), hasArguments: false }, () => read(entry)),

@@ -2,6 +2,7 @@
 import { waitUntil } from "../../../machines/wait.ts";
 import { causeLine } from "../../../operations/observed/platform/causes.ts";
 import { sharedStack } from "../../../stacks/names.ts";
+import type { DataGaps } from "../../backup/data-status.ts";
 import type { FleetRequest } from "../../command-line/arguments.ts";
 import { plainDisplay } from "../../progress/display.ts";
 import type { Terminal } from "../../progress/terminal.ts";
@@ -27,25 +28,38 @@ export async function waitForHealth(
     return problems;
   }, timeoutSeconds);
   if (problems.length > 0) log(`error: not healthy within ${timeoutSeconds}s: ${problems.join("; ")}`);
-  return outcome && { ...outcome, ok: problems.length === 0, seconds: (performance.now() - startedMs) / 1000 };
+  const ok = problems.length === 0 && !(isStrict && lacksBackups(outcome));
+  return outcome && { ...outcome, ok, seconds: (performance.now() - startedMs) / 1000 };
 }
 
-/** Reads the status once. It is only `ok` if the add-ons are healthy too. */
+/** Reads the status once. It is only `ok` if the add-ons are healthy too, and the data is covered. */
 export async function strictStatus(request: FleetRequest, { options }: Terminal): Promise<FleetOutcome | undefined> {
   const outcome = await runFleet(request, options);
-  return outcome && { ...outcome, ok: healthProblems(outcome.stacks, request.stacks.length > 0, true).length === 0 };
+  const isHealthy = healthProblems(outcome?.stacks ?? [], request.stacks.length > 0, true).length === 0;
+  return outcome && { ...outcome, ok: isHealthy && !lacksBackups(outcome) };
+}
+
+/** Waiting cannot change this, and a warning has the lines that do. */
+function lacksBackups(outcome: FleetOutcome | undefined): boolean {
+  return (outcome?.stacks ?? []).flatMap(gapsOf).some(({ missing }) => missing.length > 0);
+}
+
+function gapsOf({ summary }: StackOutcome): DataGaps[] {
+  return summary?.kind === "cluster" ? [summary, ...summary.downstream].flatMap(({ data }) => data?.gaps ?? []) : [];
 }
 
 /**
  * @param areNamed whether the user has named the stacks. Otherwise, only the deployed clusters count
- * @param isStrict whether add-ons, conditions of nodes and health checks count
+ * @param isStrict whether add-ons, conditions of nodes, health checks and failing backups count
  */
 export function healthProblems(stacks: readonly StackOutcome[], areNamed: boolean, isStrict = false): string[] {
-  const problems = stacks.flatMap(({ stack, result, health, summary }) => {
+  const problems = stacks.flatMap((outcome) => {
+    const { stack, result, health, summary } = outcome;
     if (result === "absent") return areNamed ? `${stack} is not deployed` : [];
     if (result !== "shown") return `${stack} cannot be read`;
     const causes = isStrict && summary?.kind === "cluster" ? causesOf(summary).map(causeLine) : [];
-    return [...(health?.problems ?? []), ...causes].map((problem) => `${stack}: ${problem}`);
+    const backups = isStrict ? gapsOf(outcome).flatMap(({ failing }) => failing) : [];
+    return [...(health?.problems ?? []), ...causes, ...backups].map((problem) => `${stack}: ${problem}`);
   });
   const hasCluster = stacks.some(({ stack, result }) => stack !== sharedStack && result !== "absent");
   return areNamed || hasCluster ? problems : [...problems, "no cluster is deployed"];

@@ -20,6 +20,8 @@ export interface Coverage {
   lastBackup: Observation<string | undefined>;
   /** Database that a volume belongs to. @default none */
   partOf?: string;
+  /** True for a volume that is empty, is not provisioned yet, or ends with its pod. @default false */
+  hasNoData?: true;
   /** Why the next backup is in doubt. @default no failure is known */
   problem?: string;
 }
@@ -99,7 +101,13 @@ function ofVolume(claim: NamespacedObject, sources: Observation<Source[]>): Cove
   const failed = statuses.find(({ latestMoverStatus }) => latestMoverStatus?.result === "Failed")?.latestMoverStatus;
   const [, cause] = moverFailures.find(([pattern]) => pattern.test(failed?.logs ?? "")) ?? [];
   const problem = failed && { problem: `its last backup has failed${cause ? `, because ${cause}` : ""}` };
-  return { kind: "volume", namespace, name, lastBackup: newestFor(claim, times), ...problem };
+  const isEmpty = statuses.length > 0 && saved.length === 0;
+  const noData = (isEmpty || isTransient(claim)) && { hasNoData: true as const };
+  return { kind: "volume", namespace, name, lastBackup: newestFor(claim, times), ...noData, ...problem };
+}
+
+function isTransient({ metadata, status }: NamespacedObject & { status?: { phase?: string } }): boolean {
+  return status?.phase === "Pending" || (metadata.ownerReferences ?? []).some(({ kind }) => kind === "Pod");
 }
 
 /** Backups by a plugin do not appear in the status of the database. */

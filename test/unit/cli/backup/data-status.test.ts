@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type DataStatus, dataStatus, itemText, type ListedItems } from "../../../../cli/backup/data-status.ts";
+import { gapsIn, missingText } from "../../../../cli/backup/uncovered.ts";
 import { readCoverage } from "../../../../operations/backup/data/coverage.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 
@@ -137,5 +138,63 @@ describe("the status of a cluster's data", () => {
       [texts(down), down.problem],
       [stored, "cannot list the PVCs and databases: Kubernetes does not answer"],
     );
+  });
+});
+
+describe("the data that no backup covers", () => {
+  const volume = (name: string) => ({ kind: "volume" as const, namespace: "a", name });
+  const ages = { current: [2], old: [72], first: [], empty: [] };
+  const listed: ListedItems = {
+    stack: "luna",
+    maxAgeHours: 49,
+    items: Object.keys(ages).map(volume),
+    pointsOf: async ({ name }) => ages[name].map((hours) => ({ folder: "", id: "", time: hoursAgo(hours) })),
+  };
+  const scratch = named("scratch");
+  const kubectl = clusterWith({
+    persistentvolumeclaims: [
+      ...[...Object.keys(ages), "plain", "own", "cache-0"].map((name) => named(name)),
+      { ...named("unbound"), status: { phase: "Pending" } },
+      { metadata: { ...scratch.metadata, ownerReferences: [{ apiVersion: "v1", kind: "Pod", name: "job" }] } },
+      owned("db-1", "postgresql.cnpg.io/v1"),
+    ],
+    replicationsources: [source("own", 3), source("empty", 1, { logs: "== Directory is empty skipping backup ===" })],
+    clusters: [named("db")],
+    backups: [],
+  });
+  const gapsWith = async (setting, coverage = readCoverage(kubectl)) =>
+    gapsIn(await dataStatus(coverage, listed, nowMs), { setting, deployed: listed.items });
+
+  it("has each PVC with data and each database that is neither backed up nor excluded", async () => {
+    assert.deepEqual((await gapsWith(undefined))?.missing, ["volume a/cache-0", "database a/db", "volume a/plain"]);
+    assert.deepEqual((await gapsWith({ exclude: ["a/cache-*", "a/db", "a/pla", "b/*"] }))?.missing, ["volume a/plain"]);
+    assert.equal(await gapsWith(false), undefined);
+  });
+
+  it("has listed items without a current backup, even if a pattern matches them", async () => {
+    const { failing = [] } = (await gapsWith({ exclude: ["a/*"] })) ?? {};
+    assert.deepEqual(
+      failing.map((text) => text.split(";")[0]),
+      ["volume a/first has no backup yet", "the last backup of volume a/old is 3 days old"],
+    );
+  });
+
+  it("does not take a failed request for a cluster without data", async () => {
+    const gaps = await gapsWith(undefined, Promise.reject(new Error("timeout")));
+    assert.equal(gaps?.failing[0], "cannot list the PVCs and databases: timeout");
+  });
+
+  it("has lines to paste that keep the existing entries", () => {
+    const setting = { volumes: ["a/current"], exclude: ["b/*"] };
+    assert.deepEqual(missingText(["database a/db", "volume a/plain"], setting, ["backup"], "the stack file").split("\n"), [
+      "no backup covers database a/db, volume a/plain",
+      "to back up the data, set this in the stack file, and run `up`:",
+      "  backup:",
+      "    volumes: [a/current, a/plain]",
+      "    databases: [a/db]",
+      "for data that you can afford to lose, set instead:",
+      "  backup:",
+      "    exclude: [b/*, a/plain, a/db]",
+    ]);
   });
 });

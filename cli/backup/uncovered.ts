@@ -1,0 +1,61 @@
+/** Finds the PVCs and databases that a cluster with a bucket would lose, for `status --strict`. */
+import type { ClusterConfig } from "../../config/index.ts";
+import { itemId } from "../../operations/backup/data/record.ts";
+import type { BackupItem } from "../../operations/backup/data/types.ts";
+import type { DataGaps, DataStatus, ItemStatus } from "./data-status.ts";
+
+export interface CoveredCluster {
+  /** Its setting `backup`, as the user has written it. */
+  setting: ClusterConfig["backup"];
+  /** Items of the last `up`. */
+  deployed: readonly BackupItem[];
+}
+
+const placeOf = ({ namespace, name }: Pick<BackupItem, "namespace" | "name">): string => `${namespace}/${name}`;
+
+/** Returns undefined if the user has turned off the cluster's backups. */
+export function gapsIn({ items, problem }: DataStatus, { setting, deployed }: CoveredCluster): DataGaps | undefined {
+  if (setting === false) return undefined;
+  const isListed = (item: ItemStatus): boolean => deployed.some((each) => itemId(each) === itemId(item));
+  const isExcluded = (place: string): boolean =>
+    (setting?.exclude ?? []).some((each) =>
+      each.endsWith("*") ? place.startsWith(each.slice(0, -1)) : place === each,
+    );
+  const needed = items.filter(
+    (item) => !item.partOf && !item.hasNoData && (isListed(item) || !isExcluded(placeOf(item))),
+  );
+  return {
+    missing: needed.filter((item) => item.backup === "none" && !item.problem).map(itemId),
+    failing: [...(problem ? [problem] : []), ...needed.flatMap((item) => item.problem ?? [])],
+  };
+}
+
+/**
+ * Returns the warning for items without backups, with the lines for either answer.
+ * @param keys path of the setting `backup`, below `orrery:cluster`
+ * @param place where the user changes it
+ */
+export function missingText(
+  missing: string[],
+  setting: CoveredCluster["setting"],
+  keys: string[],
+  place: string,
+): string {
+  const { volumes = [], databases = [], exclude = [] } = setting || {};
+  const placesOf = (kind: string): string[] =>
+    missing.flatMap((id) => (id.startsWith(`${kind} `) ? id.slice(kind.length + 1) : []));
+  const entry = (key: string, before: string[], added: string[]): string[] =>
+    added.length > 0 ? [`${key}: [${[...new Set([...before, ...added])].join(", ")}]`] : [];
+  const lines = (entries: string[]): string[] => [
+    ...keys.map((key, depth) => `${"  ".repeat(depth + 1)}${key}:`),
+    ...entries.map((text) => "  ".repeat(keys.length + 1) + text),
+  ];
+  const [newVolumes, newDatabases] = [placesOf("volume"), placesOf("database")];
+  return [
+    `no backup covers ${missing.join(", ")}`,
+    `to back up the data, set this in ${place}, and run \`up\`:`,
+    ...lines([...entry("volumes", volumes, newVolumes), ...entry("databases", databases, newDatabases)]),
+    "for data that you can afford to lose, set instead:",
+    ...lines(entry("exclude", exclude, [...newVolumes, ...newDatabases])),
+  ].join("\n");
+}
