@@ -1,5 +1,6 @@
 /** The list of all guards, with the meaning of their verdicts. A guard allows or refuses a change. */
 import { channel } from "node:diagnostics_channel";
+import { types } from "./resource-types.ts";
 import { errorOf, type ReportedVerdict, refusedIf, stopsRun, type Verdict } from "./verdict.ts";
 
 /** The meaning of a guard's verdicts before a push. Argo CD and Flux apply a commit without asking any guard. */
@@ -27,15 +28,34 @@ export interface GuardEntry extends Policy {
    * @default the guard belongs to a command without a preview
    */
   preview?: "warns" | "fails" | "ends";
-  /** Whether a guard of the plan lets a destroy and an update with `--target` pass. @default false */
-  onlyWholeUpdates?: true;
+  /**
+   * Lets a destroy and an update with `--target` pass a guard of the plan. The update is refused at these steps instead.
+   * @default the guard stops every run
+   */
+  affects?: AffectedSteps;
 }
+
+export type Operation = "create" | "update" | "delete";
+
+export interface AffectedSteps {
+  /** Types of the components that have the resources. */
+  components: readonly string[];
+  /** @default all */
+  operations?: readonly Operation[];
+}
+
+const nodes = [types.talosCluster];
+const addons = [types.platformAddons, types.downstreamClusters];
+export const everything = [types.talosImage, types.network, ...nodes, ...addons];
 
 const warns = (policy: Policy, refuses: string): GuardEntry => ({ ...policy, refuses, preview: "warns" });
 const fails = (policy: Policy, refuses: string): GuardEntry => ({ ...policy, refuses, preview: "fails" });
 const ends = (policy: Policy, refuses: string): GuardEntry => ({ ...policy, refuses, preview: "ends" });
 const withoutPreview = (policy: Policy, refuses: string): GuardEntry => ({ ...policy, refuses });
-const inWholeUpdates = (entry: GuardEntry): GuardEntry => ({ ...entry, onlyWholeUpdates: true });
+const affecting = (components: string[], entry: GuardEntry, operations?: Operation[]): GuardEntry => ({
+  ...entry,
+  affects: { components, operations },
+});
 
 /** The names are part of the JSON output. */
 export const guardGroups = {
@@ -61,56 +81,104 @@ export const guardGroups = {
     "former-endpoints": ends(strict, "removing an endpoint whose resources cannot be deleted"),
     "misread-vms": ends(strict, "a state in which a refresh mistook another endpoint's VM for a node"),
     "reused-vms": ends(strict, "a state with a VM ID that another guest has taken"),
-    "lost-vms": inWholeUpdates(ends(strict, "recreating a node's VM that was restored, or whose ID is taken")),
-    "canary-pause": inWholeUpdates(ends(strict, "a choice of canary nodes at which the upgrade cannot pause safely")),
-    state: ends(strict, "a state that does not match the running cluster"),
-    conditions: inWholeUpdates(ends(atStep, "a change that a [condition](#cluster-conditions) forbids")),
-    "unfinished-keys": inWholeUpdates(ends(strict, "running `up` while `recover --new-keys` is deleting the cluster")),
-    "open-decisions": inWholeUpdates(
-      warns(strict, "a risk that the stack file neither [fixes nor accepts](#open-decisions)"),
+    "lost-vms": affecting(nodes, ends(strict, "recreating a node's VM that was restored, or whose ID is taken"), [
+      "create",
+    ]),
+    "canary-pause": affecting(
+      everything,
+      ends(strict, "a choice of canary nodes at which the upgrade cannot pause safely"),
     ),
-    rehearsal: inWholeUpdates(fails(strict, "add-ons that would affect production during a rehearsal")),
-    canaries: inWholeUpdates(fails(strict, "rolling a control plane node back to an earlier minor version")),
-    hosts: inWholeUpdates(fails(strict, "a new VM on a host that is not available")),
-    "removed-vms": inWholeUpdates(fails(strict, "deleting a VM on a host that is down, or one that may not be ours")),
-    "unfit-hosts": inWholeUpdates(fails(strict, "a new VM or `ha` that Proxmox VE would reject")),
-    "unpaused-upgrade": inWholeUpdates(fails(strict, "an upgrade that could not pause at its canaries")),
-    "offline-nodes": inWholeUpdates(
+    state: ends(strict, "a state that does not match the running cluster"),
+    conditions: affecting(nodes, ends(atStep, "a change that a [condition](#cluster-conditions) forbids")),
+    "unfinished-keys": affecting(
+      everything,
+      ends(strict, "running `up` while `recover --new-keys` is deleting the cluster"),
+    ),
+    "open-decisions": affecting(
+      addons,
+      warns(strict, "a risk that the stack file neither [fixes nor accepts](#open-decisions)"),
+      ["create"],
+    ),
+    rehearsal: affecting(addons, fails(strict, "add-ons that would affect production during a rehearsal"), [
+      "create",
+      "update",
+    ]),
+    canaries: affecting(nodes, fails(strict, "rolling a control plane node back to an earlier minor version")),
+    hosts: affecting(nodes, fails(strict, "a new VM on a host that is not available"), ["create"]),
+    "removed-vms": affecting(
+      nodes,
+      fails(strict, "deleting a VM on a host that is down, or one that may not be ours"),
+      ["delete"],
+    ),
+    "unfit-hosts": affecting(nodes, fails(strict, "a new VM or `ha` that Proxmox VE would reject"), [
+      "create",
+      "update",
+    ]),
+    "unpaused-upgrade": affecting(
+      [...nodes, ...addons],
+      fails(strict, "an upgrade that could not pause at its canaries"),
+    ),
+    "offline-nodes": affecting(
+      nodes,
       warns(atStep, "an upgrade that needs an offline node, or bringing back a node that cannot rejoin"),
     ),
     "secure-boot": fails(strict, "an unsigned image on a machine with Secure Boot"),
-    "router-lines": inWholeUpdates(fails(atStep, "overwriting a VLAN or another line of a router's administrator")),
+    "router-lines": affecting(
+      [types.network],
+      fails(atStep, "overwriting a VLAN or another line of a router's administrator"),
+    ),
     "router-script": fails(strict, "removing a router's configuration with a script that also deletes other lines"),
-    owners: inWholeUpdates(fails(atStep, "taking over another tool's software")),
+    owners: affecting(addons, fails(atStep, "taking over another tool's software"), ["create", "update"]),
     "joining-control-planes": fails(
       strict,
       "a new control plane node that would install another network plugin, kube-proxy or CoreDNS",
     ),
-    "chart-versions": inWholeUpdates(fails(strict, "a chart version outside its upgrade path or limits")),
+    "chart-versions": affecting(addons, fails(strict, "a chart version outside its upgrade path or limits"), [
+      "create",
+      "update",
+    ]),
     hazards: fails(strict, "a change that would break running pods or downstream control plane nodes"),
-    "used-objects": inWholeUpdates(
+    "used-objects": affecting(
+      addons,
       fails(strict, "removing an address, a gateway, a class, an issuer or a controller that your objects use"),
     ),
-    storage: inWholeUpdates(
+    storage: affecting(
+      [...nodes, ...addons],
       fails(strict, "a set of nodes that cannot hold all Longhorn or Ceph replicas, or cannot use a volume"),
     ),
-    disks: inWholeUpdates(
+    disks: affecting(
+      nodes,
       fails(strict, "deleting a disk that Talos or Ceph may be using, or that was attached manually"),
+      ["delete"],
     ),
-    "install-disks": inWholeUpdates(warns(atStep, "installing to a disk that is not empty, or on the wrong machine")),
-    "user-volumes": inWholeUpdates(fails(strict, "a new storage add-on on a user volume that has failed")),
+    "install-disks": affecting(
+      nodes,
+      warns(atStep, "installing to a disk that is not empty, or on the wrong machine"),
+      ["create"],
+    ),
+    "user-volumes": affecting(addons, fails(strict, "a new storage add-on on a user volume that has failed"), [
+      "create",
+    ]),
     "running-nodes": ends(strict, "deploying while the cluster has VMs that are missing from the state"),
     charts: ends(strict, "a chart that is not available"),
-    "chart-changes": inWholeUpdates(
+    "chart-changes": affecting(
+      addons,
       fails(atStep, "a chart that does not render, that Kubernetes rejects, or that deletes data"),
+      ["create", "update"],
     ),
-    "retired-key": inWholeUpdates(fails(strict, "a backup key that was retired")),
+    "retired-key": affecting([...nodes, ...addons], fails(strict, "a backup key that was retired"), [
+      "create",
+      "update",
+    ]),
     "removed-storage": ends(strict, "removing a storage add-on whose volumes are in use"),
     "foreign-vms": ends(strict, "an empty `shared` state while clusters still have VMs"),
     "used-hosts": ends(strict, "removing an endpoint whose hosts have VMs"),
     "used-resources": fails(strict, "removing a network or boot image that guests use"),
     "foreign-controller": fails(strict, "taking over an administrator's EVPN controller"),
-    extensions: inWholeUpdates(fails(strict, "a newly introduced error in a release's extensions")),
+    extensions: affecting([types.talosImage], fails(strict, "a newly introduced error in a release's extensions"), [
+      "create",
+      "update",
+    ]),
   },
   /** They are resource hooks, and decide on one step of the engine. */
   steps: {

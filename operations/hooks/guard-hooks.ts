@@ -6,6 +6,7 @@ import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { messageOf } from "../../model/message.ts";
 import { enforce, refusedIf, unknown, type Verdict } from "../../model/verdict.ts";
 import { hookLog, resourceHook, valueForHook } from "./hooks.ts";
+import { passedRefusals } from "./passed-refusals.ts";
 
 /** The creation, update or deletion of a resource. */
 export interface Step
@@ -54,7 +55,9 @@ export function verdictLog(): (verdict: Verdict) => void {
 export function guardHook(guardName: GuardName, name: string, guard: Guard, mode?: GuardMode): pulumi.ResourceHook {
   const isEnforced = !pulumi.runtime.isDryRun() || guards[guardName].preview === "ends";
   const report = verdictLog();
+  const passed = passedRefusals();
   const obey = async (step: Step): Promise<void> => {
+    if (Object.keys(step.newInputs ?? {}).length === 0) passed.beforeDeletion(step.urn);
     const verdict = decided(guardName, await verdictOf(guard, step));
     if (isEnforced) enforce(verdict);
     report(verdict);

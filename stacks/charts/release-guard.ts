@@ -8,13 +8,14 @@ import type { Deployed } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { messageOf } from "../../model/message.ts";
 import { types } from "../../model/resource-types.ts";
-import { isPartOf, nameOf } from "../../model/urn.ts";
+import { isPartOf } from "../../model/urn.ts";
 import { allowed, type ReportedVerdict, refused, stopsRun, type Verdict } from "../../model/verdict.ts";
 import { mapConcurrently } from "../../model/worker-pool.ts";
 import { readApis, readAppliedSource, requireAnswer } from "../../operations/charts/cluster-apis.ts";
 import { keepClaims } from "../../operations/charts/kept-claims.ts";
 import { maskOf } from "../../operations/charts/secrecy.ts";
 import { downstreamKubeconfig, NoCredentialsError } from "../../operations/downstream/running-cluster.ts";
+import type { Narrow } from "../../operations/guards/plan-verdicts.ts";
 import { reportChartChanges } from "../../operations/hooks/chart-report.ts";
 import { hookLog, sendReport } from "../../operations/hooks/hooks.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
@@ -45,9 +46,6 @@ const timeoutSeconds = 30;
 /** Maximum number of releases that are checked in parallel. Each check keeps its manifests in memory. */
 const mostAtOnce = 4;
 
-/** Name suffixes of the Pulumi resources that contain the version or the values of a chart. */
-const chartResources = ["", "-application", "-helmrelease", "-ocirepository", "-clusterprofile", "-configmap"];
-
 interface CheckOptions {
   /** @default each release is fully checked */
   memory?: CheckMemory;
@@ -55,6 +53,8 @@ interface CheckOptions {
   hasUnknownSteps?: boolean;
   /** Whether the function `compose` can still add such resources. @default false */
   awaitsCompose?: boolean;
+  /** @default a refusal is about all add-ons */
+  narrow?: Narrow;
 }
 
 export class ReleaseGuard {
@@ -65,7 +65,7 @@ export class ReleaseGuard {
   private checked: CheckedRelease[] = [];
 
   /** Set if the verdict depends on whether `compose` adds resources, which can resolve an objection of the cluster. */
-  postponed?: (hasOwnResources: boolean) => Promise<Verdict>;
+  postponed?: (hasOwnResources: boolean, narrow?: Narrow) => Promise<Verdict>;
 
   /** @param folder of the project */
   constructor(stack: string, plan: ChartsPlan, deployed: Deployed, folder: string) {
@@ -85,7 +85,7 @@ export class ReleaseGuard {
 
   /** Reports the changes. It changes nothing in a cluster. */
   async check(forced?: ForcedReleases, options: CheckOptions = {}): Promise<Verdict> {
-    const { memory, hasUnknownSteps = false, awaitsCompose = false } = options;
+    const { memory, hasUnknownSteps = false, awaitsCompose = false, narrow } = options;
     // A site's unit tests must download neither charts nor Helm.
     if (isMocked()) return allowed;
     const { secrets } = this.context;
@@ -96,12 +96,12 @@ export class ReleaseGuard {
     const checked = await checkAll(releases, this.context, memory);
     if (!pulumi.runtime.isDryRun()) memory?.clear();
     if (hasUnknownSteps || !awaitsCompose || !checked.some(({ objections }) => objections?.length))
-      return this.decide(checked, hasUnknownSteps);
-    this.postponed = (hasOwnResources) => this.decide(checked, hasOwnResources);
+      return this.decide(checked, hasUnknownSteps, narrow);
+    this.postponed = (hasOwnResources, later) => this.decide(checked, hasOwnResources, later);
     return allowed;
   }
 
-  private async decide(checked: CheckedRelease[], hasUnknownSteps: boolean): Promise<Verdict> {
+  private async decide(checked: CheckedRelease[], hasUnknownSteps: boolean, narrow?: Narrow): Promise<Verdict> {
     this.checked = settled(checked, () => runChanges(this.plan, this.deployed, this.context.secrets, hasUnknownSteps));
     for (const each of this.checked) each.findings.push(...(await this.findingsWithoutAnswer(each)));
     const changes = this.checked.flatMap((each) => each.changes ?? []);
@@ -116,6 +116,9 @@ export class ReleaseGuard {
       if (source !== "release")
         sendReport({ kind: "unchecked-release", release: { name, namespace, application, cluster } });
     }
+    const stopped = this.checked.filter(({ findings }) => findings.some(stopsRun)).map(({ release }) => release);
+    if (stopped.every(({ cluster }) => !cluster))
+      narrow?.(stopped.map(({ name }) => `${this.plan.facts.name}-${name}`));
     return verdictOf(this.checked.flatMap(({ findings }) => findings));
   }
 
@@ -142,27 +145,12 @@ export class ReleaseGuard {
         const cluster = await this.reach(name);
         if (cluster) await keepClaims(cluster.kubeconfig, releases);
       });
-      if (done.isKnown) return name === undefined ? this.refuseTargets(group) : undefined;
+      if (done.isKnown) return;
       if (name === undefined) this.checkBeforeUpdate(releases);
       else if (group.some(({ changes }) => changes))
         warn(`the claims of ${releases.map(keyOf).join(", ")} are not protected during the upgrade: ${done.reason}`);
     });
     await Promise.all(attempts);
-  }
-
-  /** An update with `--target` may change other resources, but not those that deploy a refused chart. */
-  private refuseTargets(checked: readonly CheckedRelease[]): void {
-    const stopped = checked.filter(({ findings }) => findings.some(stopsRun));
-    const verdict = verdictOf(stopped.flatMap(({ findings }) => findings));
-    if (!stopsRun(verdict)) return;
-    const cluster = this.plan.facts.name;
-    const names = stopped.flatMap(({ release }) => chartResources.map((end) => `${cluster}-${release.name}${end}`));
-    checkLater(cluster, {
-      name: "chart-changes",
-      event: "beforeUpdate",
-      appliesTo: (urn) => names.includes(nameOf(urn)),
-      problemOf: async () => verdict.text,
-    });
   }
 
   /**

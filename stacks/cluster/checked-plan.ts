@@ -12,6 +12,7 @@ import { historyIn } from "../../operations/backup/retired-keys.ts";
 import { enforceOnPlan } from "../../operations/guards/plan-verdicts.ts";
 import { rejectUnlessDestroyed, warnOfEarlyEnd } from "../../operations/guards/rejection.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
+import { passedRefusals } from "../../operations/hooks/passed-refusals.ts";
 import { watchRefusals } from "../../operations/hooks/strict-preview.ts";
 import { withRunningVersions } from "../../operations/observed/running-release.ts";
 import { earlierVersionsOfStaging } from "../charts/earlier-versions.compat.ts";
@@ -188,8 +189,11 @@ async function targetOf(
   const own = files.clusters[stack];
   const staged = own && (await holdRelease(own, available, deployed, readCluster));
   const pause = await pauseAtCanaries(stack, files, available, deployed, staged);
-  const refuse = async (name: string, problems: Problem[]): Promise<Target> => {
-    await rejectUnlessDestroyed(`${stack}-${name}`, new ConfigError(problems).message);
+  const refuse = async (name: "canaries" | "versions", problems: Problem[]): Promise<Target> => {
+    const { message } = new ConfigError(problems);
+    await rejectUnlessDestroyed(`${stack}-${name}`, message);
+    // No other guard runs for a destroy, so an update with `--target` must change nothing.
+    passedRefusals().add([{ ...refused(message), guard: name === "canaries" ? "canary-pause" : name }]);
     return { kind: "destroy", pause };
   };
   if (pause.problems.length > 0) return refuse("canaries", pause.problems);

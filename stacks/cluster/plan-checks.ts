@@ -10,9 +10,10 @@ import { onlineNodes } from "../../model/offline.ts";
 import { allowed, refused, refusedIf, type Verdict } from "../../model/verdict.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
 import { liveFacts } from "../../operations/guards/live-facts.ts";
-import { PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
+import { type Narrow, PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
 import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog, reportFix } from "../../operations/hooks/hooks.ts";
+import { passedRefusals } from "../../operations/hooks/passed-refusals.ts";
 import { unprovenProblem } from "../../operations/observed/owned-vms.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import type { ForcedReleases } from "../charts/changed-releases.ts";
@@ -75,7 +76,7 @@ interface CheckContext {
   warn: WarningLog;
 }
 
-type PlanGuard = (context: CheckContext, releases: ReleaseGuard) => Verdict | Promise<Verdict>;
+type PlanGuard = (context: CheckContext, releases: ReleaseGuard, narrow: Narrow) => Verdict | Promise<Verdict>;
 
 const planGuards = {
   state: ({ plan, deployed, guests }) => stateVerdict(plan, deployed, guests),
@@ -99,11 +100,11 @@ const planGuards = {
   "chart-versions": async ({ stack, plan, deployed, warn }) =>
     refusedIf(await chartStepRefusal(stack, plan, deployed, warn)),
   hazards: checkHazards,
-  "used-objects": async ({ plan, deployed, isPreview, warn, run: { recovery } }) =>
+  "used-objects": async ({ plan, deployed, isPreview, warn, run: { recovery } }, _, narrow) =>
     // Before etcd is restored, no add-on changes.
     recovery?.awaitsEtcd
       ? allowed
-      : checkUsedObjects(plan, deployed, { isPreview, warn, isRecovery: recovery !== undefined }),
+      : checkUsedObjects(plan, deployed, { isPreview, warn, narrow, isRecovery: recovery !== undefined }),
   storage: checkStorage,
   disks: async (context) => refusedIf(await diskProblem(context)),
   // A preview reports the disk, or this refusal, with the step of each node.
@@ -112,8 +113,9 @@ const planGuards = {
   "user-volumes": ({ plan, deployed }) => volumeVerdict(plan, deployed),
   "running-nodes": findUnfinishedVms,
   charts: ({ plan, run, deployed }) => provideCharts(plan, run.folder, storedCharts(deployed)),
-  "chart-changes": ({ releases, run }, guard) =>
+  "chart-changes": ({ releases, run }, guard, narrow) =>
     guard.check(releases, {
+      narrow,
       memory: run.chartChecks,
       hasUnknownSteps: Boolean(run.isRefreshed || run.recovery || run.own),
       awaitsCompose: run.compose !== undefined,
@@ -144,7 +146,7 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
   for (const name of guardsOf[kind]) {
     // The last guards start VMs, and download and render charts. A refused update must do none of this.
     if (name === "running-nodes" || name === "chart-changes") await verdicts.enforce();
-    await verdicts.ask(name, () => planGuards[name](context, releases));
+    await verdicts.ask(name, (narrow) => planGuards[name](context, releases, narrow));
     // After a refusal of these two, the others would ask the wrong cluster, or one that is stopped.
     if (name === "state" || name === "conditions")
       await verdicts.enforce(Boolean(context.run.conditions.destroyProblem));
@@ -164,8 +166,10 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
   if (kind === "up") for (const text of pendingFixes(context.plan, context.deployed)) reportFix(text);
   warnOfDroppedVms(context);
   const { postponed } = releases;
+  if (postponed) passedRefusals().watch();
   return (
-    postponed && ((hasOwnResources) => verdicts.ask("chart-changes", () => postponed(hasOwnResources)).then(conclude))
+    postponed &&
+    ((hasOwnResources) => verdicts.ask("chart-changes", (narrow) => postponed(hasOwnResources, narrow)).then(conclude))
   );
 }
 

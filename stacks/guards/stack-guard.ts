@@ -7,6 +7,7 @@ import { DeletionGuard } from "../../operations/guards/deletion-guard.ts";
 import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { Preflight } from "../../operations/guards/preflight.ts";
 import { whenRegistered } from "../../operations/hooks/hooks.ts";
+import { passedRefusals } from "../../operations/hooks/passed-refusals.ts";
 import { recordOf } from "../cluster/record.ts";
 import type { OpenedStack } from "../open-stack.ts";
 import type { Outputs } from "../options.ts";
@@ -53,6 +54,9 @@ export async function guardStack(opened: OpenedStack, protection: Protection): P
   const urns = Object.keys(state);
   const deployed = new DeployedStack(urns, destroying);
   deployed.checkout = opened.checkout;
+  const passed = passedRefusals();
+  passed.isUpdate = () => deployed.isReplaced();
+  passed.isReplacing = emptiedNode !== undefined;
   if (protection.isRunning && !pulumi.runtime.isDryRun() && !destroying && !importing && !recovery?.awaitsEtcd) {
     const storedKubeconfig = protection.storedKubeconfig?.();
     deployed.preflight = new Preflight({ state, storedKubeconfig, isReplacing: emptiedNode !== undefined });

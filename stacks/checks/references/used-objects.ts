@@ -4,6 +4,7 @@
  */
 import type { Deployed } from "../../../model/facts.ts";
 import { allowed, refused, unknown, type Verdict } from "../../../model/verdict.ts";
+import type { Narrow } from "../../../operations/guards/plan-verdicts.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { type LiveReader, liveReader } from "../../../operations/references/read.ts";
@@ -23,11 +24,16 @@ interface UsedObjectsOptions {
   warn: (text: string) => void;
   /** Whether `recover` has started the run. @default false */
   isRecovery?: boolean;
+  /** @default a refusal is about all add-ons */
+  narrow?: Narrow;
   /** @default Git does not change */
   inGit?: InGit;
   /** @default asks the running clusters */
   read?: LiveReader;
 }
+
+/** `addons` are those whose change causes the finding. They are only known for the stack's own cluster. */
+type Traced = Finding & { addons?: string[] };
 
 type Plan = Pick<ClusterPlan, "addons" | "config" | "facts" | "downstream">;
 
@@ -53,6 +59,10 @@ export async function checkUsedObjects(plan: Plan, deployed: Deployed, options: 
   for (const text of texts("warning")) warn(text);
   const problem = texts("refusal", "unknown").join("\n");
   if (!problem) return allowed;
+  const addons = findings
+    .flat()
+    .flatMap((each: Traced) => (each.kind === "warning" ? [] : (each.addons ?? [undefined])));
+  if (!addons.includes(undefined)) options.narrow?.(addons.map((addon) => `${plan.facts.name}-${addon}`));
   return isPreview && texts("refusal").length === 0 ? unknown(problem) : refused(problem);
 }
 
@@ -60,7 +70,7 @@ async function findingsOf(
   change: PlatformChange,
   { allowDataLoss, isRecovery }: { allowDataLoss: readonly string[]; isRecovery: boolean },
   read: LiveReader,
-): Promise<Finding[]> {
+): Promise<Traced[]> {
   const pools = withdrawnPools(change);
   const withdrawals = [...withdrawalsOf(change), ...pools];
   if (withdrawals.length === 0) return [];
@@ -69,7 +79,8 @@ async function findingsOf(
     const users = live.isKnown ? { ...live, value: usersOf(withdrawal, change, live.value) } : live;
     // Not even a recovery deletes a pool with its data.
     const context = { cluster: change.cluster, allowDataLoss, isRecovery: isRecovery && !pools.includes(withdrawal) };
-    return judge(withdrawal, users, context);
+    const addons = change.cluster ? undefined : [withdrawal.addon, withdrawal.rule.enabledBy?.addon ?? []].flat();
+    return judge(withdrawal, users, context).map((finding) => ({ ...finding, addons }));
   });
 }
 

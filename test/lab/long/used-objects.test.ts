@@ -6,6 +6,7 @@ import { stringify } from "yaml";
 import { renderCommand } from "../../../cli/run/gitops/render-command.ts";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { homeCluster, homeShared, lan, ownRanges } from "../../support/home-site.ts";
+import { withPulumi } from "../support/automation.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
@@ -80,6 +81,33 @@ describe("edits that would break the user's objects", function () {
       assert.match(output, both);
     });
 
+    const targeted = async (...target: string[]) =>
+      (await withPulumi(site, "x", (stack, options) => stack.up({ ...options, target }))).join("\n");
+    const objects = () => JSON.stringify(site.world().parts.kubernetes.clusters);
+
+    it("are refused at their resources with --target, while other add-ons pass", async () => {
+      edit("public", 210);
+      site.edit("x", ({ addons }) => Object.assign(addons, { "cert-manager": { values: { replicaCount: 2 } } }));
+      assert.match(await targeted("**CiliumLoadBalancerIPPool**"), /was not updated: .*Service default\/broker/);
+      assert.doesNotMatch(objects(), /192\.168\.7\.210/);
+      const mark = site.mark();
+      assert.equal(await targeted("**Release::x-cert-manager"), "");
+      assert.equal(site.recordsSince(mark).filter(({ kind }) => kind.startsWith("helm.")).length, 1);
+    });
+
+    it("are refused with a --target that only deletes, also in its preview", async () => {
+      edit("internal", 220);
+      // The engine keeps whatever a resource that is not targeted depends on.
+      const targets = ["**::x-envoy-gateway-gateway-public", "**::deletion-guard"];
+      const refusal = /was not deleted: .*HTTPRoute default\/web/;
+      assert.match(
+        (await pulumiCli(site, ["preview", "--stack", "x", ...targets.map((each) => `--target=${each}`)])).output,
+        refusal,
+      );
+      assert.match(await targeted(...targets), refusal);
+      assert.match(objects(), /"Gateway\.[^"]*\/public"/);
+    });
+
     it("pass with the override, after which `status` only warns", async () => {
       edit("internal", 215, ["envoy-gateway/gateway/public"]);
       await site.succeed("up x --only");
@@ -89,6 +117,17 @@ describe("edits that would break the user's objects", function () {
         stacks[0].warnings.join("\n"),
         /no load balancer address: Service default\/broker.*no parent: HTTPRoute default\/web/s,
       );
+    });
+
+    it("do not stop a plain destroy", async () => {
+      await byHand(site, "x", ({ api }) => api.apply(route("internal")));
+      edit("other", 215);
+      assert.match(await refusalOf(site, "up x --only"), /HTTPRoute default\/web/);
+      assert.deepEqual(
+        await withPulumi(site, "x", (stack, options) => stack.destroy({ ...options, runProgram: true })),
+        [],
+      );
+      assert.deepEqual(site.world().parts.proxmox.vms, {});
     });
   });
 

@@ -1,0 +1,82 @@
+/**
+ * The refusals of a plan that a run has passed. The program cannot tell a destroy from an update with `--target`, and
+ * does not know the targets. So both continue, and the update is refused at each step that a refusal is about.
+ */
+import * as pulumi from "@pulumi/pulumi";
+import { everything, type GuardName, guards, type Operation } from "../../model/guards.ts";
+import { isOfFamily, types } from "../../model/resource-types.ts";
+import { chainOf, fullTypeOf, nameOf, resourceOf } from "../../model/urn.ts";
+import { errorOf, type Refused } from "../../model/verdict.ts";
+import { hookLog, resourceHook } from "./hooks.ts";
+
+export interface PassedRefusal extends Refused {
+  guard: GuardName;
+  /** Beginnings of the names of the resources in `PlatformAddons` that it is about. @default all of the guard's */
+  prefixes?: readonly string[] | undefined;
+}
+
+/** Returns whether a refusal is about a step. Providers are never affected, so that a lost endpoint can be replaced. */
+export function affects({ guard, prefixes }: PassedRefusal, operation: Operation, urn: string): boolean {
+  const { components = everything, operations = [operation] } = guards[guard].affects ?? {};
+  const parents = chainOf(urn).slice(0, -1);
+  if (isOfFamily(fullTypeOf(urn), "pulumi", "orrery") || !operations.includes(operation)) return false;
+  if (!prefixes) return parents.some((type) => components.includes(type));
+  return parents.includes(types.platformAddons) && prefixes.some((prefix) => nameOf(urn).startsWith(prefix));
+}
+
+class PassedRefusals {
+  /** Returns whether a deletion is known to belong to an update. */
+  isUpdate = (): boolean => false;
+  /** Whether the run empties a broken node, which can be the way out of a refusal. */
+  isReplacing = false;
+  private readonly refusals: PassedRefusal[] = [];
+  /** Types and names of the resources since {@link watch}. */
+  private readonly planned = new Set<string>();
+  private readonly isPreview = pulumi.runtime.isDryRun();
+  private warn?: (text: string) => void;
+
+  add(refusals: readonly PassedRefusal[]): void {
+    if (this.isReplacing) return;
+    this.refusals.push(...refusals);
+    this.watch();
+  }
+
+  /** Adds hooks to the resources from now on. Call it early if a refusal can follow their construction. */
+  watch(): void {
+    if (this.warn) return;
+    this.warn = hookLog("warn");
+    const hookOf = (operation: Operation): pulumi.ResourceHook =>
+      resourceHook(`refused-${operation}`, ({ urn }) => this.enforce(operation, urn), { onDryRun: true });
+    const [create, update] = [hookOf("create"), hookOf("update")];
+    pulumi.runtime.registerStackTransformation(({ type, name, props, opts }) => {
+      if (isOfFamily(type, "pulumi", "orrery")) return undefined;
+      this.planned.add(`${type} ${name}`);
+      const { beforeCreate = [], beforeUpdate = [], ...others } = opts.hooks ?? {};
+      const hooks = { ...others, beforeCreate: [create, ...beforeCreate], beforeUpdate: [update, ...beforeUpdate] };
+      return { props, opts: { ...opts, hooks } };
+    });
+  }
+
+  /** No hook can be added to a resource that leaves the plan, so its stored guards call this. */
+  beforeDeletion(urn: string): void {
+    if (this.isUpdate() && !this.planned.has(`${fullTypeOf(urn)} ${nameOf(urn)}`)) this.enforce("delete", urn);
+  }
+
+  private enforce(operation: Operation, urn: string): void {
+    const refusals = this.refusals.filter((refusal) => affects(refusal, operation, urn));
+    if (refusals.length === 0) return;
+    const text = `${resourceOf(urn)} was not ${operation}d: ${refusals.map(errorOf).join("\n")}`;
+    if (!this.isPreview || refusals.some(({ guard }) => guards[guard].preview !== "warns")) throw new Error(text);
+    this.warn?.(text);
+  }
+}
+
+const ofRuns = new WeakMap<object, PassedRefusals>();
+
+/** Returns those of the current run. Must be called by the program, because a hook has no run. */
+export function passedRefusals(): PassedRefusals {
+  const run = pulumi.runtime.getMonitor() ?? {};
+  const passed = ofRuns.get(run) ?? new PassedRefusals();
+  ofRuns.set(run, passed);
+  return passed;
+}
