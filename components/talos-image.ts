@@ -29,9 +29,10 @@ import { withoutPlan } from "./without-plan.ts";
 
 /**
  * Existing files are kept, because VMs have them in their drives: even if their host, source or checksum changes. Only
- * new files are verified. A replaced file is deleted first, because the new one has the same name.
+ * new files are verified. `ImageFiles` decides whether a file is deleted with its resource.
  */
 const sameFile = {
+  retainOnDelete: true,
   deleteBeforeReplace: true,
   ignoreChanges: ["nodeName", "url", "sourceFile", "checksum", "checksumAlgorithm"],
 };

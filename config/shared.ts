@@ -266,7 +266,7 @@ const proxmoxSchema = z.strictObject({
   storages: z.record(storageName, storageSchema),
   /** Storage for VM disks of hosts without their own setting. */
   diskStorage: z.string(),
-  /** Storage for boot images of hosts without their own setting. Two sites must not share it, because each deletes its images. */
+  /** Storage for boot images of hosts without their own setting. */
   imageStorage: z.string(),
   /**
    * Resource pool that all VMs of the clusters belong to. It must exist. With a pool, the API token needs few
@@ -308,7 +308,8 @@ export const sharedSchema = z.strictObject({
     insecure: false,
   }),
   /**
-   * Policy for images that no release uses anymore. `remove` deletes them as soon as no VM has them in its drive.
+   * Policy for images that no release uses anymore, also after `destroy`. `remove` deletes them as soon as no VM has them in
+   * its drive, even if another site has the same release. Its privilege, `Datastore.Allocate`, also opens the storage's backups.
    * @default keep
    */
   retiredImages: z.enum(["keep", "remove"]).default("keep"),

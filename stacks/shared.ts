@@ -101,7 +101,7 @@ export async function shared(
   const records = project && new ImageRecords(project.folder, { ...project, installers });
   const beforeUpload = project && [uploadGuard(context.api, project.folder)];
   const apiOf = (host: string) => former.find(({ api }) => api.hosts.includes(host))?.api ?? context.api;
-  const imageFiles = project && new ImageFiles(context, config.proxmox, apiOf);
+  const imageFiles = project && new ImageFiles(context, config, apiOf);
   const { preflight } = context.deployed;
   if (preflight) pulumi.runtime.registerStackTransformation(preflight.hold);
   const images = publishImages(config, { current, retired }, { groups, records, beforeUpload, imageFiles });

@@ -150,8 +150,16 @@ function hostNeeds({ files: { shared } }: Planned): Need[] {
     const storage = `/storage/${imageStorageOf(shared.proxmox, name)}`;
     const node = { paths: [`/nodes/${name}`], grant: ["/nodes", "OrreryHosts"] as Need["grant"] };
     return [
-      on(storage, ["Datastore.AllocateTemplate", "Datastore.Audit"], "store boot images", "OrreryImages"),
-      { ...on(storage, ["Datastore.Allocate"], "delete boot images", "OrreryImages"), isLater: true },
+      on(storage, ["Datastore.AllocateTemplate", "Datastore.Audit"], "store boot images", "OrreryUploads"),
+      {
+        ...on(
+          storage,
+          shared.retiredImages === "remove" ? ["Datastore.Allocate"] : [],
+          "delete boot images",
+          "OrreryImages",
+        ),
+        isLater: true,
+      },
       { ...node, privileges: ["Sys.Audit"], purpose: "read hosts" },
       { ...node, privileges: isDownloaded ? ["Sys.AccessNetwork"] : [], purpose: "download boot images" },
     ];

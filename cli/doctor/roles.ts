@@ -30,6 +30,8 @@ export const rolePrivileges: Record<string, string[]> = {
   OrreryGuests: ["VM.Audit", "VM.Config.Options"],
   OrreryDisks: ["Datastore.AllocateSpace", "Datastore.Audit"],
   OrreryVolumes: ["VM.Audit", "VM.Config.Disk"],
+  OrreryUploads: ["Datastore.AllocateTemplate", "Datastore.Audit"],
+  // The privilege that deletes a file also reads and prunes the backups on its storage.
   OrreryImages: ["Datastore.Allocate", "Datastore.AllocateTemplate", "Datastore.Audit"],
   OrreryNetworks: ["SDN.Audit", "SDN.Use"],
   OrreryHosts: ["Sys.AccessNetwork", "Sys.Audit"],

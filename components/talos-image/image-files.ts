@@ -1,22 +1,25 @@
 /**
- * Guards the deletion of boot images. The provider deletes whichever file has the name, and Proxmox VE does so even if a
- * VM has it in a drive and then no longer starts.
+ * Deletes boot images, but only with `retiredImages: remove`: another site on the storage uses the same file for the same
+ * release. The provider would delete whichever file has the name, and Proxmox VE does so even if a VM has it in a drive
+ * and then no longer starts. A hook deletes them, because `retainOnDelete` cannot change in the run that drops a resource.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go (`Delete`).
  */
 import * as pulumi from "@pulumi/pulumi";
+import { orrery } from "../../config/command-name.ts";
 import type { SharedConfig } from "../../config/index.ts";
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { type Client, clientOf } from "../../machines/proxmox/group-access.ts";
 import { blindSpot, mediaIn, readReferences, usersOf } from "../../machines/proxmox/guest-references.ts";
 import { types } from "../../model/resource-types.ts";
 import { isPartOf, nameOf } from "../../model/urn.ts";
 import { allowed, refusedIf } from "../../model/verdict.ts";
 import { afterUp } from "../../operations/hooks/after-up.ts";
-import { type Guard, guardHook } from "../../operations/hooks/guard-hooks.ts";
-import { resourceHook } from "../../operations/hooks/hooks.ts";
+import { type Guard, guardHook, type Step } from "../../operations/hooks/guard-hooks.ts";
+import { hookLog, resourceHook } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import type { ApiContext } from "../network/api-resources.ts";
 
-type Site = Pick<SharedConfig["proxmox"], "storages">;
+type Site = Pick<SharedConfig, "retiredImages"> & { proxmox: Pick<SharedConfig["proxmox"], "storages"> };
 type Context = Pick<ApiContext, "state"> & { api: Client };
 
 const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
@@ -27,8 +30,13 @@ function recordedSizes({ state }: Pick<Context, "state">): Record<string, number
   return Object.assign({}, ...images.map(({ outputs }) => outputs.fileSizes));
 }
 
+function hasRetainedFiles({ state }: Pick<Context, "state">): boolean {
+  return Object.values(state).some(({ type, outputs }) => type === types.talosImage && outputs.retainsFiles);
+}
+
 /** Returns why boot images must not be deleted with their stack. One that cannot be read is refused at its step. */
 export async function usedImagesProblems(context: Context, site: Site): Promise<string[]> {
+  if (site.retiredImages !== "remove") return [];
   const problems: string[] = [];
   for (const urn of Object.keys(context.state)) {
     const problem = await observe(() => problemOf(context, site, urn));
@@ -37,32 +45,45 @@ export async function usedImagesProblems(context: Context, site: Site): Promise<
   return problems;
 }
 
+function placeOf(outputs: Record<string, unknown> = {}) {
+  const [host, storage] = [String(outputs.nodeName), String(outputs.datastoreId)];
+  return { host, storage, id: `${storage}:iso/${outputs.fileName}`, path: `/nodes/${host}/storage/${storage}/content` };
+}
+
+async function findFile(api: Client, { id, path }: ReturnType<typeof placeOf>) {
+  return (await api.call<{ volid: string; size: number }[]>("GET", `${path}?content=iso`)).find(
+    ({ volid }) => volid === id,
+  );
+}
+
 /** @param urn of any resource in the state */
 async function problemOf(context: Context, site: Site, urn: string): Promise<string | undefined> {
   const { type = "", outputs = {} } = context.state[urn] ?? {};
   if (!fileTypes.includes(type) || !isPartOf(urn, types.talosImage)) return undefined;
   const size = recordedSizes(context)[nameOf(urn)];
-  const [host, storage] = [String(outputs.nodeName), String(outputs.datastoreId)];
+  const { host, storage, id } = placeOf(outputs);
   const api = clientOf(context.api, host);
-  const id = `${storage}:iso/${outputs.fileName}`;
-  const path = `/nodes/${host}/storage/${storage}/content?content=iso`;
-  const found = (await api.call<{ volid: string; size: number }[]>("GET", path)).find(({ volid }) => volid === id);
+  const found = await findFile(api, placeOf(outputs));
   if (!found) return undefined;
   const subject = `cannot delete the boot image ${id} on ${host}`;
   if (size !== undefined && found.size !== size)
     return `${subject}, because another file has taken its name (${found.size} bytes instead of ${size}); rename that file first`;
   // A storage that has left the stack file can be a shared one.
-  const isShared = site.storages[storage]?.shared !== false;
+  const isShared = site.proxmox.storages[storage]?.shared !== false;
   const references = await readReferences(api, mediaIn, (guest) => guest.isVm && (isShared || guest.host === host));
   const users = usersOf(references, id);
   if (users.length > 0)
     return `${subject}, because it is in a drive of ${users.join(", ")}; eject it or give them a copy first`;
   const unknown = blindSpot(references);
-  return unknown && `${subject}, because its users are unknown: ${unknown}`;
+  if (unknown) return `${subject}, because its users are unknown: ${unknown}`;
+  const path = `/storage/${storage}`;
+  const granted = await api.call<Record<string, object>>("GET", `/access/permissions?path=${path}`);
+  if ("Datastore.Allocate" in (granted[path] ?? {})) return undefined;
+  return `${subject}, because the token lacks Datastore.Allocate on ${path}, which also allows reading and pruning the backups there; delete the file in Proxmox VE, or set \`retiredImages: remove\` and run the script of \`${orrery("tokens")}\``;
 }
 
 /**
- * Provides the hooks that guard the deletion of boot images.
+ * Provides the hooks that delete boot images. Their resources must have `retainOnDelete`.
  * Create it in every run of the stack `shared`: the engine needs its hooks to delete a file that is no longer planned.
  */
 export class ImageFiles {
@@ -72,18 +93,35 @@ export class ImageFiles {
   private readonly created = new Set<string>();
 
   /** @param apiOf returns the client for a host, which can have left the stack file with its endpoint */
-  constructor(context: ApiContext, site: Site, apiOf: (host: string) => Client) {
+  constructor(context: ApiContext, site: Site, apiOf: (host: string) => Client & Pick<ProxmoxApi, "run">) {
     this.recorded = recordedSizes(context);
-    const guard: Guard = async ({ urn, name, oldOutputs }) => {
-      // A replaced file comes back.
-      if (this.planned.has(name) && !context.deployed.isDestroyed) return allowed;
+    // A replaced file stays in use.
+    const isReplaced = ({ name }: Step): boolean => this.planned.has(name) && !context.deployed.isDestroyed;
+    const guard: Guard = async (step) => {
+      if (isReplaced(step)) return allowed;
+      const { urn, oldOutputs } = step;
       const api = apiOf(String(oldOutputs?.nodeName));
       return refusedIf(await problemOf({ ...context, api }, site, urn));
     };
-    // The files of earlier releases have no hook in the state.
-    context.deployed.preflight?.beforeDeletions(guard);
+    const removes = site.retiredImages === "remove";
+    // The provider deletes a file whose resource an earlier release has stored, with this hook or without any.
+    const used = guardHook("boot-images", "used-boot-image", guard);
+    if (removes || !hasRetainedFiles(context)) context.deployed.preflight?.beforeDeletions(guard);
+    const [info, isPreview] = [hookLog("info"), pulumi.runtime.isDryRun()];
+    const remove = async (step: Step): Promise<void> => {
+      if (isReplaced(step)) return;
+      const place = placeOf(step.oldOutputs);
+      if (!removes) return info(`the boot image ${place.id} stays on ${place.host}, where other sites can use it`);
+      await used.callback(step as pulumi.ResourceHookArgs);
+      const api = apiOf(place.host);
+      if (!isPreview && (await findFile(api, place)))
+        await api.run("DELETE", `${place.path}/${encodeURIComponent(place.id)}`);
+    };
     const note = resourceHook("new-boot-image", ({ name }) => void this.created.add(name));
-    this.hooks = { afterCreate: [note], beforeDelete: [guardHook("boot-images", "used-boot-image", guard)] };
+    this.hooks = {
+      afterCreate: [note],
+      beforeDelete: [resourceHook("retired-boot-image", remove, { onDryRun: true })],
+    };
   }
 
   /**
@@ -97,6 +135,6 @@ export class ImageFiles {
       const size = reported.apply((value) => (this.created.has(name) ? value : (recorded ?? value)) || undefined);
       return [name, pulumi.recover(size, () => recorded)];
     });
-    return entries.length > 0 ? { fileSizes: afterUp(Object.fromEntries(entries)) } : {};
+    return entries.length > 0 ? { fileSizes: afterUp(Object.fromEntries(entries)), retainsFiles: true } : {};
   }
 }

@@ -16,9 +16,10 @@ const all = Object.entries({
 
 export const roles = [{ roleid: "Administrator", privs: all.join(), special: 1 }];
 
-export function privilegesOn({ tokenPool, vms }: ProxmoxState, path: string): string[] {
+export function privilegesOn({ tokenPool, keepsFiles, vms }: ProxmoxState, path: string): string[] {
   const [, kind, vmId = ""] = path.split("/");
   if (tokenPool !== undefined && path === "/") return ["Datastore.Audit", "Sys.Audit", "VM.Audit"];
+  if (keepsFiles && kind === "storage") return all.filter((privilege) => privilege !== "Datastore.Allocate");
   const isLimited = tokenPool !== undefined && kind === "vms" && vms[vmId]?.config.poolId !== tokenPool;
   return isLimited ? ["VM.Audit", "VM.Config.Options"] : all;
 }

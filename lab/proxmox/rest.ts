@@ -15,7 +15,7 @@ import { inventory } from "./inventory.ts";
 import { respondHosts } from "./rest-hosts.ts";
 import { respondNetwork } from "./rest-network.ts";
 import type { VmState } from "./state.ts";
-import { listFiles } from "./storage.ts";
+import { deleteFile, listFiles } from "./storage.ts";
 import type { VirtualMachines } from "./vm.ts";
 import { deviceSettings } from "./vm-config.ts";
 import { identitySettings } from "./vm-identity.ts";
@@ -76,6 +76,11 @@ async function respond(dataCenter: DataCenter, vms: VirtualMachines, request: In
   }
   const [, reader, storage] = /^\/api2\/json\/nodes\/([^/]+)\/storage\/([^/]+)\/content$/.exec(pathname) ?? [];
   if (method === "GET" && reader && storage) return listFiles(dataCenter, reader, storage);
+  const [, holder, volume] = /^\/api2\/json\/nodes\/([^/]+)\/storage\/[^/]+\/content\/(.+)$/.exec(pathname) ?? [];
+  if (method === "DELETE" && holder && volume) {
+    await deleteFile(dataCenter, holder, decodeURIComponent(volume));
+    return upidOf(holder, 0);
+  }
   const [, host = "", id = "", rest = ""] = /^\/api2\/json\/nodes\/([^/]+)\/qemu\/(\d+)(.*)$/.exec(pathname) ?? [];
   if (/\/tasks\/[^/]+\/status$/.test(pathname)) return { status: "stopped", exitstatus: "OK" };
   const [, place] = /^\/api2\/json\/nodes\/([^/]+)\/qemu$/.exec(pathname) ?? [];

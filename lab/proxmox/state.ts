@@ -184,6 +184,8 @@ export interface ProxmoxState {
   pools: string[];
   /** Pool outside of which the token can only list VMs, like that of the manual. @default none: it can change all */
   tokenPool?: string;
+  /** Whether the token lacks `Datastore.Allocate`, like that of the manual. @default false */
+  keepsFiles?: boolean;
   /** Whether the token of Cluster API can create VMs outside of pools. @default false */
   clonesAnywhere?: boolean;
 }

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { contentOf } from "../charts/image-factory.ts";
+import { privilegesOn } from "./access.ts";
 import type { DataCenter } from "./datacenter.ts";
 import { ProxmoxError } from "./errors.ts";
 import { type FileState, fileKey } from "./state.ts";
@@ -114,6 +115,9 @@ export async function addFile(
 export async function deleteFile(dataCenter: DataCenter, host: string, id: string): Promise<void> {
   await dataCenter.call("DELETE /nodes/{node}/storage/{storage}/content/{volume}", `${host}/${id}`, async () => {
     dataCenter.host(host);
+    const path = `/storage/${id.split(":")[0]}`;
+    if (!privilegesOn(dataCenter.state, path).includes("Datastore.Allocate"))
+      throw new ProxmoxError(403, `Permission check failed (${path}, Datastore.Allocate)`);
     if (!findFile(dataCenter, host, id)) return;
     await dataCenter.runTask({ host, type: "imgdel", subject: id, seconds: 1 }, () => {
       delete dataCenter.state.files[fileKey(dataCenter.state, host, id)];

@@ -30,7 +30,7 @@ export async function foreignUsersProblem(config: SharedConfig, context: Pick<Ap
   return joined([
     await sdnRemovalProblem({ ...config, sdn: undefined }, context),
     await foreignControllerProblem(config, context),
-    ...(await usedImagesProblems(context, config.proxmox)),
+    ...(await usedImagesProblems(context, config)),
   ]);
 }
 

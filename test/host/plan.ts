@@ -49,12 +49,13 @@ export function releaseOf({ shared }: StackFiles): Release {
   return shared.releases.stable as Release;
 }
 
-/** Returns the text of the shared stack's file with other settings of its release. */
+/** Returns the text of the shared stack's file with other settings of its release. `destroy` then deletes the images. */
 export function withRelease(text: string, settings: object): string {
   const document = parseDocument(text);
   for (const [key, value] of Object.entries(settings)) {
     document.setIn(["config", "orrery:shared", "releases", "stable", key], value);
   }
+  document.setIn(["config", "orrery:shared", "retiredImages"], "remove");
   return document.toString({ lineWidth: 0 });
 }
 

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import type { ProxmoxState } from "../../../lab/proxmox/state.ts";
 import { withPulumi } from "../support/automation.ts";
 import { setTalos } from "../support/common-sites.ts";
@@ -42,8 +44,41 @@ describe("boot images with guests and files of others", () => {
     assert.equal(files()[image], undefined);
   });
 
+  it("leaves it to other sites when its host is removed or the stack is destroyed", async () => {
+    site.edit("shared", (config) => {
+      Object.assign(Object(config.proxmox), { imageStorage: "local" }).storages.local = { content: ["iso"] };
+    });
+    await site.succeed("up shared");
+    const before = files();
+    assert.ok(before[image] && Object.keys(before).some((key) => key.startsWith("pve02/")));
+    await insert();
+    site.edit("shared", (config) => delete Object(config.proxmox).hosts.pve02);
+    await site.succeed("up shared");
+    assert.deepEqual([await destroy(), files()], ["", before]);
+  });
+
+  it("leaves it if a destroy is the first run on the state of an earlier release", async () => {
+    const path = ".orrery/lab/state/.pulumi/stacks/orrery/shared.json";
+    const text = site.read(path).replaceAll(/"(retainOnDelete|retainsFiles)": true/g, '"$1": false');
+    writeFileSync(join(site.folder, path), text.replaceAll("retired-boot-image", "used-boot-image"));
+    await site.succeed("destroy shared --yes");
+    assert.deepEqual(Object.keys(files()), [image]);
+  });
+
+  it("is not pruned by a token without Datastore.Allocate, which is told how to go on", async () => {
+    change((state) => Object.assign(state, { keepsFiles: true }));
+    retire();
+    await assert.rejects(
+      site.succeed("up shared"),
+      /token lacks Datastore.Allocate on \/storage\/resources.* delete the file/,
+    );
+    change((state) => delete state.files[image]);
+    await site.succeed("up shared");
+  });
+
   it("refuses a destroy, and the removal of its host, while it is in a drive", async () => {
     site.edit("shared", (config) => {
+      config.retiredImages = "remove";
       Object.assign(Object(config.proxmox), { imageStorage: "local" }).storages.local = { content: ["iso"] };
     });
     await site.succeed("up shared");
@@ -58,6 +93,7 @@ describe("boot images with guests and files of others", () => {
   });
 
   it("does not delete another file with its name, even after a refresh", async () => {
+    site.edit("shared", (config) => Object.assign(config, { retiredImages: "remove" }));
     const foreign = { contentType: "iso", sizeMiB: 700 };
     change((state) => Object.assign(state.files, { [image]: foreign }));
     const reason = /because another file has taken its name \(734003200 bytes instead of 115343360\); rename/;

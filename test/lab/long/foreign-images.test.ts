@@ -12,7 +12,7 @@ describe("files with the names of boot images in the lab", () => {
   let own: Record<string, FileState>;
 
   before(async () => {
-    site.edit("shared", (config) => delete config.sdn);
+    site.edit("shared", (config) => delete Object.assign(config, { retiredImages: "remove" }).sdn);
     site.addCandidate();
     await site.succeed("up shared");
     own = files();

@@ -129,7 +129,7 @@ describe("standalone hosts in the lab", () => {
     ]);
   });
 
-  it("only leaves the firewall enabled on a host that is removed in order", async () => {
+  it("only leaves the boot image and the enabled firewall on a host that is removed in order", async () => {
     const traces = () =>
       Object.keys({ ...proxmox().files, ...proxmox().firewall }).filter((key) => key.includes("pve3"));
     editShared(({ proxmox }) => Object.assign(proxmox.hosts, { pve3: { endpoint: "https://pve3.example.net:8006" } }));
@@ -137,7 +137,7 @@ describe("standalone hosts in the lab", () => {
     assert.equal(traces().length, 2);
     editShared(({ proxmox }) => delete proxmox.hosts.pve3);
     await site.succeed("up shared");
-    assert.deepEqual(traces(), ["cluster/pve3"]);
+    assert.match(traces().join(), /^pve3\/[^,]+\.iso,cluster\/pve3$/);
     const options = { enabled: true, inputPolicy: "ACCEPT" };
     assert.deepEqual(proxmox().firewall["cluster/pve3"], { options, rules: [], ipsets: {} });
   });

@@ -40,6 +40,7 @@ export class RealSite {
         hosts: Object.fromEntries(hosts.map((host) => [host, {}])),
         ...{ storages, imageStorage: imageStorage.name, diskStorage: diskStorage.name, pool },
       };
+      config.retiredImages = "remove";
       // The argument gives the boot image a name that no other image has.
       const image = { source: "factory", url: factory };
       Object.assign(config.releases.stable, { image, kernelArguments: [`orrery.test=${id}`] });

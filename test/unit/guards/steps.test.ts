@@ -191,11 +191,15 @@ describe("the guards of single steps", () => {
       const api = {
         content: [{ volid: "local:iso/talos.iso" }],
         resources: [{ type: "qemu", vmid: 200, node: "pve" }],
-        permissions: { "/vms": { "VM.Audit": 1 } },
+        permissions: { "/vms": { "VM.Audit": 1 }, "/storage/local": { "Datastore.Allocate": 1 } },
         config: { ide2: `local:iso/${isHarmful ? "talos" : "debian"}.iso,media=cdrom` },
       };
-      const files = () => new ImageFiles({ ...context(api), state }, { storages: {} }, () => apiWith(api));
-      return callHook(() => files().hooks.beforeDelete[0], { urn: file });
+      const files = () =>
+        new ImageFiles({ ...context(api), state }, { retiredImages: "remove", proxmox: { storages: {} } }, () => ({
+          ...apiWith(api),
+          run: async () => {},
+        }));
+      return callHook(() => files().hooks.beforeDelete[0], { urn: file, oldOutputs: outputs });
     });
 
     testGuard("security-group", /security group .* already exists/, async (isHarmful) => {
