@@ -37,7 +37,7 @@ export interface GuardEntry extends Policy {
 
 export type Operation = "create" | "update" | "delete";
 
-export interface AffectedSteps {
+interface AffectedSteps {
   /** Types of the components that have the resources. */
   components: readonly string[];
   /** @default all */

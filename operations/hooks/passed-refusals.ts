@@ -7,6 +7,7 @@ import { everything, type GuardName, guards, type Operation } from "../../model/
 import { isOfFamily, types } from "../../model/resource-types.ts";
 import { chainOf, fullTypeOf, nameOf, resourceOf } from "../../model/urn.ts";
 import { errorOf, type Refused } from "../../model/verdict.ts";
+import { isMocked } from "../sdk-patches/mock-monitor.ts";
 import { hookLog, resourceHook } from "./hooks.ts";
 
 export interface PassedRefusal extends Refused {
@@ -43,7 +44,8 @@ class PassedRefusals {
 
   /** Adds hooks to the resources from now on. Call it early if a refusal can follow their construction. */
   watch(): void {
-    if (this.warn) return;
+    // Mocks call no hooks.
+    if (this.warn || isMocked()) return;
     this.warn = hookLog("warn");
     const hookOf = (operation: Operation): pulumi.ResourceHook =>
       resourceHook(`refused-${operation}`, ({ urn }) => this.enforce(operation, urn), { onDryRun: true });

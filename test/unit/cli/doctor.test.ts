@@ -132,7 +132,7 @@ describe("doctor", () => {
     assert.match(found[0], /^error: host pve02 sends no status, .*; run `systemctl restart pvestatd` on pve02$/);
   });
 
-  for (const role of ["OrreryVMs", "OrreryGuests", "OrreryImages", "OrreryNetworks", "OrreryHosts", "PVEAuditor"]) {
+  for (const role of ["OrreryVMs", "OrreryGuests", "OrreryUploads", "OrreryNetworks", "OrreryHosts", "PVEAuditor"]) {
     it(`misses the role ${role}`, async () => {
       const found = await findings({}, role);
       assert.ok(found.length > 0 && found.every((line) => line.includes(`--roles ${role}`)), found.join("\n"));
