@@ -18,7 +18,8 @@
  *   CENTER: firewall, SDN, high availability and users. Create the other token for stack files that have `sdn`, `ha`
  *   and the firewall.
  * - `ORRERY_PROXMOX_PREVIOUS` is the path of an installed checkout of an earlier release, which then runs the first `up` of
- *   each site in the file `ownership`. That file needs a token for a stack file with `downstream`, and a backup storage.
+ *   each site in the files `ownership` and `housekeeping`. Both need a backup storage. The first also needs a token for a
+ *   stack file with `downstream`, and the second a token for two disk storages.
  * - `ORRERY_PROXMOX_REBOOT` is a command for `update-hosts --run`. It enables the tests that REBOOT THE HOSTS.
  * - `ORRERY_PROXMOX_OTHER_ENDPOINT`, `ORRERY_PROXMOX_OTHER_TOKEN` and `ORRERY_PROXMOX_OTHER_BRIDGE` describe a host outside
  *   of this Proxmox cluster. They enable the file `standalone`.

@@ -1,17 +1,13 @@
 /** Orrery only changes its own VMs and firewall rules. The administrator's token only plays the other user. */
 import assert from "node:assert/strict";
-import { resolve } from "node:path";
 import { changesOf } from "../lab/support/import.ts";
 import type { Open } from "./support/client.ts";
 import { OtherUser } from "./support/other-user.ts";
-import type { RealSite } from "./support/site.ts";
+import { firstRelease, type RealSite } from "./support/site.ts";
 import { describeWithAdmin, siteOfSuite, target } from "./support/suite.ts";
 
 const { api, admin = api, id, pool, firstVmId, lastVmId } = target;
 const [controlPlane, worker, otherId] = [11, 21, 777].map((suffix) => firstVmId + suffix);
-const { ORRERY_PROXMOX_PREVIOUS: previous } = process.env;
-// The tests change the working directory.
-const firstRelease = previous ? resolve(previous) : undefined;
 
 async function deploy(site: RealSite): Promise<void> {
   const wk = { count: 1, cores: 1, memoryMiB: 2048, diskGiB: 10, dataDisksGiB: [1] };
@@ -50,7 +46,7 @@ describe("the records of VMs", () => {
 
   it("are written by the first up of this release, which changes no VM of an earlier one", async () => {
     assert.deepEqual(await vmIdsOf(site), [controlPlane, worker]);
-    if (previous) await assertChangesNothing(site, "up luna");
+    if (firstRelease) await assertChangesNothing(site, "up luna");
     assert.deepEqual(await isRecorded(), [true, true]);
   });
 

@@ -43,6 +43,12 @@ export class Nodes {
     this.keys.set(newId, key).set(vmId, other);
   }
 
+  /** Lets a node keep its system although its volume has another name on the same storage, as after a restore. */
+  async keepSystem(vmId: number): Promise<void> {
+    await this.follow();
+    delete this.seen.get(vmId)?.system;
+  }
+
   private keyOf(vmId: number): string {
     return this.keys.get(vmId) ?? `vm/${vmId}`;
   }
@@ -72,16 +78,26 @@ export class Nodes {
     const key = this.keyOf(vmId);
     const before = this.seen.get(vmId);
     const isMigrated = before?.pid !== undefined && pid !== undefined && before.host !== host;
-    if (before?.pid === pid || isMigrated) return void this.seen.set(vmId, { ...before, host, pid });
+    // A live migration can rename the volume.
+    if (isMigrated) return void this.seen.set(vmId, { host, pid, system: systemOf(await this.configOf(vmId, host)) });
+    if (before?.pid === pid) return void this.seen.set(vmId, { ...before, host, pid });
     this.power.powerOff(key);
     if (pid === undefined) return void this.seen.set(vmId, { ...before, host, pid });
-    const config = await this.target.api.get(`/nodes/${host}/qemu/${vmId}/config?current=1`);
-    const system = String(config.scsi0 ?? config.virtio0).split(",")[0];
+    const config = await this.configOf(vmId, host);
+    const system = systemOf(config);
     // Another volume on the same storage is empty. One on another storage was moved there with its data.
     if (before?.system !== system && before?.system?.split(":")[0] === system.split(":")[0]) this.power.destroyed(key);
     this.seen.set(vmId, { host, pid, system });
     this.power.powerOn(hardwareOf(key, config));
   }
+
+  private configOf(vmId: number, host: string): Promise<Record<string, string>> {
+    return this.target.api.get(`/nodes/${host}/qemu/${vmId}/config?current=1`);
+  }
+}
+
+function systemOf(config: Record<string, string>): string {
+  return String(config.scsi0 ?? config.virtio0).split(",")[0];
 }
 
 function hardwareOf(key: string, config: Record<string, string>): MachineHardware {

@@ -1,5 +1,6 @@
 /** Does what another user of the hosts does between two commands. */
 import assert from "node:assert/strict";
+import { backUp } from "./backup.ts";
 import type { Client, Open } from "./client.ts";
 import type { RealSite } from "./site.ts";
 
@@ -48,23 +49,35 @@ export class OtherUser {
   async restore(vmid: number, newId: number): Promise<void> {
     const path = await this.pathOf(vmid);
     const host = path.replace(/\/qemu.*/, "");
-    const [{ storage } = assert.fail("no storage takes backups")]: Open[] = await this.api.get(
-      `${host}/storage?enabled=1&content=backup`,
-    );
-    const content = `${host}/storage/${storage}/content`;
     await this.api.change("POST", `${path}/status/stop`);
-    await this.api.change("POST", `${host}/vzdump`, { vmid, storage, compress: "zstd", remove: 0 });
-    const backups: Open[] = await this.api.get(`${content}?content=backup&vmid=${vmid}`);
-    const [{ volid: archive }] = backups.sort((a, b) => b.ctime - a.ctime);
+    const backup = await backUp(this.api, path);
     try {
       await this.site.environment.nodes.handOver(vmid, newId);
       await this.delete(vmid);
-      await this.api.change("POST", `${host}/qemu`, { vmid: newId, archive });
+      await this.api.change("POST", `${host}/qemu`, { vmid: newId, archive: backup.archive });
     } finally {
-      await this.api.change("DELETE", `${content}/${encodeURIComponent(archive)}`);
+      await backup.remove();
     }
     await this.api.change("POST", `${host}/qemu/${newId}/status/start`);
     await this.site.untilListed(newId, "running");
+  }
+
+  /** Backs up a VM, and restores the backup over it. */
+  restoreInPlace(vmid: number): Promise<void> {
+    return this.whileStopped(vmid, async (path) => {
+      const backup = await backUp(this.api, path);
+      await backup.restoreInPlace().finally(backup.remove);
+      await this.site.environment.nodes.keepSystem(vmid);
+    });
+  }
+
+  async whileStopped(vmid: number, change: (path: string) => Promise<void>): Promise<void> {
+    const path = await this.pathOf(vmid);
+    await this.api.change("POST", `${path}/status/stop`);
+    await this.site.environment.nodes.follow();
+    await change(path);
+    await this.api.change("POST", `${path}/status/start`);
+    await this.site.untilListed(vmid, "running");
   }
 
   /** Adds the rule "by hand" at the top of a VM's rules or a security group. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import type { FleetOutcome, StackOutcome } from "../../../cli/summary/outcome.ts";
@@ -13,6 +13,10 @@ import { type Environment, openEnvironment } from "./environment.ts";
 import { guestsOf, type Target } from "./target.ts";
 
 const project = join(import.meta.dirname, "../../..");
+const { ORRERY_PROXMOX_PREVIOUS: previous } = process.env;
+
+/** Checkout of the release that runs the first `up`. It is resolved now, because the tests change the working directory. */
+export const firstRelease = previous ? resolve(previous) : undefined;
 
 interface Run {
   code: number;

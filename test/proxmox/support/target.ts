@@ -75,16 +75,29 @@ export async function discover(env: NodeJS.ProcessEnv): Promise<Target> {
   };
 }
 
-/** Returns a storage that the token can write to, preferably a shared one. */
+/** Returns another storage for disks that the token can write to. */
+export async function secondDiskStorage({ api, hosts, diskStorage }: Target): Promise<Storage | undefined> {
+  const storages = await storagesFor(api, hosts[0], "images", "Datastore.AllocateSpace");
+  return storages.find(({ name }) => name !== diskStorage.name);
+}
+
 async function storageFor(api: Client, host: string, content: string, privilege: string): Promise<Storage> {
+  const [storage] = await storagesFor(api, host, content, privilege);
+  if (storage) return storage;
+  throw new Error(
+    `the token needs ${privilege} on a storage for the content ${content}: see docs/security.md#create-the-proxmox-api-tokens`,
+  );
+}
+
+/** Returns the storages that the token can write to, the shared ones first. */
+async function storagesFor(api: Client, host: string, content: string, privilege: string): Promise<Storage[]> {
+  const writable: Storage[] = [];
   const storages: Open[] = await api.get(`/nodes/${host}/storage?enabled=1&content=${content}`);
   storages.sort((a, b) => b.shared - a.shared || a.storage.localeCompare(b.storage));
   for (const { storage: name, shared } of storages) {
     const path = `/storage/${name}`;
     const granted = (await api.get(`/access/permissions?path=${path}`))[path] ?? {};
-    if (privilege in granted) return { name, shared: shared === 1 };
+    if (privilege in granted) writable.push({ name, shared: shared === 1 });
   }
-  throw new Error(
-    `the token needs ${privilege} on a storage for the content ${content}: see docs/security.md#create-the-proxmox-api-tokens`,
-  );
+  return writable;
 }
