@@ -106,8 +106,8 @@ export class DownstreamClusters extends pulumi.ComponentResource {
       // It is replaced if the first host changes. Cluster API does not clone while two templates have the same tags.
       deleteBeforeReplace: true,
       // The provider reports default speed limits as changes. As a result, manually set limits are kept. Existing
-      // templates stay in their pool, because the API token cannot move them.
-      ignoreChanges: ["disks[0].speed", "poolId"],
+      // templates stay in their pool, because the API token cannot move them, and are not updated for the way of their deletion.
+      ignoreChanges: ["disks[0].speed", "poolId", "deleteUnreferencedDisksOnDestroy"],
       hooks: listed && { afterCreate: [listed] },
     });
     return template.firewall ? this.createFirewall(name, vm, template.host, template.firewall) : vm;

@@ -286,7 +286,8 @@ export const clusterSchema = z.strictObject({
    * [upgrade](enable-add-ons.md#change-an-add-on) to delete that object with its data, or [another encryption
    * key](enable-add-ons.md#secrets) in that Secret, or an edit that [takes it from your
    * objects](enable-add-ons.md#edits-that-would-break-your-objects). `<node>/scsi1` allows the [removal of a data
-   * disk](volumes.md#remove-a-data-disk). @default none
+   * disk](volumes.md#remove-a-data-disk), and `<node>/volumes` the deletion of its VM while other guests that can share its
+   * volumes are unreadable. @default none
    */
   allowDataLoss: z.array(z.string()).default([]),
   /**

@@ -247,6 +247,10 @@ export interface DeployedNode {
   /** Settings of its resource for high availability, as text. @default it has none */
   haSettings?: string;
   disks?: VmPlan["disks"];
+  /** Where Orrery has last put its disks, which can have been moved or enlarged by hand since. @default unknown */
+  formerDisks?: VmPlan["disks"];
+  /** Whether the deletion of the VM keeps the volumes that have its ID, but are not its disks. @default false */
+  keepsUnreferenced?: true;
   /** Interfaces in the provider's list of disks, with empty text for an empty entry. @default scsi0, scsi1, and so on */
   diskOrder?: string[];
   /** The VM's cloud-init drive. @default it is not a file */

@@ -148,7 +148,7 @@ export const guardGroups = {
     ),
     disks: affecting(
       nodes,
-      fails(strict, "deleting a disk that Talos or Ceph may be using, or that was attached manually"),
+      fails(strict, "deleting a disk that may be in use or is not the node's, or a VM that has migrated"),
       ["delete"],
     ),
     "install-disks": affecting(
@@ -191,7 +191,10 @@ export const guardGroups = {
     "object-replacement": warns(atStep, "`--replace` for a namespace, a delivered add-on or a downstream cluster"),
     "network-replacement": warns(atStep, "`--replace` for a part of a custom network plugin"),
     "router-replacement": warns(atStep, "`--replace` for a router whose stored script also deletes other lines"),
-    "vm-changes": warns(atStep, "a VM change that would fail or detach a disk"),
+    "vm-changes": warns(
+      atStep,
+      "a VM change that would fail, replace its UUID, or remove a disk or a device that you added",
+    ),
     "node-configuration": warns(atStep, "a machine configuration that cannot work on its node"),
     "node-removal": warns(atStep, "removing a node with the only copy of a volume"),
     "proxmox-objects": warns(atStep, "a firewall or SDN change that conflicts with an administrator's"),

@@ -3,12 +3,17 @@
  * the inputs and outputs of a VM with those of whichever guest has its ID.
  */
 
-export interface RecordedDisk {
-  interface: string;
+export interface DiskPlace {
   storage: string;
   sizeGiB: number;
-  /** `local-lvm:vm-100-disk-1`. @default an `up` has begun to create, enlarge or move the disk */
+}
+
+export interface RecordedDisk extends DiskPlace {
+  interface: string;
+  /** `local-lvm:vm-100-disk-1`. @default an `up` has begun to create the disk */
   volume?: string;
+  /** Where Orrery has last put it. @default it was not moved or enlarged by hand, or the stack file has followed */
+  planned?: DiskPlace;
 }
 
 export interface VmRecord {
@@ -25,6 +30,10 @@ export interface VmRecord {
   disks?: RecordedDisk[];
   /** Unused volumes that it had before its first record, or that a move to another storage has left. @default none */
   spareVolumes?: string[];
+  /** Sizes that its disks had when they left those volumes. @default there are none, or 1.8 has recorded them */
+  formerSizesGiB?: number[];
+  /** Its other devices, such as `usb mapping=zigbee`, apart from NICs. @default they are not recorded yet */
+  devices?: string[];
   /** Whether an `up` can have created another VM in its place, and failed before it recorded that one. @default false */
   mayBeReplaced?: true;
 }

@@ -216,7 +216,7 @@ export function allowDataLossProblems(
       return problemIf(valueAt(config, name.split(".")), { ...at, message, hint: "remove it from the list" });
     }
     // The plan of the machines checks the disks.
-    if (name.startsWith(downstreamData("")) || /^[^/]+\/scsi\d+$/.test(name)) return [];
+    if (name.startsWith(downstreamData("")) || /^[^/]+\/(scsi\d+|volumes)$/.test(name)) return [];
     const [, addon = "", kind] = /^([^/]+)\/([a-z\d]+)\/[^/]+$/.exec(name) ?? [];
     // A custom add-on that has provided the object can be gone from the stack file.
     if (known.includes(addon) || providerKinds.some((each) => each.toLowerCase() === kind)) return [];

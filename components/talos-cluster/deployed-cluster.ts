@@ -98,6 +98,7 @@ function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
             storage: String(disk.datastoreId),
           }))
       : undefined,
+    keepsUnreferenced: outputs.deleteUnreferencedDisksOnDestroy === false || undefined,
     diskOrder: order.some((name, index) => name !== `scsi${index}`) ? order : undefined,
     cloudInitFile: storage && format ? { storage, format } : undefined,
     takenDisk: Array.isArray(disks) ? disks.find((disk) => isPodVolume(disk?.pathInDatastore))?.interface : undefined,

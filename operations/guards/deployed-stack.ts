@@ -36,6 +36,8 @@ export class DeployedStack {
   checkout?: Checkout | string;
   /** @default the run does not record which VMs it creates */
   newVms?: NewVms;
+  /** Inputs that VMs keep because of devices that were added by hand, by the name of the VM. */
+  keptInputs: ReadonlyMap<string, readonly string[]> = new Map();
   private readonly urns: ReadonlySet<string>;
   private readonly hasGuard: boolean;
 

@@ -13,9 +13,10 @@ import { decided } from "../../model/guards.ts";
 import { allowed, enforce, refused, refusedIf } from "../../model/verdict.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
-import { disksDeletedWith } from "../observed/deleted-disks.ts";
+import { type DeletedDisk, refusalsIn } from "../observed/deleted-disks.ts";
 import { describeMissing, findMachine } from "../observed/find-machine.ts";
 import { unprovenProblem } from "../observed/owned-vms.ts";
+import { VmDeletions } from "../observed/vm-deletions.ts";
 
 export interface Machines {
   /** Its bare metal has the addresses at which it waits after a reset. */
@@ -38,6 +39,8 @@ export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
   const inventory = await identifyVms(api, vms);
   const found: Vm[] = [];
   const problems: string[] = [];
+  const deletions = new VmDeletions(api, []);
+  const disks: Promise<DeletedDisk[]>[] = [];
   for (const known of vms) {
     const refusal = `the VM of ${known.name} was not deleted`;
     const ownership = ownershipOf(known, inventory);
@@ -49,14 +52,14 @@ export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
       );
     if (ownership.kind !== "own") continue;
     const vm = ownership.guest;
-    const disks = disksDeletedWith({ ...known, config: vm.config }, deployed, "deletion");
-    problems.push(...disks.flatMap(({ message, isRefused }) => (isRefused ? message : [])));
+    disks.push(deletions.findings({ claim: known, ownership }, { cause: "deletion", deployed }));
     if (vm.vmId === volumeOwnerId)
       problems.push(`${refusal}, because its ID owns the volumes of proxmox-csi; first give the node another one`);
     if (Number(vm.config.protection))
       problems.push(`${refusal}, because it is protected; run \`qm set ${vm.vmId} --protection 0\` on ${vm.host}`);
     found.push({ ...vm, node: known.name });
   }
+  problems.push(...refusalsIn((await Promise.all(disks)).flat()));
   enforce(decided("new-keys-vms", refusedIf(problems.join("\n"))));
   for (const vm of found) await requireDeletable(api, vm, `the VM of ${vm.node} was not deleted`, log);
   return found;

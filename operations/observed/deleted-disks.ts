@@ -1,15 +1,14 @@
 /**
- * Finds the disks that a VM's deletion would take with it although they are not its attached disks. Proxmox VE deletes
- * all volumes with the VM's ID. Pure functions.
+ * Finds the volumes that a VM's deletion would take with it although they are not its attached disks. Proxmox VE deletes
+ * each volume with the VM's ID that its configuration refers to, and on request all others with that ID. Pure functions.
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`destroy_vm`).
  */
-import { unusedVolumes } from "../../machines/proxmox/vms/disk-ownership.ts";
+import { describeDisk, unusedVolumes, volumesIn } from "../../machines/proxmox/vms/attached-disks.ts";
+import { at, firmwareBytes, isLeftByMove, provenDisks } from "../../machines/proxmox/vms/disk-ownership.ts";
 import type { ConfiguredGuest } from "../../machines/proxmox/vms/guest-configs.ts";
-import { optionsIn } from "../../machines/proxmox/vms/manual-settings.ts";
 import { isPodVolume } from "../../machines/proxmox/vms/vm-changes.ts";
-import type { VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
-import { isSameVm } from "../../machines/proxmox/vms/vm-inventory.ts";
-import { describeGuest, type VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
+import type { VmAddress, VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
+import { describeGuest } from "../../machines/proxmox/vms/vm-ownership.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { foreignDisks } from "./vm-devices.ts";
 import { ownDisksOf } from "./vm-records.ts";
@@ -20,54 +19,98 @@ export interface DeletedDisk {
   isRefused: boolean;
 }
 
+export function refusalsIn(disks: readonly DeletedDisk[]): string[] {
+  return disks.flatMap(({ message, isRefused }) => (isRefused ? message : []));
+}
+
+export interface DeletedVm extends VmAddress {
+  name: string;
+  /** Empty if the VM is lost. */
+  config: VmConfig;
+  /** Whether its deletion includes the volumes that it does not refer to. */
+  deletesUnreferenced: boolean;
+}
+
+/** `removal` of one node keeps the node's detached disks too, and a `deletion` only those of others. */
+export type Cause = "removal" | "deletion";
+
+/** Bytes by the ID of the volume. */
+export type VolumeSizes = ReadonlyMap<string, number>;
+
 const reassign = "give it to another VM (Disk Action > Reassign Owner)";
 
-/** @param cause `removal` of one node keeps the node's detached disks too, and a `deletion` only those of others */
 export function disksDeletedWith(
-  { name, vmId, config }: { name: string; vmId: number; config: VmConfig },
+  { name, vmId, config }: DeletedVm,
+  sizes: VolumeSizes,
   deployed: Deployed,
-  cause: "removal" | "deletion",
+  cause: Cause,
 ): DeletedDisk[] {
-  const record = deployed.vmRecords?.vms[name];
-  const own = ownDisksOf(deployed, name);
+  const known = ownDisksOf(deployed, name);
+  // A command that runs no program has the record of the last `up`.
+  const evidence = { before: deployed.vmRecords?.vms[name], wanted: known, stored: known, isImported: false };
+  const record = provenDisks(config, evidence);
+  const own = record.disks ?? known;
   const isDeleted = ({ volume }: { volume: string }): boolean => belongsTo(vmId, volume);
   const subject = `the ${cause} of ${name}`;
   const attached = foreignDisks(config, own)
     .filter(isDeleted)
-    .map(({ interface: key, volume, sizeGiB }) => {
-      const former = own.find((disk) => disk.interface === key && disk.volume === volume);
-      const origin = former ? `which had ${former.sizeGiB} GiB, and can be another disk` : "which was attached by hand";
-      return `${subject} would delete ${key} (${volume}, ${sizeGiB} GiB), ${origin}; detach it in Proxmox VE, then remove it or ${reassign}`;
+    .map((disk): DeletedDisk => {
+      const former = at(own, disk);
+      const origin = former
+        ? `which was attached by hand in the place of the node's disk of ${former.sizeGiB} GiB`
+        : "which was attached by hand";
+      const message = `${subject} would delete ${describeDisk(disk)}, ${origin}; to keep it, ${reassign}; otherwise, detach and remove it in Proxmox VE`;
+      return { message, isRefused: true };
     });
   const unused = unusedVolumes(config)
     .filter(isDeleted)
     .map(({ key, volume }): DeletedDisk => {
-      const former = own.find((disk) => disk.volume === volume);
-      const isSpare = !record?.disks || record.spareVolumes?.includes(volume);
-      if (isSpare || (former && cause === "deletion")) {
-        const message = `${subject} also deletes the detached disk ${key} (${volume}); to keep it, first ${reassign}`;
-        return { message, isRefused: false };
-      }
+      const bytes = sizes.get(volume);
+      const sizeGiB = bytes && Math.floor(bytes / 1024 ** 3);
+      const former = own.find((disk) => disk.volume === volume && disk.sizeGiB === sizeGiB);
+      const disk = `the detached disk ${key} (${volume}${sizeGiB ? `, ${sizeGiB} GiB` : ""})`;
+      if ((bytes && isLeftByMove(volume, bytes, record)) || (former && cause === "deletion"))
+        return { message: `${subject} also deletes ${disk}; to keep it, first ${reassign}`, isRefused: false };
       const origin = former
-        ? `which was its disk ${former.interface} and still has its data`
-        : "which was added by hand";
-      const message = `${subject} would delete the detached disk ${key} (${volume}), ${origin}; remove it in Proxmox VE, or ${reassign}`;
-      return { message, isRefused: true };
+        ? `which was its disk ${former.interface} and can still have its data`
+        : "which can have been added by hand";
+      return {
+        message: `${subject} would delete ${disk}, ${origin}; remove it in Proxmox VE, or ${reassign}`,
+        isRefused: true,
+      };
     });
-  return [...attached.map((message) => ({ message, isRefused: true })), ...unused];
+  return [...attached, ...unused];
 }
 
-/** Returns a problem for each volume with a VM's ID that another guest has in its configuration. */
-export function lentVolumeProblems(vm: VmClaim, guests: readonly ConfiguredGuest[]): string[] {
-  const neighbors = guests.filter((guest) => guest.vmId !== vm.vmId && isSameVm(guest, { ...vm, vmId: guest.vmId }));
-  return neighbors.flatMap((guest) =>
-    Object.entries(guest.config ?? {}).flatMap(([key, setting]) => {
-      const { file: volume = "" } = optionsIn(String(setting), "file");
-      if (!/^(ide|sata|scsi|virtio|unused|mp)\d+$/.test(key) || !belongsTo(vm.vmId, volume) || isPodVolume(volume))
-        return [];
-      return `the deletion of ${vm.name} would delete ${volume}, which ${describeGuest(guest)} has as ${key}; in Proxmox VE, move that disk to another storage, which gives it the ID ${guest.vmId}`;
-    }),
-  );
+/** Returns a problem for each volume with the VM's ID that it does not refer to. @param known volumes that need no report */
+export function unreferencedProblems(vm: DeletedVm, sizes: VolumeSizes, known: readonly string[]): string[] {
+  const { name, vmId, host, config } = vm;
+  const referenced = [...volumesIn(config).map(({ volume }) => volume), ...known];
+  // Snapshots and backups refer to their volumes in sections of their own.
+  const isDisk = (volume: string, bytes: number): boolean =>
+    !/-\d+-(state|fleece)-/.test(volume) && bytes > firmwareBytes;
+  return [...sizes]
+    .filter(([volume, bytes]) => deletes(vm, volume) && isDisk(volume, bytes) && !referenced.includes(volume))
+    .map(
+      ([volume]) =>
+        `the deletion of ${name} would delete ${volume}, which has its ID but is not among its disks; to keep it, run \`qm disk rescan --vmid ${vmId}\` on ${host} and ${reassign}; otherwise, run \`pvesm free ${volume}\` there`,
+    );
+}
+
+/** Returns whether the deletion of a VM deletes a volume that its host can reach. */
+export function deletes({ vmId, config, deletesUnreferenced }: DeletedVm, volume: string): boolean {
+  if (!belongsTo(vmId, volume) || isPodVolume(volume)) return false;
+  return deletesUnreferenced || volumesIn(config).some((each) => each.volume === volume);
+}
+
+/** Returns the volumes of another guest that the deletion of a VM deletes. */
+export function lentVolumes(vm: DeletedVm, guest: ConfiguredGuest): { volume: string; problem: string }[] {
+  return volumesIn(guest.config ?? {})
+    .filter(({ volume }) => deletes(vm, volume))
+    .map(({ key, volume }) => ({
+      volume,
+      problem: `the deletion of ${vm.name} would delete ${volume}, which ${describeGuest(guest)} has as ${key}; in Proxmox VE, move that disk to another storage, which gives it the ID ${guest.vmId}`,
+    }));
 }
 
 /** The volume of a linked clone names its base first. */

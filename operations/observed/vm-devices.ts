@@ -5,7 +5,8 @@
  */
 
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { type AttachedDisk, attachedDisks, isOwnDisk } from "../../machines/proxmox/vms/disk-ownership.ts";
+import { type AttachedDisk, attachedDisks } from "../../machines/proxmox/vms/attached-disks.ts";
+import { isOwnDisk } from "../../machines/proxmox/vms/disk-ownership.ts";
 import { optionsIn } from "../../machines/proxmox/vms/manual-settings.ts";
 import { pathOf, type VmAddress, type VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
 import { disksOf, type VmDisk, type VmValues } from "../../machines/proxmox/vms/vm-volumes.ts";

@@ -1,8 +1,10 @@
 /** Writes the records of a stack's VMs. A state can already be wrong, so only a VM that is proven gets one. Pure functions. */
 import { isDeepStrictEqual } from "node:util";
 import { type DiskEvidence, describedDisks, provenDisks } from "../../machines/proxmox/vms/disk-ownership.ts";
+import { ownDevices } from "../../machines/proxmox/vms/host-devices.ts";
 import type { VmAddress, VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
 import { identityIn } from "../../machines/proxmox/vms/vm-ownership.ts";
+import type { VmValues } from "../../machines/proxmox/vms/vm-volumes.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import { noVmRecords, type RecordedDisk, type VmRecord, type VmRecords } from "../../model/vm-record.ts";
@@ -12,14 +14,24 @@ import type { StackClaim } from "./vm-claims.ts";
 /** A node's VM or a template according to the plan. */
 export interface PlannedVm {
   disks: readonly RecordedDisk[];
+  /** As its record lists them. @default none */
+  devices?: readonly string[];
   /** @default false */
   isImported?: boolean;
   /** The host of a template. The provider replaces a template that is on another one. @default it migrates */
   fixedHost?: string;
 }
 
-export function recordOf({ vmId, host }: VmAddress, config: VmConfig, evidence: DiskEvidence): VmRecord {
-  return asStored({ vmId, host, ...identityIn(config), ...provenDisks(config, evidence) });
+interface Evidence extends DiskEvidence {
+  before?: VmRecord;
+  /** The wanted ones, as the record lists them. */
+  devices: readonly string[];
+}
+
+export function recordOf({ vmId, host }: VmAddress, config: VmConfig, evidence: Evidence): VmRecord {
+  const own = evidence.isImported ? [] : ownDevices(config, evidence.before?.devices ?? [], evidence.devices);
+  const devices = own.length > 0 ? own : undefined;
+  return asStored({ vmId, host, ...identityIn(config), ...provenDisks(config, evidence), devices });
 }
 
 /**
@@ -36,9 +48,9 @@ export function recordsAtStart(
   // A node has two claims while its firewall is still at the ID of a lost VM.
   for (const { claim, ownership } of owned.toSorted((a, b) => rankOf(a) - rankOf(b))) {
     const { name, record: before, isStored } = claim;
-    const { disks: wanted = [], isImported = false, fixedHost } = planned.get(name) ?? {};
+    const { disks: wanted = [], devices = [], isImported = false, fixedHost } = planned.get(name) ?? {};
     const guest = ownership.kind === "own" ? ownership.guest : undefined;
-    const evidence = { before, wanted, stored: storedDisks(deployed, name), isImported };
+    const evidence = { before, wanted, devices, stored: storedDisks(deployed, name), isImported };
     const record = guest ? recordOf(guest, guest.config, evidence) : before;
     const isMoved = fixedHost !== undefined && fixedHost !== claim.host;
     const mayBeCreated = planned.has(name) && (!isStored || isMoved || ownership.kind === "lost");
@@ -61,9 +73,13 @@ export function ownDisksOf(deployed: Deployed, name: string): RecordedDisk[] {
   return deployed.vmRecords?.vms[name]?.disks ?? storedDisks(deployed, name);
 }
 
-function storedDisks({ nodes, resources }: Deployed, name: string): RecordedDisk[] {
-  const isVm = (each: { type: string; name: string }): boolean => each.type === types.vm && each.name === name;
-  return nodes.get(name)?.disks ?? describedDisks(resources?.().find(isVm)?.outputs);
+/** Returns the outputs of a node's VM or a template in the state. */
+export function storedVm({ resources }: Deployed, name: string): VmValues | undefined {
+  return resources?.().find((each) => each.type === types.vm && each.name === name)?.outputs;
+}
+
+function storedDisks(deployed: Deployed, name: string): RecordedDisk[] {
+  return deployed.nodes.get(name)?.disks ?? describedDisks(storedVm(deployed, name));
 }
 
 function rankOf({ ownership }: OwnedVm): number {

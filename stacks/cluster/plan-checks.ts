@@ -14,6 +14,7 @@ import { type Narrow, PlanVerdicts } from "../../operations/guards/plan-verdicts
 import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog, reportFix } from "../../operations/hooks/hooks.ts";
 import { passedRefusals } from "../../operations/hooks/passed-refusals.ts";
+import { refusalsIn } from "../../operations/observed/deleted-disks.ts";
 import { unprovenProblem } from "../../operations/observed/owned-vms.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import type { ForcedReleases } from "../charts/changed-releases.ts";
@@ -41,6 +42,7 @@ import { checkUsedObjects } from "../checks/references/used-objects.ts";
 import { settingsVerdict } from "../checks/settings/settings-verdict.ts";
 import { type PlannedCanaries, returnProblem } from "../checks/staging/canaries.ts";
 import { unpausedUpgradeVerdict } from "../checks/staging/unpaused-canaries.ts";
+import { keptDiskWarnings } from "../checks/storage/disk-changes.ts";
 import { deletedDisks } from "../checks/storage/disks-deleted-with-vm.ts";
 import { checkStorageFit } from "../checks/storage/node-requirements.ts";
 import { leftDiskWarnings, observeRemovedDisks } from "../checks/storage/removed-disk-use.ts";
@@ -225,13 +227,13 @@ async function diskProblem({ run, plan, deployed, owned, warn }: CheckContext): 
   const { api } = run.apiContext;
   const removed = removedVms(owned, plan);
   const disks = [
-    ...deletedDisks(removed, deployed),
-    ...(await run.ownVms.lentVolumeProblems(removed)).map((message) => ({ message, isRefused: true })),
+    ...(await deletedDisks(run.ownVms.deletions, removed, deployed, run.afterRefresh === true)),
     ...(await observeRemovedDisks(api, plan, deployed)),
   ];
+  for (const warning of keptDiskWarnings(deployed, plan.facts.nodes)) warn(warning);
   for (const warning of await leftDiskWarnings(api, plan, deployed)) warn(warning);
   for (const { message, isRefused } of disks) if (!isRefused) warn(message, { effects: ["data-loss"] });
-  return disks.flatMap(({ message, isRefused }) => (isRefused ? message : [])).join("\n");
+  return refusalsIn(disks).join("\n");
 }
 
 /** Later checks read the result from `leftovers`. */

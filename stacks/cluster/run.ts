@@ -58,7 +58,8 @@ export async function beginClusterRun(
   const config = files.clusters[stack];
   const protection = new Protection(stack, config?.protect === true, options);
   const deployed = deployedIn(state);
-  const ownVms = new OwnVms(proxmox.api, deployed, wantedVms(config, stack, deployed, files.shared.proxmox.pool));
+  const wanted = wantedVms(config, stack, deployed, files.shared.proxmox.pool);
+  const ownVms = new OwnVms(proxmox.api, deployed, wanted, config?.allowDataLoss);
   const routerProblem = destroyedRoutersCheck(state, config?.allowDataLoss ?? []);
   const guard = await guardStack(opened, {
     destroyProblem: async () =>
@@ -84,6 +85,7 @@ export async function beginClusterRun(
   const { apiContext, leftovers } = guard;
   ownVms.registerHooks();
   apiContext.deployed.newVms = ownVms;
+  apiContext.deployed.keptInputs = ownVms.kept.ignored;
   const waitForStorage = registerStorageHooks(proxmox.api, files.shared.proxmox.storages);
   const run: ClusterRun = {
     ...purposeOf(options),

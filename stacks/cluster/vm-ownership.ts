@@ -1,5 +1,7 @@
 /** The steps of a cluster's program that compare its VMs with their records. */
 import { RunError } from "@pulumi/pulumi";
+import { deviceEntries } from "../../machines/proxmox/vms/host-devices.ts";
+import { hostDevices } from "../../machines/proxmox/vms/vm-arguments.ts";
 import { templateDisk } from "../../machines/proxmox/vms/vm-template.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { enforceGuard } from "../../model/guards.ts";
@@ -29,7 +31,7 @@ export async function guardLostVms(stack: string, deployed: Deployed, owned: Own
 export function withVmRecords<T extends Deployed>(deployed: T, ownVms: OwnVms, owned: Owned, plan: ClusterPlan): T {
   const planned = plannedVms(plan);
   const vmRecords = recordsAtStart(deployed, owned, planned);
-  ownVms.begin(vmRecords, planned);
+  ownVms.begin(vmRecords, planned, owned);
   if (vmRecords.revision === 0) return deployed;
   // Records alone change no resource, so `orrery up` would end after its preview.
   if (vmRecords !== deployed.vmRecords) sendReport({ kind: "outdated-records" });
@@ -43,7 +45,9 @@ export function removedVms(owned: Owned, plan: ClusterPlan): Owned {
 }
 
 function plannedVms({ facts, downstream }: ClusterPlan): Map<string, PlannedVm> {
-  const nodes = facts.nodes.flatMap(({ name, vm }): [string, PlannedVm][] => (vm ? [[name, vm]] : []));
+  const nodes = facts.nodes.flatMap((node): [string, PlannedVm][] =>
+    node.vm ? [[node.name, { ...node.vm, devices: deviceEntries(hostDevices(node)) }]] : [],
+  );
   const templates = (downstream?.templates ?? []).map(({ name, host, storage }): [string, PlannedVm] => [
     `${facts.name}-template-${name}`,
     { disks: [{ ...templateDisk, storage }], fixedHost: host },

@@ -3,7 +3,8 @@
  * refresh, so the program would check the plan against the state from before it.
  */
 
-import { attachedDisks } from "../../machines/proxmox/vms/disk-ownership.ts";
+import { attachedDisks } from "../../machines/proxmox/vms/attached-disks.ts";
+import { at, isOwnDisk } from "../../machines/proxmox/vms/disk-ownership.ts";
 import { optionsIn, sizeGiBIn } from "../../machines/proxmox/vms/manual-settings.ts";
 import type { VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
 import type { Observed, ObservedNode } from "../../model/observed.ts";
@@ -21,22 +22,25 @@ export function withRefreshedVms(deployed: Observed, owned: readonly OwnedVm[]):
   return { ...deployed, nodes: new Map(nodes) };
 }
 
-/** Undoes what a refresh has stored for a disk that someone else had attached in the place of ours. */
+/**
+ * Compares the stored disks of each node with its record and its VM. A refresh can have stored a disk that someone else had
+ * attached in the place of ours, and a failed update stores the size that it has planned.
+ */
 export function withRecordedDisks(deployed: Observed, owned: readonly OwnedVm[]): Observed {
   const nodes = [...deployed.nodes].map(([name, node]): [string, ObservedNode] => {
     const { claim, ownership } = owned.find((each) => each.claim.name === name && each.claim.vmId === node.vmId) ?? {};
-    const recorded = claim?.record?.disks;
-    if (ownership?.kind !== "own" || !recorded) return [name, node];
-    const attached = attachedDisks(ownership.guest.config);
-    const disks = node.disks?.map((disk) => {
-      const [own, live] = [recorded, attached].map((all) => all.find((each) => each.interface === disk.interface));
-      const isBegun = recorded.some((each) => !each.volume && each.interface === disk.interface);
-      if (!own?.volume || !own.storage || own.sizeGiB === disk.sizeGiB || isBegun) return disk;
-      // Users enlarge our disk by hand, and the checks then need its new size.
-      const isEnlarged = live?.volume === own.volume && live.sizeGiB !== own.sizeGiB;
-      return isEnlarged ? disk : { ...disk, storage: own.storage, sizeGiB: own.sizeGiB };
+    const recorded = claim?.record?.disks?.filter(({ volume }) => volume);
+    if (ownership?.kind !== "own" || !recorded || !node.disks) return [name, node];
+    const attached = attachedDisks(ownership.guest.config).filter((disk) => isOwnDisk(disk, recorded));
+    const disks = node.disks.map((disk) => {
+      const [own, live] = [at(recorded, disk), at(attached, disk)];
+      if (live) return { ...disk, sizeGiB: Math.min(disk.sizeGiB, live.sizeGiB) };
+      return own ? { ...disk, storage: own.storage, sizeGiB: own.sizeGiB } : disk;
     });
-    return [name, { ...node, disks }];
+    const formerDisks = recorded
+      .filter((disk) => at(attached, disk))
+      .map(({ planned, volume: _, ...disk }) => ({ ...disk, ...planned }));
+    return [name, { ...node, disks, formerDisks }];
   });
   return { ...deployed, nodes: new Map(nodes) };
 }

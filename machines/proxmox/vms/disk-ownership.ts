@@ -1,76 +1,45 @@
 /**
- * Decides which disks of a VM are ours. The provider matches disks by their interface, and Proxmox VE gives a freed
- * interface and a freed volume name to the next disk, so the volume and the size must both match. Pure functions.
- * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/disk/disk.go (`Read`, `Update`).
+ * Decides which disks of a VM are ours. A disk on an interface that Orrery created stays ours when its name, size or storage
+ * changes, unless it was exchanged. Proxmox VE gives a freed name to the next volume, and a migration or a restore numbers
+ * all volumes again, so a name proves nothing about a disk on another interface. Pure functions.
  */
-import type { RecordedDisk, VmRecord } from "../../../model/vm-record.ts";
-import { optionsIn, sizeGiBIn } from "./manual-settings.ts";
-import { isPodVolume } from "./vm-changes.ts";
+import type { DiskPlace, RecordedDisk, VmRecord } from "../../../model/vm-record.ts";
+import { type AttachedDisk, attachedDisks, unusedVolumes } from "./attached-disks.ts";
 import type { VmConfig } from "./vm-control.ts";
 import { disksOf, type VmValues } from "./vm-volumes.ts";
 
-export interface AttachedDisk {
-  interface: string;
-  /** `local-lvm:vm-100-disk-2`, or the path of a device of the host. */
-  volume: string;
-  /** Undefined for a device of the host. */
-  storage?: string;
-  sizeGiB: number;
-}
+type DiskRecord = Pick<VmRecord, "disks" | "spareVolumes" | "formerSizesGiB">;
 
-/** A disk of ours that is no longer at its interface. */
-interface MisplacedDisk extends Required<RecordedDisk> {
-  /** Its key in the configuration now: `unused0`, or another interface. */
-  key: string;
-}
-
+/** Users enlarge it by hand, but do not exchange it. */
 const systemDisk = "scsi0";
-
-/** Leaves out CD drives, and the volumes of pods, which leave the VM with the drain of their node. */
-export function attachedDisks(config: VmConfig): AttachedDisk[] {
-  const names = Object.keys(config).filter((name) => /^(ide|sata|scsi|virtio)\d+$/.test(name));
-  return names.sort().flatMap((name) => {
-    const { file: volume = "", media, size } = optionsIn(String(config[name]), "file");
-    if (media === "cdrom" || isPodVolume(volume)) return [];
-    return { interface: name, volume, storage: /^([^/:]+):/.exec(volume)?.[1], sizeGiB: sizeGiBIn(size) };
-  });
-}
-
-export function unusedVolumes(config: VmConfig): { key: string; volume: string }[] {
-  const keys = Object.keys(config).filter((name) => /^unused\d+$/.test(name));
-  return keys.sort().map((key) => ({ key, volume: optionsIn(String(config[key]), "file").file ?? "" }));
-}
 
 /** Returns the disks in the inputs or outputs of a VM, without their volumes. */
 export function describedDisks(vm: VmValues | undefined): RecordedDisk[] {
   return disksOf(vm).map((disk) => ({ interface: disk.interface, storage: disk.datastoreId, sizeGiB: disk.size }));
 }
 
-/** @param own as in the VM's record. An entry without a volume matches by its interface, storage and size */
+/** @param own as in the VM's record. An entry without a volume matches by its storage instead */
 export function isOwnDisk(disk: AttachedDisk, own: readonly RecordedDisk[]): boolean {
-  return own.some((each) => {
-    // Users enlarge the system disk by hand, but do not exchange it.
-    const sizeGiB = each.interface === systemDisk ? Math.max(each.sizeGiB, disk.sizeGiB) : each.sizeGiB;
-    return each.volume
-      ? each.volume === disk.volume && sizeGiB === disk.sizeGiB
-      : describes({ ...each, sizeGiB }, disk);
-  });
+  const known = at(own, disk);
+  if (!known || !disk.storage) return false;
+  if (disk.isOfProvider) return true;
+  const isSame = known.volume ? known.volume === disk.volume : known.storage === disk.storage;
+  return isSame && (disk.interface === systemDisk ? disk.sizeGiB >= known.sizeGiB : disk.sizeGiB === known.sizeGiB);
 }
 
-/** Returns our disks that someone has detached, or has attached to another interface. They still hold the node's data. */
-export function misplacedDisks(config: VmConfig, own: readonly RecordedDisk[]): MisplacedDisk[] {
-  const attached = attachedDisks(config).filter((disk) => isOwnDisk(disk, own));
-  const places = [...unusedVolumes(config), ...attached.map(({ interface: key, volume }) => ({ key, volume }))];
-  return own.flatMap((disk) => {
-    const place = places.find(({ volume }) => volume === disk.volume);
-    return place && place.key !== disk.interface ? { ...disk, ...place } : [];
-  });
+/** Returns the key that now has the recorded name of a disk, if that is an unused disk or an interface that is not ours. */
+export function namesakeOf(config: VmConfig, known: RecordedDisk, own: readonly RecordedDisk[]): string | undefined {
+  const isLike = (disk: AttachedDisk): boolean => disk.volume === known.volume && disk.sizeGiB === known.sizeGiB;
+  return (
+    unusedVolumes(config).find(({ volume }) => volume === known.volume)?.key ??
+    attachedDisks(config).find((disk) => isLike(disk) && !isOwnDisk(disk, own))?.interface
+  );
 }
 
 export interface DiskEvidence {
   /** The VM's record before this run. */
-  before?: VmRecord;
-  /** As planned by the stack file or the program. */
+  before?: DiskRecord;
+  /** As planned by the stack file, and then by the program. */
   wanted: readonly RecordedDisk[];
   /** As in the state. */
   stored: readonly RecordedDisk[];
@@ -79,53 +48,81 @@ export interface DiskEvidence {
 }
 
 /** Returns the disks for the next record of a VM: the recorded ones, and those that the stack file describes. */
-export function provenDisks(config: VmConfig, evidence: DiskEvidence): Pick<VmRecord, "disks" | "spareVolumes"> {
-  const { before, wanted, stored, isImported } = evidence;
-  const attached = attachedDisks(config);
-  const unused = unusedVolumes(config).map(({ volume }) => volume);
+export function provenDisks(config: VmConfig, evidence: DiskEvidence): DiskRecord {
+  const { before, stored, isImported } = evidence;
+  const wanted = isImported ? [] : evidence.wanted;
   const recorded = before?.disks ?? [];
-  const misplaced = misplacedDisks(config, recorded);
-  const isProven = (disk: AttachedDisk): boolean => {
-    if (isOwnDisk(disk, recorded)) return true;
-    // A new disk with the size and the storage of a detached one only takes its place once that one is removed.
-    if (disk.interface !== systemDisk && misplaced.some((each) => describes(each, disk))) return false;
-    if (isImported || disk.interface === systemDisk) {
-      const known = before?.disks ?? (isImported ? stored : []);
-      if (known.some((each) => isEnlargedOrMoved(each, disk))) return true;
-    }
-    // A migration and a restore number the volumes again.
-    return [...recorded, ...(isImported ? [] : wanted)].some((each) => describes(each, disk));
-  };
-  const own = attached.flatMap(({ storage, ...disk }) =>
-    storage && isProven({ ...disk, storage }) ? { ...disk, storage } : [],
+  const attached = attachedDisks(config);
+  const own = attached.flatMap((disk): RecordedDisk | [] => {
+    const { interface: name, storage, sizeGiB, volume } = disk;
+    if (!storage || !isProven(disk, config, { ...evidence, wanted })) return [];
+    const former = isImported ? undefined : at(before?.disks ?? stored, disk);
+    const planned = former && plannedPlace(former.planned ?? former, { storage, sizeGiB }, at(wanted, disk));
+    return { interface: name, volume, storage, sizeGiB, ...(planned && { planned }) };
+  });
+  // Without a record, only the state knows such a disk, and a refresh can have put it there.
+  if (!before?.disks && attached.some((disk) => at(stored, disk) && !at(own, disk))) return {};
+
+  const isGone = (disk: RecordedDisk): boolean =>
+    !at(attached, disk) && !at(wanted, disk) && !namesakeOf(config, disk, own);
+  const unproven = recorded.filter((disk) => disk.volume && !at(own, disk) && !isGone(disk));
+  const coming = wanted.filter(
+    (disk) => disk === at(wanted, disk) && !at(attached, disk) && !at(unproven, disk) && !at(own, disk),
   );
-  const isOwnAt = (name: string): boolean => own.some((disk) => disk.interface === name);
-  // This run changes a disk of a VM without a record. Only the state knows its present size, and a refresh can have set that.
-  const isStored = (disk: AttachedDisk): boolean => stored.some((each) => each.interface === disk.interface);
-  if (!before?.disks && attached.some((disk) => isStored(disk) && !isOwnAt(disk.interface))) return {};
+  return { disks: [...own, ...unproven, ...coming], ...leftByMoves(config, before, own) };
+}
 
-  const away = misplaced.filter((disk) => !own.some((each) => each.interface === disk.interface)).map(withoutKey);
-  const present = own.filter((disk) => !away.some(({ volume }) => volume === disk.volume));
-  const coming = wanted.filter((disk) => ![...present, ...away].some((each) => describes(disk, each)));
-  const known = [...(before?.spareVolumes ?? []), ...recorded.flatMap(({ volume }) => volume ?? [])];
-  const spare = unused.filter(
-    (each) => (!before?.disks || known.includes(each)) && !away.some((d) => d.volume === each),
+function isProven(disk: AttachedDisk, config: VmConfig, { before, wanted, stored, isImported }: DiskEvidence): boolean {
+  const recorded = before?.disks ?? (isImported || disk.isOfProvider ? stored : []);
+  if (isOwnDisk(disk, recorded)) return true;
+  // The disk has lost the provider's options, or has never had them.
+  const known = at(recorded, disk);
+  const isDescribed = wanted.some((each) => each.interface === disk.interface && isAt(each, disk));
+  if (!known) return isDescribed;
+  // Users move and enlarge these without a change in the stack file.
+  const isUnplanned = isImported || disk.interface === systemDisk;
+  if (isUnplanned && (known.volume === disk.volume || known.sizeGiB === disk.sizeGiB)) return true;
+  // A migration or a restore has renamed it, unless the recorded volume is still there.
+  return isAt(known, disk) ? !namesakeOf(config, known, recorded) : isDescribed;
+}
+
+/** Returns where Orrery has last put a disk that was moved or enlarged by hand, until the stack file follows. */
+function plannedPlace(former: DiskPlace, now: DiskPlace, wanted: DiskPlace | undefined): DiskPlace | undefined {
+  const storage = wanted?.storage === now.storage ? now.storage : former.storage;
+  const sizeGiB = wanted && wanted.sizeGiB >= now.sizeGiB ? now.sizeGiB : Math.min(former.sizeGiB, now.sizeGiB);
+  return isAt({ storage, sizeGiB }, now) ? undefined : { storage, sizeGiB };
+}
+
+/** A move to another storage keeps its source as an unused disk, unless the administrator ticks "Delete source". */
+function leftByMoves(config: VmConfig, before: DiskRecord | undefined, own: readonly RecordedDisk[]): DiskRecord {
+  const moved = (before?.disks ?? []).filter((disk) => (at(own, disk) ?? disk).storage !== disk.storage);
+  const known = [...(before?.spareVolumes ?? []), ...moved.map(({ volume }) => volume)];
+  const spareVolumes = unusedVolumes(config).flatMap(({ volume }) =>
+    !before?.disks || known.includes(volume) ? volume : [],
   );
-  return {
-    disks: [...present, ...away, ...(isImported ? [] : coming)],
-    spareVolumes: spare.length > 0 ? spare : undefined,
-  };
+  if (spareVolumes.length === 0) return {};
+  const sizes = [...(before?.formerSizesGiB ?? []), ...[...moved, ...own].map(({ sizeGiB }) => sizeGiB)];
+  const isNew = !before?.formerSizesGiB || moved.length > 0;
+  return { spareVolumes, formerSizesGiB: isNew ? [...new Set(sizes)] : before.formerSizesGiB };
 }
 
-function describes(one: Omit<AttachedDisk, "volume">, other: Omit<AttachedDisk, "volume">): boolean {
-  return one.interface === other.interface && one.storage === other.storage && one.sizeGiB === other.sizeGiB;
+/** The EFI disk, the TPM state and the cloud-init drive are at most this large. */
+export const firmwareBytes = 4 * 1024 ** 2;
+
+/** Returns whether an unused volume is the source of a move. Another disk can have got its name, so the size must fit too. */
+export function isLeftByMove(volume: string, bytes: number, { spareVolumes, formerSizesGiB }: DiskRecord): boolean {
+  if (bytes <= firmwareBytes) return true;
+  return spareVolumes?.includes(volume) === true && formerSizesGiB?.includes(Math.floor(bytes / 1024 ** 3)) === true;
 }
 
-/** Users do both with the system disk and with the disks of an imported VM, without a change in the stack file. */
-function isEnlargedOrMoved(known: RecordedDisk, disk: AttachedDisk): boolean {
-  return known.interface === disk.interface && (known.volume === disk.volume || known.sizeGiB === disk.sizeGiB);
+/** Returns the disk that has the interface of another one. */
+export function at<Disk extends { interface: string }>(
+  disks: readonly Disk[] | undefined,
+  { interface: name }: { interface: string },
+): Disk | undefined {
+  return disks?.find((disk) => disk.interface === name);
 }
 
-function withoutKey({ key: _, ...disk }: MisplacedDisk): RecordedDisk {
-  return disk;
+function isAt(place: DiskPlace, disk: Pick<AttachedDisk, "storage" | "sizeGiB">): boolean {
+  return place.storage === disk.storage && place.sizeGiB === disk.sizeGiB;
 }

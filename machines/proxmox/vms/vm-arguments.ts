@@ -8,6 +8,7 @@ import { guestAgent } from "../../nodes/extension-services.ts";
 import { releaseExtensions } from "../../nodes/node-extensions.ts";
 import { volumeOwnerId } from "../pod-volumes.ts";
 import { inStoredOrder } from "./disk-order.ts";
+import { keptDisks } from "./kept-disks.ts";
 import { bootDrive } from "./vm-drive.ts";
 
 /** Returns the hardware of all VMs with Talos, including templates. */
@@ -64,7 +65,7 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     ...(startup
       ? { startup: { order: startup.order, upDelay: startup.upSeconds, downDelay: startup.downSeconds } }
       : {}),
-    disks: inStoredOrder(vm.disks, before?.diskOrder).map((disk) => ({
+    disks: inStoredOrder(keptDisks(vm.disks, before), before?.diskOrder).map((disk) => ({
       interface: disk.interface,
       datastoreId: disk.storage,
       size: disk.sizeGiB,
@@ -103,7 +104,6 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     ],
     ...hostDevices(node, before?.withoutFirmware),
     ...(config.machine.diskEncryption === "tpm" ? { tpmState: { datastoreId: storage, version: "v2.0" } } : {}),
-    ...(node.settings.watchdog ? { watchdog: { enabled: true, model: "i6300esb", action: "reset" } } : {}),
     // Restarts the VM if its hardware changes; a hook drains the node first. Without an agent, the provider would stop
     // the VM without a shutdown.
     rebootAfterUpdate: hasGuestAgent(release, node.image) && (before?.vmId === undefined || before.hasAgent === true),
@@ -111,7 +111,11 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     migrate: true,
     // Talos ignores a shutdown request without an agent. A removed node has already been drained.
     stopOnDestroy: true,
-    ...(vm.vmId === volumeOwnerId ? { deleteUnreferencedDisksOnDestroy: false } : {}),
+    // An existing VM is not updated for this alone: an update reads its manual changes, which the next one reverts with a
+    // restart. `VmDeletions` looks for such volumes instead.
+    ...(before?.vmId === undefined || before.keepsUnreferenced || vm.vmId === volumeOwnerId
+      ? { deleteUnreferencedDisksOnDestroy: false }
+      : {}),
   };
 }
 
@@ -120,10 +124,10 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
  * of PCI devices by default, but drivers for AMD GPUs need it.
  * @param withoutFirmware devices of the existing VM, which would restart if this changed
  */
-function hostDevices(
+export function hostDevices(
   { gpu, settings }: NodePlan,
   withoutFirmware: readonly string[] = [],
-): Pick<VmLegacyArgs, "hostpcis" | "usbs"> {
+): Pick<VmLegacyArgs, "hostpcis" | "usbs" | "watchdog"> {
   const { pciDevices = [], usbDevices = [] } = settings;
   const pci = [
     ...(gpu ? [{ mapping: gpu.mapping, pcie: true, xvga: gpu.primary }] : []),
@@ -137,6 +141,7 @@ function hostDevices(
   return {
     ...(hostpcis.length > 0 ? { hostpcis } : {}),
     ...(usbDevices.length > 0 ? { usbs: usbDevices.map((mapping) => ({ mapping })) } : {}),
+    ...(settings.watchdog ? { watchdog: { enabled: true, model: "i6300esb", action: "reset" } } : {}),
   };
 }
 

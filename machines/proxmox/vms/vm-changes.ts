@@ -131,7 +131,9 @@ export function hardwareIsOutdated(state: Device | undefined, desired: Device | 
 export function wasOnlyRead(before: Device | undefined, after: Device | undefined, desired?: Device): boolean {
   const needsDisks = (vm?: Device) => disksGrow(vm?.disks, desired?.disks);
   const needsHardware = (vm?: Device) => hardwareIsOutdated(vm, desired);
-  const needsMove = (vm?: Device) => desired?.rebootAfterUpdate === true && movedVolumes(vm, desired).length > 0;
+  // A disk that was moved by hand stays where it is.
+  const needsMove = (vm?: Device) =>
+    desired?.rebootAfterUpdate === true && movedVolumes({ ...vm, disks: [] }, desired).length > 0;
   return [needsDisks, needsHardware, needsMove].some((needsChange) => !needsChange(before) && needsChange(after));
 }
 

@@ -55,6 +55,7 @@ export function vmTemplateArguments(template: MachineTemplate): VmLegacyArgs {
     ...(firewall && { networkDevices: [{ ...firewall.device, model: "virtio", firewall: true }] }),
     bootOrders: ["scsi0", "ide2"],
     stopOnDestroy: true,
+    deleteUnreferencedDisksOnDestroy: false,
   };
 }
 

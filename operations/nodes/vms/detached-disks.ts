@@ -4,11 +4,12 @@
  */
 
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { attachedDisks, unusedVolumes } from "../../../machines/proxmox/vms/attached-disks.ts";
 import { removedDisks } from "../../../machines/proxmox/vms/disk-order.ts";
-import { attachedDisks, isOwnDisk, unusedVolumes } from "../../../machines/proxmox/vms/disk-ownership.ts";
+import { isOwnDisk } from "../../../machines/proxmox/vms/disk-ownership.ts";
 import { pathOf, type VmAddress, type VmConfig } from "../../../machines/proxmox/vms/vm-control.ts";
 import { messageOf } from "../../../model/message.ts";
-import type { VmUpdate } from "./update-blockers.ts";
+import type { VmUpdate } from "./vm-update.ts";
 
 /**
  * Returns the IDs of the volumes that an update detaches, and that the user has given up. A transform can detach others.
@@ -16,14 +17,14 @@ import type { VmUpdate } from "./update-blockers.ts";
  * @param isGivenUp returns whether `allowDataLoss` names the disk at an interface
  */
 export function detachedVolumes(
-  { old, next, config, isImported, ownDisks }: VmUpdate,
+  { old, next, config, isImported, record }: VmUpdate,
   isGivenUp: (disk: string) => boolean,
 ): string[] {
   if (isImported || !config.isKnown) return [];
   const attached = attachedDisks(config.value);
   return removedDisks(old, next).flatMap(({ interface: name }) => {
     const disk = attached.find((each) => each.interface === name);
-    return disk && isGivenUp(name) && isOwnDisk(disk, ownDisks) ? disk.volume : [];
+    return disk && isGivenUp(name) && isOwnDisk(disk, record.disks) ? disk.volume : [];
   });
 }
 

@@ -7,29 +7,29 @@ import { type Client, clientOf } from "../../../machines/proxmox/group-access.ts
 import { haComment } from "../../../machines/proxmox/ha/anti-affinity.ts";
 import { foreignMemberProblem } from "../../../machines/proxmox/ha/rule-members.ts";
 import { describedDisks } from "../../../machines/proxmox/vms/disk-ownership.ts";
-import { GuestConfigs } from "../../../machines/proxmox/vms/guest-configs.ts";
 import { isEmptied } from "../../../machines/proxmox/vms/vm-changes.ts";
-import type { VmAddress } from "../../../machines/proxmox/vms/vm-control.ts";
+import type { VmAddress, VmConfig } from "../../../machines/proxmox/vms/vm-control.ts";
 import { type Inventory, readInventory } from "../../../machines/proxmox/vms/vm-inventory.ts";
 import { identityIn } from "../../../machines/proxmox/vms/vm-ownership.ts";
-import { addressOf } from "../../../machines/proxmox/vms/vm-volumes.ts";
+import { addressOf, type VmValues } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { decided } from "../../../model/guards.ts";
 import { types } from "../../../model/resource-types.ts";
 import { chainOf } from "../../../model/urn.ts";
-import { enforce } from "../../../model/verdict.ts";
+import { enforce, refusedIf } from "../../../model/verdict.ts";
 import type { VmRecords } from "../../../model/vm-record.ts";
 import type { NewVms } from "../../guards/deployed-stack.ts";
 import { afterUp } from "../../hooks/after-up.ts";
 import { refusalHook } from "../../hooks/guard-hooks.ts";
 import { hookLog, resourceHook, whenRegistered } from "../../hooks/hooks.ts";
-import { lentVolumeProblems } from "../../observed/deleted-disks.ts";
+import { refusalsIn } from "../../observed/deleted-disks.ts";
 import { type Observation, observe } from "../../observed/observation.ts";
 import { type ObservedVms, type OwnedVm, observeOwnership } from "../../observed/owned-vms.ts";
 import { claimOf, type StackClaim, stackClaims, vmIdIn, type WantedVm } from "../../observed/vm-claims.ts";
+import { VmDeletions } from "../../observed/vm-deletions.ts";
 import { observeConfig } from "../../observed/vm-devices.ts";
-import { type PlannedVm, recordOf, recordsAfterSuccess } from "../../observed/vm-records.ts";
-import { keepingUuid } from "./kept-inputs.ts";
+import { type PlannedVm, recordOf, recordsAfterSuccess, storedVm } from "../../observed/vm-records.ts";
+import { KeptInputs } from "./kept-inputs.ts";
 import { stepVerdict, type Verb } from "./ownership-verdict.ts";
 
 type Step = pulumi.ResourceHookArgs;
@@ -39,20 +39,25 @@ const guardedTypes: readonly string[] = [types.vm, types.firewallRules, types.fi
 
 export class OwnVms implements NewVms {
   readonly claims: StackClaim[];
+  readonly deletions: VmDeletions;
+  readonly kept = new KeptInputs();
   private readonly api: Client;
   /** With the records as they are now. */
   private deployed: Deployed;
   private readonly stored?: VmRecords;
   /** @default the run has no plan yet */
   private planned?: ReadonlyMap<string, PlannedVm>;
+  /** Configurations of our VMs at the start of the run, by name. */
+  private readonly configs = new Map<string, VmConfig>();
   private readonly vms: pulumi.Resource[] = [];
   /** Names of the VMs that this run has started with an empty system disk: new ones, and those of `replace`. */
   private readonly created = new Set<string>();
   /** MAC addresses that the program gives its VMs, by name. */
   private readonly macAddresses: Map<string, string>;
 
-  constructor(api: Client, deployed: Deployed, wanted: readonly WantedVm[]) {
+  constructor(api: Client, deployed: Deployed, wanted: readonly WantedVm[], allowDataLoss: readonly string[] = []) {
     this.api = api;
+    this.deletions = new VmDeletions(api, allowDataLoss);
     this.deployed = deployed;
     this.stored = deployed.vmRecords;
     this.claims = stackClaims(deployed, wanted);
@@ -66,9 +71,11 @@ export class OwnVms implements NewVms {
   }
 
   /** Must be called before the first VM is registered. */
-  begin(vmRecords: VmRecords, planned: ReadonlyMap<string, PlannedVm>): void {
+  begin(vmRecords: VmRecords, planned: ReadonlyMap<string, PlannedVm>, owned: readonly OwnedVm[] = []): void {
     this.deployed = { ...this.deployed, vmRecords };
     this.planned = planned;
+    for (const { claim, ownership } of owned)
+      if (ownership.kind === "own") this.configs.set(claim.name, ownership.guest.config);
   }
 
   /** Resolves when all VMs have been created or changed. Must be called after the last one is registered. */
@@ -105,14 +112,15 @@ export class OwnVms implements NewVms {
       if (typeof macAddress === "string" && !this.macAddresses.has(name)) this.macAddresses.set(name, macAddress);
       const last = { afterCreate: [record, ...afterCreate], afterUpdate: [...afterUpdate, record] };
       const hooked = { name, props, opts: { ...opts, hooks: { ...hooks, ...first, ...last } } };
-      return this.planned?.has(name) ? keepingUuid(hooked, this.uuidOf(name), warn) : hooked;
+      if (!this.planned?.has(name)) return hooked;
+      const existing = {
+        record: this.deployed.vmRecords?.vms[name],
+        config: this.configs.get(name),
+        stored: storedVm(this.deployed, name),
+        hasDeviceRecord: this.stored?.vms[name]?.devices !== undefined,
+      };
+      return this.kept.apply(hooked, existing, warn);
     });
-  }
-
-  /** A VM that takes the place of a lost one must not pass for it. */
-  private uuidOf(name: string): string | undefined {
-    const record = this.deployed.vmRecords?.vms[name];
-    return record?.mayBeReplaced ? undefined : record?.uuid;
   }
 
   hasCreated(name: string): boolean {
@@ -136,19 +144,18 @@ export class OwnVms implements NewVms {
   async destroyProblem(): Promise<string | undefined> {
     if (!this.planned) return undefined;
     const owned = await this.judge(this.claims.filter(({ isStored }) => isStored));
-    const verdicts = owned.map((vm) => stepVerdict(vm, types.vm, "deleted", this.deployed));
+    const verdicts = owned.map((vm) => stepVerdict(vm, types.vm, "deleted"));
     const rules = (this.deployed.resources?.() ?? []).filter(({ type }) => type === types.haRule);
     // The hook of a rule that cannot be read refuses its deletion.
     const ofRules = await Promise.all(rules.map((each) => this.ruleProblem(each).catch(() => undefined)));
     const ofVms = verdicts.map((each) => (each.kind === "refused" ? each.text : undefined));
-    return [...ofVms, ...(await this.lentVolumeProblems(owned)), ...ofRules].filter(Boolean).join("\n") || undefined;
+    const ofVolumes = owned.map((vm) => this.volumeProblem(vm, storedVm(this.deployed, vm.claim.name)));
+    return [...ofVms, ...(await Promise.all(ofVolumes)), ...ofRules].filter(Boolean).join("\n") || undefined;
   }
 
-  /** Returns why VMs cannot be deleted while other guests use volumes with their IDs. Skips guests that cannot be read. */
-  async lentVolumeProblems(deleted: readonly OwnedVm[]): Promise<string[]> {
-    if (deleted.length === 0) return [];
-    const guests = await observe(async () => new GuestConfigs(this.api, await readInventory(this.api)).read());
-    return guests.isKnown ? deleted.flatMap(({ claim }) => lentVolumeProblems(claim, guests.value)) : [];
+  private async volumeProblem(vm: OwnedVm, stored: VmValues = {}): Promise<string> {
+    const { deletions, deployed } = this;
+    return refusalsIn(await deletions.findings(vm, { cause: "deletion", deployed, stored })).join("\n");
   }
 
   private async ruleProblem({ urn, name }: Pick<Step, "urn" | "name">): Promise<string | undefined> {
@@ -166,7 +173,10 @@ export class OwnVms implements NewVms {
       verb === "created" && type === types.vm && this.claims.every((each) => each.name !== name || each.isNew);
     const [vm] = await this.judge([{ name, vmId, host, ...(isNew && { isNew }) }]);
     if (type === types.haResource && vm?.ownership.kind === "unknown" && (await this.hasOwnComment(vmId, host))) return;
-    if (vm) enforce(decided("vm-ownership", stepVerdict(vm, type, verb, this.deployed)));
+    if (!vm) return;
+    const verdict = stepVerdict(vm, type, verb);
+    const deletesVm = verdict.kind === "allowed" && type === types.vm && verb === "deleted";
+    enforce(decided("vm-ownership", deletesVm ? refusedIf(await this.volumeProblem(vm, values)) : verdict));
   }
 
   /** Any host can read an HA resource, and Proxmox VE deletes it with its VM. So it is ours if it has our comment. */
@@ -195,10 +205,12 @@ export class OwnVms implements NewVms {
     const { [name]: stored, ...others } = vms;
     const isUpdate = oldOutputs !== undefined && Object.keys(oldOutputs).length > 0;
     const before = isUpdate ? stored : undefined;
-    const isImported = this.planned?.get(name)?.isImported === true;
+    const { disks = [], isImported = false } = this.planned?.get(name) ?? {};
     const hasEmptyDisk = !isUpdate || isEmptied(oldOutputs);
     if (hasEmptyDisk && !isImported && newOutputs.started !== false) this.created.add(name);
-    const evidence = { before, wanted: describedDisks(newInputs), stored: describedDisks(newOutputs), isImported };
+    const wanted = [...disks, ...describedDisks(newInputs)];
+    const devices = this.kept.devices.get(name) ?? [];
+    const evidence = { before, wanted, devices, stored: describedDisks(newOutputs), isImported };
     const read = config.isKnown ? recordOf(vm, config.value, evidence) : before;
     // The recorded UUID can be the last copy of the key for the node's disks.
     const record = read && before?.uuid ? { ...read, uuid: before.uuid } : read;

@@ -2,26 +2,20 @@
 import { correctionHint } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import { describeGuest, foreignGuestIn } from "../../../machines/proxmox/vms/vm-ownership.ts";
-import type { Deployed } from "../../../model/facts.ts";
 import { types } from "../../../model/resource-types.ts";
 import { allowed, refused, refusedIf, unknown, type Verdict } from "../../../model/verdict.ts";
-import { disksDeletedWith } from "../../observed/deleted-disks.ts";
 import { type OwnedVm, unprovenProblem } from "../../observed/owned-vms.ts";
 
 export type Verb = "created" | "changed" | "deleted";
 
 /** @param type of the resource: the VM, a part of its firewall, or its HA resource */
-export function stepVerdict(vm: OwnedVm, type: string, verb: Verb, deployed: Deployed): Verdict {
+export function stepVerdict(vm: OwnedVm, type: string, verb: Verb): Verdict {
   const { claim, ownership } = vm;
   const { name, vmId } = claim;
   const isVm = type === types.vm;
   const createsVm = isVm && verb === "created";
   const refusal = `the ${isVm ? "VM" : type === types.haResource ? "HA resource" : "firewall"} of ${name} was not ${verb}`;
-  if (ownership.kind === "own") {
-    if (!isVm || verb !== "deleted") return allowed;
-    const disks = disksDeletedWith({ name, vmId, config: ownership.guest.config }, deployed, "deletion");
-    return refusedIf(disks.flatMap(({ message, isRefused }) => (isRefused ? message : [])).join("\n"));
-  }
+  if (ownership.kind === "own") return allowed;
   if (ownership.kind === "unproven") return refusedIf(unprovenProblem(vm, verb === "deleted" ? verb : "changed"));
   if (ownership.kind === "unknown") {
     // The plan has found the ID free in the provider's own list of guests, and a new node can have no twin.

@@ -1,95 +1,52 @@
-/**
- * Names the devices that an update removes from a VM. If the inputs differ from the state in one kind of device, the provider
- * overwrites or deletes all devices of that kind, including those that were added by hand. It never deletes a random number
- * generator or an EFI disk. `up` refuses the loss of a TPM.
- * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`, `vmReadCustom`).
- */
+/** Names the devices that an update removes from a VM. `up` refuses the loss of a TPM. Pure functions. */
 
+import { settingsPlace } from "../../../config/command-name.ts";
 import { removedDisks } from "../../../machines/proxmox/vms/disk-order.ts";
-import { optionsIn } from "../../../machines/proxmox/vms/manual-settings.ts";
+import {
+  cards,
+  type DeviceKind,
+  describeDevice,
+  foreignDevices,
+  hardware,
+  inConfig,
+  inValues,
+  without,
+} from "../../../machines/proxmox/vms/host-devices.ts";
 import { devicesDiffer } from "../../../machines/proxmox/vms/vm-changes.ts";
 import type { VmConfig } from "../../../machines/proxmox/vms/vm-control.ts";
 import { restartingInputs } from "../../../machines/proxmox/vms/vm-restarts.ts";
-import type { VmValues } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import type { Warning } from "../../../model/effects.ts";
-import type { VmUpdate } from "./update-blockers.ts";
+import type { VmUpdate } from "./vm-update.ts";
 
-interface Kind {
-  label: string;
-  /** Name of the provider's input. */
-  input: string;
-  /** Key in the configuration file, without its number. */
-  key: string;
-  /** Number of keys that the provider manages. @default one, without a number */
-  slots?: number;
-  /** Inputs that identify a device, with their options in the configuration file. The first option can lack its name. */
-  identity: Record<string, string>;
-  /** Setting of a node that keeps a device. @default none */
-  setting?: string;
+/** Returns the kinds of device that the provider writes again. */
+export function changedKinds({ old, next, isImported }: VmUpdate): DeviceKind[] {
+  const changed = isImported ? [] : restartingInputs(old, next);
+  return hardware.filter(({ input }) => changed.includes(input));
 }
 
-interface Device {
-  slot: string;
-  /** `mapping=gpu` */
-  identity: string;
-}
-
-const cards: Kind = {
-  label: "NIC",
-  input: "networkDevices",
-  key: "net",
-  slots: 32,
-  identity: { bridge: "bridge", vlanId: "tag" },
-};
-
-const hardware: Kind[] = [
-  {
-    label: "PCI device",
-    input: "hostpcis",
-    key: "hostpci",
-    slots: 16,
-    identity: { id: "host", mapping: "mapping" },
-    setting: "pciDevices",
-  },
-  {
-    label: "USB device",
-    input: "usbs",
-    key: "usb",
-    slots: 4,
-    identity: { host: "host", mapping: "mapping" },
-    setting: "usbDevices",
-  },
-  { label: "serial port", input: "serialDevices", key: "serial", slots: 4, identity: { device: "device" } },
-  { label: "audio device", input: "audioDevice", key: "audio", slots: 1, identity: { device: "device" } },
-  { label: "shared folder", input: "virtiofs", key: "virtiofs", slots: 8, identity: { mapping: "dirid" } },
-  { label: "device", input: "watchdog", key: "watchdog", identity: { model: "model" }, setting: "watchdog" },
-];
-
-export function lostDeviceWarnings(node: string, { old, next, config, isImported }: VmUpdate): Warning[] {
-  if (isImported) return [];
-  const loss = (device: string): Warning => ({
-    text: `the VM of ${node} loses ${device}`,
-    effects: ["device-loss"],
-    nodes: [node],
+/** Returns why an update would remove devices that someone has added by hand. */
+export function foreignDeviceProblem(update: VmUpdate, config: VmConfig): string | undefined {
+  const problems = changedKinds(update).flatMap((kind) => {
+    const foreign = foreignDevices(kind, inConfig(kind, config), update.record.devices ?? [], update.next);
+    if (foreign.length === 0) return [];
+    const listing = kind.setting ? `list it in the node's \`${kind.setting}\`, or ` : "";
+    return `the provider would remove ${foreign.map((device) => describeDevice(kind, device)).join(", ")}, which ${settingsPlace()} does not name; ${listing}remove it in Proxmox VE until \`up\` has finished`;
   });
-  const present = (kind: Kind): Device[] => (config.isKnown ? inConfig(kind, config.value) : inValues(kind, old));
-  const unwanted = (kind: Kind): string[] =>
-    without(present(kind), inValues(kind, next)).map(({ slot, identity }) => `the ${kind.label} ${slot} (${identity})`);
+  return problems.join("\n") || undefined;
+}
 
-  const changed = restartingInputs(old, next);
-  const ofHardware = hardware.flatMap((kind): Warning[] => {
+export function lostDeviceWarnings(node: string, update: VmUpdate): Warning[] {
+  const { old, next, config, isImported } = update;
+  if (isImported) return [];
+  const present = (kind: DeviceKind) => (config.isKnown ? inConfig(kind, config.value) : inValues(kind, old));
+  const unwanted = (kind: DeviceKind): string[] => {
+    const wanted = inValues(kind, next).map(({ identity }) => identity);
+    return without(present(kind), wanted, ({ identity }) => identity).map((device) => describeDevice(kind, device));
+  };
+
+  const ofHardware = changedKinds(update).flatMap((kind) => {
     const hint = kind.setting ? `; to keep it, set it in the node's \`${kind.setting}\`` : "";
-    if (!changed.includes(kind.input)) {
-      // Every update reads all devices into the state, which then differs from the inputs.
-      return unwanted(kind).map((device) => ({
-        text: `${device} was added to the VM of ${node} by hand, and the \`up\` after this one removes it${hint}`,
-      }));
-    }
-    const unread = `cannot read the VM of ${node}, which also loses each ${kind.label} that was added by hand`;
-    return [
-      ...unwanted(kind).map((device) => loss(device + hint)),
-      ...(config.isKnown || !kind.slots ? [] : [{ text: `${unread}: ${config.reason}`, stableText: unread }]),
-    ];
+    return unwanted(kind).map((device) => device + hint);
   });
   // A card that gets another bridge or VLAN stays.
   const surplus = present(cards).length - inValues(cards, next).length;
@@ -99,45 +56,9 @@ export function lostDeviceWarnings(node: string, { old, next, config, isImported
   const ofDisks = removedDisks(old, next).map(
     (disk) => `the disk ${disk.interface} (${disk.size} GiB on ${disk.datastoreId})`,
   );
-  return [...ofHardware, ...[...ofCards, ...ofDisks].map(loss)];
-}
-
-/** Ignores the slots, because the devices after a removed one move up. */
-function without(present: Device[], wanted: Device[]): Device[] {
-  const left = wanted.map(({ identity }) => identity);
-  return present.filter(({ identity }) => {
-    const index = left.indexOf(identity);
-    if (index >= 0) left.splice(index, 1);
-    return index < 0;
-  });
-}
-
-function inConfig({ key, slots, identity }: Kind, config: VmConfig): Device[] {
-  const names = Object.values(identity);
-  const keys = slots ? Array.from({ length: slots }, (_, index) => key + index) : [key];
-  return keys
-    .filter((slot) => config[slot] !== undefined)
-    .map((slot) => {
-      const options = optionsIn(String(config[slot]), names[0] ?? "");
-      return deviceOf(
-        slot,
-        names.map((name) => [name, options[name]]),
-      );
-    });
-}
-
-function inValues({ input, key, slots, identity }: Kind, vm: VmValues): Device[] {
-  const blocks = [vm[input] ?? []].flat() as (Record<string, unknown> | null)[];
-  return blocks.flatMap((block, index) => {
-    if (!block || block.enabled === false) return [];
-    const slot = key === "hostpci" ? String(block.device) : key + (slots ? index : "");
-    return deviceOf(
-      slot,
-      Object.entries(identity).map(([name, option]) => [option, block[name]]),
-    );
-  });
-}
-
-function deviceOf(slot: string, options: [name: string, value: unknown][]): Device {
-  return { slot, identity: options.flatMap(([name, value]) => (value ? `${name}=${value}` : [])).join(",") };
+  return [...ofHardware, ...ofCards, ...ofDisks].map((device) => ({
+    text: `the VM of ${node} loses ${device}`,
+    effects: ["device-loss"],
+    nodes: [node],
+  }));
 }

@@ -1,13 +1,11 @@
 /**
- * Checks a VM in Proxmox VE before it is updated. The update would detach disks and NICs that someone else has
+ * Checks a VM in Proxmox VE before it is updated. The update would remove disks and devices that someone else has
  * added, and a lock, a snapshot or a leftover volume can make it fail halfway.
  */
 import { cliWithoutStack, orrery, settingsPlace } from "../../../config/command-name.ts";
-import { diskNumber } from "../../../machines/nodes/node-settings.ts";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { freeingHint, isDriveOf, volumesOn } from "../../../machines/proxmox/leftover-volumes.ts";
 import { removedDisks, shiftProblem } from "../../../machines/proxmox/vms/disk-order.ts";
-import { misplacedDisks } from "../../../machines/proxmox/vms/disk-ownership.ts";
 import { revertedSettings } from "../../../machines/proxmox/vms/manual-settings.ts";
 import { devicesDiffer, isEmptied, mtuProblem } from "../../../machines/proxmox/vms/vm-changes.ts";
 import { type VmAddress, type VmConfig, VmControl } from "../../../machines/proxmox/vms/vm-control.ts";
@@ -17,27 +15,15 @@ import { pendingUuidProblem, sentUuidProblem } from "../../../machines/proxmox/v
 import {
   addressOf,
   cloudInit,
-  disksOf,
   driveFormatOf,
   movedVolumes,
   storagesOf,
-  type VmValues,
 } from "../../../machines/proxmox/vms/vm-volumes.ts";
-import type { RecordedDisk } from "../../../model/vm-record.ts";
-import { type Observation, observe } from "../../observed/observation.ts";
-import { foreignCards, foreignDisks } from "../../observed/vm-devices.ts";
-
-export interface VmUpdate {
-  stack: string;
-  /** The VM in the state. */
-  old: VmValues;
-  next: VmValues;
-  config: Observation<VmConfig>;
-  /** Whether the provider leaves its devices and volumes alone. */
-  isImported: boolean;
-  /** As in the VM's record. */
-  ownDisks: readonly RecordedDisk[];
-}
+import { observe } from "../../observed/observation.ts";
+import { foreignCards } from "../../observed/vm-devices.ts";
+import { foreignDiskProblem, missingDiskProblem, staleDiskProblem, systemDiskProblem } from "./disk-blockers.ts";
+import { changedKinds, foreignDeviceProblem } from "./removed-devices.ts";
+import type { VmUpdate } from "./vm-update.ts";
 
 /** The part of a VM that cannot change, and why. */
 export interface Rejection {
@@ -68,8 +54,10 @@ export async function findObstacle(api: Api, update: VmUpdate): Promise<Rejectio
     ["UUID", config.isKnown, async () => pendingUuidProblem(vm, await new VmControl(api).settings(vm))],
     ["UUID", next.smbios !== undefined, async () => sentUuidProblem(old, next, read())],
     ["hardware", true, () => revertProblem(update, read)],
-    ["disks", changes("disks"), async () => misplacedDiskProblem(update, read())],
-    ["disks", changes("disks"), async () => diskProblem(update, read())],
+    ["devices", changedKinds(update).length > 0, async () => foreignDeviceProblem(update, read())],
+    ["disks", changes("disks"), async () => missingDiskProblem(update, read())],
+    ["disks", changes("disks"), async () => foreignDiskProblem(update, read())],
+    ["disks", changes("disks"), async () => staleDiskProblem(update, read(), refresh)],
     ["disks", changes("disks"), async () => shiftProblem(old, next, refresh)],
     ["disks", !isImported && removedDisks(old, next).length > 0, snapshots("delete a disk")],
     ["NIC", changes("networkDevices"), async () => cardProblem(update, read())],
@@ -99,42 +87,6 @@ async function revertProblem(
 
 async function bridgeProblem(api: Api, { old, next }: VmUpdate): Promise<string | undefined> {
   return mtuProblem(old.networkDevices, next.networkDevices, await api.call("GET", `/nodes/${next.nodeName}/network`));
-}
-
-/** The provider would give the interface an empty disk, or keep the one that has taken it. */
-function misplacedDiskProblem({ stack, old, next, ownDisks }: VmUpdate, config: VmConfig): string | undefined {
-  const { vmId, host } = addressOf(old);
-  const problems = misplacedDisks(config, ownDisks)
-    .filter((disk) => disksOf(next).some((each) => each.interface === disk.interface))
-    .map(
-      ({ interface: name, volume, key }) =>
-        `its disk ${name} (${volume}) is now ${key}, and the node would lose its data; in Proxmox VE, attach it to VM ${vmId} on ${host} as ${name} again and run \`${orrery(`up ${stack} --refresh`)}\`, or remove it from the VM if the data is not needed`,
-    );
-  return problems.length > 0 ? problems.join("\n") : undefined;
-}
-
-function systemDiskProblem({ next, ownDisks }: VmUpdate, config: VmConfig): string | undefined {
-  const disk = foreignDisks(config, ownDisks, next).find((each) => each.interface === "scsi0");
-  return disk && `scsi0 (${disk.volume}, ${disk.sizeGiB} GiB) was attached by hand; move it to another interface first`;
-}
-
-function diskProblem({ stack, old, next, ownDisks }: VmUpdate, config: VmConfig): string | undefined {
-  const disks = foreignDisks(config, ownDisks, next);
-  if (disks.length === 0) return undefined;
-  const { vmId, host } = addressOf(old);
-  const listed = disks.map((disk) => `${disk.interface} (${disk.volume}, ${disk.sizeGiB} GiB)`).join(", ");
-  const entries = disks.map(({ sizeGiB, storage }) => `{ sizeGiB: ${sizeGiB}, storage: ${storage} }`).join(", ");
-  const count = Math.max(0, ...disksOf(old).map((disk) => diskNumber(disk) + 1));
-  const isNext = disks.every((disk, index) => disk.storage && disk.interface === `scsi${count + index}`);
-  const resizes = disksOf(next)
-    .filter((disk) => disksOf(old).some((own) => own.interface === disk.interface && own.size < disk.size))
-    .map((disk) => `qm disk resize ${vmId} ${disk.interface} ${disk.size}G`);
-  const ways = [
-    isNext && `add ${entries} at position ${count} of this node's \`dataDisksGiB\` in \`overrides\``,
-    resizes.length > 0 && `run \`${resizes.join("; ")}\` on ${host} and then \`${orrery(`up ${stack} --refresh`)}\``,
-    `detach ${disks.map((disk) => disk.interface).join(", ")} in Proxmox VE until \`up\` has finished`,
-  ];
-  return `the provider would detach or take over ${listed}, which ${settingsPlace()} does not name; ${ways.filter(Boolean).join(", or ")}`;
 }
 
 function cardProblem({ next }: VmUpdate, config: VmConfig): string | undefined {

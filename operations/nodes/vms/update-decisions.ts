@@ -15,7 +15,8 @@ import { obstacleOf } from "../../../machines/proxmox/vms/vm-holds.ts";
 import { restartingInputs } from "../../../machines/proxmox/vms/vm-restarts.ts";
 import { movedVolumes, type VmValues } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import type { ObservedNode } from "../../../model/observed.ts";
-import type { Rejection, VmUpdate } from "./update-blockers.ts";
+import type { Rejection } from "./update-blockers.ts";
+import type { VmUpdate } from "./vm-update.ts";
 
 /** The name of the stack, and its storages. */
 export type Site = Parameters<typeof migrationProblem>[2];

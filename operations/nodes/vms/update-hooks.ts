@@ -11,6 +11,7 @@ import type { ApartRule } from "../../../machines/proxmox/ha/anti-affinity.ts";
 import type { HaMembership } from "../../../machines/proxmox/ha/membership.ts";
 import { removedDisks } from "../../../machines/proxmox/vms/disk-order.ts";
 import { describedDisks } from "../../../machines/proxmox/vms/disk-ownership.ts";
+import { deviceEntries } from "../../../machines/proxmox/vms/host-devices.ts";
 import { devicesDiffer, isEmptied, wasOnlyRead } from "../../../machines/proxmox/vms/vm-changes.ts";
 import { isBootImage, noImage, type VmDrives } from "../../../machines/proxmox/vms/vm-drive.ts";
 import { requireUnlocked } from "../../../machines/proxmox/vms/vm-lock.ts";
@@ -19,7 +20,7 @@ import { addressOf, type VmValues } from "../../../machines/proxmox/vms/vm-volum
 import { decided } from "../../../model/guards.ts";
 import type { ObservedNode } from "../../../model/observed.ts";
 import { allowed, enforce, refused, unknown, type Verdict } from "../../../model/verdict.ts";
-import type { RecordedDisk } from "../../../model/vm-record.ts";
+import type { VmRecord } from "../../../model/vm-record.ts";
 import type { Progress } from "../../clients/progress.ts";
 import type { DiskGate } from "../../gate/disk-gate.ts";
 import type { NodeChanges } from "../../gate/node-changes.ts";
@@ -30,7 +31,7 @@ import { observeConfig } from "../../observed/vm-devices.ts";
 import { deleteDetached, detachedVolumes } from "./detached-disks.ts";
 import type { DiskRemoval, DiskUse } from "./disk-use.ts";
 import { lostDeviceWarnings } from "./removed-devices.ts";
-import { findObstacle, type Rejection, type VmUpdate } from "./update-blockers.ts";
+import { findObstacle, type Rejection } from "./update-blockers.ts";
 import {
   changeRejection,
   describeWithoutRestart,
@@ -39,6 +40,7 @@ import {
   type Site,
   stateRejection,
 } from "./update-decisions.ts";
+import type { VmUpdate } from "./vm-update.ts";
 
 /** The operations that the hooks of VMs call for a running node. */
 export interface VmOperations {
@@ -65,8 +67,10 @@ export interface VmGates {
   isImported: (node: string) => boolean;
   /** Returns a node with the current host of its VM; undefined if the state lacks it. */
   deployedNode: (node: string) => ObservedNode | undefined;
-  /** Returns the disks in the record of a node's VM; undefined if they are not recorded yet. */
-  recordedDisks: (node: string) => readonly RecordedDisk[] | undefined;
+  /** Returns the record of a node's VM; undefined if it has none yet. */
+  recordOf: (node: string) => VmRecord | undefined;
+  /** Returns the inputs of a VM that the provider ignores in this run, because it has devices that were added by hand. */
+  keptInputs: (node: string) => readonly string[];
   /** Names the removed disks whose volumes are deleted. */
   allowDataLoss: readonly string[];
   /** Asks the node and Ceph whether they use the disks that an update detaches. */
@@ -152,9 +156,9 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
       `the VM of ${node} still has other cores, memory, disks or devices than ${settingsPlace()}, because an earlier change has failed or another tool has changed it; run \`up\` again`,
     );
   };
-  const before = resourceHook(`${name}-disks`, (args) => step((operations) => enter(args, operations)));
-  withPreflight(before, (step) => earlyVerdict(step, gates));
-  const after = resourceHook(`${name}-disks-changed`, (args) => step(() => finish(args)));
+  const before = resourceHook(`${name}-disks`, (args) => step((operations) => enter(asKept(args, gates), operations)));
+  withPreflight(before, (step) => earlyVerdict(asKept(step, gates), gates));
+  const after = resourceHook(`${name}-disks-changed`, (args) => step(() => finish(asKept(args, gates))));
   // No other hook runs after a failed update.
   const failed = new pulumi.ErrorHook(
     `${name}-disks-failed`,
@@ -169,6 +173,16 @@ export function vmHooks(name: string, gates: VmGates): pulumi.ResourceHookBindin
     afterUpdate: [after],
     onError: [failed],
   };
+}
+
+/** Returns a step in which the kept devices do not change. The engine passes their previous inputs, which lack some. */
+function asKept<Args extends Step & { newOutputs?: VmValues }>(step: Args, gates: VmGates): Args {
+  const actual = step.newOutputs ?? step.oldOutputs ?? {};
+  const kept = Object.fromEntries(gates.keptInputs(step.name).map((input) => [input, actual[input]]));
+  const [oldInputs, oldOutputs, newInputs] = [step.oldInputs, step.oldOutputs, step.newInputs].map(
+    (values) => values && { ...values, ...kept },
+  );
+  return { ...step, oldInputs, oldOutputs, newInputs };
 }
 
 /** @param refusal beginning of the error: "lunawk01 was not changed" */
@@ -194,13 +208,18 @@ function currentState(node: string, outputs: Machine, { deployedNode }: VmGates)
 }
 
 async function updateOf({ name, oldOutputs, newInputs = {} }: Step, gates: VmGates): Promise<VmUpdate> {
+  const record = gates.recordOf(name);
   return {
     stack: gates.site.stack,
     old: currentState(name, oldOutputs, gates) ?? {},
     next: newInputs,
     config: await observeConfig(gates.api, addressOf(oldOutputs)),
     isImported: gates.isImported(name),
-    ownDisks: gates.recordedDisks(name) ?? describedDisks(oldOutputs),
+    record: {
+      ...record,
+      disks: record?.disks ?? describedDisks(oldOutputs),
+      ...(!record && { devices: deviceEntries(oldOutputs ?? {}) }),
+    },
   };
 }
 
@@ -254,7 +273,8 @@ function describeChanges(name: string, gates: VmGates): pulumi.ResourceHook {
   const reportValues = valuesLog(gates.machineOf);
   return previewHook(
     `${name}-machine-changes`,
-    async (args) => {
+    async (step) => {
+      const args = asKept(step, gates);
       const { name: node, oldInputs } = args;
       const update = await updateOf(args, gates);
       const { old, next, config } = update;

@@ -1,10 +1,11 @@
 /** Disks of deployed machines that a plan would shrink, move or remove. Pure functions. */
 
-import { cli, correctionHint } from "../../../config/command-name.ts";
+import { cli, correctionHint, settingsPlace } from "../../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf } from "../../../config/index.ts";
 import { forAllNodes } from "../../../config/problems.ts";
 import { devicesOf } from "../../../machines/nodes/node-devices.ts";
 import { diskNumber, settingsPath } from "../../../machines/nodes/node-settings.ts";
+import { keptDisks } from "../../../machines/proxmox/vms/kept-disks.ts";
 import type { Deployed, NodePlan } from "../../../model/facts.ts";
 import { addAgainHint } from "../../../model/removal-hints.ts";
 import { lacksConsent, removedDiskProblems } from "./removed-disks.ts";
@@ -18,7 +19,9 @@ import { lacksConsent, removedDiskProblems } from "./removed-disks.ts";
 export function fixedDiskProblems(deployed: Deployed, config: ClusterConfig, planned: NodePlan[]): Problem[] {
   const before = deployed.nodes;
   // After a deleted entry, the other disks only seem to change.
-  const nodes = planned.filter((node) => !node.vm?.isImported && !lacksConsent(node, deployed, config));
+  const nodes = planned
+    .filter((node) => !node.vm?.isImported && !lacksConsent(node, deployed, config))
+    .map(({ vm, ...node }) => ({ ...node, vm: vm && { ...vm, disks: keptDisks(vm.disks, before.get(node.name)) } }));
   const problems = forAllNodes(nodes, (node) =>
     (node.vm?.disks ?? []).flatMap((disk): Problem | [] => {
       const index = diskNumber(disk);
@@ -49,6 +52,18 @@ export function fixedDiskProblems(deployed: Deployed, config: ClusterConfig, pla
     }),
   );
   return [...problems, ...removedDiskProblems(deployed, config, planned)];
+}
+
+/** Names each disk that `up` leaves as it is, after it was moved or enlarged in Proxmox VE. */
+export function keptDiskWarnings(deployed: Deployed, planned: readonly NodePlan[]): string[] {
+  return planned.flatMap(({ name, vm }) => {
+    if (!vm || vm.isImported) return [];
+    return keptDisks(vm.disks, deployed.nodes.get(name)).flatMap(({ interface: key, sizeGiB, storage }, index) => {
+      const disk = vm.disks[index];
+      if (disk?.sizeGiB === sizeGiB && disk.storage === storage) return [];
+      return `the disk ${key} of ${name} was changed in Proxmox VE, and keeps its ${sizeGiB} GiB on ${storage}; ${settingsPlace()} has ${disk?.sizeGiB} GiB on ${disk?.storage}, which a new VM would get`;
+    });
+  });
 }
 
 /** A second pool could not get the devices of the node. */

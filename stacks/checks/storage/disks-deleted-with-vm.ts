@@ -1,16 +1,26 @@
-/** Names the detached disks of removed nodes and templates, and those that were attached by hand. Pure functions. */
+/** Names what the VMs of removed nodes and templates would take with them, apart from their attached disks. */
 import type { Observed } from "../../../model/observed.ts";
-import { type DeletedDisk, disksDeletedWith } from "../../../operations/observed/deleted-disks.ts";
+import type { DeletedDisk } from "../../../operations/observed/deleted-disks.ts";
 import type { OwnedVm } from "../../../operations/observed/owned-vms.ts";
+import type { VmDeletions } from "../../../operations/observed/vm-deletions.ts";
+import { storedVm } from "../../../operations/observed/vm-records.ts";
 
 /** @param removed the VMs that this run deletes */
-export function deletedDisks(removed: readonly OwnedVm[], deployed: Observed): DeletedDisk[] {
-  return removed.flatMap(({ claim: { name, vmId }, ownership }): DeletedDisk[] => {
-    if (ownership.kind === "own")
-      return disksDeletedWith({ name, vmId, config: ownership.guest.config }, deployed, "removal");
-    const { live } = deployed.nodes.get(name) ?? {};
-    if (ownership.kind !== "unknown" || !live || live.isOffline) return [];
-    const message = `cannot read which disks are deleted with the VM of ${name}: ${ownership.reason}; remove the node when ${live.host} answers`;
+export async function deletedDisks(
+  deletions: Pick<VmDeletions, "findings">,
+  removed: readonly OwnedVm[],
+  deployed: Observed,
+  isRefreshed: boolean,
+): Promise<DeletedDisk[]> {
+  const found = removed.map(async (vm): Promise<DeletedDisk[]> => {
+    const { claim, ownership } = vm;
+    const stored = storedVm(deployed, claim.name) ?? {};
+    if (ownership.kind !== "unknown")
+      return deletions.findings(vm, { cause: "removal", deployed, stored, isRefreshed });
+    const { live } = deployed.nodes.get(claim.name) ?? {};
+    if (!live || live.isOffline) return [];
+    const message = `cannot read which disks are deleted with the VM of ${claim.name}: ${ownership.reason}; remove the node when ${live.host} answers`;
     return [{ message, isRefused: true }];
   });
+  return (await Promise.all(found)).flat();
 }

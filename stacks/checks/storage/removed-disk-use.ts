@@ -1,7 +1,7 @@
 /** Reports the data disks that leave a VM. */
 
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
-import { unusedVolumes } from "../../../machines/proxmox/vms/disk-ownership.ts";
+import { unusedVolumes } from "../../../machines/proxmox/vms/attached-disks.ts";
 import type { Observed } from "../../../model/observed.ts";
 import { onlineNodes } from "../../../model/offline.ts";
 import { observeDiskUse } from "../../../operations/nodes/vms/disk-use.ts";

@@ -69,7 +69,7 @@ describe("the interface of a node's data disk", () => {
       return own;
     });
     await site.refresh("luna");
-    assert.ok((await failureOf("up luna --only")).includes(`its disk scsi1 (${volume}) is now unused0`));
+    assert.ok((await failureOf("up luna --only")).includes(`if unused0 (${volume}) has the data`));
   });
 
   it("gets no empty disk while ours is detached, and that one is not deleted with its node", async () => {
@@ -78,7 +78,7 @@ describe("the interface of a node's data disk", () => {
     const before = volumes();
     assert.ok((await failureOf("up luna --only --refresh")).includes(`its disk scsi1 (${volume}) is now unused0`));
     setPool({ count: 0 });
-    assert.ok((await failureOf("up luna --only")).includes(`unused0 (${volume}), which was its disk scsi1`));
+    assert.ok((await failureOf("up luna --only")).includes(`unused0 (${volume}, 100 GiB), which was its disk scsi1`));
     assert.deepEqual(volumes(), before);
 
     setPool({ count: 1 });

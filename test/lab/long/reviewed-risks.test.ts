@@ -31,19 +31,16 @@ describe("the risks that a preview names", () => {
     assert.deepEqual((await site.succeed("status luna")).luna?.overrides, skipped.stacks[0].overrides);
   });
 
-  it("include the devices that a VM loses, from the stack file or added by hand", async () => {
+  it("include the devices that leave the stack file, while one that was added by hand stays", async () => {
     site.edit("luna", (config) => Object.assign(config, { controlPlanes: { count: 1 } }));
     site.changeWorld(({ parts }) => Object.assign(parts.proxmox.vms[102_011].config, { usbs: [{ host: "1-2" }] }));
     const outcome = await site.run("preview luna --only --refresh");
     const lost = outcome.stacks[0]?.effects?.filter(({ kind }) => kind === "device-loss");
     assert.deepEqual(
       lost?.map(({ text }) => text),
-      [
-        "the VM of lunacp01 loses the device watchdog (model=i6300esb); to keep it, set it in the node's `watchdog`",
-        "the VM of lunacp01 loses the USB device usb0 (host=1-2); to keep it, set it in the node's `usbDevices`",
-      ],
+      ["the VM of lunacp01 loses the device watchdog (model=i6300esb); to keep it, set it in the node's `watchdog`"],
     );
-    assert.match(renderOutcome(outcome, site.folder), /device loss: the VM of lunacp01 loses the USB device usb0/);
-    assert.match(previewMarkdown(outcome).text, /Deleted\*\*\n\n- .* watchdog .*\n- .* usb0 /);
+    assert.match(renderOutcome(outcome, site.folder), /device loss: the VM of lunacp01 loses the device watchdog/);
+    assert.match(previewMarkdown(outcome).text, /Deleted\*\*\n\n- .* watchdog /);
   });
 });

@@ -163,7 +163,7 @@ describe("VMs on a stock host", () => {
     byHand((vm) => Object.assign(vm, { lock: "snapshot" }));
     setWorker({ count: 0 });
     byHand(({ volumes }) => Object.assign(volumes, { sata0: { storage: "local-lvm", sizeGiB: 9 } }));
-    assert.match(await failure(), /the removal of lunawk01 would delete sata0 .* detach it/);
+    assert.match(await failure(), /the removal of lunawk01 would delete sata0 .* attached by hand/);
     assert.deepEqual(actions(), []);
     byHand(({ volumes }) => {
       Object.assign(volumes, { unused0: volumes.sata0 });

@@ -74,7 +74,9 @@ describe("the guards of a cluster's plan", () => {
       conditions: new ConditionGuard("x", {}, {}),
     };
     const published = { releases: plan.shared.releases, images: {} };
-    const owned = removedVm ? [{ claim: { name: "xwk01", vmId: 50_021, isStored: true }, ownership: removedVm }] : [];
+    const owned = removedVm
+      ? [{ claim: { name: "xwk01", vmId: 50_021, host: "pve", isStored: true }, ownership: removedVm }]
+      : [];
     const context = { stack: "x", plan, run, owned, deployed, confirmed: deployed, guests, published, warn() {} };
     if (!updatesChart) return withHooks(() => checkPlan("up", { ...context, isPreview }));
     const program = async (watch: () => void): Promise<void> => {
@@ -256,7 +258,7 @@ describe("the guards of a cluster's plan", () => {
       nodes: { xwk01: { live: { host: "pve" } } },
       removedVm: {
         kind: "own",
-        guest: { config: { [isHarmful ? "scsi5" : "unused0"]: "lvm:vm-50021-disk-5,size=10G" } },
+        guest: { config: { scsi5: `lvm:vm-${isHarmful ? 50_021 : 7}-disk-5,size=10G` } },
       },
     }),
   );

@@ -35,6 +35,7 @@ describe("the guards of recover", () => {
       nodes: [{ node: "a", status: "online" }],
       resources: [{ type: "qemu", vmid: 102_011, node: "a", name: "lunacp01" }],
       config: { net0 },
+      storage: [],
       current: { status: "running" },
       status: { status: "stopped", exitstatus: "OK" },
     };

@@ -1,25 +1,69 @@
 import assert from "node:assert/strict";
-import { misplacedDisks, provenDisks } from "../../../../../machines/proxmox/vms/disk-ownership.ts";
-import { disksDeletedWith, lentVolumeProblems } from "../../../../../operations/observed/deleted-disks.ts";
+import { attachedDisks } from "../../../../../machines/proxmox/vms/attached-disks.ts";
+import { provenDisks } from "../../../../../machines/proxmox/vms/disk-ownership.ts";
+import { keptDisks } from "../../../../../machines/proxmox/vms/kept-disks.ts";
+import { data, disk, ours, record, scsi0, system, volume } from "../../../../support/vm-disks.ts";
 
-const volume = (number: number, storage = "lvm", vmId = 100) => `${storage}:vm-${vmId}-disk-${number}`;
-const disk = (number: number, sizeGiB: number, ...place) => `${volume(number, ...place)},size=${sizeGiB}G`;
-const system = { interface: "scsi0", storage: "lvm", sizeGiB: 40 };
-const data = { interface: "scsi1", storage: "lvm", sizeGiB: 100 };
-const record = {
-  vmId: 100,
-  host: "a",
-  disks: [
-    { ...system, volume: volume(0) },
-    { ...data, volume: volume(1) },
-  ],
-};
-const scsi0 = disk(0, 40);
+describe("the options of a disk", () => {
+  for (const [origin, options, isOfProvider] of [
+    ["the provider", "aio=io_uring,backup=1,cache=none,discard=on,iothread=0,replicate=1,ssd=1", true],
+    ["the provider and an edit in the web interface", "aio=io_uring,cache=none,discard=on,mbps_rd=9,ssd=on", true],
+    ["the provider and a transform", "aio=native,backup=1,cache=writeback,iothread=1,replicate=1", true],
+    ["the web interface", "discard=on,iothread=1,ssd=1", false],
+    ["an administrator who tunes it", "aio=native,cache=none,discard=on,iothread=1,ssd=1", false],
+  ]) {
+    it(`${isOfProvider ? "mark" : "do not mark"} it if they come from ${origin}`, () =>
+      assert.equal(attachedDisks({ scsi1: `${disk(1, 8)},${options}` })[0].isOfProvider, isOfProvider));
+  }
+});
 
 describe("the data disk in a VM's next record", () => {
   const first = { before: undefined };
+  const wanting = (change: object) => ({ wanted: [system, { ...data, ...change }] });
+  const recorded = "scsi1 lvm:vm-100-disk-1 100";
+  const enlarged = { ...data, volume: volume(1), sizeGiB: 150, planned: { storage: "lvm", sizeGiB: 100 } };
+  const afterResize = { before: { disks: [record.disks[0], enlarged] } };
   const rows: [situation: string, config: object, evidence: object, expected: string][] = [
-    ["nothing has changed", { scsi1: disk(1, 100) }, {}, "scsi1 lvm:vm-100-disk-1 100"],
+    ["nothing has changed", { scsi1: ours(1, 100) }, {}, recorded],
+    ["a migration has renamed it", { scsi1: ours(2, 100) }, {}, "scsi1 lvm:vm-100-disk-2 100"],
+    [
+      "a migration has given its name to a user's disk",
+      { scsi1: ours(2, 100), scsi5: disk(1, 100) },
+      {},
+      "scsi1 lvm:vm-100-disk-2 100",
+    ],
+    ["it was enlarged by hand", { scsi1: ours(1, 150) }, {}, "scsi1 lvm:vm-100-disk-1 150 for lvm 100"],
+    ["it was enlarged again", { scsi1: ours(1, 170) }, afterResize, "scsi1 lvm:vm-100-disk-1 170 for lvm 100"],
+    [
+      "the stack file follows",
+      { scsi1: ours(1, 150) },
+      { ...afterResize, ...wanting({ sizeGiB: 150 }) },
+      "scsi1 lvm:vm-100-disk-1 150",
+    ],
+    ["a rollback has made it smaller", { scsi1: ours(1, 50) }, {}, "scsi1 lvm:vm-100-disk-1 50"],
+    ["it was moved by hand", { scsi1: ours(0, 100, "tank") }, {}, "scsi1 tank:vm-100-disk-0 100 for lvm 100"],
+    [
+      "it was moved with its source, and this run enlarges it",
+      { scsi1: ours(0, 100, "tank"), unused0: volume(1) },
+      wanting({ storage: "tank", sizeGiB: 300 }),
+      "scsi1 tank:vm-100-disk-0 100, spare lvm:vm-100-disk-1",
+    ],
+    ["it was moved away and back", { scsi1: ours(2, 100), unused0: volume(1) }, {}, "scsi1 lvm:vm-100-disk-2 100"],
+    [
+      "a release has dropped it from the record",
+      { scsi1: ours(1, 150) },
+      { before: { disks: [system, data] } },
+      "scsi1 lvm:vm-100-disk-1 150 for lvm 100",
+    ],
+    [
+      "it was enlarged before the first record",
+      { scsi1: ours(1, 150) },
+      first,
+      "scsi1 lvm:vm-100-disk-1 150 for lvm 100",
+    ],
+
+    ["it was attached again by hand", { scsi1: disk(1, 100) }, {}, recorded],
+    ["it was attached again, and then renamed", { scsi1: disk(2, 100) }, { wanted: [] }, "scsi1 lvm:vm-100-disk-2 100"],
     ["the stack file describes it for the first record", { scsi1: disk(5, 100) }, first, "scsi1 lvm:vm-100-disk-5 100"],
     [
       "only the state describes it for the first record",
@@ -31,43 +75,48 @@ describe("the data disk in a VM's next record", () => {
       "the first record finds an unused volume",
       { scsi1: disk(1, 100), unused0: volume(7) },
       first,
-      "scsi1 lvm:vm-100-disk-1 100, spare lvm:vm-100-disk-7",
+      `${recorded}, spare lvm:vm-100-disk-7`,
     ],
-    ["an unused volume appears later", { scsi1: disk(1, 100), unused0: volume(7) }, {}, "scsi1 lvm:vm-100-disk-1 100"],
-    ["another disk has its interface and volume name", { scsi1: disk(1, 500) }, {}, "scsi1 planned 100"],
+    ["the first record finds a user's disk", { scsi1: disk(1, 100), scsi2: disk(2, 9) }, first, recorded],
+    ["an unused volume appears later", { scsi1: ours(1, 100), unused0: volume(7) }, {}, recorded],
+    ["another disk has its interface and volume name", { scsi1: disk(1, 500) }, {}, recorded],
+    ["that happens to a removed node", { scsi1: disk(1, 500) }, { wanted: [] }, recorded],
     [
       "the stack file describes that disk",
       { scsi1: disk(1, 500) },
-      { wanted: [system, { ...data, sizeGiB: 500 }] },
+      wanting({ sizeGiB: 500 }),
       "scsi1 lvm:vm-100-disk-1 500",
     ],
-    [
-      "this run enlarges it",
-      { scsi1: disk(1, 100) },
-      { wanted: [system, { ...data, sizeGiB: 200 }] },
-      "scsi1 lvm:vm-100-disk-1 100, scsi1 planned 200",
-    ],
-    ["it was detached", { unused0: volume(1) }, {}, "scsi1 lvm:vm-100-disk-1 100"],
+    ["it was detached", { unused0: volume(1) }, { wanted: [] }, recorded],
     [
       "it was detached, and a disk like it has its interface",
       { scsi1: disk(2, 100), unused0: volume(1) },
       {},
-      "scsi1 lvm:vm-100-disk-1 100",
+      recorded,
     ],
-    ["it was attached to another interface", { scsi4: disk(1, 100) }, {}, "scsi1 lvm:vm-100-disk-1 100"],
+    ["that disk is on another storage", { scsi1: disk(0, 100, "tank"), unused0: volume(1) }, {}, recorded],
+    ["it was attached to another interface", { scsi4: disk(1, 100) }, { wanted: [] }, recorded],
+    ["it has left the VM and the stack file", { scsi4: disk(1, 500) }, { wanted: [] }, ""],
+    ["a pod's volume has its interface", { scsi1: "lvm:vm-9999-pvc-1,size=100G" }, {}, recorded],
     [
-      "it was moved to the storage in the stack file",
-      { scsi1: disk(0, 100, "tank"), unused0: volume(1) },
-      { wanted: [system, { ...data, storage: "tank" }] },
-      "scsi1 tank:vm-100-disk-0 100, spare lvm:vm-100-disk-1",
+      "this run creates it",
+      {},
+      { before: { disks: [record.disks[0]] }, wanted: [data, { ...data, sizeGiB: 9 }] },
+      "scsi1 planned 100",
     ],
-    ["a migration has renamed it", { scsi1: disk(2, 100) }, { wanted: [] }, "scsi1 lvm:vm-100-disk-2 100"],
     [
-      "a restore has renamed it",
-      { scsi0: disk(0, 40, "lvm", 777), scsi1: disk(1, 100, "lvm", 777) },
-      { wanted: [] },
-      "scsi1 lvm:vm-777-disk-1 100",
+      "another node's disk is where this run would create it",
+      { scsi1: ours(4, 500) },
+      { before: { disks: [record.disks[0]] } },
+      "",
     ],
+    [
+      "it was detached beside a spare volume",
+      { unused0: volume(1), unused1: volume(7) },
+      { before: { ...record, spareVolumes: [volume(7), volume(8)] } },
+      `${recorded}, spare lvm:vm-100-disk-7`,
+    ],
+
     [
       "the user has enlarged it on an imported VM",
       { scsi1: disk(1, 150) },
@@ -80,124 +129,53 @@ describe("the data disk in a VM's next record", () => {
       { isImported: true },
       "scsi1 tank:vm-100-disk-3 100",
     ],
-    ["the user has exchanged it on an imported VM", { scsi1: disk(3, 150) }, { isImported: true }, ""],
+    ["the user has exchanged it on an imported VM", { scsi1: disk(3, 150) }, { isImported: true }, recorded],
     [
       "the user has added a disk of its size to an imported VM",
       { scsi1: disk(1, 100), scsi2: disk(2, 100) },
       { isImported: true },
-      "scsi1 lvm:vm-100-disk-1 100",
+      recorded,
     ],
-    [
-      "the first record finds a user's disk",
-      { scsi1: disk(1, 100), scsi2: disk(2, 9) },
-      first,
-      "scsi1 lvm:vm-100-disk-1 100",
-    ],
-
-    [
-      "it was detached beside a spare volume",
-      { unused0: volume(1), unused1: volume(7) },
-      { before: { ...record, spareVolumes: [volume(7)] } },
-      "scsi1 lvm:vm-100-disk-1 100, spare lvm:vm-100-disk-7",
-    ],
-    ["a pod's volume has its interface", { scsi1: "lvm:vm-9999-pvc-1,size=100G" }, {}, "scsi1 planned 100"],
   ];
   for (const [situation, config, evidence, expected] of rows) {
     it(`is "${expected}" if ${situation}`, () => {
       const usual = { before: record, wanted: [system, data], stored: [system, data], isImported: false };
       const { disks, spareVolumes = [] } = provenDisks({ scsi0, ...config }, { ...usual, ...evidence });
-      const entries = disks?.filter((each) => each.interface !== "scsi0");
-      const texts = entries?.map((each) => `${each.interface} ${each.volume ?? "planned"} ${each.sizeGiB}`) ?? ["none"];
+      const textOf = ({ interface: name, volume = "planned", sizeGiB, planned }) =>
+        `${name} ${volume} ${sizeGiB}${planned ? ` for ${planned.storage} ${planned.sizeGiB}` : ""}`;
+      const texts = disks?.filter((each) => each.interface !== "scsi0").map(textOf) ?? ["none"];
       assert.equal([...texts, ...spareVolumes.map((each) => `spare ${each}`)].join(", "), expected);
     });
   }
 });
 
-it("the system disk of a removed node is still ours after a move to another storage", () => {
-  const { disks } = provenDisks(
-    { scsi0: disk(0, 40, "tank") },
-    { before: record, wanted: [], stored: [], isImported: false },
-  );
-  assert.deepEqual(disks, [{ ...system, storage: "tank", volume: volume(0, "tank") }]);
+describe("a system disk without the provider's options", () => {
+  for (const [situation, config, expected] of [
+    ["a move", { scsi0: disk(0, 40, "tank") }, volume(0, "tank")],
+    ["a resize", { scsi0: disk(0, 60) }, volume(0)],
+    ["a replacement that has left the previous one", { scsi0: disk(5, 40), unused0: volume(0) }, volume(5)],
+  ]) {
+    it(`is ours after ${situation}`, () => {
+      const [found] = provenDisks(config, { before: record, wanted: [], stored: [], isImported: false }).disks;
+      assert.deepEqual([found.volume, found.sizeGiB], [expected, attachedDisks(config)[0].sizeGiB]);
+    });
+  }
 });
 
-describe("a disk that would be deleted with its VM", () => {
-  const rows: [situation: string, config: object, onRemoval: string, onDestroy: string, vm?: object][] = [
-    ["it is ours", { scsi1: disk(1, 100) }, "", ""],
-    ["it is the system disk, enlarged by hand", { scsi0: disk(0, 60) }, "", ""],
-    ["it is that disk, and the disks have no record", { scsi0: disk(0, 60) }, "", "", { vmId: 100 }],
-    ["it is ours, on another interface", { scsi4: disk(1, 100) }, "", ""],
-    ["it has the interface of ours", { scsi1: disk(4, 100) }, "refused", "refused"],
-    ["it has the interface and the name of ours", { scsi1: disk(1, 500) }, "refused", "refused"],
-    ["it belongs to another VM ID", { scsi2: disk(0, 9, "lvm", 1100) }, "", ""],
-    ["it is detached, and belongs to another VM ID", { unused0: volume(0, "lvm", 1100) }, "", ""],
-    ["a user has attached it as the eleventh disk", { scsi10: disk(7, 9) }, "refused", "refused"],
-    ["a user has detached it as the eleventh disk", { unused10: volume(7) }, "refused", "refused"],
-    ["it is ours, and detached", { unused0: volume(1) }, "refused", "warned"],
-    ["it was added and detached by hand", { unused0: volume(7) }, "refused", "refused"],
-    [
-      "it was unused before the first record",
-      { unused0: volume(7) },
-      "warned",
-      "warned",
-      { ...record, spareVolumes: [volume(7)] },
-    ],
-    ["it is unused, and the disks have no record", { unused0: volume(7) }, "warned", "warned", { vmId: 100 }],
-    [
-      "it is not in the state, and the disks have no record",
-      { scsi1: disk(1, 500) },
-      "refused",
-      "refused",
-      { vmId: 100 },
-    ],
-  ];
-  for (const [situation, config, onRemoval, onDestroy, vm = record] of rows) {
-    it(`is ${onRemoval || "allowed"} for a removal and ${onDestroy || "allowed"} for a destroy if ${situation}`, () => {
-      const deployed = { nodes: new Map([["wk", { disks: [system, data] }]]), vmRecords: { vms: { wk: vm } } };
-      const results = ["removal", "deletion"].map((cause) =>
-        disksDeletedWith({ name: "wk", vmId: 100, config: { scsi0, ...config } }, deployed, cause)
-          .map(({ isRefused }) => ({ true: "refused", false: "warned" })[isRefused])
-          .join(),
-      );
-      assert.deepEqual(results, [onRemoval, onDestroy]);
+describe("a disk of 100 GiB on lvm that was changed by hand to 150 GiB on tank", () => {
+  const present = { ...data, storage: "tank", sizeGiB: 150 };
+  for (const [storage, sizeGiB, expected] of [
+    ["lvm", 100, "tank 150"],
+    ["tank", 120, "tank 150"],
+    ["lvm", 200, "tank 200"],
+    ["nfs", 99, "nfs 99"],
+  ]) {
+    it(`is planned as "${expected}" if the stack file has ${sizeGiB} GiB on ${storage}`, () => {
+      const [kept] = keptDisks([{ ...data, storage, sizeGiB }], { disks: [present], formerDisks: [data] });
+      assert.equal(`${kept.storage} ${kept.sizeGiB}`, expected);
     });
   }
 
-  it("is only taken for ours with another size if it has our interface and volume", () => {
-    const deployed = { nodes: new Map(), vmRecords: { vms: { wk: record } } };
-    const textOf = (config: object) =>
-      disksDeletedWith({ name: "wk", vmId: 100, config }, deployed, "removal")[0].message;
-    assert.match(textOf({ scsi1: disk(1, 500) }), /which had 100 GiB, and can be another disk/);
-    for (const config of [{ scsi1: disk(4, 500) }, { scsi4: disk(1, 500) }])
-      assert.match(textOf(config), /attached by hand/);
-  });
-});
-
-it("a replaced system disk is ours while the previous one is still detached", () => {
-  const evidence = { before: record, wanted: [system], stored: [system], isImported: false };
-  const { disks } = provenDisks({ scsi0: disk(5, 40), unused0: volume(0) }, evidence);
-  assert.deepEqual(disks, [{ ...system, volume: volume(5) }]);
-});
-
-it("the system disk stays in the record while the data disk is detached", () => {
-  const evidence = { before: record, wanted: [], stored: [], isImported: false };
-  assert.deepEqual(provenDisks({ scsi0, unused0: volume(1) }, evidence).disks, record.disks);
-});
-
-it("a disk is misplaced if it is on another interface, but not if only its volume's name is", () => {
-  const keysIn = (config: object) => misplacedDisks({ scsi0, ...config }, record.disks).map(({ key }) => key);
-  assert.deepEqual([keysIn({ scsi4: disk(1, 100) }), keysIn({ scsi4: disk(1, 500) })], [["scsi4"], []]);
-});
-
-describe("a volume with the ID of a deleted VM", () => {
-  for (const [holder, guest, isLent] of [
-    ["another VM", { vmId: 200, config: { scsi10: disk(1, 9) } }, true],
-    ["a container", { vmId: 200, config: { mp0: disk(1, 9) } }, true],
-    ["the VM itself", { vmId: 100, config: { scsi1: disk(1, 9) } }, false],
-    ["a VM at another endpoint", { vmId: 200, group: ["b"], config: { scsi1: disk(1, 9) } }, false],
-    ["the description of a VM", { vmId: 200, config: { description: volume(1) } }, false],
-  ] as const) {
-    it(`${isLent ? "stops" : "does not stop"} the deletion if ${holder} has it`, () =>
-      assert.equal(lentVolumeProblems({ name: "wk", vmId: 100, host: "a" }, [guest]).length, Number(isLent)));
-  }
+  it("is planned as in the stack file if it is not proven", () =>
+    assert.deepEqual(keptDisks([data], { disks: [present], formerDisks: [] }), [data]));
 });

@@ -29,13 +29,16 @@ describe("options of VMs", () => {
     return planNodes(config, shared, addressPlan(config, "x")).problems.map(describeProblem);
   }
 
-  it("keep unreferenced disks only for the ID of the volumes of pods, without a restart", () => {
+  it("keep unreferenced disks, but only update an existing VM for that if it has the ID of the volumes of pods", () => {
     const context = contextOf({});
     const [node] = context.facts.nodes;
-    const [owner, other] = [9999, 9998].map((vmId) => vmArguments(context, node, { ...node.vm, vmId }));
+    const argumentsFor = (vmId: number, before?: object) =>
+      vmArguments({ ...context, deployed: { nodes: new Map([[node.name, before]]) } }, node, { ...node.vm, vmId });
+    const owner = argumentsFor(9999, { vmId: 9999 });
+    const others = [undefined, { vmId: 7, keepsUnreferenced: true }, { vmId: 7 }].map((each) => argumentsFor(7, each));
     assert.deepEqual(
-      [owner.deleteUnreferencedDisksOnDestroy, "deleteUnreferencedDisksOnDestroy" in other],
-      [false, false],
+      [owner, ...others].map((each) => each.deleteUnreferencedDisksOnDestroy),
+      [false, false, false, undefined],
     );
     assert.equal(hardwareDiffers({ ...owner, deleteUnreferencedDisksOnDestroy: true }, owner), false);
   });

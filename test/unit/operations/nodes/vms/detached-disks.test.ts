@@ -17,7 +17,7 @@ describe("the volumes of disks that leave a VM", () => {
       volume: `tank:vm-1-disk-${n}`,
     }));
     const update = {
-      ownDisks,
+      record: { disks: ownDisks },
       stack: "x",
       old: vm(0, 1, 2),
       next: vm(0),

@@ -4,9 +4,8 @@ import { stepVerdict, type Verb } from "../../../../../operations/nodes/vms/owne
 
 describe("a step on a VM ID", () => {
   const guest = (config = {}) => ({ vmId: 100, host: "a", isVm: true, config });
-  const deployed = { nodes: new Map() };
   const verdict = (ownership: object, type: string, verb: Verb, claim = {}) =>
-    stepVerdict({ claim: { name: "wk", vmId: 100, ...claim }, ownership } as never, type, verb, deployed as never);
+    stepVerdict({ claim: { name: "wk", vmId: 100, ...claim }, ownership } as never, type, verb);
   const verbs = ["created", "changed", "deleted"] as const;
   const [silent, isNew] = [{ kind: "unknown", reason: "no route" }, { isNew: true }];
   const unproven = { kind: "unproven", reason: "it only has the name", guest: guest() };
@@ -14,18 +13,6 @@ describe("a step on a VM ID", () => {
   // The verdicts on a creation, a change and a deletion: first of the VM, and then of its firewall.
   const rows: [situation: string, ownership: object, ofVm: string, ofFirewall: string, claim?: object][] = [
     ["the VM is ours", { kind: "own", guest: guest() }, "yes yes yes", "yes yes yes"],
-    [
-      "it has an old detached disk",
-      { kind: "own", guest: guest({ unused0: "lvm:vm-100-disk-3" }) },
-      "yes yes yes",
-      "yes yes yes",
-    ],
-    [
-      "it has a user's disk",
-      { kind: "own", guest: guest({ scsi3: "lvm:vm-100-disk-3,size=1G" }) },
-      "yes yes no",
-      "yes yes yes",
-    ],
     ["it only resembles ours", unproven, "no no no", "no no no"],
     ["Proxmox VE does not answer", silent, "wait wait wait", "wait wait wait"],
     ["the node is new, and Proxmox VE does not answer", silent, "yes wait wait", "wait wait wait", isNew],

@@ -63,15 +63,9 @@ describe("the devices that a VM loses", () => {
   });
 
   it("come from the state if the VM cannot be read", () => {
-    assert.deepEqual(warnings(pci("gpu"), {}), [
-      "loses the PCI device hostpci0 (mapping=gpu)",
-      "cannot read the VM of wk, which also loses each PCI device that was added by hand: no response",
-    ]);
+    assert.deepEqual(warnings(pci("gpu"), {}), ["loses the PCI device hostpci0 (mapping=gpu)"]);
   });
 
-  it("are announced by the update that only reads them", () => {
-    assert.deepEqual(warnings({}, { tags: ["new"] }, { usb0: "host=1-2" }), [
-      "the USB device usb0 (host=1-2) was added to the VM of wk by hand, and the `up` after this one removes it",
-    ]);
-  });
+  it("are none if the update leaves their kind alone", () =>
+    assert.deepEqual(warnings({}, { tags: ["new"] }, { usb0: "host=1-2" }), []));
 });

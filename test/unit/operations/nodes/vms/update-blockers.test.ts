@@ -31,7 +31,7 @@ describe("obstacles to the update of a VM", () => {
       next: { ...old, ...change },
       config,
       isImported: false,
-      ownDisks: describedDisks(old),
+      record: { disks: describedDisks(old) },
       ...more,
     };
     return (await findObstacle({ call } as ProxmoxApi, update))?.reason ?? "";
@@ -64,6 +64,13 @@ describe("obstacles to the update of a VM", () => {
     assert.match(await find({ smbios: { serial: "a" } }, { smbios1 }), /would replace its UUID/);
     const pending = [{ key: "smbios1", value: smbios1, delete: 1 }];
     assert.match(await find({ tags: ["a"] }, {}, { pending }), /qm set 7 --revert smbios1/);
+  });
+
+  it("are devices that were added by hand, if the update changes their kind", async () => {
+    const [config, usbs] = [{ usb0: "host=1-2" }, [{ mapping: "zigbee" }]];
+    assert.match(await find({ usbs }, config), /would remove the USB device usb0 \(host=1-2\), .* `usbDevices`/);
+    assert.equal(await find({ tags: ["a"] }, config), "");
+    assert.equal(await find({ usbs }, config, {}, { record: { disks: [], devices: ["usb host=1-2"] } }), "");
   });
 
   it("are foreign network cards", async () => {
@@ -198,7 +205,7 @@ describe("obstacles to the update of a VM", () => {
     it(`${reason ? "include" : "do not include"} ${situation}`, async () => {
       const network = [{ iface: "vmbr0", mtu: 1500 }];
       const before = { ...withData, ...stored };
-      const update = { old: before, next: { ...before, ...change }, ownDisks, ...more };
+      const update = { old: before, next: { ...before, ...change }, record: { disks: ownDisks }, ...more };
       assert.match(
         await find({}, { scsi0, scsi1, ...config }, { snapshot: [], network, ...replies }, update),
         reason ?? /^$/,

@@ -236,7 +236,7 @@ describe("the update of a VM", () => {
     ["the node uses a removed disk", { next: oneDisk, gates: inUse }, /: Ceph uses it$/m],
     [
       "another disk has taken the place of a recorded one",
-      { next: oneDisk, gates: { recordedDisks: () => [] } },
+      { next: oneDisk, gates: { recordOf: () => ({ disks: [] }) } },
       /would detach or take over scsi1/,
     ],
     ["etcd would lose its quorum in a restart", { next: memory, gates: hasPair }, /only two members/],

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
+import { VmDeletions } from "../../../../../operations/observed/vm-deletions.ts";
 import { deletedDisks } from "../../../../../stacks/checks/storage/disks-deleted-with-vm.ts";
+import { apiWith } from "../../../../support/guards.ts";
 
 describe("the disks of a removed node", () => {
   const silent = { kind: "unknown", reason: "timeout" };
-  const own = (config: object) => ({ kind: "own", guest: { config } });
+  const own = (config: object) => ({ kind: "own", guest: { host: "a", config } });
   for (const [situation, ownership, live, isRefused] of [
     ["it has none", own({}), { host: "a" }, false],
     ["one was detached", own({ unused0: "lvm:vm-100-disk-1" }), { host: "a" }, true],
@@ -12,9 +14,10 @@ describe("the disks of a removed node", () => {
     ["Proxmox VE does not list it", silent, undefined, false],
     ["another guest has its ID", { kind: "lost" }, { host: "a" }, false],
   ] as const) {
-    it(`${isRefused ? "stop" : "do not stop"} the run if ${situation}`, () => {
+    it(`${isRefused ? "stop" : "do not stop"} the run if ${situation}`, async () => {
       const deployed = { nodes: new Map([["wk", { live }]]), vmRecords: { vms: { wk: { disks: [] } } } };
-      const found = deletedDisks([{ claim: { name: "wk", vmId: 100 }, ownership }] as never, deployed as never);
+      const removed = [{ claim: { name: "wk", vmId: 100 }, ownership }];
+      const found = await deletedDisks(new VmDeletions(apiWith(), []), removed, deployed, false);
       assert.deepEqual(
         found.map((each) => each.isRefused),
         isRefused ? [true] : [],

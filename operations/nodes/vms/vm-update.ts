@@ -1,0 +1,17 @@
+import type { VmConfig } from "../../../machines/proxmox/vms/vm-control.ts";
+import type { VmValues } from "../../../machines/proxmox/vms/vm-volumes.ts";
+import type { RecordedDisk, VmRecord } from "../../../model/vm-record.ts";
+import type { Observation } from "../../observed/observation.ts";
+
+/** What the checks know about the update of a VM. */
+export interface VmUpdate {
+  stack: string;
+  /** The VM in the state. */
+  old: VmValues;
+  next: VmValues;
+  config: Observation<VmConfig>;
+  /** Whether the provider leaves its devices and volumes alone. */
+  isImported: boolean;
+  /** What is ours in it. Until its disks are recorded, these are the ones in the state. */
+  record: Pick<VmRecord, "spareVolumes" | "devices"> & { disks: readonly RecordedDisk[] };
+}
