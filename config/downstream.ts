@@ -74,6 +74,8 @@ const downstreamProxmox = z.strictObject({
    * [stay in their pool](security.md#narrow-a-token). @default the shared `pool`
    */
   templatePool: z.string().regex(poolName, "the name of a resource pool").optional(),
+  /** Accepts an image storage that also holds backups or disks, which Cluster API's token can then read and delete. @default false */
+  allowMixedImageStorage: z.boolean().optional(),
   /**
    * Whether control plane nodes have the name of their VM, which etcd requires, or of their Machine. A change replaces them.
    * @default vm; machine if the clusters were created with it

@@ -73,6 +73,10 @@ const overrides: Rule[] = [
     paths: ["backup", ...ofAddons("settings")].map((at) => `${at}.allowRetiredKeys`),
     allows: "backups for a public key that was removed",
   },
+  {
+    paths: ["downstream.proxmox.allowMixedImageStorage"],
+    allows: "Cluster API's token to read and delete everything on the image storage",
+  },
   { paths: ["downstream.wait"], applies: isFalse, allows: "a successful `up` before downstream clusters are ready" },
   { paths: ["releases.*.allowNewerTalos"], allows: "a version of Talos that Orrery does not support yet" },
   {

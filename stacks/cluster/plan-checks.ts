@@ -36,6 +36,7 @@ import { unsignedUpgradeProblems } from "../checks/nodes/secure-boot.ts";
 import { decisionsProblem } from "../checks/open-decisions.ts";
 import { stateVerdict } from "../checks/outdated-state.ts";
 import { unfitHostProblem } from "../checks/proxmox/host-requirements.ts";
+import { imageStorageDecisions } from "../checks/proxmox/image-storage-reach.ts";
 import { droppedVmWarnings, unseenVmProblem } from "../checks/proxmox/stale-endpoint-refresh.ts";
 import { newVmProblem, undeletableVmFindings } from "../checks/proxmox/unavailable-hosts.ts";
 import { checkUsedObjects } from "../checks/references/used-objects.ts";
@@ -176,8 +177,9 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
 }
 
 /** A preview lists the decisions next to its usual result, and a repair does not wait for them. */
-function checkDecisions({ stack, plan, run, isPreview, warn }: CheckContext): Verdict {
-  const problem = decisionsProblem(stack, plan);
+async function checkDecisions({ stack, plan, run, isPreview, warn }: CheckContext): Promise<Verdict> {
+  const ofHosts = await imageStorageDecisions(run.apiContext.api, plan, warn);
+  const problem = decisionsProblem(stack, { decisions: [...(plan.decisions ?? []), ...ofHosts] });
   if (!problem) return allowed;
   if (run.isRepair) warn(problem);
   else if (isPreview) verdictLog()({ ...refused(problem), guard: "open-decisions" });

@@ -94,6 +94,18 @@ describe("tokens", () => {
     assert.ok(granted(commands, "orrery@pve", "/storage/rbd-vm")["Datastore.Audit"]);
   });
 
+  it("does not open the backups on the image storage to Orrery's token, unless it has to delete images", () => {
+    const privilegesWith = (retiredImages: "keep" | "remove") => {
+      const { shared } = readStackFiles(join(root, "examples/platform"));
+      const files = { shared: { ...shared, retiredImages }, clusters: {} };
+      const { commands } = runTokenScript(tokenScript({ files, plans: {} }, "orrery@pve!pulumi"));
+      const found = granted(commands, "orrery@pve", `/storage/${shared.proxmox.imageStorage}`);
+      return ["Datastore.AllocateTemplate", "Datastore.Allocate"].map((name) => Boolean(found[name]));
+    };
+    assert.deepEqual(privilegesWith("keep"), [true, false]);
+    assert.deepEqual(privilegesWith("remove"), [true, true]);
+  });
+
   it("keeps the roles of two tokens of one user", () => {
     const { commands } = runTokenScript(scriptOf(undefined, "kubernetes-csi@pve!pulumi"));
     assert.ok(granted(commands, "kubernetes-csi@pve", "/storage/rbd-vm")["Datastore.Allocate"]);

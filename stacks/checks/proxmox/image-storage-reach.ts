@@ -1,0 +1,84 @@
+/**
+ * Cluster API uploads a machine's configuration to the image storage, and deletes it afterwards. That needs
+ * `Datastore.Allocate`, which also reads and deletes every disk and backup on the storage. Only Proxmox VE knows whether
+ * it holds any.
+ * Source: github.com/proxmox/pve-storage, 9.1.7: src/PVE/Storage.pm (`check_volume_access`).
+ */
+import { orrery } from "../../../config/command-name.ts";
+import { imageStorageOf } from "../../../config/shared.ts";
+import { machineHosts } from "../../../machines/proxmox/cluster-api-hosts.ts";
+import { type Client, clientOf } from "../../../machines/proxmox/group-access.ts";
+import type { Decision } from "../../../model/decisions.ts";
+import { shellWord } from "../../../model/shell-word.ts";
+import { observe } from "../../../operations/observed/observation.ts";
+import type { ClusterPlan } from "../../plan/cluster-plan.ts";
+
+const exposed: Record<string, string> = { backup: "backups", images: "VM disks", rootdir: "container disks" };
+
+const separate = "orrery-iso";
+
+type Plan = Pick<ClusterPlan, "config" | "shared" | "downstream">;
+
+/** Returns a decision if Cluster API's token needs a storage with more than images. A host that is down is skipped. */
+export async function imageStorageDecisions(
+  api: Client,
+  plan: Plan,
+  warn: (text: string) => void,
+): Promise<Decision[]> {
+  const { downstream } = plan.config;
+  const { proxmox } = plan.shared;
+  if (!downstream?.proxmox || downstream.proxmox.allowMixedImageStorage || !plan.downstream?.templates.length)
+    return [];
+  const hosts = machineHosts(downstream, plan.shared).hosts.filter((host) => !proxmox.hosts[host]?.offline);
+  const mixed = new Map<string, string[]>();
+  // A storage has the same content types on all hosts.
+  for (const [storage, users] of Map.groupBy(hosts, (host) => imageStorageOf(proxmox, host))) {
+    const content = await observe(() => contentOf(api, storage, users));
+    if (!content.isKnown)
+      warn(`cannot check whether the image storage ${storage} also holds backups or disks: ${content.reason}`);
+    const kinds = content.isKnown ? content.value.flatMap((type) => exposed[type] ?? []) : [];
+    if (kinds.length > 0) mixed.set(storage, kinds);
+  }
+  if (mixed.size === 0) return [];
+
+  const paths = [
+    ...(mixed.has(proxmox.imageStorage) ? ["proxmox.imageStorage"] : []),
+    ...hosts
+      .filter((host) => mixed.has(proxmox.hosts[host]?.imageStorage ?? ""))
+      .map((host) => `proxmox.hosts.${host}.imageStorage`),
+  ];
+  // Another kind of storage would change how the machines are spread over the hosts.
+  const shared = [...mixed.keys()].every((storage) => proxmox.storages[storage]?.shared);
+  const create = shared
+    ? "create this shared storage with only the content type iso"
+    : `run \`pvesm add dir ${separate} --path /var/lib/${separate} --content iso\` on a host`;
+  const narrow = orrery(`tokens --narrow ${shellWord(downstream.proxmox.tokenId)}`);
+  const reached = [...mixed].map(([storage, kinds]) => `the ${kinds.join(" and ")} on ${storage}`).join(", and ");
+  return [
+    {
+      risk: `Cluster API's token can read and delete ${reached}, because it needs Datastore.Allocate on the image storage`,
+      fix: {
+        set: {
+          [`proxmox.storages.${separate}`]: { shared, content: ["iso"] },
+          ...Object.fromEntries(paths.map((path) => [path, separate])),
+        },
+        note: `then ${create}, and run the scripts of \`${orrery("tokens")}\` and \`${narrow}\``,
+        isShared: true,
+      },
+      accept: { set: { "downstream.proxmox.allowMixedImageStorage": true } },
+    },
+  ];
+}
+
+/** @throws Error if none of the hosts lists the storage */
+async function contentOf(api: Client, storage: string, [host, ...others]: string[]): Promise<string[]> {
+  try {
+    const all = await clientOf(api, host).call<{ storage: string; content: string }[]>("GET", `/nodes/${host}/storage`);
+    const found = all.find((each) => each.storage === storage);
+    if (!found) throw new Error(`${host} does not list it`);
+    return found.content.split(",").sort();
+  } catch (error) {
+    if (others.length === 0) throw error;
+    return contentOf(api, storage, others);
+  }
+}
