@@ -14,6 +14,7 @@ import { readClustersWith } from "../../operations/downstream/pause.ts";
 import { downstreamKubeconfig } from "../../operations/downstream/running-cluster.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import { observe } from "../../operations/observed/observation.ts";
+import { chartReader } from "../../stacks/checks/references/chart-providers.ts";
 import type { InGit } from "../../stacks/checks/references/deliveries.ts";
 import { checkUsedObjects } from "../../stacks/checks/references/used-objects.ts";
 import { addonOfFile, leavingObjects } from "./push-order.ts";
@@ -66,9 +67,10 @@ export async function prunedDataVerdicts(
 export async function usedObjectsVerdict(
   plan: RenderPlan,
   deployed: Deployed,
+  project: string,
   warn: (text: string) => void,
 ): Promise<Verdict> {
-  const options = { isPreview: true, warn, inGit: objectsInGit(plan) };
+  const options = { isPreview: true, warn, inGit: objectsInGit(plan), readChart: chartReader(project) };
   return decided("used-objects", await checkUsedObjects(plan, deployed, options));
 }
 

@@ -13,7 +13,6 @@ import { describeUnmet, requireWithin, tryUntil, waitUntil } from "../../machine
 import { messageOf } from "../../model/message.ts";
 import { shortName } from "../../model/node-names.ts";
 import { failureMessage } from "../../model/reports.ts";
-import { etcdState } from "../clients/bootstrap-state.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import {
   ClusterTools,
@@ -55,6 +54,7 @@ import {
 import { inspectMachine } from "../observed/hardware-requirements.ts";
 import { otherSystemDisk } from "../observed/install-disk.ts";
 import { answerOf } from "../observed/liveness/talos-probe.ts";
+import { dataOf } from "./etcd/lost-etcd.ts";
 import { waitForJoining } from "./etcd/wait-for-members.ts";
 import { Installations } from "./installations.ts";
 import { renewLonghornDisks } from "./longhorn-disks.ts";
@@ -454,10 +454,4 @@ async function withDisk(absence: Absence, tools: Tools): Promise<Absence> {
   const { node, remedy } = absence;
   const found = remedy === "configure" && node.installDisk && (await findMachine(node, tools));
   return found ? { ...absence, ...(await inspectMachine(node, found.at, tools.talosctl).catch(() => ({}))) } : absence;
-}
-
-async function dataOf(node: GateNode, tools: Tools): Promise<"unconfigured" | "empty" | "has-cluster" | "not-ready"> {
-  const stage = (await findMachine(node, tools))?.status.stage;
-  if (stage === "maintenance") return "unconfigured";
-  return stage === "installing" ? "empty" : (await etcdState(tools.talosctl, node)).state;
 }

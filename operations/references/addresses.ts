@@ -26,7 +26,7 @@ export const addressAnnotation = "lbipam.cilium.io/ips";
 export const poolRule: Rule = {
   group: "cilium.io",
   loses: "address",
-  remedy: `give each Service an address that stays, with the annotation ${addressAnnotation} or with gateway.address`,
+  remedy: `give each Service an address that stays, with the annotation ${addressAnnotation} or with gateway.address; loadBalancerRanges can list the old and the new range while you move them`,
   typesFor: () => ["services"],
   narrows: (before, after) =>
     !isDeepStrictEqual(

@@ -1,5 +1,7 @@
 /** Reads the objects that the rules of references judge. */
+import { messageOf } from "../../model/message.ts";
 import { mapConcurrently } from "../../model/worker-pool.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
 import { type Kubectl, listObjects } from "../clients/kubectl.ts";
@@ -15,7 +17,26 @@ export type Live = ReadonlyMap<string, readonly LiveObject[]>;
 /** Lists objects in a cluster, or in one of its downstream clusters. Throws if that does not answer. */
 export type LiveReader = (types: readonly string[], downstream: string | undefined) => Promise<Live>;
 
-export function liveReader(cluster: RunningCluster): LiveReader {
+/**
+ * Also tries the planned addresses of control plane nodes. After a move to another subnet, the state still has the old ones.
+ * @param cluster as the state has it
+ */
+export function liveReader(cluster: RunningCluster, planned: readonly GateNode[]): LiveReader {
+  const nodes = cluster.nodes.map((node) => ({ ...node, ...planned.find(({ name }) => name === node.name) }));
+  const hasMoved = nodes.some(
+    ({ role, address }, index) => role === "controlplane" && address !== cluster.nodes[index]?.address,
+  );
+  if (!hasMoved) return readerOf(cluster);
+  const hint = "if you have reset a machine for another subnet, set its `maintenanceAddress`";
+  return (...request) =>
+    readerOf(cluster)(...request).catch((atOld: unknown) =>
+      readerOf({ ...cluster, nodes })(...request).catch((atNew: unknown) => {
+        throw new Error(`${messageOf(atOld)}; at the planned address: ${messageOf(atNew)}; ${hint}`);
+      }),
+    );
+}
+
+function readerOf(cluster: RunningCluster): LiveReader {
   return (types, downstream) =>
     new ClusterTools(cluster, AbortSignal.timeout(timeoutSeconds * 1000)).use(async (tools) => {
       const { kubectl } = await tools.kubectl();

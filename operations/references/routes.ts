@@ -58,7 +58,8 @@ const kindsByProtocol: Record<string, string[]> = {
 export const gatewayRule: Rule = {
   group: gatewayGroup,
   loses: "parent",
-  remedy: "change or delete these objects; a route can list its old and its new parent in parentRefs",
+  remedy:
+    "change or delete these objects; a route can list its old and its new parent in parentRefs, and its old and its new host name in hostnames",
   typesFor: () => [...routeTypes, ...attachedTypes, "namespaces"],
   narrows: (before, after) =>
     listenersOf(before).some((old) => !listenersOf(after).some((each) => isSameListener(old, each))),
@@ -115,7 +116,17 @@ function routeLoss(route: KubernetesObject, gateway: KubernetesObject, remainder
   const lost = missingIn(successorOf(gateway, remainder));
   if (lost.length === 0) return undefined;
   const detail = [...new Set(lost.map(({ host, port }) => (host === "*" ? `port ${port}` : `${host}:${port}`)))];
-  return { detail: detail.join(", "), isPartial: missingIn(providers).length === 0 };
+  const earlier = attachmentsOf(route, gateway, namespaces);
+  const kept = successorOf(gateway, remainder).flatMap((each) => attachmentsOf(route, each, namespaces));
+  const gained = kept.filter(({ port, host }) => !earlier.some((each) => each.port === port && each.host === host));
+  const hasLostPorts = (some: Attachment[]): boolean =>
+    lost.every(({ port }) => some.some((each) => each.port === port));
+  if (missingIn(providers).length === 0) return { detail: detail.join(", "), isPartial: true };
+  // A route that gains a host name in the place of the lost one moves to another domain.
+  return {
+    detail: detail.join(", "),
+    ...(hasLostPorts(kept) && { loses: "host name", isPartial: hasLostPorts(gained) }),
+  };
 }
 
 function targetLoss(user: KubernetesObject, gateway: KubernetesObject, remainder: Remainder): Loss | undefined {

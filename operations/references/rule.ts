@@ -13,7 +13,9 @@ export interface Remainder {
 export interface Loss {
   /** The value that the user refers to, if the provider's name does not say it: an address, or a host name. @default nothing */
   detail?: string;
-  /** True if another provider still serves the user. @default false */
+  /** What the user loses, if it keeps what {@link Rule.loses} names. @default it loses that */
+  loses?: string;
+  /** True if something else takes the place of what the user loses. @default false */
   isPartial?: boolean;
 }
 

@@ -14,6 +14,7 @@ import { type Narrow, PlanVerdicts } from "../../operations/guards/plan-verdicts
 import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog, reportFix } from "../../operations/hooks/hooks.ts";
 import { passedRefusals } from "../../operations/hooks/passed-refusals.ts";
+import { hasLostEtcd } from "../../operations/nodes/etcd/lost-etcd.ts";
 import { refusalsIn } from "../../operations/observed/deleted-disks.ts";
 import { unprovenProblem } from "../../operations/observed/owned-vms.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
@@ -39,6 +40,7 @@ import { unfitHostProblem } from "../checks/proxmox/host-requirements.ts";
 import { imageStorageDecisions } from "../checks/proxmox/image-storage-reach.ts";
 import { droppedVmWarnings, unseenVmProblem } from "../checks/proxmox/stale-endpoint-refresh.ts";
 import { newVmProblem, undeletableVmFindings } from "../checks/proxmox/unavailable-hosts.ts";
+import { chartReader } from "../checks/references/chart-providers.ts";
 import { checkUsedObjects } from "../checks/references/used-objects.ts";
 import { settingsVerdict } from "../checks/settings/settings-verdict.ts";
 import { type PlannedCanaries, returnProblem } from "../checks/staging/canaries.ts";
@@ -103,11 +105,7 @@ const planGuards = {
   "chart-versions": async ({ stack, plan, deployed, warn }) =>
     refusedIf(await chartStepRefusal(stack, plan, deployed, warn)),
   hazards: checkHazards,
-  "used-objects": async ({ plan, deployed, isPreview, warn, run: { recovery } }, _, narrow) =>
-    // Before etcd is restored, no add-on changes.
-    recovery?.awaitsEtcd
-      ? allowed
-      : checkUsedObjects(plan, deployed, { isPreview, warn, narrow, isRecovery: recovery !== undefined }),
+  "used-objects": (context, _, narrow) => checkReferences(context, narrow),
   storage: checkStorage,
   disks: async (context) => refusedIf(await diskProblem(context)),
   // A preview reports the disk, or this refusal, with the step of each node.
@@ -212,6 +210,23 @@ async function checkHazards({ stack, plan, deployed, isPreview, warn }: CheckCon
   const { verdict, warnings } = await checkLiveHazards(stack, plan, deployed, isPreview);
   for (const warning of warnings) warn(warning);
   return verdict;
+}
+
+/** Before etcd is restored, no add-on changes. The run after the restore can ask the cluster. */
+async function checkReferences(
+  { plan, deployed, isPreview, warn, run }: CheckContext,
+  narrow: Narrow,
+): Promise<Verdict> {
+  if (run.recovery?.awaitsEtcd) return allowed;
+  const options = {
+    isPreview,
+    warn,
+    narrow,
+    isRecovery: run.recovery !== undefined,
+    readChart: chartReader(run.folder),
+  };
+  const verdict = await checkUsedObjects(plan, deployed, options);
+  return verdict.kind !== "allowed" && (await hasLostEtcd(plan.facts, deployed)) ? allowed : verdict;
 }
 
 async function checkStorage({ plan, deployed, published, isPreview, warn }: CheckContext): Promise<Verdict> {

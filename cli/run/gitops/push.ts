@@ -156,7 +156,9 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
   const guarded = { ...plan, unapplied: await unappliedFiles(plan, deployed) };
   const charts = await checkCharts(request, engine.folders.project, guarded);
   const rendered = renderStack(request, engine.folders.project, guarded, warnings, charts.refusals);
-  const used = await usedObjectsVerdict(plan, deployed, (text) => run.outcome.warnings.push(text));
+  const used = await usedObjectsVerdict(plan, deployed, engine.folders.project, (text) =>
+    run.outcome.warnings.push(text),
+  );
   const problem = reasonsIn([...(await prunedDataVerdicts(plan, wanted, deployed)), used]);
   if (problem) throw new Error(problem);
   if (deployed.hasSecrets) run.announcedInGit = announcedInFiles(plan, plan.earlier);

@@ -78,7 +78,7 @@ async function askCluster(
     // Treat an empty backend as "no state" instead of "not deployed", because it may be the wrong backend.
     if (!deployed.hasSecrets && !(await read(sharedStack)).resources?.().length) return undefined;
     const verdicts = await prunedDataVerdicts(plan, changesIn(request.to, plan.part), deployed);
-    const used = await usedObjectsVerdict(plan, deployed, warn);
+    const used = await usedObjectsVerdict(plan, deployed, project, warn);
     const [problem, doubt] = [
       reasonsIn([...verdicts, used].filter(stopsRun)),
       (reasonsIn(verdicts) && "its volumes cannot be read") || reasonsIn([used]),

@@ -37,19 +37,22 @@ export function judge(
     return isAllowed || isRecovery ? [] : [{ kind: "unknown", text }];
   }
 
-  const groups = Map.groupBy(users.value, ({ isPartial, mayChange }) => {
-    if (isPartial) return "partial";
-    return mayChange ? "changing" : "stranded";
-  });
-  return [...groups].map(([group, some]): Finding => {
+  const groups = Map.groupBy(users.value, (user) => `${fateOf(user)} ${user.loses}`);
+  return [...groups.values()].map((some): Finding => {
+    const [group, loses] = [fateOf(some[0]), some[0]?.loses ?? rule.loses];
     const list = joinTruncated(some.map(titleOf).sort(), shownUsers);
-    const loss = `${list} would lose ${some.length === 1 ? "its" : "their"} ${rule.loses}`;
-    if (group === "partial") return warning(`if you ${step}, only another ${rule.loses} is left for ${list}`);
+    const loss = `${list} would lose ${some.length === 1 ? "its" : "their"} ${loses}`;
+    if (group === "partial") return warning(`if you ${step}, only another ${loses} is left for ${list}`);
     if (group === "changing") return warning(`if you ${step}, ${loss}, unless your other edits prevent that`);
     if (isAllowed) return warning(`allowDataLoss lets you ${step}, although ${loss}`);
     if (isRecovery) return warning(`the recovery has to ${step}, although ${loss}`);
     return { kind: "refusal", text: `cannot ${step}: ${loss}; revert the edit, or first ${rule.remedy}, ${override}` };
   });
+}
+
+function fateOf({ isPartial, mayChange }: Partial<User> = {}): "partial" | "changing" | "stranded" {
+  if (isPartial) return "partial";
+  return mayChange ? "changing" : "stranded";
 }
 
 function warning(text: string): Finding {

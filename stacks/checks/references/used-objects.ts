@@ -5,17 +5,20 @@
 import type { Deployed } from "../../../model/facts.ts";
 import { allowed, refused, unknown, type Verdict } from "../../../model/verdict.ts";
 import type { Narrow } from "../../../operations/guards/plan-verdicts.ts";
+import { gateNodesOf } from "../../../operations/nodes/running-cluster.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { type LiveReader, liveReader } from "../../../operations/references/read.ts";
+import { plannedReleases } from "../../charts/changed-releases.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 import { withdrawnPools } from "./ceph-pools.ts";
+import { type ChartReader, withChartProviders } from "./chart-providers.ts";
 import { type InGit, ownChange, type PlatformChange } from "./deliveries.ts";
 import { downstreamChanges } from "./downstream-deliveries.ts";
 import { type Finding, judge } from "./findings.ts";
 import { editedPools, judgeReassignment } from "./reassigned-addresses.ts";
 import { holdersOf, judgeRequest, newRequests } from "./taken-addresses.ts";
-import { typesFor, usersOf } from "./users.ts";
+import { releasesOwning, typesFor, usersOf } from "./users.ts";
 import { withdrawalsOf } from "./withdrawals.ts";
 
 interface UsedObjectsOptions {
@@ -30,12 +33,15 @@ interface UsedObjectsOptions {
   inGit?: InGit;
   /** @default asks the running clusters */
   read?: LiveReader;
+  readChart: ChartReader;
 }
 
 /** `addons` are those whose change causes the finding. They are only known for the stack's own cluster. */
 type Traced = Finding & { addons?: string[] };
 
 type Plan = Pick<ClusterPlan, "addons" | "config" | "facts" | "downstream">;
+
+type WithCharts = (change: PlatformChange, owners: readonly string[]) => Promise<PlatformChange>;
 
 export async function checkUsedObjects(plan: Plan, deployed: Deployed, options: UsedObjectsOptions): Promise<Verdict> {
   if (!deployed.isBootstrapped) return allowed;
@@ -44,12 +50,15 @@ export async function checkUsedObjects(plan: Plan, deployed: Deployed, options: 
     isRecovery = false,
     warn,
     inGit,
-    read = liveReader(clusterInState(deployed, plan.facts.name)),
+    readChart,
+    read = liveReader(clusterInState(deployed, plan.facts.name), gateNodesOf(plan.facts)),
   } = options;
   const changes = [ownChange(plan, deployed, inGit), ...downstreamChanges(plan, deployed, inGit)];
+  const withCharts: WithCharts = (change, owners) =>
+    withChartProviders(change, plannedReleases(plan), owners, readChart);
   const findings = await Promise.all(
     changes.flatMap((change) => [
-      findingsOf(change, { allowDataLoss: plan.config.allowDataLoss, isRecovery }, read),
+      findingsOf(change, { allowDataLoss: plan.config.allowDataLoss, isRecovery }, read, withCharts),
       takenAddresses(change, read),
       reassignedAddresses(change, read),
     ]),
@@ -70,18 +79,23 @@ async function findingsOf(
   change: PlatformChange,
   { allowDataLoss, isRecovery }: { allowDataLoss: readonly string[]; isRecovery: boolean },
   read: LiveReader,
+  withCharts: WithCharts,
 ): Promise<Traced[]> {
   const pools = withdrawnPools(change);
   const withdrawals = [...withdrawalsOf(change), ...pools];
   if (withdrawals.length === 0) return [];
   const live = await observe(() => read(typesFor(withdrawals), change.cluster));
-  return withdrawals.flatMap((withdrawal) => {
-    const users = live.isKnown ? { ...live, value: usersOf(withdrawal, change, live.value) } : live;
-    // Not even a recovery deletes a pool with its data.
-    const context = { cluster: change.cluster, allowDataLoss, isRecovery: isRecovery && !pools.includes(withdrawal) };
-    const addons = change.cluster ? undefined : [withdrawal.addon, withdrawal.rule.enabledBy?.addon ?? []].flat();
-    return judge(withdrawal, users, context).map((finding) => ({ ...finding, addons }));
-  });
+  const findingsIn = (next: PlatformChange): Traced[] =>
+    [...withdrawalsOf(next), ...pools].flatMap((withdrawal) => {
+      const users = live.isKnown ? { ...live, value: usersOf(withdrawal, next, live.value) } : live;
+      // Not even a recovery deletes a pool with its data.
+      const context = { cluster: next.cluster, allowDataLoss, isRecovery: isRecovery && !pools.includes(withdrawal) };
+      const addons = next.cluster ? undefined : [withdrawal.addon, withdrawal.rule.enabledBy?.addon ?? []].flat();
+      return judge(withdrawal, users, context).map((finding) => ({ ...finding, addons }));
+    });
+  // Charts are only rendered if their objects can change the result.
+  if (findingsIn(change).length === 0) return [];
+  return findingsIn(await withCharts(change, live.isKnown ? releasesOwning(withdrawals, live.value) : []));
 }
 
 async function takenAddresses(change: PlatformChange, read: LiveReader): Promise<Finding[]> {

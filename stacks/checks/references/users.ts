@@ -34,6 +34,13 @@ export function typesFor(withdrawals: readonly Withdrawal[]): string[] {
   return withdrawals.flatMap(({ object, rule }) => [...rule.typesFor(object), ...typesOfProvider(object)]);
 }
 
+/** Returns the Helm releases that the withdrawn objects belong to in the cluster. */
+export function releasesOwning(withdrawals: readonly Withdrawal[], live: Live): string[] {
+  const ids = new Set(withdrawals.map(({ object }) => idOfObject(object)));
+  const found = [...live.values()].flat().filter((each) => ids.has(idOfObject(each)));
+  return found.flatMap(({ metadata }) => metadata.annotations?.["meta.helm.sh/release-name"] ?? []);
+}
+
 export function usersOf(withdrawal: Withdrawal, change: PlatformChange, live: Live): User[] {
   const { object: provider, rule, isDeclared } = withdrawal;
   const kinds = [provider.kind, ...(rule.alternatives ?? [])];

@@ -13,7 +13,15 @@ const faults: Mishaps["faults"] = [{ provider: "talosctl", operation: "reboot", 
 
 function networkOf(prefix: string, more: object = { vip: `${prefix}.10` }) {
   const ranges = { podSubnets: ["10.244.0.0/16"], serviceSubnets: ["10.96.0.0/16"] };
-  return { mode: "external", nodeSubnets: [`${prefix}.0/24`], gateways: [`${prefix}.1`], ...ranges, ...more };
+  const loadBalancerRanges = [`${prefix}.200-${prefix}.220`];
+  return {
+    mode: "external",
+    nodeSubnets: [`${prefix}.0/24`],
+    gateways: [`${prefix}.1`],
+    loadBalancerRanges,
+    ...ranges,
+    ...more,
+  };
 }
 
 function machine(name: string, suffix: number, address?: string) {
@@ -107,7 +115,10 @@ describe("addresses of bare-metal machines", () => {
       }),
     );
     await site.pass(60);
+    assert.match(await failure(), /192.168.7.51.*at the planned address: .*192.168.20.11.*`maintenanceAddress`/);
+    set({ allowDataLoss: ["cilium/ciliumloadbalancerippool/default"] });
     assert.match(await failure(), /one answers neither at 192.168.7.51 nor at 192.168.20.11/);
+    set({ allowDataLoss: [] });
     const maintenanceAddress = "192.168.20.140";
     site.changeWorld(({ parts }) =>
       Object.assign(parts.talos?.machines[`metal/${one.macAddress}`]?.hardware ?? {}, {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { renderCommand } from "../../../cli/run/gitops/render-command.ts";
@@ -9,6 +9,8 @@ import { homeCluster, homeShared, lan, ownRanges } from "../../support/home-site
 import { withPulumi } from "../support/automation.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";
+import { runInLab } from "../support/lab-command.ts";
+import { stopVms, withLab } from "../support/outside-pulumi.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
 import { TestSite } from "../support/site.ts";
 import { storedSite } from "../support/stored-site.ts";
@@ -128,6 +130,52 @@ describe("edits that would break the user's objects", function () {
         [],
       );
       assert.deepEqual(site.world().parts.proxmox.vms, {});
+    });
+  });
+
+  describe("with an issuer in the manifests", () => {
+    const typeOf = (kind: string) => ({ apiVersion: "cert-manager.io/v1", kind });
+    const issuer = { ...typeOf("ClusterIssuer"), metadata: { name: "testing" }, spec: { selfSigned: {} } };
+    const certificate = {
+      ...typeOf("Certificate"),
+      metadata: { name: "web", namespace: "default" },
+      spec: { secretName: "web", dnsNames: ["web.example.net"], issuerRef: { kind: issuer.kind, name: "testing" } },
+    };
+    const site = siteWith(clusterWith({ "cert-manager": { manifests: [issuer] } }));
+    const uidOf = async () => {
+      let uid = "";
+      await byHand(site, "x", ({ api }) => (uid = api.live(issuer).metadata.uid));
+      return uid;
+    };
+
+    it("do not include its move into a chart", async () => {
+      await site.succeed("up x");
+      await byHand(site, "x", ({ api }) => api.apply(certificate));
+      const first = await uidOf();
+      const chart = join(site.folder, "charts/pki");
+      mkdirSync(join(chart, "templates"), { recursive: true });
+      writeFileSync(join(chart, "Chart.yaml"), stringify({ apiVersion: "v2", name: "pki", version: "1.0.0" }));
+      const write = (name: string) =>
+        writeFileSync(join(chart, "templates/issuer.yaml"), stringify({ ...issuer, metadata: { name } }));
+      site.edit("x", (config) => {
+        config.addons = { "cert-manager": true, pki: { chart: { path: "charts/pki" }, after: ["cert-manager"] } };
+      });
+      write("other");
+      assert.match(await refusalOf(site, "up x --only"), /Certificate default\/web would lose its issuer/);
+
+      write("testing");
+      const { stacks } = await site.run("up x --only", undefined, { previewFirst: false });
+      const text = JSON.stringify(stacks[0].failure);
+      const [, urn] = /the chart of pki now contains it.*? state delete '([^']+)'/.exec(text) ?? assert.fail(text);
+      await runInLab(site.folder, `exec --stack x pulumi state delete ${urn} --yes`.split(" "));
+      await site.succeed("up x --only");
+      assert.equal(await uidOf(), first);
+    });
+
+    it("are refused while the control plane is only down", async () => {
+      site.edit("x", ({ network }) => Object.assign(network, { loadBalancerRanges: ["192.168.7.200-192.168.7.210"] }));
+      await withLab(site, ({ env }) => stopVms(env, ["xcp01"]));
+      assert.match(await refusalOf(site, "up x --only"), /cannot check which objects break/);
     });
   });
 

@@ -95,6 +95,12 @@ export async function judge(before: ClusterPlan, after: ClusterPlan, users: obje
     return listing([...provided, ...users], wanted);
   };
   const warn = (text: string) => warnings.push(text);
-  const verdict = await checkUsedObjects(after, state, { isPreview: false, warn, read, ...rest });
+  const verdict = await checkUsedObjects(after, state, {
+    isPreview: false,
+    warn,
+    read,
+    readChart: async () => [],
+    ...rest,
+  });
   return { verdict, refusal: verdict.kind === "refused" ? verdict.text : "", warnings, asked };
 }

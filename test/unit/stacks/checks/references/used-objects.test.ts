@@ -22,7 +22,7 @@ describe("the guard of used objects", () => {
       const { refusal } = await judge(planOf(), planOf({}, short), [broker, service("home/dns", "192.168.7.201")]);
       assert.equal(
         refusal,
-        "cannot change the CiliumLoadBalancerIPPool default of add-on cilium: Service home/broker (192.168.7.215) would lose its address; revert the edit, or first give each Service an address that stays, with the annotation lbipam.cilium.io/ips or with gateway.address, or accept that with `allowDataLoss: [cilium/ciliumloadbalancerippool/default]` in the stack file",
+        "cannot change the CiliumLoadBalancerIPPool default of add-on cilium: Service home/broker (192.168.7.215) would lose its address; revert the edit, or first give each Service an address that stays, with the annotation lbipam.cilium.io/ips or with gateway.address; loadBalancerRanges can list the old and the new range while you move them, or accept that with `allowDataLoss: [cilium/ciliumloadbalancerippool/default]` in the stack file",
       );
       const allowDataLoss = [/allowDataLoss: \[(.*)\]/.exec(refusal)[1]];
       const accepted = await judge(planOf(), planOf({}, short, { allowDataLoss }), [broker]);
@@ -170,6 +170,23 @@ describe("the guard of used objects", () => {
         route([{}, { name: "internal" }]),
       ]);
       assert.match(warnings.join(), /only another parent is left for HTTPRoute shop\/web/);
+    });
+
+    it("lets a route that lists both host names move to a new domain", async () => {
+      const [before, after] = [planOf(envoy({})), planOf(envoy({ hostnames: ["*.example.org"] }))];
+      assert.match((await judge(before, after, [route()])).refusal, /lose its parent;.* new host name in hostnames/);
+      const { refusal, warnings } = await judge(before, after, [route({}, ["shop.x.example.net", "shop.example.org"])]);
+      assert.equal(refusal, "");
+      assert.match(
+        warnings.join(),
+        /only another host name is left for HTTPRoute shop\/web \(shop.x.example.net:443\)/,
+      );
+    });
+
+    it("refuses to take one of its host names from a route that keeps its parent", async () => {
+      const both = route({}, ["shop.x.example.net", "shop.example.org"]);
+      const { refusal } = await judge(planOf(envoy(two)), planOf(envoy({})), [both]);
+      assert.match(refusal, /HTTPRoute shop\/web \(shop.example.org:443\) would lose its host name;/);
     });
 
     it("lets the removal of one that is already gone pass", async () => {

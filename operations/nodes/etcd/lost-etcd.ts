@@ -1,0 +1,35 @@
+/** Tells control plane nodes that have lost their data from those that only do not answer. */
+import type { ClusterFacts, Deployed } from "../../../model/facts.ts";
+import { etcdState } from "../../clients/bootstrap-state.ts";
+import { controlPlanesOf, type GateNode } from "../../clients/cluster-nodes.ts";
+import { ClusterTools, type Tools } from "../../clients/cluster-tools.ts";
+import { clusterInState } from "../../observed/deployed-nodes.ts";
+import { findMachine } from "../../observed/find-machine.ts";
+import { createdIn, gateNodesOf } from "../running-cluster.ts";
+
+export async function dataOf(
+  node: GateNode,
+  tools: Tools,
+): Promise<"unconfigured" | "empty" | "has-cluster" | "not-ready"> {
+  const stage = (await findMachine(node, tools))?.status.stage;
+  if (stage === "maintenance") return "unconfigured";
+  return stage === "installing" ? "empty" : (await etcdState(tools.talosctl, node)).state;
+}
+
+/**
+ * Returns whether each deployed control plane node has lost its VM, or reports at its planned address that it has no
+ * data. `up` then installs the nodes, and stops for a restore before it changes an add-on.
+ */
+export async function hasLostEtcd(facts: ClusterFacts, deployed: Deployed): Promise<boolean> {
+  const cluster = clusterInState(deployed, facts.name);
+  const { machines } = createdIn({ facts, deployed });
+  const planned = gateNodesOf(facts);
+  const isLost = async ({ name }: GateNode): Promise<boolean> => {
+    const node = planned.find((each) => each.name === name);
+    if (!node || machines.has(name)) return node !== undefined;
+    const data = await new ClusterTools(cluster).use((tools) => dataOf(node, tools)).catch(() => undefined);
+    return data === "unconfigured" || data === "empty";
+  };
+  const lost = await Promise.all(controlPlanesOf(cluster.nodes).map(isLost));
+  return lost.length > 0 && lost.every(Boolean);
+}
