@@ -18,9 +18,14 @@ export const loginSettings = z.strictObject({
 });
 export type LoginSettings = z.output<typeof loginSettings>;
 
+/** As `readerGroup`, it stands for all accounts at the issuer. */
+export const everyAccount = "*";
+
+export const isPendingClient = (clientId: string): boolean => clientId.startsWith("pending-");
+
 /** A client that does not exist yet has no secret to ask for. */
 export function secretOfClient(secret: ExpectedSecret, { clientId }: LoginSettings): ExpectedSecret {
-  return clientId.startsWith("pending-") ? { ...secret, random: "placeholder" } : secret;
+  return isPendingClient(clientId) ? { ...secret, random: "placeholder" } : secret;
 }
 
 /** Returns the issuer without a slash at its end, so that a path can follow. */

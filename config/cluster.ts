@@ -283,13 +283,15 @@ export const clusterSchema = z.strictObject({
    * PVCs. `downstream/<name>` allows the deletion of a downstream cluster with all its machines,
    * `downstream/<name>/<machine>` that of one machine with its volumes, and `network.router` or
    * `downstream.network.router` that of the configuration on a removed router. `<add-on>/<kind>/<name>` allows an
-   * [upgrade](enable-add-ons.md#change-an-add-on) to delete that object with its data, or [another encryption
+   * [upgrade](enable-add-ons.md#change-an-add-on) to delete that object with its data or start without that PVC, or [another encryption
    * key](enable-add-ons.md#secrets) in that Secret, or an edit that [takes it from your
    * objects](enable-add-ons.md#edits-that-would-break-your-objects). `<node>/scsi1` allows the [removal of a data
    * disk](volumes.md#remove-a-data-disk), and `<node>/volumes` the deletion of its VM while other guests that can share its
    * volumes are unreadable. @default none
    */
   allowDataLoss: z.array(z.string()).default([]),
+  /** Known risks that you accept, by the name that [an open decision](guards.md#open-decisions) prints: `CVE-2026-54917: true`. @default none */
+  acceptRisks: z.record(z.string(), z.boolean()).optional(),
   /**
    * Add-ons that can take over Helm releases and objects which [another tool has installed](import.md#software-that-already-runs),
    * or `downstream/<name>` for a downstream cluster. Remove the entries afterwards. @default none

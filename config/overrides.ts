@@ -39,6 +39,12 @@ const ofRollouts = (key: string): string[] => [`rollout.${key}`, `downstream.clu
 
 const overrides: Rule[] = [
   { paths: ["allowDataLoss"], allows: "its permanent deletion, with its data" },
+  { paths: ["acceptRisks.*"], allows: "an `up` despite this known risk" },
+  {
+    paths: ofAddons("settings.login.readerGroup"),
+    applies: (group) => group === "*",
+    allows: "every account at the issuer to read everything",
+  },
   { paths: ["adopt"], allows: "a takeover of objects that another tool has installed" },
   { paths: ["allowNetworkPluginChange"], allows: "a change of the network plugin, which interrupts all pods" },
   { paths: ["backup.startEmpty"], allows: "a start without the data from its backup" },

@@ -106,7 +106,7 @@ export const releaseSchema = z.strictObject({
     .optional(),
   /**
    * Version of Orrery whose chart and image versions the clusters get: [upgrade.md](upgrade.md#defaults). `next` is only for work on Orrery.
-   * @default those that each cluster has; for a new cluster, those that the site began with
+   * @default those that each cluster has; for a new cluster, the newest
    */
   defaults: z.enum(allDefaults).optional(),
   /** Versions of charts, by the names of their add-ons, of `cluster-autoscaler` and of Cluster API providers such as `cluster-api`. Istio's charts share one version, as do Rook's: [upgrade.md](upgrade.md#pin-a-version). @default those of `defaults` */

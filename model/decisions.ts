@@ -4,7 +4,8 @@ import { stackFileName } from "../config/load.ts";
 export interface Decision {
   /** What is exposed, and to whom: `the machines of downstream clusters have no firewall`. */
   risk: string;
-  fix: Answer;
+  /** A text if no single line fixes it: `delete the VM`. */
+  fix: Answer | string;
   /** Its settings must be listed in config/overrides.ts. */
   accept: Answer;
 }
@@ -32,7 +33,7 @@ export function describeDecisions(stack: string, decisions: readonly Decision[],
     `${stack} needs ${decisions.length === 1 ? "a decision" : `${decisions.length} decisions`} before its next \`up\`:`,
     ...decisions.flatMap(({ risk, fix, accept }, index) => [
       `  ${index + 1}. ${risk}`,
-      ...linesOf("fix it", fix),
+      ...(typeof fix === "string" ? [`    to fix it, ${fix}`] : linesOf("fix it", fix)),
       ...linesOf("accept the risk", accept),
     ]),
   ].join("\n");

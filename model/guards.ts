@@ -163,7 +163,7 @@ export const guardGroups = {
     charts: ends(strict, "a chart that is not available"),
     "chart-changes": affecting(
       addons,
-      fails(atStep, "a chart that does not render, that Kubernetes rejects, or that deletes data"),
+      fails(atStep, "a chart that does not render, that Kubernetes rejects, or that deletes or abandons data"),
       ["create", "update"],
     ),
     "retired-key": affecting([...nodes, ...addons], fails(strict, "a backup key that was retired"), [

@@ -51,7 +51,7 @@ export default defineAddon({
     "https://github.com/zitadel/zitadel-charts, zitadel-9.34.0: examples/cloudnativepg, examples/3-referenced-secrets",
     "https://github.com/zitadel/zitadel-charts/pull/593: 9.34.1 has v4.13.1, and other probes for the login",
     "https://github.com/zitadel/zitadel-charts/issues/614: last tags of the image with kubectl",
-    "https://github.com/zitadel/zitadel, v4: apps/login/Dockerfile: HOSTNAME; cmd/setup/03.go: the first user's login name",
+    "https://github.com/zitadel/zitadel, v4: apps/login/Dockerfile: HOSTNAME; cmd/setup/03.go: the first user's login name; cmd/defaults.yaml: DefaultInstance",
   ],
   chart,
   kubernetes: { "9.34": { from: "1.30" } },
@@ -148,6 +148,11 @@ function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings, ove
         ExternalSecure: true,
         TLS: { Enabled: false },
         Database: { Postgres: postgresAccess },
+        // By default, anyone can create an account or an organization. Only a new instance reads these settings.
+        DefaultInstance: {
+          LoginPolicy: { AllowRegister: false },
+          Restrictions: { DisallowPublicOrgRegistration: true },
+        },
         FirstInstance: {
           Org: {
             Name: cluster,

@@ -22,11 +22,40 @@ export function withSpegelMirrors(
   patchesOfNodes: () => Plain[][],
 ): AddonPlan[] {
   const spegel = addons.find(({ name }) => name === "spegel");
-  if (!spegel || settingAt(spegel.values, "spegel.containerdMirrorAdd") === false) return addons;
-  const nodes = uniqueBy(patchesOfNodes().map(registryHostsOf), textOf);
+  if (!spegel) return addons;
+  const nodes = patchesOfNodes().map(registryHostsOf);
+  const listed = listAt(spegel.values, "spegel.mirroredRegistries").map(String).map(registryOf);
+  return withoutPrivateImages(withMirrors(addons, facts, spegel, uniqueBy(nodes, textOf)), nodes, listed);
+}
+
+/** Spegel asks for no login, so it only shares a registry that needs one if the stack file lists it. */
+function withoutPrivateImages(
+  addons: AddonPlan[],
+  nodes: readonly RegistryHosts[],
+  listed: readonly string[],
+): AddonPlan[] {
+  // Images of Docker Hub are named after docker.io, although its credentials can be for another host.
+  const names = nodes
+    .flatMap(({ logins }) => logins)
+    .map((host) => host.replace(/^(registry-1|index)\.(?=docker\.io$)/, ""));
+  const hidden = [...new Set(names)].filter((name) => !listed.includes(name)).sort();
+  if (hidden.length === 0 || !sharesAllOf(listed)) return addons;
+  const filter = `^(?:${hidden.map((name) => name.replace(/[^\w:-]/g, "\\$&")).join("|")})/`;
+  return withContent(addons, "spegel", ({ values }) => {
+    const registryFilters = [...listAt(values, "spegel.registryFilters"), filter];
+    return { values: mergeValues(values, { spegel: { registryFilters } }) };
+  });
+}
+
+function sharesAllOf(registries: readonly string[]): boolean {
+  return registries.length === 0 || registries.includes("*");
+}
+
+function withMirrors(addons: AddonPlan[], facts: ClusterFacts, spegel: AddonPlan, nodes: RegistryHosts[]): AddonPlan[] {
+  if (settingAt(spegel.values, "spegel.containerdMirrorAdd") === false) return addons;
   const mirrored = [...new Set(nodes.flatMap(({ mirrors }) => [...mirrors.keys()]))].sort();
   const listed = listAt<string>(spegel.values, "spegel.mirroredRegistries").map(String);
-  const sharesAll = listed.length === 0 || listed.some((url) => registryOf(url) === "*");
+  const sharesAll = sharesAllOf(listed.map(registryOf));
   const conflictsOf = (name: string): Problem[] => nodes.flatMap((node) => listingProblems(name, node, sharesAll));
   const problems = [
     ...targetProblems(facts, spegel.values),

@@ -8,14 +8,19 @@ export type Advisory = ({ chart: string } | { image: ImageName }) & {
   versions: string;
   /** Completes "zitadel 9.34.1 ...", without a full stop: `no longer gets security fixes`. */
   text: string;
+  /** ID of a flaw that exposes data or access. `up` refuses the version unless `acceptRisks` has it. @default it only warns */
+  leak?: string;
   /** The version that the warning recommends. It must not have this fault. */
   fix: string;
   /** For a chart that is only affected while its values lack `image.tag`: that image, of which `fix` is a tag. @default none */
   inImage?: ImageName;
 };
 
-const secondFactor = "can skip the second factor of a login (CVE-2026-85056)";
-const plainText = "can accept plain text on a port that requires mTLS (ISTIO-SECURITY-2026-009)";
+const secondFactor = { text: "can skip the second factor of a login (CVE-2026-85056)", leak: "CVE-2026-85056" };
+const plainText = {
+  text: "can accept plain text on a port that requires mTLS (ISTIO-SECURITY-2026-009)",
+  leak: "ISTIO-SECURITY-2026-009",
+};
 const unsupported = "no longer gets security fixes";
 
 /** `chart` is the key in `charts` of a release; for a group such as Istio, that of its first add-on. */
@@ -36,8 +41,8 @@ export const advisories: readonly Advisory[] = [
   { chart: "flux", versions: "<2.17", fix: "2.18.3", text: unsupported },
   // Source: istio.io/latest/news: the support for 1.29 ended on 12 October 2026; the bulletin ISTIO-SECURITY-2026-009.
   { chart: "istio-base", versions: "<1.30", fix: "1.30.8", text: unsupported },
-  { chart: "istio-base", versions: ">=1.30.0 <1.30.8", fix: "1.30.8", text: plainText },
-  { chart: "istio-base", versions: ">=1.31.0 <1.31.4", fix: "1.31.4", text: plainText },
+  { chart: "istio-base", versions: ">=1.30.0 <1.30.8", fix: "1.30.8", ...plainText },
+  { chart: "istio-base", versions: ">=1.31.0 <1.31.4", fix: "1.31.4", ...plainText },
   // Source: github.com/openbao/openbao, v2.6.3 to v2.6.6.
   { image: "openbao", versions: "<2.6.6", fix: "2.6.6", text: "lacks security fixes" },
   // Source: github.com/rook/rook, Documentation/Getting-Started/maintenance-and-support.md: two minor versions are maintained.
@@ -48,10 +53,11 @@ export const advisories: readonly Advisory[] = [
     versions: "<4.34",
     fix: "4.55",
     text: "allows the user of one bucket to read the other buckets",
+    leak: "CVE-2026-54917",
   },
-  { image: "zitadel", versions: ">=4.0.0 <4.16.1", fix: "v4.20.5", text: secondFactor },
+  { image: "zitadel", versions: ">=4.0.0 <4.16.1", fix: "v4.20.5", ...secondFactor },
   // These charts have Zitadel 4 up to 4.15.3.
-  { chart: "zitadel", versions: "9 - 10.0.4", fix: "v4.20.5", text: secondFactor, inImage: "zitadel" },
+  { chart: "zitadel", versions: "9 - 10.0.4", fix: "v4.20.5", ...secondFactor, inImage: "zitadel" },
 ];
 
 /** @param known advisories of one chart or image */

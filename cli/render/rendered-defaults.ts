@@ -3,7 +3,13 @@ import { type Defaults, newestDefaults, oldestDefaults } from "../../config/defa
 import { pathOf, stackFileName } from "../../config/index.ts";
 import { types } from "../../model/resource-types.ts";
 import { earlierVersionsIn, earlierVersionsOfStaging } from "../../stacks/charts/earlier-versions.compat.ts";
-import { deployedDefaults, type KeptDefaults, needsState, siteDefaults } from "../../stacks/charts/kept-defaults.ts";
+import {
+  deployedDefaults,
+  initialDefaults,
+  type KeptDefaults,
+  needsState,
+  siteDefaults,
+} from "../../stacks/charts/kept-defaults.ts";
 import { storedCharts, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { deliveredIn } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
@@ -43,7 +49,7 @@ export async function renderedDefaults(
       const shared = (await read(sharedStack)).resources?.().find(({ type }) => type === types.stack)?.outputs;
       // An empty backend can be the wrong one.
       if (!shared?.releases) return undefined;
-      defaults = siteDefaults(shared);
+      defaults = initialDefaults(deployed, siteDefaults(shared));
     }
     if (defaults !== oldestDefaults) return { ...oldest, defaults };
     const stored = storedCharts(deployed);

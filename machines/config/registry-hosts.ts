@@ -10,6 +10,8 @@ export interface RegistryHosts {
   mirrors: Map<string, { endpoints: string[]; skipFallback: boolean }>;
   /** TLS settings by host. */
   tls: Map<string, Plain>;
+  /** Hosts for which the node has credentials. */
+  logins: string[];
 }
 
 /** Returns the registries of a node with these patches. */
@@ -25,11 +27,13 @@ export function registryHostsOf(patches: readonly Plain[]): RegistryHosts {
   const tls = [...new Map([...older, ...entries("RegistryTLSConfig")])].filter(
     (entry): entry is [string, Plain] => isObject(entry[1]) && Object.values(entry[1]).some(Boolean),
   );
-  return { mirrors: new Map(mirrors), tls: new Map(tls) };
+  const withAuth = entries("older.config").filter(([, config]) => settingAt(config, "auth"));
+  const logins = [...withAuth, ...entries("RegistryAuthConfig")].map(([name]) => name);
+  return { mirrors: new Map(mirrors), tls: new Map(tls), logins };
 }
 
 function registriesIn({ apiVersion: _, kind, name, ...content }: Plain): unknown {
-  if (kind === "RegistryMirrorConfig" || kind === "RegistryTLSConfig") return { [kind]: { [String(name)]: content } };
+  if (/^Registry(Mirror|TLS|Auth)Config$/.test(String(kind))) return { [String(kind)]: { [String(name)]: content } };
   return { older: settingAt(content, "machine.registries") };
 }
 

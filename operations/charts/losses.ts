@@ -70,7 +70,7 @@ function isDatabaseOf({ name }: Volume["claim"], object: KubernetesObject): bool
   return isNamed && requestsStorage(object) && groupOf(object.apiVersion) !== "monitoring.coreos.com";
 }
 
-function requestsStorage(object: KubernetesObject): boolean {
+export function requestsStorage(object: KubernetesObject): boolean {
   return /"(storage|persistence|volume|volumeClaimTemplates?)":/.test(JSON.stringify(object.spec ?? {}));
 }
 

@@ -5,39 +5,71 @@ import type { KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { readVolumes } from "../clients/persistent-volumes.ts";
 import type { Transition } from "./compare.ts";
-import { isDefinition } from "./manifest.ts";
+import { requestsStorage } from "./losses.ts";
+import { isBuiltIn, isDefinition } from "./manifest.ts";
 
-interface UnusedClaim {
-  /** `<namespace>/<name>` */
-  claim: string;
+export interface UnusedClaim {
+  namespace: string;
+  name: string;
   /** The workload that uses it now. */
   user: KubernetesObject;
+  /** Whether that workload, or a new one, would run without the data. Otherwise, the workload is only removed. */
+  isReplaced: boolean;
+}
+
+/** Returns the claims that a chart uses before a change, but not after it. A scale-down leaves none unused. */
+export function droppedClaims(transitions: readonly Transition[]): UnusedClaim[] {
+  const before = new Set(transitions.flatMap(({ live }) => claimsOf(live)));
+  const after = transitions.flatMap(({ live, result }) => claimsOf(result, replicasOf(live)));
+  const hasSuccessor =
+    after.some((claim) => !before.has(claim)) || transitions.some(({ live, result }) => !live && canRun(result));
+  const dropped = transitions.flatMap(({ live, result }) =>
+    claimsOf(live).flatMap((claim) => {
+      const [namespace = "", name = ""] = claim.split("/");
+      const isReplaced = hasSuccessor || result !== undefined;
+      return live && !after.includes(claim) ? { namespace, name, user: live, isReplaced } : [];
+    }),
+  );
+  const replacedLast = dropped.toSorted((a, b) => Number(a.isReplaced) - Number(b.isReplaced));
+  return [...new Map(replacedLast.map((each) => [`${each.namespace}/${each.name}`, each])).values()];
 }
 
 /**
- * Returns the bound claims that a chart uses before a change, but not after it.
+ * Returns the dropped claims that are bound.
  * @throws Error with the output of kubectl
  */
 export async function unusedClaims(
   kubeconfig: KubeconfigText,
   transitions: readonly Transition[],
 ): Promise<UnusedClaim[]> {
-  const users = new Map(transitions.flatMap(({ live }) => claimsOf(live).map((claim) => [claim, live] as const)));
-  for (const claim of transitions.flatMap(({ result }) => claimsOf(result))) users.delete(claim);
-  if (users.size === 0) return [];
+  const dropped = droppedClaims(transitions);
+  if (dropped.length === 0) return [];
   const volumes = await readVolumes(kubeconfig, "cannot check which data would be left unused");
-  return volumes.flatMap(({ isBound, claim: { namespace, name } }) => {
-    const user = users.get(`${namespace}/${name}`);
-    return isBound && user ? { claim: `${namespace}/${name}`, user } : [];
-  });
+  return dropped.filter(({ namespace, name }) =>
+    volumes.some(({ isBound, claim }) => isBound && claim.namespace === namespace && claim.name === name),
+  );
 }
 
-function claimsOf(object: KubernetesObject | undefined): string[] {
+/** A custom resource can be a database that an operator runs. */
+function canRun(object: KubernetesObject | undefined): boolean {
+  if (!object) return false;
+  return isBuiltIn(object) ? /^(Deployment|StatefulSet|DaemonSet)$/.test(object.kind) : requestsStorage(object);
+}
+
+function replicasOf(object: KubernetesObject | undefined): number {
+  return object ? Number(valueAt(object.spec, ["replicas"]) ?? 1) : 0;
+}
+
+/** @param leastReplicas of a StatefulSet, which gets its claims back when it is scaled up again */
+function claimsOf(object: KubernetesObject | undefined, leastReplicas = 0): string[] {
   if (!object || isDefinition(object)) return [];
   const { kind, metadata, spec } = object;
   const mounted = leavesOf(spec).flatMap(({ path, leaf }) => (path.at(-1) === "claimName" ? String(leaf) : []));
   const templates = (kind === "StatefulSet" && valueAt(spec, ["volumeClaimTemplates"])) || [];
-  const [first, length] = [Number(valueAt(spec, ["ordinals", "start"]) ?? 0), Number(valueAt(spec, ["replicas"]) ?? 1)];
+  const [first, length] = [
+    Number(valueAt(spec, ["ordinals", "start"]) ?? 0),
+    Math.max(replicasOf(object), leastReplicas),
+  ];
   const created = [templates].flat().flatMap((template) => {
     const prefix = `${valueAt(template, ["metadata", "name"])}-${metadata.name}`;
     return Array.from({ length }, (_, index) => `${prefix}-${first + index}`);

@@ -32,6 +32,8 @@ interface Fault {
   /** Completes "version 1.0 ...". */
   text: string;
   hint: string;
+  /** @default it is not known to expose anything */
+  leak?: string | undefined;
 }
 
 /** The versions that a cluster runs, which can differ from its stack files. */
@@ -45,9 +47,20 @@ interface Running {
 
 /** Returns one warning for each planned version, however many faults it has, and however many downstream clusters have it. */
 export function advisoryWarnings(plan: ChartsPlan, known: readonly Advisory[] = advisories): string[] {
+  return warningsOf(plannedFaults(plan, known));
+}
+
+/** Returns the planned versions that expose data or access, each with the ID of its flaw. */
+export function knownLeaks(plan: ChartsPlan): { id: string; risk: string; fix: string }[] {
+  return groupsOf(plannedFaults(plan, advisories)).flatMap(({ fault: { leak, hint }, subject }) =>
+    leak ? { id: leak, risk: subject, fix: hint.replace(/^to fix it, /, "") } : [],
+  );
+}
+
+function plannedFaults(plan: ChartsPlan, known: readonly Advisory[]): Fault[] {
   // A version that is held already has a warning, and its successor is on its way.
   const charts = plannedCharts(plan).filter(({ source }) => source !== "held");
-  return warningsOf(faultsIn(charts, plannedImages(plan), known));
+  return faultsIn(charts, plannedImages(plan), known);
 }
 
 /** Like `advisoryWarnings`, but a fault counts until its fix is deployed. */
@@ -96,7 +109,7 @@ function chartFaults(planned: PlannedChart, known: readonly Advisory[]): Fault[]
     : faultsOf(own, chart.version).filter(({ inImage }) => inImage);
   const faultOf = (found: readonly Advisory[], hint: () => string): Fault[] =>
     found.length > 0
-      ? [{ kind: "add-on", name, cluster, version: chart.version, text: textOf(found), hint: hint() }]
+      ? [{ kind: "add-on", name, cluster, version: chart.version, ...summaryOf(found), hint: hint() }]
       : [];
   return [
     ...faultOf(faultsOf(ofChart, chart.version), () => chartHint(planned, fixOf(ofChart, chart.version))),
@@ -138,7 +151,7 @@ function imageFaults(
   if (found.length === 0) return [];
   const fix = fixOf(own, version) + (tag === version ? "" : "@<its digest>");
   const hint = `to fix it, ${tagEdit(facts.releaseName, name, fix, chart)}`;
-  return [{ kind: "image", name, cluster, version, text: textOf(found), hint }];
+  return [{ kind: "image", name, cluster, version, ...summaryOf(found), hint }];
 }
 
 /** @param chart of the add-on that has the name of the image */
@@ -154,15 +167,23 @@ function tagEdit(release: string, image: string, tag: string, chart: PlannedChar
   return `set ${pathOf(["releases", release, "imageTags", image])} to "${tag}" in ${stackFileName(sharedStack)}`;
 }
 
-function textOf(found: readonly Advisory[]): string {
-  return [...new Set(found.map(({ text }) => text))].join(", and ");
+function summaryOf(found: readonly Advisory[]): Pick<Fault, "text" | "leak"> {
+  return {
+    text: [...new Set(found.map(({ text }) => text))].join(", and "),
+    leak: found.findLast(({ leak }) => leak)?.leak,
+  };
+}
+
+/** Joins the clusters that have the same fault. */
+function groupsOf(faults: readonly Fault[]): { fault: Fault; subject: string }[] {
+  const groups = Map.groupBy(faults, (each) => JSON.stringify({ ...each, cluster: undefined }));
+  return [...groups.values()].map((group) => {
+    const [fault] = group as [Fault];
+    const names = group.map(({ cluster }) => chartKey({ addon: fault.name, cluster })).join(", ");
+    return { fault, subject: `${fault.kind} ${names}: version ${fault.version} ${fault.text}` };
+  });
 }
 
 function warningsOf(faults: readonly Fault[]): string[] {
-  const groups = Map.groupBy(faults, (each) => JSON.stringify({ ...each, cluster: undefined }));
-  return [...groups.values()].map((group) => {
-    const [{ kind, name, version, text, hint }] = group as [Fault];
-    const names = group.map(({ cluster }) => chartKey({ addon: name, cluster })).join(", ");
-    return `${kind} ${names}: version ${version} ${text}; ${hint}`;
-  });
+  return groupsOf(faults).map(({ fault, subject }) => `${subject}; ${fault.hint}`);
 }

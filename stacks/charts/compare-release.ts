@@ -12,11 +12,12 @@ import { isKeptBy } from "../../operations/charts/kept-claims.ts";
 import { canHaveData, lossesOf } from "../../operations/charts/losses.ts";
 import { hookEvents, isDefinition, nameOf, normalized } from "../../operations/charts/manifest.ts";
 import { maskOf } from "../../operations/charts/secrecy.ts";
+import { unusedClaims } from "../../operations/charts/unused-claims.ts";
 import type { ChangedRelease } from "./changed-releases.ts";
 import { firstInstallationWarnings } from "./first-installation.ts";
 import type { Objection, ReleaseCheck, ReleaseContext } from "./release-check.ts";
-import { lossFinding, rejectionRefusal } from "./release-refusals.ts";
-import { claimWarnings, podWarnings } from "./release-warnings.ts";
+import { lossFinding, rejectionRefusal, unusedClaimFinding } from "./release-refusals.ts";
+import { claimWarning, podWarnings } from "./release-warnings.ts";
 import { type RenderTarget, refusalOf } from "./render-release.ts";
 
 interface Renderings {
@@ -93,7 +94,10 @@ export async function compareRelease(
     const losses = kubeconfig
       ? await lossesOf(kubeconfig, [...transitions(), ...(await replacedHooks(kubeconfig, hooks))])
       : [];
-    const unused = kubeconfig ? await claimWarnings(kubeconfig, transitions(), losses) : [];
+    const lost = losses.flatMap(({ volumes }) => volumes.map(({ claim }) => `${claim.namespace}/${claim.name}`));
+    const dropped = kubeconfig ? await unusedClaims(kubeconfig, transitions()) : [];
+    const left = dropped.filter(({ namespace, name }) => !lost.includes(`${namespace}/${name}`));
+    const unused = left.flatMap((each) => (each.isReplaced ? [] : claimWarning(each)));
     // `mask` would hide a user name from the chart's Secrets, which is often a part of these names.
     const maskName = maskOf(secretsOf(release, context));
     const warnings = [...[...unused, ...pods.warnings, ...ofOrder].map(maskName), ...comparison.warnings];
@@ -109,6 +113,7 @@ export async function compareRelease(
       },
       findings: [
         ...losses.map((loss) => lossFinding(release, loss, context)),
+        ...left.flatMap((each) => (each.isReplaced ? unusedClaimFinding(release, each, context) : [])),
         ...(doubt ? [] : open.map((each) => rejectionRefusal(context.stack, release, each))),
       ],
       isComplete: doubt === undefined,

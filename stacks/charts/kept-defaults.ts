@@ -3,8 +3,10 @@
 import { type Defaults, newestDefaults, oldestDefaults, storedDefaults } from "../../config/defaults.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import type { ClusterFacts, Deployed } from "../../model/facts.ts";
+import { types } from "../../model/resource-types.ts";
 import { deliveredIn } from "../plan/dns/annotation-prefix.compat.ts";
 import { earlierVersionsIn } from "./earlier-versions.compat.ts";
+import { startedIn } from "./started-defaults.ts";
 import { storedCharts } from "./stored-charts.ts";
 
 /**
@@ -43,15 +45,24 @@ export function deployedDefaults({ outputs }: Deployed): Defaults | undefined {
 }
 
 /**
+ * Returns the defaults of a cluster before its first successful `up`: the newest, until that has begun with the add-ons.
+ * @param ofSite those of a first `up` that has recorded no others
+ */
+export function initialDefaults(deployed: Deployed, ofSite: Defaults): Defaults {
+  const hasBegun = deployed.resources?.().some(({ type }) => type === types.platformAddons);
+  return hasBegun ? storedDefaults(startedIn(deployed).defaults ?? ofSite) : newestDefaults;
+}
+
+/**
  * Returns the defaults that a cluster was deployed with, so that its plan keeps them.
- * @param ofSite for a cluster that is not deployed yet
+ * @param ofSite for a cluster whose state is unknown
  */
 export function keptDefaults(
   config: ClusterConfig | undefined,
   deployed: Deployed | undefined,
   ofSite: Defaults = oldestDefaults,
 ): KeptDefaults {
-  const defaults = (deployed && deployedDefaults(deployed)) ?? ofSite;
+  const defaults = deployed ? (deployedDefaults(deployed) ?? initialDefaults(deployed, ofSite)) : ofSite;
   const isOldest = defaults === oldestDefaults;
   // The release of a downstream cluster can have older defaults than its management cluster.
   const canKeep = config && deployed && (isOldest || config.downstream);

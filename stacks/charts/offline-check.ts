@@ -5,15 +5,16 @@ import type { KubernetesObject } from "../../model/facts.ts";
 import { type ReportedVerdict, refused } from "../../model/verdict.ts";
 import { isKeptBy } from "../../operations/charts/kept-claims.ts";
 import { possibleLosses } from "../../operations/charts/losses.ts";
-import { hookEvents, normalized, objectsIn } from "../../operations/charts/manifest.ts";
+import { hookEvents, idOf, normalized, objectsIn } from "../../operations/charts/manifest.ts";
+import { droppedClaims, type UnusedClaim } from "../../operations/charts/unused-claims.ts";
 import type { PlannedRelease } from "./changed-releases.ts";
 import type { ReleaseContext } from "./release-check.ts";
-import { lossFinding } from "./release-refusals.ts";
+import { lossFinding, unusedClaimFinding } from "./release-refusals.ts";
 import { inOneLine, realArchiveOf, renderRefusal, renderRelease } from "./render-release.ts";
 import type { RequestedChart } from "./requested-charts.ts";
 
 /**
- * Renders the old and the new version, and refuses the upgrade if it deletes an object that can contain data. Errors
+ * Renders the old and the new version, and refuses the upgrade if it deletes or abandons an object that can contain data. Errors
  * need no masking, because the values of these releases contain no secrets.
  * @param isLab whether charts must not be downloaded
  * @returns undefined if a chart is only a placeholder of the lab
@@ -40,7 +41,18 @@ export async function checkOffline(
     versions.push(objects.map((object) => normalized(object, release.namespace)));
   }
   const [wanted = [], previous = []] = versions;
-  return possibleLosses(previous, wanted)
-    .filter(({ object, isDeleted }) => !(isDeleted && isKeptBy(release, object)))
-    .map((loss) => lossFinding(release, loss, context));
+  const losses = possibleLosses(previous, wanted).filter(
+    ({ object, isDeleted }) => !(isDeleted && isKeptBy(release, object)),
+  );
+  const withId = (objects: KubernetesObject[], id: string) => objects.find((each) => idOf(each) === id);
+  const ids = [...new Set([...previous, ...wanted].map((each) => idOf(each)))];
+  const isLost = ({ name, user }: UnusedClaim): boolean =>
+    losses.some(
+      ({ object }) => object === user || (object.kind === "PersistentVolumeClaim" && object.metadata.name === name),
+    );
+  const unused = droppedClaims(ids.map((id) => ({ live: withId(previous, id), result: withId(wanted, id) })));
+  return [
+    ...losses.map((loss) => lossFinding(release, loss, context)),
+    ...unused.flatMap((each) => (each.isReplaced && !isLost(each) ? unusedClaimFinding(release, each, context) : [])),
+  ];
 }

@@ -9,6 +9,7 @@ import { type Refused, type ReportedVerdict, refused } from "../../model/verdict
 import type { Denial, Rejection } from "../../operations/charts/compare.ts";
 import type { Loss } from "../../operations/charts/losses.ts";
 import { hookEvents, isBuiltIn, titleOf } from "../../operations/charts/manifest.ts";
+import type { UnusedClaim } from "../../operations/charts/unused-claims.ts";
 import { keyOf, type PlannedRelease } from "./changed-releases.ts";
 import { refusalOf } from "./render-release.ts";
 
@@ -26,6 +27,20 @@ export function lossFinding(
     return { kind: "overridden", setting: "allowDataLoss", text: change, losesData: true };
   const keep = keepingStep(release, { object, isDeleted, volumes, instances });
   const hint = `to keep the data, ${keep}revert the change; or permanently delete the data with \`allowDataLoss: [${entry}]\``;
+  return refused(refusalOf(stack, release.path, change, hint));
+}
+
+/** Refuses an upgrade after which an application would start without its data. */
+export function unusedClaimFinding(
+  release: PlannedRelease,
+  { namespace, name, user }: UnusedClaim,
+  { stack, allowDataLoss }: { stack: string; allowDataLoss: readonly string[] },
+): ReportedVerdict {
+  const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name } };
+  const entry = chartData(release.name, claim, release.cluster);
+  const change = `after the upgrade of add-on ${keyOf(release)}, no pod uses the PVC ${namespace}/${name}, which has the data of ${user.kind} ${user.metadata.name}`;
+  if (allowDataLoss.includes(entry)) return { kind: "overridden", setting: "allowDataLoss", text: change };
+  const hint = `keep the earlier names and volumes in the values, or name the PVC there, often as \`existingClaim\`; or start without this data with \`allowDataLoss: [${entry}]\``;
   return refused(refusalOf(stack, release.path, change, hint));
 }
 

@@ -1,14 +1,12 @@
-/** Warns of changes that Kubernetes accepts, but that stop an application or separate it from its data. */
+/** Warns of changes that Kubernetes accepts, but that stop an application. */
 
 import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import type { Transition } from "../../operations/charts/compare.ts";
-import type { Loss } from "../../operations/charts/losses.ts";
 import { titleOf } from "../../operations/charts/manifest.ts";
 import { tryPods } from "../../operations/charts/pod-security.ts";
 import type { Mask } from "../../operations/charts/secrecy.ts";
-import { unusedClaims } from "../../operations/charts/unused-claims.ts";
+import type { UnusedClaim } from "../../operations/charts/unused-claims.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import type { PlannedRelease } from "./changed-releases.ts";
 import { plannedNamespaces } from "./run-changes.ts";
@@ -40,16 +38,6 @@ export async function podWarnings(
   return { warnings, unchecked: answers.value.unchecked };
 }
 
-/** @param losses their claims are already reported */
-export async function claimWarnings(
-  kubeconfig: KubeconfigText,
-  transitions: readonly Transition[],
-  losses: readonly Loss[],
-): Promise<string[]> {
-  const lost = losses.flatMap(({ volumes }) => volumes.map(({ claim }) => `${claim.namespace}/${claim.name}`));
-  const unused = (await unusedClaims(kubeconfig, transitions)).filter(({ claim }) => !lost.includes(claim));
-  return unused.map(
-    ({ claim, user }) =>
-      `no pod of the chart will use the PVC ${claim}, which has the data of ${user.kind} ${user.metadata.name}; to keep using this data, keep the earlier names and volumes in the values, or name the PVC there, often as \`existingClaim\`; the PVC stays until you delete it`,
-  );
+export function claimWarning({ namespace, name, user }: UnusedClaim): string {
+  return `the upgrade removes ${user.kind} ${user.metadata.name}; its PVC ${namespace}/${name} stays until you delete it`;
 }

@@ -1,15 +1,26 @@
 /** Keeps new defaults and images once their rollout has begun, even if the release then has to wait again. */
 import { isDeepStrictEqual } from "node:util";
 import { withoutUndefined } from "../../catalogue/merge.ts";
+import { type Defaults, oldestDefaults } from "../../config/defaults.ts";
 import type { Release } from "../../config/index.ts";
+import { type DefaultsFacts, defaultsOf } from "../../model/defaults/defaults.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 
 type StartedDefaults = Pick<Release, "defaults" | "imageTags">;
 
-/** Returns what this `up` begins to deploy. The output `release` only has it after a successful one. */
-export function startedDefaults({ defaults, imageTags }: Release, { release }: Deployed): StartedDefaults | undefined {
-  if (!release || isDeepStrictEqual([defaults, imageTags], [release.defaults, release.imageTags])) return undefined;
+/**
+ * Returns what this `up` begins to deploy. The output `release` only has it after a successful one.
+ * @param ofSite the defaults that a first `up` does not need to record
+ */
+export function startedDefaults(
+  facts: DefaultsFacts,
+  { release }: Deployed,
+  ofSite: Defaults = oldestDefaults,
+): StartedDefaults | undefined {
+  const { defaults, imageTags } = facts.release;
+  if (!release) return defaults || defaultsOf(facts) === ofSite ? undefined : { defaults: defaultsOf(facts) };
+  if (isDeepStrictEqual([defaults, imageTags], [release.defaults, release.imageTags])) return undefined;
   return withoutUndefined({ defaults, imageTags });
 }
 

@@ -1,4 +1,4 @@
-/** Settings that do harm. A run that would introduce one is refused, and a cluster that already has it gets a warning. */
+/** Settings that do harm. A run that would introduce one is refused, and a cluster that already has it must fix or accept it. */
 
 import type { AddonPlan, ClusterFacts } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
@@ -7,7 +7,7 @@ import { discoveryPath } from "../../catalogue/login.ts";
 import { coreProvider } from "../../catalogue/versions/providers.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { leavesOf } from "../../config/leaf-values.ts";
-import { type Problem, pathOf, problemIf, uniqueByPath } from "../../config/problems.ts";
+import { describe, type Problem, pathOf, problemIf, uniqueByPath } from "../../config/problems.ts";
 import { keysIn } from "../../config/public-keys.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { tokenIdProblems } from "../../config/token-id.ts";
@@ -15,11 +15,14 @@ import { stackingEntries } from "../../machines/config/checks/link-selectors.ts"
 import { systemMountEntries } from "../../machines/config/checks/system-mounts.ts";
 import { stackPatches } from "../../machines/config/patches/stack-patches.ts";
 import { repeatedExtensions } from "../../machines/nodes/node-extensions.ts";
+import type { Decision } from "../../model/decisions.ts";
 import type { MaybeObserved } from "../../model/observed.ts";
 import { types } from "../../model/resource-types.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
 import { usesSiteBucket } from "../plan/backups/settings.ts";
+import type { ClusterPlan } from "../plan/cluster-plan.ts";
 import { addonPaths } from "../plan/downstream/addons.ts";
+import { unlessAccepted } from "./accepted-risks.ts";
 import { isNewValue } from "./addons/hazards.ts";
 import { clusterApiProblems } from "./downstream/cluster-api-versions.ts";
 import { newDownstreamMounts } from "./downstream/system-mounts.ts";
@@ -39,13 +42,38 @@ export interface Hazard {
   problem: Problem;
   /** Whether this run would cause the harm. False if the state is unknown. */
   isNew: boolean;
+  /** Whether a cluster that already has the setting is known to work, or has its own decision. @default it needs one */
+  onlyWarns?: true;
 }
 
-export function splitHazards(hazards: readonly Hazard[]): { refused: Problem[]; tolerated: Problem[] } {
+type Tolerated = Problem & Pick<Hazard, "onlyWarns">;
+
+export function splitHazards(hazards: readonly Hazard[]): { refused: Problem[]; tolerated: Tolerated[] } {
   return {
     refused: hazards.flatMap(({ problem, isNew }) => (isNew ? problem : [])),
-    tolerated: hazards.flatMap(({ problem, isNew }) => (isNew ? [] : problem)),
+    tolerated: hazards.flatMap(({ problem, isNew, onlyWarns }) =>
+      isNew ? [] : { ...problem, ...(onlyWarns && { onlyWarns }) },
+    ),
   };
+}
+
+/** Each setting has one decision, which `acceptRisks` accepts by its path. */
+export function hazardDecisions(
+  { config, tolerated = [] }: Pick<ClusterPlan, "config" | "tolerated">,
+  deployed: MaybeObserved | undefined,
+): Decision[] {
+  if (!deployed) return [];
+  return tolerated.flatMap(({ onlyWarns, hint, ...problem }) => {
+    const name = problem.path.match(/[\w-]+/g)?.join("-") ?? "";
+    return onlyWarns
+      ? []
+      : unlessAccepted(
+          config,
+          name,
+          describe(problem),
+          hint?.replace(/^or /, "change it, or ") ?? "change this setting",
+        );
+  });
 }
 
 /**
@@ -61,7 +89,6 @@ export function hazardsOf(plan: Planned, stored: MaybeObserved | undefined, ofNe
       ...ofNewCluster,
       ...conditionProblems(plan),
       ...issuerProblems(plan),
-      ...repeatedExtensions(plan.config),
       ...tokenIdProblems("downstream.proxmox.tokenId", plan.config.downstream?.proxmox?.tokenId),
       ...downstreamKeyProblems(plan),
       ...downstreamAddonProblems(plan),
@@ -69,11 +96,15 @@ export function hazardsOf(plan: Planned, stored: MaybeObserved | undefined, ofNe
       problem,
       isNew,
     })),
+    ...repeatedExtensions(plan.config).map((problem): Hazard => ({ problem, isNew, onlyWarns: true })),
     // A cluster that has lost all nodes needs the Kubernetes of its snapshots.
-    ...clusterApiProblems(plan, plan.config, plan.shared).map((problem) => ({
-      problem,
-      isNew: (isNew && !deployed.hasSecrets) || losesSupport(plan, deployed, problem),
-    })),
+    ...clusterApiProblems(plan, plan.config, plan.shared).map(
+      (problem): Hazard => ({
+        problem,
+        onlyWarns: true,
+        isNew: (isNew && !deployed.hasSecrets) || losesSupport(plan, deployed, problem),
+      }),
+    ),
     ...plan.addons.flatMap((addon) =>
       (addon.hazards ?? []).map((problem) => ({ problem, isNew: isNewValue(addon, problem.value, deployed) })),
     ),
@@ -186,6 +217,6 @@ function threadHazards({ facts, shared }: Planned, deployed?: MaybeObserved): Ha
       message: `${name} has ${vm.cores} cores, and its host ${vm.host} has ${threads} threads, so Proxmox VE cannot start it`,
       hint: `lower its cores, or correct proxmox.hosts.${vm.host}.threads in orrery:shared`,
     };
-    return { problem, isNew: deployed !== undefined && !hasThem };
+    return { problem, isNew: deployed !== undefined && !hasThem, onlyWarns: true as const };
   });
 }

@@ -3,18 +3,27 @@ import { hasArguments } from "../../config/hint-context.ts";
 import { type Decision, describeDecisions } from "../../model/decisions.ts";
 import type { MaybeObserved } from "../../model/observed.ts";
 import type { ClusterPlan } from "../plan/cluster-plan.ts";
+import { readerDecisions } from "./addons/login-readers.ts";
+import { hazardDecisions } from "./hazards.ts";
+import type { Guest } from "./proxmox/vm-id-conflicts.ts";
+import { volumeOwnerDecisions } from "./storage/csi-vm-id.ts";
+import { leakDecisions } from "./upgrades/known-leaks.ts";
 
 /**
  * Returns nothing if the stack file has either answer, or if the cluster is not affected. While a decision is open, the
  * plan must keep what is deployed, because a recovery deploys it.
  * @param deployed without nodes for a new cluster; undefined if the state is unknown
  */
-type Finder = (plan: ClusterPlan, deployed: MaybeObserved | undefined) => Decision[];
+type Finder = (plan: ClusterPlan, deployed: MaybeObserved | undefined, guests: readonly Guest[]) => Decision[];
 
-const finders: Finder[] = [];
+const finders: Finder[] = [leakDecisions, hazardDecisions, readerDecisions, volumeOwnerDecisions];
 
-export function openDecisions(plan: ClusterPlan, deployed: MaybeObserved | undefined): Decision[] {
-  return finders.flatMap((find) => find(plan, deployed));
+export function openDecisions(
+  plan: ClusterPlan,
+  deployed: MaybeObserved | undefined,
+  guests: readonly Guest[] = [],
+): Decision[] {
+  return finders.flatMap((find) => find(plan, deployed, guests));
 }
 
 /** Returns why `up` must not start; empty if nothing is open. */

@@ -86,7 +86,8 @@ export async function checkedPlan(
     : await targetOf(stack, files, { available, guests, deployed }, args, isPreview);
   const { held, canaries } = pause ?? {};
   const published = held?.published ?? available;
-  const kept = keptDefaults(own, deployed, published.defaults);
+  // An imported cluster is not new, and can already run the add-ons.
+  const kept = keptDefaults(own, args.importing && !deployed.outputs ? undefined : deployed, published.defaults);
   const existing = { published, isHeld: held !== undefined, kept, guests, groups: args.groups };
   const destroying = kind === "destroy";
   // A destroy does not compare the stack file with the deployed resources, which can differ from it.

@@ -113,7 +113,7 @@ export function platformArgs(
     records: recordOutputs(plan),
     deployedKeys: plan.deployed.records?.().keys,
     startedCharts: startedCharts(plan, plan.deployed),
-    startedDefaults: startedDefaults(plan.facts.release, plan.deployed),
+    startedDefaults: startedDefaults(plan.facts, plan.deployed, plan.published.defaults),
     finishedCharts: finishedCharts(plan.deployed),
     releases: plan.releases,
     storedInputs: storedInputs(plan.deployed),

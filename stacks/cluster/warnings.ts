@@ -57,7 +57,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
   const { published, guests, deployed, unfinished, heldBecause } = found;
   const online = onlineNodes(facts.nodes);
   return [
-    ...(plan.tolerated ?? []).map(describe),
+    ...(plan.tolerated ?? []).filter(({ onlyWarns }) => onlyWarns).map(describe),
     ...(heldBecause ? [heldBecause] : []),
     ...releaseWarnings(config, shared, published, heldBecause !== undefined),
     ...evenCountWarnings(facts.nodes),
@@ -87,7 +87,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...networkPluginWarnings(deployed, config),
     ...datapathWarnings(deployed, config, addons),
     ...templateWarnings(downstream?.templates ?? [], guests, deployed),
-    ...volumeOwnerWarnings(plan, guests),
+    ...volumeOwnerWarnings(plan, deployed),
     ...unfinished.map(
       ({ name }) => `the VM of ${name} was left by an interrupted \`up\` and contains no data; \`up\` creates it again`,
     ),

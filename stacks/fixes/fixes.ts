@@ -58,6 +58,12 @@ export const fixes: Readonly<Record<string, Fix>> = {
     concerns: dropsDhcpDomain,
     inDefaults: "v1.7",
   },
+  loginReaders: {
+    text: "argocd, kube-prometheus-stack: only login.adminGroup and login.readerGroup get access, instead of every account at the issuer. Grafana restarts",
+    concerns: (plan) =>
+      withAddon("argocd", ({ values }) => valueAt(values, ["configs", "rbac", "policy.default"]) === "")(plan) ||
+      withAddon("kube-prometheus-stack", ({ values }) => mentions(values.grafana, "role_attribute_strict"))(plan),
+  },
   longhornSettings: {
     text: "longhorn: the drain policy, tolerations and autoscaler setting follow the stack file, so a cluster that has grown no longer drains a volume's last replica. This overwrites what you set for them in Longhorn's UI; to keep that, move it to values.defaultSettings",
     concerns: withAddon("longhorn"),
@@ -73,6 +79,10 @@ export const fixes: Readonly<Record<string, Fix>> = {
     text: "talos-backup: backup.ping stops while a database cannot archive its WAL, instead of reporting success",
     concerns: withAddon("talos-backup", ({ objects }) => mentions(objects, '"DATABASES"')),
     inDefaults: "v1.5",
+  },
+  privateImages: {
+    text: "spegel: images from registries with a login are no longer shared, because Spegel serves them without one. Spegel restarts",
+    concerns: withAddon("spegel", ({ values }) => mentions(valueAt(values, ["spegel", "registryFilters"]), "^(?:")),
   },
   proxmoxAuthority: {
     text: "proxmox-csi: the controller restarts once, and then whenever its authority changes, instead of keeping the old one",
@@ -96,5 +106,9 @@ export const fixes: Readonly<Record<string, Fix>> = {
     concerns: ({ config, downstream }) =>
       !config.downstream?.tenantLimits && mentions(downstream?.interfaces, '"ValidatingAdmissionPolicy"'),
     inDefaults: "v1.6",
+  },
+  zitadelSignUp: {
+    text: "zitadel: a new instance lets nobody sign up, and Zitadel restarts once. This one keeps its settings, so disable registration in its console",
+    concerns: withAddon("zitadel"),
   },
 };

@@ -8,15 +8,16 @@ import { fixes } from "./fixes.ts";
 /** Includes the fixes that do not concern the cluster, because an add-on that it gets later has them from the start. */
 export const fixesOutput = { orreryFixes: Object.keys(fixes).sort() };
 
-/** Returns their reasons; none before the first successful `up`. */
+/** Returns whether a cluster was last deployed without a fix; false before its first successful `up`. */
+export function lacksFix(deployed: Deployed, name: string): boolean {
+  const [defaults, inDefaults] = [deployedDefaults(deployed), fixes[name]?.inDefaults];
+  if (!defaults || (inDefaults && includesDefaults(defaults, inDefaults))) return false;
+  return ![deployed.outputs?.().orreryFixes].flat().includes(name);
+}
+
+/** Returns the reasons for the fixes that the cluster gets with this plan. */
 export function pendingFixes(plan: ClusterPlan, deployed: Deployed): string[] {
-  const defaults = deployedDefaults(deployed);
-  if (!defaults) return [];
-  const recorded = [deployed.outputs?.().orreryFixes].flat();
   return Object.entries(fixes)
-    .filter(
-      ([name, { inDefaults }]) => !recorded.includes(name) && !(inDefaults && includesDefaults(defaults, inDefaults)),
-    )
-    .flatMap(([, { concerns, text }]) => (concerns(plan) ? text : []))
+    .flatMap(([name, { concerns, text }]) => (lacksFix(deployed, name) && concerns(plan) ? text : []))
     .sort();
 }

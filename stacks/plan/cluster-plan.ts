@@ -22,7 +22,7 @@ export interface ClusterPlan {
   /** Warnings about names that cannot be resolved. For a cluster that is known to be new, they are problems. @default none */
   nameWarnings?: string[];
   /** Harmful settings that the cluster already has, or whose state is unknown. @default none */
-  tolerated?: Problem[];
+  tolerated?: (Problem & { onlyWarns?: true })[];
   /** Risks that the stack file neither fixes nor accepts. Only `up` waits for them. @default none */
   decisions?: Decision[];
 }

@@ -154,12 +154,12 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const nameWarnings = checkNames(draft, plan);
   const tolerated = checkHazards(draft, plan);
 
-  const complete = { ...plan, ...(backups && { backups }) };
-  const decisions = openDecisions(complete, draft.known);
+  const complete = { ...plan, ...(backups && { backups }), ...withoutEmpty({ tolerated }) };
+  const decisions = openDecisions(complete, draft.known, draft.existing.guests);
 
   const reported = withoutRangeEffects(draft.problems, machines.addressProblems, config);
   return {
-    plan: { ...complete, ...withoutEmpty({ nameWarnings, tolerated, decisions }) },
+    plan: { ...complete, ...withoutEmpty({ nameWarnings, decisions }) },
     problems: locate(reported, file, clusterKey),
     refusedBy: reported.map((problem) => draft.guards.guardOf.get(problem)),
   };

@@ -247,7 +247,7 @@ describe("charts with the real Kubernetes provider", () => {
       const text = await said(line);
       assert.match(text, forbidden);
       assert.match(text, /about Deployment wiki\/web: unknown field "\S+resources.limit"/);
-      assert.match(text, /will use the PVC wiki\/data-db-0, .{0,60}to keep using this data/);
+      assert.match(text, /no pod uses the PVC wiki\/data-db-0, .{0,60}keep the earlier names/);
       assert.doesNotMatch(text, /restricted|could not be checked/);
     }
   });

@@ -19,7 +19,9 @@ export const platformAddons = {
   seaweedfs: { settings: { gateway } },
   "cloudnative-pg": true,
   powerdns: { settings: { zones: ["example.net"] } },
-  "external-dns-powerdns": { settings: { url: "http://powerdns-api.powerdns.svc:8081", domains: ["example.net"] } },
+  "external-dns-powerdns": {
+    settings: { url: "http://powerdns-api.powerdns.svc:8081", domains: ["example.net"], ownerId: "sol" },
+  },
 };
 
 /** Returns the stack file of the management cluster, with keys of `downstream`. */

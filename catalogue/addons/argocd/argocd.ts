@@ -18,6 +18,7 @@ import { embeddedYaml } from "../../embedded-yaml.ts";
 import { sshProblems } from "../../git-access.ts";
 import {
   discoveryPath,
+  everyAccount,
   exactIssuerOf,
   issuerName,
   issuerProblems,
@@ -30,8 +31,10 @@ import { extraPathWarnings, repositoryPathWarnings } from "../../url-paths.ts";
 import { clusterApps } from "./cluster-apps.ts";
 
 const login = loginSettings.extend({
-  /** Group with full access; all other users have read-only access. @default argocd-admins */
+  /** Group with full access. @default argocd-admins */
   adminGroup: issuerName.default("argocd-admins"),
+  /** Group with read-only access, or `"*"` for every account at the issuer. Other users get no access. @default argocd-readers */
+  readerGroup: issuerName.default("argocd-readers"),
   /**
    * Keeps a slash at the end of `issuer`. Argo CD needs the same text as the tokens have.
    * @default true for the API server's issuer, and for the usual URLs of Authentik, Auth0 and Entra ID
@@ -222,10 +225,13 @@ function oidcConfig(issuer: string, clientId: string): string {
   });
 }
 
-function rbac({ adminGroup, groupsClaim }: z.output<typeof login>): Values {
+/** Every account gets the default role, even one that has just signed up. Source: util/rbac/rbac.go (`enforce`). */
+function rbac({ adminGroup, readerGroup, groupsClaim }: z.output<typeof login>): Values {
+  const isOpen = readerGroup === everyAccount;
+  const readers = isOpen ? "" : `g, ${csvField(readerGroup)}, role:readonly\n`;
   return {
-    "policy.default": "role:readonly",
-    "policy.csv": `g, ${csvField(adminGroup)}, role:admin\n`,
+    "policy.default": isOpen ? "role:readonly" : "",
+    "policy.csv": `g, ${csvField(adminGroup)}, role:admin\n${readers}`,
     scopes: embeddedYaml([groupsClaim]).trimEnd(),
   };
 }

@@ -12,11 +12,13 @@ import {
   secretPlaceholder,
   type Values,
 } from "../../addon.ts";
-import { issuerName, issuerOf, loginSettings, secretOfClient } from "../../login.ts";
+import { everyAccount, issuerName, issuerOf, loginSettings, secretOfClient } from "../../login.ts";
 
 export const grafanaLoginSettings = loginSettings.extend({
-  /** Group with full access; all other users have read-only access. @default grafana-admins */
+  /** Group with full access. @default grafana-admins */
   adminGroup: issuerName.default("grafana-admins"),
+  /** Group with read-only access, or `"*"` for every account at the issuer. Other users can't log in. @default grafana-readers */
+  readerGroup: issuerName.default("grafana-readers"),
   /** Endpoints of the issuer. @default Zitadel's endpoints below the issuer's URL */
   endpoints: z
     .strictObject({
@@ -98,10 +100,12 @@ function jsonText(text: string): string {
 
 function loginValues(facts: ClusterFacts, wanted: LoginSettings): Values {
   const issuer = issuerOf(facts, wanted);
-  const { clientId, adminGroup, groupsClaim, endpoints } = wanted;
+  const { clientId, adminGroup, readerGroup, groupsClaim, endpoints } = wanted;
   // JMESPath requires quotes around names such as `cognito:groups`.
   const groups = /^\w+$/.test(groupsClaim) ? groupsClaim : jsonText(groupsClaim);
-  const group = adminGroup.search(special) < 0 ? `'${adminGroup}'` : `\`${jsonText(adminGroup)}\``;
+  const isIn = (group: string): string =>
+    `contains(${groups}[*], ${group.search(special) < 0 ? `'${group}'` : `\`${jsonText(group)}\``})`;
+  const isOpen = readerGroup === everyAccount;
   return {
     enabled: true,
     name: "OpenID Connect",
@@ -111,6 +115,8 @@ function loginValues(facts: ClusterFacts, wanted: LoginSettings): Values {
     token_url: endpoints?.token ?? `${issuer}/oauth/v2/token`,
     api_url: endpoints?.userinfo ?? `${issuer}/oidc/v1/userinfo`,
     use_pkce: true,
-    role_attribute_path: `contains(${groups}[*], ${group}) && 'Admin' || 'Viewer'`,
+    role_attribute_path: `${isIn(adminGroup)} && 'Admin' || ${isOpen ? "" : `${isIn(readerGroup)} && `}'Viewer'`,
+    // Otherwise, a user without a role becomes a Viewer. Source: pkg/login/social/connectors/generic_oauth.go.
+    ...(isOpen ? {} : { role_attribute_strict: true }),
   };
 }

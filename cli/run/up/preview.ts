@@ -4,10 +4,12 @@ import { enforceGuard } from "../../../model/guards.ts";
 import { factsOfState } from "../../../operations/health/node-states.ts";
 import { hasVolumeCordon } from "../../../operations/nodes/volume-cordon.ts";
 import { dependsOnNodes } from "../../../operations/observed/running-release.ts";
+import { keptDefaults } from "../../../stacks/charts/kept-defaults.ts";
 import { decisionsProblem } from "../../../stacks/checks/open-decisions.ts";
 import { vmsOf } from "../../../stacks/checks/proxmox/vm-id-conflicts.ts";
 import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { hasClusterFiles, writeClusterFiles } from "../../cluster-state/cluster-files.ts";
+import { readSiteDefaults } from "../../cluster-state/stored-defaults.ts";
 import { requireCurrent } from "../../conditions/checkout.ts";
 import type { EngineStack, StackOutputs } from "../../engine/engine.ts";
 import { deployedOf } from "../../state/deployed.ts";
@@ -95,14 +97,16 @@ export async function checkClusters({ fleet }: StackRun): Promise<void> {
       return { stack, deployed: { ...deployed, release: await runningRelease(engine, stack, next) } };
     }),
   );
+  const ofSite = await readSiteDefaults(engine);
   const guests = clusters.flatMap(({ deployed }) => vmsOf(deployed));
   const checked = clusters.flatMap(({ stack, deployed: { release, ...deployed } }) => {
     if (!plans[stack]) return [];
     // A cluster that waits for another one keeps its release.
     const isWaiting = files.clusters[stack]?.after !== undefined;
+    const kept = keptDefaults(files.clusters[stack], deployed, ofSite);
     return {
       stack,
-      ...checkCluster(stack, files, { guests, deployed: isWaiting ? deployed : { ...deployed, release } }),
+      ...checkCluster(stack, files, { guests, kept, deployed: isWaiting ? deployed : { ...deployed, release } }),
     };
   });
   const problems = checked.flatMap((each) => each.problems);

@@ -133,8 +133,9 @@ function mirrorsOf({ facts, shared, config }: PatchContext): Record<string, stri
 
 /** Returns the patches of a node that can set mirrors or TLS settings of registries. */
 export function registryPatches(context: PatchContext, node: NodePlan): Plain[] {
+  const { registryMirrors, registryCredentials } = context.config.machine;
   return [
-    { ...registriesPatch(node.isKept ? context.config.machine.registryMirrors : mirrorsOf(context)) },
+    { ...registriesPatch(node.isKept ? registryMirrors : mirrorsOf(context), registryCredentials) },
     ...(requiredPatches(context.requirements, node) as Plain[]),
     ...stackPatches(context.config, node).map(({ content }) => content),
   ];

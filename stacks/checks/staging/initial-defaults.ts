@@ -4,7 +4,7 @@ import type { ClusterConfig } from "../../../config/index.ts";
 import { includesDefaults } from "../../../model/defaults/defaults.ts";
 import type { Deployed, SharedFacts } from "../../../model/facts.ts";
 import { observe } from "../../../operations/observed/observation.ts";
-import { deployedDefaults } from "../../charts/kept-defaults.ts";
+import { deployedDefaults, initialDefaults } from "../../charts/kept-defaults.ts";
 
 /** Returns the older defaults that it gets for now, and why; undefined if it gets those of its release. */
 export async function firstDefaults(
@@ -13,10 +13,9 @@ export async function firstDefaults(
   deployed: Deployed,
   readCluster: (stack: string) => Promise<Deployed>,
 ): Promise<{ defaults: Defaults; cause: string } | undefined> {
-  const wanted = releases[release]?.defaults;
+  const wanted = releases[release]?.defaults ?? deployedDefaults(deployed) ?? initialDefaults(deployed, ofSite);
   const least = deployedDefaults(deployed) ?? ofSite;
-  if (after === undefined || deployed.release?.published || !wanted || includesDefaults(least, wanted))
-    return undefined;
+  if (after === undefined || deployed.release?.published || includesDefaults(least, wanted)) return undefined;
   // An installation does not wait for the other cluster, which need not even exist.
   const staging = await observe(() => readCluster(after));
   if (!staging.isKnown)

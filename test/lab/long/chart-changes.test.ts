@@ -69,3 +69,55 @@ describe("values with which a chart drops its claim", () => {
     assert.equal(claimIn(site.world(), "local", "third"), undefined);
   });
 });
+
+describe("a chart that renames its StatefulSet", () => {
+  const site = new TestSite([]);
+  after(() => site.remove());
+  const deploy = (values: object, allowDataLoss: string[] = []) => {
+    const addons = {
+      openebs: { settings: { defaultClass: true } },
+      shop: { chart: { path: "./charts/local" }, values },
+    };
+    site.edit("x", (config) => Object.assign(config, { workers: {}, addons, allowDataLoss }));
+    return site.succeed("up x");
+  };
+  const claims = () =>
+    Object.values(site.world().parts.kubernetes?.clusters ?? {})
+      .flatMap(({ objects }) => Object.values(objects))
+      .flatMap(({ kind, metadata }) => (kind === "PersistentVolumeClaim" ? metadata.name : []))
+      .sort();
+
+  before(async () => {
+    cpSync(caseFolder("private-charts"), site.folder, { recursive: true });
+    const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+    const labels = { app: "db" };
+    const containers = [{ name: "db", image: "db:1", volumeMounts: [{ name: "data", mountPath: "/data" }] }];
+    const spec = {
+      replicas: "REPLICAS",
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: { containers } },
+      volumeClaimTemplates: [{ metadata: { name: "data" }, spec: claim }],
+    };
+    const set = { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "{{ .Values.name }}" }, spec };
+    const text = JSON.stringify(set).replace('"REPLICAS"', "{{ .Values.replicas }}");
+    writeFileSync(join(site.folder, "charts/local/templates/database.yaml"), text);
+    await deploy({ name: "db", replicas: 2 });
+    await site.pass(90);
+  });
+
+  it("can scale it down", async () => {
+    assert.doesNotMatch(String((await deploy({ name: "db", replicas: 1 })).x?.warnings), /PVC/);
+  });
+
+  it("is refused before it starts empty, until the stack file names the PVC", async () => {
+    const entry = "shop/persistentvolumeclaim/data-db-0";
+    await assert.rejects(
+      deploy({ name: "primary", replicas: 1 }),
+      new RegExp(`no pod uses the PVC shop/data-db-0.*${entry}`),
+    );
+    assert.deepEqual(claims(), ["data-db-0", "data-db-1"]);
+    await deploy({ name: "primary", replicas: 1 }, [entry]);
+    await site.pass(90);
+    assert.deepEqual(claims(), ["data-db-0", "data-db-1", "data-primary-0"]);
+  });
+});

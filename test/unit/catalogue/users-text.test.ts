@@ -10,7 +10,7 @@ describe("names of an issuer", () => {
   const login = { issuer: "https://auth.example.net", clientId: "a:", groupsClaim: "my]groups" };
 
   it("stay text in Grafana's expression", () => {
-    const settings = { login: { ...login, adminGroup: "it's') || `true` #{{ $x }}" } };
+    const settings = { login: { ...login, readerGroup: "*", adminGroup: "it's') || `true` #{{ $x }}" } };
     const { values } = planned("sol", "kube-prometheus-stack", { settings }, storage);
     assert.equal(
       at(values, "grafana", "grafana.ini", "auth.generic_oauth", "role_attribute_path"),
@@ -20,9 +20,12 @@ describe("names of an issuer", () => {
 
   it("stay text in Argo CD's policy and settings", () => {
     const { values } = planned("sol", "argocd", {
-      settings: { repository, login: { ...login, adminGroup: 'cn=ops,ou="a"' } },
+      settings: { repository, login: { ...login, adminGroup: 'cn=ops,ou="a"', readerGroup: "a,b" } },
     });
-    assert.equal(at(values, "configs", "rbac", "policy.csv"), 'g, "cn=ops,ou=""a""", role:admin\n');
+    assert.equal(
+      at(values, "configs", "rbac", "policy.csv"),
+      'g, "cn=ops,ou=""a""", role:admin\ng, "a,b", role:readonly\n',
+    );
     assert.deepEqual(parse(at(values, "configs", "rbac", "scopes")), ["my]groups"]);
     assert.equal(parse(at(values, "configs", "cm", "oidc.config")).clientID, "a:");
   });

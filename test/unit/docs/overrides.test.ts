@@ -6,7 +6,7 @@ import { overridePaths } from "../../../config/overrides.ts";
 
 const read = (page: string): string => readFileSync(resolve(import.meta.dirname, "../../../docs", page), "utf8");
 const namesIn = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, name = ""]) => name);
-const endsWith = (path: string, setting: string): boolean => `.${path}`.endsWith(`.${setting}`);
+const endsWith = (path: string, setting: string): boolean => `.${path.replace(/\.\*$/, "")}`.endsWith(`.${setting}`);
 const firstCell = /^\| `([\w.]+)/gm;
 
 describe("the overrides in docs/guards.md", () => {

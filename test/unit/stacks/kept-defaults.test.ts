@@ -5,6 +5,7 @@ import { types } from "../../../model/resource-types.ts";
 import { chartStepRefusal } from "../../../stacks/charts/chart-steps.ts";
 import { earlierVersionsOfStaging } from "../../../stacks/charts/earlier-versions.compat.ts";
 import { keptDefaults, siteDefaults } from "../../../stacks/charts/kept-defaults.ts";
+import { startedDefaults } from "../../../stacks/charts/started-defaults.ts";
 import { holdRelease } from "../../../stacks/checks/staging/hold-release.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { defaultsSite } from "../../support/defaults-site.ts";
@@ -20,10 +21,29 @@ describe("the defaults of a cluster", () => {
   const isRaised = (version: string) => compareVersions(version, "1.30") >= 0;
   beforeEach(() => site.cluster("a", { addons }));
 
-  it("are the newest in a new site, and those of the site in a further cluster", () => {
-    assert.ok(isRaised(istio("a", { published: published() })));
-    assert.ok(isRaised(istio("a", { published: published({ releases: {}, orreryDefaults: "v1.5" }) })));
-    assert.equal(istio("a", { published: published({ releases: {} }) }), "1.29.10");
+  it("are the newest in a new cluster, even in an old site", () => {
+    for (const outputs of [undefined, { releases: {} }])
+      assert.ok(isRaised(istio("a", { published: published(outputs), deployed: deployedIn({}) })));
+  });
+
+  it("stay those with which a failed first `up` has begun", () => {
+    const begun = (outputs: object) => {
+      const resources = () => [{ urn: "", type: types.platformAddons, outputs }];
+      return { published: published({ releases: {} }), deployed: { ...deployedIn({}), resources } };
+    };
+    const { facts } = site.plan("a", { published: published({ releases: {} }), deployed: deployedIn({}) });
+    assert.ok(isRaised(istio("a", begun({ startedDefaults: startedDefaults(facts, deployedIn({}), "v1.4") }))));
+    // Orrery 1.8 gave a new cluster those of its site, and recorded none.
+    assert.equal(istio("a", begun({})), "1.29.10");
+  });
+
+  it("are not newer in a new production cluster than in staging, even if the release names none", async () => {
+    site.up("a");
+    site.cluster("b", { addons, after: "a" });
+    const [old, deployed] = [published({ releases: {} }), deployedIn({})];
+    const held = await holdRelease(site.plan("b").config, old, deployed, async () => site.deployed.get("a"));
+    assert.equal(istio("b", { published: held.published, isHeld: true, deployed }), "1.29.10");
+    assert.equal(await holdRelease(site.plan("b").config, old, deployed, async () => deployedIn({})), undefined);
   });
 
   it("are those of 1.4 in a program that plans without a state", () => assert.equal(istio("a"), "1.29.10"));

@@ -16,4 +16,5 @@ export const reviewedChanges: Readonly<Record<string, readonly string[]>> = {
   ],
   longhornSettings: ["update sol-longhorn: values"],
   sharedSnapshots: ["update sol-talos-backup-cronjob-talos-backup: spec", "update sol-cronjob-etcd-*: spec"],
+  zitadelSignUp: ["update sol-zitadel: values"],
 };

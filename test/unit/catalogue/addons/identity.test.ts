@@ -100,8 +100,8 @@ describe("catalogue: login with OpenID Connect", () => {
       /clientSecret: \$argocd-login:client-secret/,
     );
     assert.deepEqual(at(found?.values, "configs", "rbac"), {
-      "policy.default": "role:readonly",
-      "policy.csv": "g, argocd-admins, role:admin\n",
+      "policy.default": "",
+      "policy.csv": "g, argocd-admins, role:admin\ng, argocd-readers, role:readonly\n",
       scopes: "[groups]",
     });
     assert.deepEqual(
@@ -174,7 +174,7 @@ describe("catalogue: login with OpenID Connect", () => {
       const { values } = planned("sol", "kube-prometheus-stack", { settings: { login } }, storage);
       assert.equal(
         at(values, "grafana", "grafana.ini", "auth.generic_oauth", "role_attribute_path"),
-        `contains(${name}[*], 'grafana-admins') && 'Admin' || 'Viewer'`,
+        `contains(${name}[*], 'grafana-admins') && 'Admin' || contains(${name}[*], 'grafana-readers') && 'Viewer'`,
       );
     });
   }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { AddonPlan, Values } from "../../../../catalogue/addon.ts";
+import { referenceTo } from "../../../../config/secret-text.ts";
 import { settingAt } from "../../../../machines/config/patches/stack-patches.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
@@ -31,6 +32,41 @@ function accepted(changes: Values, path = "spegel.mirroredRegistries", addon?: s
   assert.deepEqual(problems, []);
   return valueIn(plan.addons, path, addon);
 }
+
+describe("Spegel beside registries with a login", () => {
+  const login = { username: "robot", password: referenceTo("registryPassword") };
+  const registryCredentials = { "registry.example.net:5000": login, "registry-1.docker.io": login };
+  const images = [
+    "registry.example.net:5000/a:1",
+    "registryxexample.net:5000/a:1",
+    "docker.io/a/b",
+    "ghcr.io/docker.io/a",
+  ];
+  const hidden = (machine: Values, spegel?: unknown) => {
+    const filters = (accepted(cluster(machine, spegel), "spegel.registryFilters") ?? []) as string[];
+    return images.filter((image) => filters.some((filter) => new RegExp(filter).test(image)));
+  };
+
+  it("does not share their images, with or without mirrors", () => {
+    for (const more of [{}, hub])
+      assert.deepEqual(hidden({ registryCredentials, ...more }), ["registry.example.net:5000/a:1", "docker.io/a/b"]);
+    assert.deepEqual(hidden({}), []);
+  });
+
+  it("finds the logins in patches", () => {
+    for (const each of [
+      patch({ config: { "ghcr.io": { auth: login } } }),
+      document("RegistryAuthConfig", "ghcr.io", login),
+    ])
+      assert.deepEqual(hidden({ workerPatches: [each] }), ["ghcr.io/docker.io/a"]);
+  });
+
+  it("shares those that the stack file lists, and keeps its filters", () => {
+    assert.deepEqual(hidden({ registryCredentials }, { settings: { registries: ["https://docker.io"] } }), []);
+    const spegel = { mirroredRegistries: ["*", "https://docker.io"], registryFilters: ["^ghcr"] };
+    assert.deepEqual(hidden({ registryCredentials }, { values: { spegel } }), [images[0], images[3]]);
+  });
+});
 
 describe("Spegel beside registry mirrors", () => {
   it("lists the registries with mirrors, and still shares all others", () => {

@@ -59,9 +59,16 @@ describe("the data that an upgrade deletes", () => {
     ]);
     const volumes = [{ persistentVolumeClaim: { claimName: "data-db-0" } }];
     const web = object("apps/v1", "Deployment", "web", { template: { spec: { volumes } } });
-    const unused = async (...all: object[]) => (await unusedClaims("", all)).map(({ claim }) => claim);
-    assert.deepEqual(await unused({ live: set(2) }), ["shop/data-db-0"]);
-    assert.deepEqual(await unused({ live: web, result: { ...web, spec: {} } }), ["shop/data-db-0"]);
+    const unused = async (...all: object[]) =>
+      (await unusedClaims("", all)).map(({ name, isReplaced }) => `${name} ${isReplaced ? "replaced" : "removed"}`);
+    assert.deepEqual(await unused({ live: set(2) }), ["data-db-0 removed"]);
+    const renamed = { ...set(1), metadata: { ...set(1).metadata, name: "primary" } };
+    const database = object("postgresql.cnpg.io/v1", "Cluster", "db", { storage: { size: "1Gi" } });
+    for (const result of [renamed, database, { ...web, spec: {} }])
+      assert.deepEqual(await unused({ live: set(2) }, { result }), ["data-db-0 replaced"]);
+    assert.deepEqual(await unused({ live: set(2) }, { result: object("v1", "Service", "db") }), ["data-db-0 removed"]);
+    assert.deepEqual(await unused({ live: set(3), result: set(0) }), []);
+    assert.deepEqual(await unused({ live: web, result: { ...web, spec: {} } }), ["data-db-0 replaced"]);
     assert.deepEqual(await unused({ live: set(2) }, { result: web }), []);
     assert.deepEqual(await unused({ live: set(2), result: set(3) }), []);
   });

@@ -7,6 +7,7 @@ import { enforce } from "../../../../model/verdict.ts";
 import { isMisnamedMachine, type LiveFacts } from "../../../../operations/guards/live-facts.ts";
 import { hazardsOf } from "../../../../stacks/checks/hazards.ts";
 import { checkLiveHazards } from "../../../../stacks/checks/live-hazards.ts";
+import { decisionsProblem } from "../../../../stacks/checks/open-decisions.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
 import { check, deploy } from "../plan/images/site.ts";
@@ -35,7 +36,8 @@ describe("harmful settings", () => {
     const { problems, plan } = check(changes, {}, deployed);
     return [
       ...problems.map((text) => `refuses ${text.split(":")[0]}`),
-      ...(plan.tolerated ?? []).map(() => "warns"),
+      ...(plan.decisions ?? []).map(() => "asks"),
+      ...(plan.tolerated ?? []).flatMap(({ onlyWarns }) => (onlyWarns ? "warns" : [])),
     ].join();
   };
   const backup = (settings: unknown) => ({ addons: { "talos-backup": { settings } } });
@@ -46,8 +48,19 @@ describe("harmful settings", () => {
     for (const before of [deployedIn({}), running({}), running(right)]) {
       assert.equal(verdict(wrong, before), "refuses addons.spegel.settings.registries[0]");
     }
-    assert.equal(verdict(wrong, running(wrong)), "warns");
+    assert.equal(verdict(wrong, running(wrong)), "asks");
     assert.equal(verdict(right, running(wrong)), "");
+  });
+
+  it("need a decision in a cluster that has them, and can be accepted by their path", () => {
+    const changes = { addons: { spegel: { settings: { registries: ["https://docker.io/v2"] } } } };
+    assert.match(
+      decisionsProblem("x", check(changes, {}, running(changes)).plan),
+      /1\. addons.spegel.settings.registries\[0\]: .*\n {4}to fix it, .*\n.*\n {6}acceptRisks.addons-spegel-settings-registries-0: true$/,
+    );
+    const accepted = { ...changes, acceptRisks: { "addons-spegel-settings-registries-0": true } };
+    assert.equal(verdict(accepted, running(changes)), "");
+    assert.equal(verdict(accepted, running({})), "refuses addons.spegel.settings.registries[0]");
   });
 
   it("include the ID of a token that Proxmox VE cannot have", () => {
@@ -55,7 +68,7 @@ describe("harmful settings", () => {
     const csi = (tokenId: string) => ({ addons: { "proxmox-csi": { settings: { ...settings, tokenId } } } });
     for (const id of ["csi@pve!c", "csi@pve!1st", "csi@p!csi", "a/b@pve!csi", `${"a".repeat(61)}@pve!csi`]) {
       assert.equal(verdict(csi(id), deployedIn({})), "refuses addons.proxmox-csi.settings.tokenId");
-      assert.equal(verdict(csi(id), running(csi(id))), "warns");
+      assert.equal(verdict(csi(id), running(csi(id))), "asks");
     }
     assert.equal(verdict(csi("c@pve!c1"), deployedIn({})), "");
     const { plan } = check({});
@@ -97,7 +110,7 @@ describe("harmful settings", () => {
     const oidc = { issuerUrl: "https://id.example.net/.well-known/openid-configuration", clientId: "k8s" };
     const changes = { nodes: { extensions: ["siderolabs/crun", "siderolabs/crun"] }, machine: { oidc } };
     assert.equal(verdict(changes, deployedIn({})), "refuses machine.oidc.issuerUrl,refuses nodes.extensions[1]");
-    assert.equal(verdict(changes, running(changes)), "warns,warns");
+    assert.equal(verdict(changes, running(changes)), "asks,warns");
   });
 
   it("include the example key, unless the cluster already uses it", () => {
@@ -105,7 +118,7 @@ describe("harmful settings", () => {
     for (const before of [deployedIn({}), running({}), running(own)]) {
       assert.equal(verdict(example, before), "refuses addons.talos-backup.settings.publicKey");
     }
-    assert.equal(verdict(example, running(example)), "warns");
+    assert.equal(verdict(example, running(example)), "asks");
     assert.equal(verdict(own, running(example)), "");
   });
 
@@ -114,7 +127,7 @@ describe("harmful settings", () => {
     const spegel = { addons: { spegel: { settings: { registries: ["https://docker.io/v2"] } } } };
     for (const changes of [backup(talosBackup.example), spegel]) {
       assert.match(verdict(changes, { ...importing, urns: [] }), /^refuses/);
-      assert.equal(verdict(changes, importing), "warns");
+      assert.equal(verdict(changes, importing), "");
     }
   });
 
@@ -171,7 +184,7 @@ describe("harmful settings", () => {
   it("include a condition with a status, unless the cluster is deployed", () => {
     const rollout = (condition: string) => ({ rollout: { healthChecks: [{ resource: "deployments", condition }] } });
     assert.equal(verdict(rollout("Available=True"), deployedIn({})), "refuses rollout.healthChecks[0].condition");
-    assert.equal(verdict(rollout("Available=True"), running({})), "warns");
+    assert.equal(verdict(rollout("Available=True"), running({})), "asks");
     assert.equal(verdict(rollout("example.net/Available"), deployedIn({})), "");
   });
 });

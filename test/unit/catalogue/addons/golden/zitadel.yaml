@@ -55,6 +55,11 @@ sol:
               SSL:
                 Mode: verify-full
                 RootCert: /database-authority/ca.crt
+        DefaultInstance:
+          LoginPolicy:
+            AllowRegister: false
+          Restrictions:
+            DisallowPublicOrgRegistration: true
         FirstInstance:
           Org:
             Name: sol
