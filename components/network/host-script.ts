@@ -20,6 +20,21 @@ frr=$etc/frr/frr.conf.local
 begin='! begin of orrery ${vnet}'
 end='! end of orrery ${vnet}'
 
+# The last line applies the SDN, with all pending changes. Applying it rewrites .running-config.
+pending=
+for file in "$etc"/pve/sdn/*.cfg; do
+  case $file in */dns.cfg | */ipams.cfg) continue ;; esac
+  [ -s "$file" ] || continue
+  [ -e "$etc/pve/sdn/.running-config" ] && [ -z "$(find "$file" -newer "$etc/pve/sdn/.running-config")" ] ||
+    pending="the SDN has changed since it was last applied; review and apply it in Datacenter > SDN"
+done
+[ ! -e "$etc/network/interfaces.new" ] ||
+  pending="this host has pending network changes; apply or revert them in System > Network"
+if [ -n "$pending" ]; then
+  echo "$pending, then run this script again" >&2
+  exit 1
+fi
+
 touch "$frr"
 if [ "$(grep -cxF "$begin" "$frr")" != "$(grep -cxF "$end" "$frr")" ]; then
   echo "$frr has only one of the lines '$begin' and '$end'; restore the other one" >&2

@@ -53,19 +53,19 @@ export async function planFirewall(
 /** The filter of a guest drops all connections by default. The rules of hosts only refuse what they name. */
 function withDormantRules(plan: ChangePlan, { guests, others, unknown }: DormantRules): ChangePlan {
   const enabling = "enabling the firewall of the data center";
+  const enable = "run `pvesh set /cluster/firewall/options --enable 1 --policy_in ACCEPT` on a host";
   if (guests.length > 0) {
     const refusal =
       `${enabling} would also filter other guests, whose own firewall is enabled but has no effect yet: ${guests.join(", ")}; ` +
-      "disable it in their Firewall > Options, or check their rules and run " +
-      "`pvesh set /cluster/firewall/options --enable 1 --policy_in ACCEPT` on a host";
+      `disable it in their Firewall > Options, or check their rules and ${enable}`;
     return { changes: [], refusal };
   }
-  const warnings = [
-    ...(others.length > 0 ? [`${enabling} also enforces the existing rules of ${others.join(", ")}`] : []),
-    ...(unknown.length > 0
-      ? [`${enabling} can also enforce rules of ${unknown.join(", ")}, which cannot be read`]
-      : []),
-  ];
+  if (others.length > 0) {
+    const refusal = `${enabling} would also enforce the existing rules of ${others.join(", ")}, which can refuse traffic; disable these rules, or check them and ${enable}`;
+    return { changes: [], refusal };
+  }
+  const warnings =
+    unknown.length > 0 ? [`${enabling} can also enforce rules of ${unknown.join(", ")}, which cannot be read`] : [];
   return { ...plan, warnings: [...(plan.warnings ?? []), ...warnings] };
 }
 

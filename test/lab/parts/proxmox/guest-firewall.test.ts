@@ -83,7 +83,7 @@ describe("changes of the data center's firewall", () => {
     await deploy(enabled);
   });
 
-  it("name the other rules that they enforce, and what cannot be read", async () => {
+  it("are refused while they would enforce other rules, and name what cannot be read", async () => {
     const { firewall, deploy, state } = await dataCenterWith(undefined);
     const drop = { type: "in", action: "DROP", dport: "8006" };
     firewall.rules.push(drop);
@@ -96,8 +96,14 @@ describe("changes of the data center's firewall", () => {
     state.firewall["host/c"] = { options: { enabled: false }, rules: [drop], ipsets: {} };
     state.sdn.wanted["vnet/dmz"] = { kind: "vnet", id: "dmz", config: {} };
     state.firewall["vnet/dmz"] = { options: { enabled: true }, rules: [], ipsets: {} };
+    await assert.rejects(
+      deploy(enabled),
+      /would also enforce the existing rules of the data center, host a, VNet dmz, /,
+    );
+    assert.equal(firewall.options, undefined);
+    firewall.rules.pop();
+    for (const scope of ["host/a", "vnet/dmz"]) delete state.firewall[scope];
     assert.deepEqual(await deploy(enabled), [
-      "enabling the firewall of the data center also enforces the existing rules of the data center, host a, VNet dmz",
       "enabling the firewall of the data center can also enforce rules of host d, which cannot be read",
     ]);
     assert.deepEqual(await deploy(enabled, enabled), []);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { hostPreparation, hostScript } from "../../../../components/network/host-script.ts";
@@ -19,6 +19,36 @@ describe("script for Proxmox hosts", () => {
       const run = () => execFileSync("bash", { env, input: hostPreparation, encoding: "utf8" });
       const settings = "net.ipv4.conf.all.rp_filter=0\nnet.ipv4.conf.default.rp_filter=0\n";
       assert.deepEqual([run(), run()], [settings, settings]);
+    } finally {
+      rmSync(etc, { recursive: true });
+    }
+  });
+
+  it("changes and applies nothing while the SDN or the host's network has pending changes", () => {
+    const etc = mkdtempSync(join(tmpdir(), "host-"));
+    try {
+      for (const folder of ["frr", "pve/sdn", "network/interfaces.d"])
+        mkdirSync(join(etc, folder), { recursive: true });
+      for (const tool of ["ifreload", "pvesh"])
+        writeFileSync(join(etc, tool), `#!/bin/sh\necho ${tool}\n`, { mode: 0o755 });
+      const write = (file: string, seconds: number) => {
+        writeFileSync(join(etc, file), "text");
+        utimesSync(join(etc, file), seconds, seconds);
+      };
+      const env = { ORRERY_ETC: etc, PATH: `${etc}:${process.env.PATH}` };
+      const input = hostScript({ vnet: "vnet10", frr: "", hostAddresses });
+      const run = () => execFileSync("sh", { env, input, encoding: "utf8", stdio: "pipe" });
+      write("pve/sdn/zones.cfg", 100);
+      assert.throws(run, /the SDN has changed since it was last applied/);
+      assert.deepEqual(readdirSync(join(etc, "frr")), []);
+      write("pve/sdn/.running-config", 100);
+      write("pve/sdn/ipams.cfg", 200);
+      assert.equal(run(), "ifreload\npvesh\n");
+      write("pve/sdn/vnets.cfg", 200);
+      assert.throws(run, /the SDN has changed/);
+      write("pve/sdn/.running-config", 300);
+      write("network/interfaces.new", 0);
+      assert.throws(run, /this host has pending network changes/);
     } finally {
       rmSync(etc, { recursive: true });
     }
