@@ -31,6 +31,7 @@ export function changedManifestsWarning(node: GateNode, running: string, next: s
   if (changed.length === 0) return undefined;
   return (
     `the change of ${changed.join(", ")} reaches no existing object, because Talos only creates missing ones; ` +
-    `after \`up\`, run \`${cli("talosctl")} -n <address of a control plane> upgrade-k8s --to ${kubernetes?.replace(/^v/, "")}\``
+    `after \`up\`, run \`${cli("talosctl")} -n <address of a control plane> upgrade-k8s --to ${kubernetes?.replace(/^v/, "")} --manifests-no-prune\`; ` +
+    "only omit that flag if talosctl rejects it, because it keeps the objects of removed manifests, including namespaces and their PVCs"
   );
 }
