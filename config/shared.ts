@@ -388,7 +388,7 @@ export const sharedSchema = z.strictObject({
   registryMirrors: registryMirrors.default({}),
   /** Bucket for the backups of all clusters, and for the recovery file: [backups.md](backups.md). @default no backups */
   backup: siteBackup.optional(),
-  /** In a terminal, `orrery` asks before it reboots, drains or deletes: [inspect.md](inspect.md#confirmation-prompts). `init` sets it. @default false */
+  /** In a terminal, `orrery` asks before it reboots, drains or deletes: [inspect.md](inspect.md#confirmation-prompts). @default true */
   confirm: z.boolean().optional(),
   /** Tags of all VMs. */
   tags: z.record(z.string(), z.string()).default({}),

@@ -5,7 +5,7 @@ import { usableFiles } from "../project/usable-files.ts";
 import { NotConfirmed } from "./not-confirmed.ts";
 
 /**
- * The question of a command that runs no engine, in a site with the setting `confirm`.
+ * The question of a command that runs no engine, unless the site sets `confirm: false`.
  * @throws NotConfirmed
  */
 export async function confirmCommand(
@@ -15,5 +15,5 @@ export async function confirmCommand(
 ): Promise<void> {
   if (!ask || request.yes) return;
   const { shared } = usableFiles(foldersOf(projectFolder(request), request.lab));
-  if (shared?.confirm && !(await ask(lines))) throw new NotConfirmed();
+  if (shared?.confirm !== false && !(await ask(lines))) throw new NotConfirmed();
 }

@@ -14,7 +14,7 @@ export interface RunOptions extends LabSettings {
   confirmReplace?: (node: string, pending: string[]) => Promise<boolean>;
   /** Asks for the name of data that a backup replaces; false stops the command. @default always yes */
   confirmRestore?: (consequence: string, name: string) => Promise<boolean>;
-  /** Shows reboots and deletions in a site with the setting `confirm`; false stops them. @default always yes */
+  /** Shows reboots and deletions unless the site sets `confirm: false`; false stops them. @default always yes */
   ask?: (lines: string[]) => Promise<boolean>;
   /** Asks for a password or a passphrase that Git needs. @default Git fails instead */
   askForGit?: Ask;

@@ -36,7 +36,7 @@ export async function confirmDeployment(run: StackRun, stack: EngineStack): Prom
   const own = planOf(run, stack);
   const earlier = (run.plannedEffects ?? []).filter(({ text }) => !own.effects.some((each) => each.text === text));
   run.plannedEffects = [...earlier, ...own.effects];
-  if (!ask || fleet.request.yes || !fleet.selection.files.shared.confirm) return announceSteps(fleet, own);
+  if (!ask || fleet.request.yes || fleet.selection.files.shared.confirm === false) return announceSteps(fleet, own);
   if (run.stack === sharedStack) run.begin("waiting for the plans of the clusters");
   const all = run.stack === sharedStack ? [own, ...(await planClusters(fleet))] : [own];
   const plans = all.filter((plan) => keysOf(plan).some((key) => !fleet.confirmed?.includes(key)));

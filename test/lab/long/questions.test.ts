@@ -47,7 +47,6 @@ describe("a person at a terminal", () => {
   }
 
   before("is not asked before a first up", async () => {
-    set("shared", { confirm: true });
     release({ talos: "v1.14.0", kubernetes: "1.33.13" });
     set("luna", { controlPlanes: { count: 1 }, workers: {}, addons: {} });
     const { result, screen } = await type([], run("up luna"));
@@ -104,9 +103,9 @@ describe("a person at a terminal", () => {
     assert.deepEqual([screen, result?.stacks[0].result, result?.stacks[1].refusals?.length], ["", "changed", 1]);
   });
 
-  it("is not asked without the setting, or with --yes", async () => {
+  it("is not asked with `confirm: false`, or with --yes", async () => {
     for (const yes of [false, true]) {
-      set("shared", { confirm: yes || undefined });
+      set("shared", { confirm: yes && undefined });
       resize(yes ? 6 : 5);
       const up = await type([], run(`up luna --only${yes ? " --yes" : ""}`));
       const reboot = await type([], (options) =>
