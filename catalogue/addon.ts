@@ -192,7 +192,7 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
     planned?: Pick<AddonTemplate, "values" | "objects">,
   ) => string[];
   /**
-   * Like `check`, for values that a deployed cluster can already have. It then gets a warning instead of a refusal. The
+   * Like `check`, for values that a deployed cluster can already have. It can then accept the risk instead. The
    * `value` of each problem is searched for in its chart values. @default none
    */
   hazards?: (facts: ClusterFacts, settings: z.output<Settings>) => Problem[];

@@ -4,7 +4,6 @@
  * Source: github.com/rook/rook, v1.20.6: pkg/operator/ceph/cluster (watcher.go, predicate.go, osd/create.go, osd/spec.go),
  * pkg/daemon/ceph/osd/daemon.go (`getAvailableDevices`).
  */
-import { basename } from "node:path";
 import type { CephCluster } from "../operations/clients/custom-objects.ts";
 import type { NodeObject, WorkloadObject } from "../operations/clients/objects.ts";
 import type { SeenDisk } from "../operations/observed/storage/disk-contents.ts";
@@ -13,6 +12,8 @@ import type { AddonView, ClusterView, Finding } from "./addon.ts";
 
 interface Selection {
   config?: Record<string, string> | null;
+  useAllDevices?: boolean;
+  deviceFilter?: string;
   devicePathFilter?: string;
   devices?: { name?: string }[];
 }
@@ -21,8 +22,6 @@ type Cluster = CephCluster & {
   spec?: {
     storage?: Selection & {
       useAllNodes?: boolean;
-      useAllDevices?: boolean;
-      deviceFilter?: string;
       storageClassDeviceSets?: object[];
       nodes?: (Selection & { name: string })[];
     };
@@ -150,12 +149,21 @@ function acceptsOsds({ spec }: Cluster, node: NodeObject): boolean {
   );
 }
 
-function isSelected({ devicePathFilter, devices = [] }: Selection, disk: SeenDisk): boolean {
-  if (!isLocal(disk)) return false;
-  const paths = [disk.dev_path, ...(disk.symlinks ?? [])];
-  if (devices.length > 0) return devices.some(({ name = "" }) => [...paths, basename(disk.dev_path)].includes(name));
-  const filter = devicePathFilter && expressionOf(devicePathFilter);
-  return filter ? paths.some((path) => filter.test(path)) : false;
+function isSelected(selection: Selection, disk: SeenDisk): boolean {
+  return isLocal(disk) && [disk.dev_path, ...(disk.symlinks ?? [])].some((path) => hasPath(selection, path));
+}
+
+/** Returns whether `storage` of a CephCluster selects a device of a node. */
+export function selectsDevice(storage: unknown, host: string, path: string): boolean {
+  const selection = selectionFor({ spec: { storage } } as Cluster, host);
+  return selection !== undefined && (selection.useAllDevices === true || hasPath(selection, path));
+}
+
+function hasPath({ devicePathFilter, deviceFilter, devices = [] }: Selection, path: string): boolean {
+  const short = path.replace(/^\/dev\/(?=[^/]+$)/, "");
+  if (devices.length > 0) return devices.some(({ name }) => name === path || name === short);
+  if (deviceFilter) return short !== path && Boolean(expressionOf(deviceFilter)?.test(short));
+  return Boolean(devicePathFilter && expressionOf(devicePathFilter)?.test(path));
 }
 
 /** Rook uses the syntax of Go, in which a leading `(?i)` ignores the case. */

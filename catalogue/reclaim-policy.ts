@@ -3,7 +3,13 @@
  * Source: kubernetes.io/docs/concepts/storage/storage-classes (reclaim policy).
  */
 import type { VolumeObject } from "../operations/clients/objects.ts";
-import { claimLabel, deletableVolumes, driverOf, retainPatch } from "../operations/clients/persistent-volumes.ts";
+import {
+  claimLabel,
+  deletableVolumes,
+  driverOf,
+  retainArguments,
+  retainPatch,
+} from "../operations/clients/persistent-volumes.ts";
 import type { AddonCheck, Finding, Values } from "./addon.ts";
 import { classPolicies } from "./plan/chart-classes.ts";
 
@@ -29,9 +35,10 @@ export function reclaimPolicyCheck(
       list<VolumeObject>("persistentvolumes"),
     ]);
     const classes = all.filter(({ provisioner }) => drivers.includes(provisioner));
+    const planned = policiesOf(values);
     const policies = new Map<string, unknown>([
       ...classes.map(({ metadata, reclaimPolicy }) => [metadata.name, reclaimPolicy] as const),
-      ...Object.entries(policiesOf(values)),
+      ...Object.entries(planned),
     ]);
     const ofVolumes = deletableVolumes(volumes, drivers).flatMap((volume): Finding | [] => {
       const name = volume.spec.storageClassName ?? "";
@@ -45,6 +52,8 @@ export function reclaimPolicyCheck(
         name: volume.metadata.name,
         reason: `the existing volume has the reclaim policy Delete, although the storage class ${compared.join(", ")} has Retain, so deleting the PVC erases its data`,
         next: (names) => `run \`${kubectl} patch pv ${names.join(" ")} --type merge --patch '${retainPatch}'\``,
+        // Only the stack file can ask for it. No hook sees what Git or Sveltos delivers.
+        ...(planned[name] === "Retain" && { repair: retainArguments(volume) }),
       };
     });
     return [...ofVolumes, ...classes.flatMap((each) => outdatedClass(each, classPolicies(values), kubectl))];

@@ -11,6 +11,14 @@ import type { Setting } from "./vms/vm-control.ts";
 
 export const volumeOwnerId = 9999;
 
+/**
+ * Returns the WWN of a pod's volume on a SCSI interface, or the start of all their WWNs.
+ * Source: github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/utils.go (`attachVolume`).
+ */
+export function podVolumeWwn(slot?: number): string {
+  return Buffer.from(`PVC-ID${slot?.toString().padStart(2, "0") ?? ""}`).toString("hex");
+}
+
 /** Source: github.com/proxmox/pve-access-control, src/PVE/AccessControl.pm (`remove_vm_access`). */
 export function lostGrantHint(): string {
   return `its deletion also removes the roles on /vms/${volumeOwnerId}, so run the script of ${stackFileCommand("tokens")} afterwards`;

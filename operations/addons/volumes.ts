@@ -2,9 +2,9 @@
 
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { failedWith } from "../clients/errors.ts";
-import { fieldManager, listObjects, readObject, withKubectl } from "../clients/kubectl.ts";
+import { listObjects, readObject, withKubectl } from "../clients/kubectl.ts";
 import type { ClaimObject, VolumeObject, WorkloadObject } from "../clients/objects.ts";
-import { deletableVolumes, retainPatch } from "../clients/persistent-volumes.ts";
+import { deletableVolumes, retainArguments } from "../clients/persistent-volumes.ts";
 
 export function readClaims(kubeconfig: KubeconfigText, purpose: string, namespace: string): Promise<ClaimObject[]> {
   return withKubectl(kubeconfig, purpose, (kubectl) =>
@@ -49,17 +49,8 @@ export async function readDeletableVolumes(
 
 export async function retainVolumes(kubeconfig: KubeconfigText, volumes: readonly VolumeObject[]): Promise<void> {
   await withKubectl(kubeconfig, "cannot set the reclaim policy of existing volumes to Retain", async (kubectl) => {
-    for (const { metadata } of volumes) {
-      await kubectl(
-        "patch",
-        "persistentvolumes",
-        metadata.name,
-        "--type",
-        "merge",
-        "--patch",
-        retainPatch,
-        fieldManager,
-      ).catch(
+    for (const volume of volumes) {
+      await kubectl(...retainArguments(volume)).catch(
         // Backups create volumes that only exist for minutes.
         (error: unknown) => failedWith(error, "missing-object") || Promise.reject(error),
       );

@@ -57,7 +57,8 @@ function canRun(object: KubernetesObject | undefined): boolean {
 }
 
 function replicasOf(object: KubernetesObject | undefined): number {
-  return object ? Number(valueAt(object.spec, ["replicas"]) ?? 1) : 0;
+  // A StatefulSet that is scaled to zero still has its data.
+  return object ? Math.max(1, Number(valueAt(object.spec, ["replicas"]) ?? 1)) : 0;
 }
 
 /** @param leastReplicas of a StatefulSet, which gets its claims back when it is scaled up again */

@@ -1,5 +1,5 @@
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { type Kubectl, listObjects, listType, withKubectl } from "./kubectl.ts";
+import { fieldManager, type Kubectl, listObjects, listType, withKubectl } from "./kubectl.ts";
 import type { ApiObject, ClaimObject, VolumeObject } from "./objects.ts";
 
 export interface Volume {
@@ -87,6 +87,11 @@ export function deletableVolumes(volumes: readonly VolumeObject[], drivers: read
 }
 
 export const retainPatch: string = JSON.stringify({ spec: { persistentVolumeReclaimPolicy: "Retain" } });
+
+/** Returns the arguments of kubectl that give a volume the reclaim policy `Retain`. */
+export function retainArguments({ metadata }: VolumeObject): string[] {
+  return ["patch", "persistentvolumes", metadata.name, "--type", "merge", "--patch", retainPatch, fieldManager];
+}
 
 /**
  * Reads the names of all objects of a type as `<namespace>/<name>`; empty if the type does not exist.

@@ -44,7 +44,7 @@ async function askCluster(options: RemainingOptions, tools: Tools): Promise<Find
   const ofCluster = clusterChecks.map((check) =>
     check(view, options).catch((error) => [{ subject: "the cluster", ...unread(error, `${view.kubectl} get nodes`) }]),
   );
-  return (await Promise.all([askNodes(options, view, tools), ...ofCluster, askAddons(options, view)])).flat();
+  return (await Promise.all([askNodes(options, view, tools), ...ofCluster, askAddons(options, view, tools)])).flat();
 }
 
 async function viewOf({ stack, cluster }: RemainingOptions, tools: Tools): Promise<ClusterView> {
@@ -95,12 +95,15 @@ async function askNodes(options: RemainingOptions, view: ClusterView, { talosctl
   return found.flat();
 }
 
-async function askAddons({ addons = [] }: RemainingOptions, view: ClusterView): Promise<Finding[]> {
+async function askAddons({ addons = [] }: RemainingOptions, view: ClusterView, tools: Tools): Promise<Finding[]> {
   const { line } = foreignText();
   const found = addons.flatMap(({ checks, ...addon }) =>
     checks.map(async (check): Promise<Finding[]> => {
       try {
-        return (await check(view, addon)).map((each) => ({ ...each, reason: line(each.reason), addon: addon.name }));
+        const all = await check(view, addon);
+        // Only the end of an `up` has values.
+        const left = addon.values ? await repaired(all, tools) : all;
+        return left.map((each) => ({ ...each, reason: line(each.reason), addon: addon.name }));
       } catch (error) {
         const command = `${view.kubectl} get pods --namespace ${addon.namespace}`;
         return [{ subject: `the add-on ${addon.name}`, addon: addon.name, ...unread(error, command) }];
@@ -108,6 +111,17 @@ async function askAddons({ addons = [] }: RemainingOptions, view: ClusterView): 
     }),
   );
   return (await Promise.all(found)).flat();
+}
+
+/** Returns the findings that have no repair, or whose repair has failed. */
+async function repaired(findings: readonly Finding[], tools: Tools): Promise<Finding[]> {
+  const { kubectl } = await tools.kubectl();
+  const left: Finding[] = [];
+  for (const finding of findings) {
+    if (finding.repair) await kubectl(...finding.repair).catch(() => left.push(finding));
+    else left.push(finding);
+  }
+  return left;
 }
 
 function unread(error: unknown, command: string): Finding {

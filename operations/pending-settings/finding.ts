@@ -50,6 +50,8 @@ export interface Finding extends Pick<Remaining, "kind" | "reason" | "addon"> {
   name?: string;
   /** Returns the step for all nodes or objects that are listed together. */
   next: (names: readonly string[]) => string;
+  /** Arguments of a kubectl command that cannot lose anything, and that `up` runs instead of listing the step. @default none */
+  repair?: readonly string[];
 }
 
 const shownSubjects = 10;

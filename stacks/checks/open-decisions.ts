@@ -6,6 +6,7 @@ import type { ClusterPlan } from "../plan/cluster-plan.ts";
 import { readerDecisions } from "./addons/login-readers.ts";
 import { hazardDecisions } from "./hazards.ts";
 import type { Guest } from "./proxmox/vm-id-conflicts.ts";
+import { cephSelectorDecisions } from "./storage/ceph-selectors.ts";
 import { volumeOwnerDecisions } from "./storage/csi-vm-id.ts";
 import { leakDecisions } from "./upgrades/known-leaks.ts";
 
@@ -16,7 +17,13 @@ import { leakDecisions } from "./upgrades/known-leaks.ts";
  */
 type Finder = (plan: ClusterPlan, deployed: MaybeObserved | undefined, guests: readonly Guest[]) => Decision[];
 
-const finders: Finder[] = [leakDecisions, hazardDecisions, readerDecisions, volumeOwnerDecisions];
+const finders: Finder[] = [
+  leakDecisions,
+  hazardDecisions,
+  readerDecisions,
+  volumeOwnerDecisions,
+  cephSelectorDecisions,
+];
 
 export function openDecisions(
   plan: ClusterPlan,

@@ -94,21 +94,12 @@ ${sections.join("\n\n")}
 | those for storage | one with Rook or Longhorn, even when another tool installs it and [\`provided\`](configuration.md#orrerycluster) lists \`crd:ceph.rook.io\` or \`crd:longhorn.io\` |
 | \`ClusterNotReporting\` | one that [collects the metrics of others](shared-services.md#collect-metrics-from-several-clusters) |
 
-A downstream cluster only has the alerts for its data if it has [its own setting \`backup\`](backups.md#downstream-clusters). With the [defaults](upgrade.md#defaults) \`v1.6\` or older, the same goes for its storage.
+A downstream cluster only has the alerts for its data if it has [its own setting \`backup\`](backups.md#downstream-clusters).
 
 ## Clusters that report their metrics
 
 The Prometheus of a cluster with [\`report\`](shared-services.md#collect-metrics-from-several-clusters) is an agent, which evaluates no rules. Downstream clusters report by default if their management cluster has \`receive\`.
 Their alerts fire in the receiving cluster, with the label \`cluster\`. For that, the reporting cluster sends a series \`orrery_backup_max_age_seconds\` for each backup that it expects, so an edit of its \`backup\` needs no \`up\` of the receiver.
-
-**Both clusters need the [defaults](upgrade.md#defaults) \`v1.7\` or later.** Until you upgrade them, set [\`backup.ping\`](backups.md#get-notified-when-backups-stop), because the reporting cluster has fewer alerts:
-
-| alerts | with the defaults \`v1.6\` or older |
-| --- | --- |
-| \`DataBackupMissing\`, \`OpenBaoBackupFailed\` | never fire |
-| \`EtcdBackupMissing\` | follows the receiver's \`backup\` and its schedule, and misses the downstream clusters of a reporting cluster |
-| the others for backups | need the setting \`backup\` in the receiver |
-| those for storage | need \`backup\`, Rook or Longhorn in the receiver |
 
 A receiver outside Orrery, such as Mimir, has none of these rules. Load the PrometheusRules of the reporting cluster into it.
 `;

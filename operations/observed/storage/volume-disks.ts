@@ -5,6 +5,7 @@
  */
 import { cli } from "../../../config/command-name.ts";
 import { documentsOf } from "../../../machines/config/configuration-diff.ts";
+import { podVolumeWwn } from "../../../machines/proxmox/pod-volumes.ts";
 import type { NodeAddress, Talosctl } from "../../clients/talosctl.ts";
 import { isWritable } from "../install-disk.ts";
 import { type WantedVolume, wantedVolumesIn } from "./desired-volumes.ts";
@@ -28,7 +29,28 @@ export async function newVolumeProblem(
   if (changed.length === 0) return undefined;
   const command = (args: string): string => `${cli("talosctl")} -n ${node.address} ${args}`;
   const disks = await readDisks(node, talosctl);
-  return otherDiskProblem(before, changed, disks) ?? overwriteProblem(changed, disks, command);
+  return (
+    otherDiskProblem(before, changed, disks) ??
+    podVolumeProblem(changed, disks) ??
+    overwriteProblem(changed, disks, command)
+  );
+}
+
+/** Finds a disk of proxmox-csi that Talos would take: one without a file system, as a new or a raw volume is. */
+export function podVolumeProblem(volumes: readonly WantedVolume[], disks: readonly SeenDisk[]): string | undefined {
+  const ofPods = disks.filter(({ wwid }) => wwid?.startsWith(`naa.${podVolumeWwn()}`));
+  for (const { name, label, match, min, hasNoPartition } of volumes) {
+    if (exists(label, disks)) continue;
+    const disk = ofPods.find(
+      (each) => (hasNoPartition || freeBytes(each) > (min || 0)) && selectorMatches(match, each, false) !== false,
+    );
+    if (disk)
+      return (
+        `its volume ${name} can overwrite ${describeDisk(disk)}, which proxmox-csi has attached for a pod; drain the node, or ` +
+        "select the data disk in `diskMatch`, as in `!system_disk && '/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi1' in disk.symlinks`"
+      );
+  }
+  return undefined;
 }
 
 /** Talos finds a volume on a whole disk by its selector instead of its name. Source: volumes/locate.go. */

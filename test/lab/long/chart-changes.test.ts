@@ -101,12 +101,12 @@ describe("a chart that renames its StatefulSet", () => {
     const set = { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "{{ .Values.name }}" }, spec };
     const text = JSON.stringify(set).replace('"REPLICAS"', "{{ .Values.replicas }}");
     writeFileSync(join(site.folder, "charts/local/templates/database.yaml"), text);
-    await deploy({ name: "db", replicas: 2 });
+    await deploy({ name: "db", replicas: 1 });
     await site.pass(90);
   });
 
   it("can scale it down", async () => {
-    assert.doesNotMatch(String((await deploy({ name: "db", replicas: 1 })).x?.warnings), /PVC/);
+    assert.doesNotMatch(String((await deploy({ name: "db", replicas: 0 })).x?.warnings), /PVC/);
   });
 
   it("is refused before it starts empty, until the stack file names the PVC", async () => {
@@ -115,9 +115,9 @@ describe("a chart that renames its StatefulSet", () => {
       deploy({ name: "primary", replicas: 1 }),
       new RegExp(`no pod uses the PVC shop/data-db-0.*${entry}`),
     );
-    assert.deepEqual(claims(), ["data-db-0", "data-db-1"]);
+    assert.deepEqual(claims(), ["data-db-0"]);
     await deploy({ name: "primary", replicas: 1 }, [entry]);
     await site.pass(90);
-    assert.deepEqual(claims(), ["data-db-0", "data-db-1", "data-primary-0"]);
+    assert.deepEqual(claims(), ["data-db-0", "data-primary-0"]);
   });
 });

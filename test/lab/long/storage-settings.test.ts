@@ -59,20 +59,22 @@ describe("the reclaim policy Retain, in the lab", () => {
     assert.deepEqual(policies(site), ["Retain"]);
   });
 
-  it("is only listed for a volume that an earlier release has left", async () => {
+  it("is listed for a volume that an earlier release has left, until the next `up`", async () => {
     site.changeWorld(({ parts }) => {
       for (const { objects } of Object.values(parts.kubernetes.clusters))
         for (const { kind, spec } of Object.values(objects))
           if (kind === "PersistentVolume") spec.persistentVolumeReclaimPolicy = "Delete";
     });
-    const left = await remaining(site, "up luna --only");
+    const left = await remaining(site, "status luna");
     assert.deepEqual(
       [left.map(({ kind, subjects, addon }) => [kind, subjects, addon]), policies(site)],
       [[["reclaim-policy", ["PVC default/data"], "openebs"]], ["Delete"]],
     );
     assert.match((await driftOf(site, "luna")).remaining.join(), /^luna: not in effect for PVC default\/data/);
-    await follow(site, left);
-    assert.deepEqual(await remaining(site, "status luna"), []);
+    const faults = [{ provider: "kubectl", argument: "persistentVolumeReclaimPolicy", kind: "error" }];
+    const failed = await site.run("up luna --only", undefined, { faults });
+    assert.deepEqual([failed.stacks.at(-1).summary.remaining, policies(site)], [left, ["Delete"]]);
+    assert.deepEqual([await remaining(site, "up luna --only"), policies(site)], [[], ["Retain"]]);
   });
 
   it("stays after a return to Delete, so the volume outlives its PVC", async () => {
@@ -156,7 +158,7 @@ describe("a downstream cluster with settings that are not in effect, in the lab"
     write("x", { "orrery:cluster": homeCluster(media, { network: lan }) });
   };
 
-  it("has its volumes listed, and not changed", async () => {
+  it("gets the reclaim policy Retain for its existing volumes", async () => {
     write("shared", { "orrery:shared": homeShared({ pve1: {}, pve2: {} }) });
     define("Delete");
     assert.equal((await site.succeed("up x")).x.summary.remaining, undefined);
@@ -170,12 +172,9 @@ describe("a downstream cluster with settings that are not in effect, in the lab"
       };
     });
     define("Retain");
-    const { warnings, summary } = (await site.succeed("up x --only")).x;
-    assert.match(
-      warnings.join("\n"),
-      /^downstream cluster media: not in effect for PVC default\/data: .*exec --stack x\/media .*kubectl patch pv data /m,
-    );
-    assert.deepEqual([summary.remaining[0].cluster, policies(site)], ["media", ["Delete"]]);
+    const { summary } = (await site.succeed("up x --only")).x;
+    assert.deepEqual(policies(site), ["Retain"]);
+    assert.doesNotMatch(JSON.stringify(summary.remaining ?? []), /PVC default/);
   });
 });
 

@@ -36,6 +36,8 @@ export function prepareForAll(site: TestSite, stack: string): void {
     config.workers = { wk: { count: 2 } };
     // Some store three replicas on different nodes.
     config.machine = { scheduleOnControlPlanes: true };
+    // The nodes have no data disks for the example of Ceph.
+    config.acceptRisks = { "ceph-selects-pod-volumes": true };
   });
 }
 

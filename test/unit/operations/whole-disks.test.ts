@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { wantedVolumesIn } from "../../../operations/observed/storage/desired-volumes.ts";
 import type { SeenDisk } from "../../../operations/observed/storage/disk-contents.ts";
-import { otherDiskProblem } from "../../../operations/observed/storage/volume-disks.ts";
+import { otherDiskProblem, podVolumeProblem } from "../../../operations/observed/storage/volume-disks.ts";
 
 function disk(serial: string, format: string): SeenDisk {
   const [dev_path, size] = [`/dev/sd${serial}`, 1e11];
@@ -36,5 +36,29 @@ describe("another selector of a volume on a whole disk", () => {
     assert.equal(problem("disk.dev_path == '/dev/sdb'"), undefined);
     assert.equal(problem("disk.serial == 'c'", "lvm2-pv"), undefined);
     assert.equal(problem("disk.serial == 'c'", "xfs", "partition"), undefined);
+  });
+});
+
+describe("a new volume beside the disks of proxmox-csi", () => {
+  const link = "/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi1";
+  const own = { ...disk("b", ""), symlinks: [link] };
+  const found = (match: string, format: string, more = {}) => {
+    const provisioning = { diskSelector: { match }, minSize: "1GiB" };
+    const volumes = [...wantedVolumesIn([{ kind: "UserVolumeConfig", name: "bulk", provisioning }]).values()];
+    return podVolumeProblem(volumes, [own, { ...disk("c", format), wwid: "naa.5056432d49443032", ...more }]) ?? "";
+  };
+
+  it("is refused if it can take a pod's raw volume, also with a selector that Orrery cannot evaluate", () => {
+    for (const match of ["!system_disk", "!system_disk || false"])
+      assert.match(found(match, ""), /^its volume bulk can overwrite \/dev\/sdc .*attached for a pod/);
+  });
+
+  it("passes with the selector of the hint, a file system on the pod's volume, or another disk", () => {
+    const hinted = /as in `(.*)`$/.exec(found("!system_disk", ""))?.[1] ?? assert.fail();
+    const other = { wwid: "naa.5000c500a1b2c3d4" };
+    assert.deepEqual(
+      [found(hinted, ""), found("!system_disk", "ext4"), found("!system_disk", "", other)],
+      ["", "", ""],
+    );
   });
 });

@@ -68,6 +68,7 @@ describe("the data that an upgrade deletes", () => {
       assert.deepEqual(await unused({ live: set(2) }, { result }), ["data-db-0 replaced"]);
     assert.deepEqual(await unused({ live: set(2) }, { result: object("v1", "Service", "db") }), ["data-db-0 removed"]);
     assert.deepEqual(await unused({ live: set(3), result: set(0) }), []);
+    assert.deepEqual(await unused({ live: set(0) }, { result: renamed }), ["data-db-0 replaced"]);
     assert.deepEqual(await unused({ live: web, result: { ...web, spec: {} } }), ["data-db-0 replaced"]);
     assert.deepEqual(await unused({ live: set(2) }, { result: web }), []);
     assert.deepEqual(await unused({ live: set(2), result: set(3) }), []);
