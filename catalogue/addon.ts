@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { Defaults } from "../config/defaults.ts";
 import type { Problem } from "../config/problems.ts";
+import type { Decision } from "../model/decisions.ts";
 import { applyRule, type VersionRule } from "../model/defaults/version-rule.ts";
 import type { ClusterFacts, ExpectedSecret, KubernetesObject, MachineRequirement, NodePlan } from "../model/facts.ts";
 import type { StartCheck } from "../operations/addons/start-check.ts";
@@ -85,6 +86,8 @@ export interface Platform {
   addons: readonly string[];
   /** Namespaces of the add-ons and of the downstream clusters, sorted. */
   namespaces: readonly string[];
+  /** Those of `namespaces` that only have custom add-ons, other than the network plugin. @default none */
+  customNamespaces?: readonly string[];
 }
 
 /** Minor versions of Kubernetes, such as `1.35`. */
@@ -363,6 +366,8 @@ export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownst
   workloads: Workload[];
   /** @default none */
   warnings?: string[];
+  /** Risks of its deployment that it keeps until the stack file decides. @default none */
+  decisions?: Decision[];
   /** True if backups of databases depend on the Barman that is built into CloudNativePG. @default false */
   usesBuiltInBarman?: true;
   /** Those of `warnings` that compare it with its deployment, which `render` prints too. @default none */

@@ -139,7 +139,8 @@ export const clusterBackup = z.strictObject({
 export const downstreamBackup = clusterBackup.extend({
   /**
    * ID of [its own access key](backups.md#an-access-key-for-one-cluster) for the bucket. Its secret is
-   * `orrery:backupSecretKey-<cluster>`. @default the key of the management cluster
+   * `orrery:backupSecretKey-<cluster>`. The management cluster's ID shares that key, which opens all its backups.
+   * @default required if the cluster has data to back up
    */
   accessKeyId: bucketSettings.shape.accessKeyId.optional(),
 });

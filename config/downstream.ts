@@ -50,6 +50,8 @@ const poolValues = "the name of a resource pool, or false";
 
 const poolName = /^[A-Za-z0-9._-]+(\/[A-Za-z0-9._-]+){0,2}$/;
 
+const pool = z.union([z.literal(false), z.string().regex(poolName, poolValues)], { error: poolValues }).optional();
+
 const downstreamProxmox = z.strictObject({
   /** URL of the Proxmox VE API, as seen from the management cluster. */
   url: apiUrl,
@@ -65,15 +67,15 @@ const downstreamProxmox = z.strictObject({
   /** Share of a host's memory that its VMs can have together. More than 100 overcommits it, so the host's OOM killer can stop a VM. @default 100 */
   memoryPercent: z.number().int().min(10).max(1000).optional(),
   /**
-   * Resource pool of the VMs, or `false` for none. A change replaces all machines.
-   * @default the shared `pool`; none if the clusters were created without one
+   * Resource pool of the VMs, or `false` for none. Cluster API's token controls every VM in it. A change replaces all machines.
+   * @default orrery-downstream
    */
-  pool: z.union([z.literal(false), z.string().regex(poolName, poolValues)], { error: poolValues }).optional(),
+  pool,
   /**
-   * Resource pool of new VM templates. Cluster API's token can clone every VM in it. Existing templates
-   * [stay in their pool](security.md#narrow-a-token). @default the shared `pool`
+   * Resource pool of new VM templates, or `false` for none. Cluster API's token can clone every VM in it. Existing templates
+   * [stay in their pool](security.md#narrow-a-token). @default orrery-templates
    */
-  templatePool: z.string().regex(poolName, "the name of a resource pool").optional(),
+  templatePool: pool,
   /** Accepts an image storage that also holds backups or disks, which Cluster API's token can then read and delete. @default false */
   allowMixedImageStorage: z.boolean().optional(),
   /**
@@ -187,6 +189,11 @@ const downstreamCluster = z.strictObject({
    * @default none
    */
   addons: downstreamAddons,
+  /**
+   * Lets its `proxmox-csi` or `harvester-csi` have credentials that reach the disks of a cluster with its own stack, or
+   * those of other downstream clusters if a tenant runs it. @default false
+   */
+  allowSharedDisks: z.boolean().optional(),
   /** Bucket `downstream-<name>` in the add-on seaweedfs of the management cluster, with its own user. @default none */
   bucket: z
     .strictObject({
@@ -309,7 +316,7 @@ export const downstreamSchema = z.strictObject({
   /**
    * Filters the machines on Proxmox VE with [its firewall](router.md#filter-downstream-clusters). A change replaces all machines.
    * If the management cluster uses SNAT, every guest behind the hosts' `addresses` can still reach the machines' APIs.
-   * @default false
+   * @default `firewall.enabled` of `orrery:shared`
    */
   firewall: z.boolean().optional(),
   /**

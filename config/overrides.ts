@@ -1,6 +1,7 @@
 /** The settings of stack files that weaken or override a guard. Pure functions. */
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
-import type { SharedConfig } from "./shared.ts";
+import { valueAt } from "./schema-tree.ts";
+import { hasOwnNodes, type SharedConfig } from "./shared.ts";
 import { soakMs } from "./soak.ts";
 
 export interface Override {
@@ -29,7 +30,7 @@ interface Rule {
   paths: string[];
   allows: string;
   /** @default any value except false */
-  applies?: (value: unknown, config: StackConfig) => boolean;
+  applies?: (value: unknown, config: StackConfig, shared?: SharedConfig) => boolean;
 }
 
 const isFalse = (value: unknown): boolean => value === false;
@@ -84,6 +85,25 @@ const overrides: Rule[] = [
     allows: "Cluster API's token to read and delete everything on the image storage",
   },
   { paths: ["downstream.wait"], applies: isFalse, allows: "a successful `up` before downstream clusters are ready" },
+  {
+    paths: ["downstream.firewall"],
+    applies: (value, _, shared) => value === false && shared?.firewall.enabled !== false,
+    allows: "downstream machines without a firewall",
+  },
+  {
+    paths: ["downstream.proxmox.pool", "downstream.proxmox.templatePool"],
+    applies: (pool, _, shared) => hasOwnNodes(pool as string | false, shared),
+    allows: "Cluster API's token to reach the VMs of your own nodes",
+  },
+  { paths: ["downstream.clusters.*.allowSharedDisks"], allows: "that cluster to reach the disks of other clusters" },
+  {
+    paths: ["downstream.clusters.*.backup.accessKeyId"],
+    applies: (id, config, shared) =>
+      id === shared?.backup?.accessKeyId ||
+      id === valueAt(config, ["addons", "talos-backup", "settings", "accessKeyId"]),
+    allows: "that cluster to read and delete the backups of other clusters",
+  },
+  { paths: ofAddons("settings.trusted"), allows: "its pods to reach every other pod" },
   { paths: ["releases.*.allowNewerTalos"], allows: "a version of Talos that Orrery does not support yet" },
   {
     paths: ["proxmox", "proxmox.hosts.*", "downstream.proxmox", ...ofAddons("settings")].map((at) => `${at}.insecure`),
@@ -102,10 +122,10 @@ const optionalGuards: Rule[] = [
 export const overridePaths: readonly string[] = [...overrides, ...optionalGuards].flatMap(({ paths }) => paths);
 
 /** Returns the overrides that the next `up` obeys. @param stored settings of the last `up` */
-export function overridesIn(config: StackConfig, stored?: GuardSettings): Override[] {
+export function overridesIn(config: StackConfig, stored?: GuardSettings, shared?: SharedConfig): Override[] {
   const lacks = (list: Setting[], { setting, value }: Setting): boolean =>
     !list.some((other) => other.setting === setting && other.value === value);
-  const set = matches(overrides, config);
+  const set = matches(overrides, config, shared);
   if (!stored) return set;
   const enabled = matches(optionalGuards, config);
   const removed = optionalGuards.flatMap(({ paths, allows }) =>
@@ -119,9 +139,9 @@ export function overridesIn(config: StackConfig, stored?: GuardSettings): Overri
   return [...removed, ...set.map((override) => ({ ...override, isNew: lacks(stored.overrides, override) }))];
 }
 
-export function guardSettingsOf(config: StackConfig): GuardSettings {
+export function guardSettingsOf(config: StackConfig, shared?: SharedConfig): GuardSettings {
   const settingsOf = (rules: Rule[]): Setting[] =>
-    matches(rules, config).map(({ setting, value }) => ({ setting, value }));
+    matches(rules, config, shared).map(({ setting, value }) => ({ setting, value }));
   return { overrides: settingsOf(overrides), optionalGuards: settingsOf(optionalGuards) };
 }
 
@@ -129,11 +149,11 @@ export function describeOverride({ setting, value, allows, isNew }: Override): s
   return `\`${setting}: ${value}\`${isNew ? " (new)" : ""} allows ${allows}`;
 }
 
-function matches(rules: Rule[], config: StackConfig): Override[] {
+function matches(rules: Rule[], config: StackConfig, shared?: SharedConfig): Override[] {
   return rules.flatMap(({ paths, allows, applies = (value) => value !== false }) =>
     paths
       .flatMap((path) => valuesAt(config, path.split(".")))
-      .filter(([, value]) => applies(value, config))
+      .filter(([, value]) => applies(value, config, shared))
       .map(([setting, value]) => ({
         setting,
         value: typeof value === "string" ? value : JSON.stringify(value),

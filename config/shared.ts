@@ -408,3 +408,8 @@ export type RouterConfig = z.output<typeof routerSchema>;
 export function imageStorageOf({ hosts, imageStorage }: SharedConfig["proxmox"], host: string): string {
   return hosts[host]?.imageStorage ?? imageStorage;
 }
+
+/** Returns whether a role on a resource pool reaches the VMs of Orrery's own nodes. Without a pool, it is on all VMs. */
+export function hasOwnNodes(pool: string | false | undefined, shared: SharedConfig | undefined): boolean {
+  return !pool || `${shared?.proxmox.pool ?? ""}/`.startsWith(`${pool}/`);
+}

@@ -9,6 +9,7 @@ import { stackPatches } from "../machines/config/patches/stack-patches.ts";
 import { ownExtensions } from "../machines/nodes/node-extensions.ts";
 import { planNodes } from "../machines/nodes/node-plan.ts";
 import { loadedModules } from "../machines/nodes/node-provisions.ts";
+import { withAccess } from "../machines/proxmox/cluster-api-access.ts";
 import type { NodePlan } from "../model/facts.ts";
 import { mergeAddons } from "../stacks/plan/downstream/addons.ts";
 import { planAddresses } from "../stacks/plan/network/addresses.ts";
@@ -52,8 +53,12 @@ const defaultAsn = 4_200_001_000;
 export function siteOf(files: { shared: SharedConfig; clusters: Record<string, ClusterConfig> }): Site {
   const { proxmox } = files.shared;
   const clusters = Object.values(files.clusters);
-  const clonePools = clusters.map(({ downstream }) => downstream?.proxmox?.pool);
-  const templatePools = clusters.map(({ downstream }) => downstream?.proxmox?.templatePool);
+  const access = clusters.map(({ downstream }) => downstream && withAccess(downstream, files.shared).proxmox);
+  const pools = [proxmox.pool, ...access.flatMap((each) => [each?.pool, each?.templatePool])];
+  // In a site without pools, the token has its roles on all VMs.
+  const clonesAnywhere = clusters.some(
+    ({ downstream }) => downstream?.proxmox && !(downstream.proxmox.pool ?? proxmox.pool),
+  );
   return {
     groups: hostGroups(proxmox),
     hosts: Object.fromEntries(
@@ -76,8 +81,8 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
       ]),
     ),
     bridges: [...new Set(["vmbr0", ...clusters.flatMap((each) => bridgesOf(each))])].sort(),
-    pools: [...new Set([proxmox.pool, ...clonePools, ...templatePools].filter((pool) => typeof pool === "string"))],
-    ...(clonePools.includes(false) ? { clonesAnywhere: true } : {}),
+    pools: [...new Set(pools.filter((pool) => typeof pool === "string"))],
+    ...(clonesAnywhere ? { clonesAnywhere } : {}),
     repositories: [...new Set(clusters.flatMap(repositoriesOf))].sort(),
     releases: Object.values(files.shared.releases),
     chartVersions: namedVersions(files),

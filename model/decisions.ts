@@ -1,4 +1,5 @@
 /** A risk that Orrery cannot fix without asking, because the fix replaces machines, moves data, cuts traffic or locks someone out. */
+import { isObject } from "../config/is-object.ts";
 import { stackFileName } from "../config/load.ts";
 
 export interface Decision {
@@ -42,6 +43,10 @@ export function describeDecisions(stack: string, decisions: readonly Decision[],
 /** JSON is YAML. Only a word that no parser reads as a number or a boolean can do without its quotes. */
 function flowYaml(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(flowYaml).join(", ")}]`;
+  if (isObject(value)) {
+    const pairs = Object.entries(value).map(([key, inner]) => `${flowYaml(key)}: ${flowYaml(inner)}`);
+    return `{ ${pairs.join(", ")} }`;
+  }
   const isWord = typeof value === "string" && /^(?!(true|false|null|yes|no|on|off|y|n)$)[a-z][\w./-]*$/i.test(value);
   return isWord ? value : JSON.stringify(value);
 }

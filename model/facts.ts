@@ -402,7 +402,7 @@ export interface Deployed {
   /** Downstream clusters that Pulumi applies, by name. @default none */
   downstream?: ReadonlyMap<string, DeployedDownstream>;
   /** Defaults that the downstream clusters on Proxmox VE were created without, with any delivery. @default none */
-  downstreamAccess?: { withoutPool?: boolean; unverified?: boolean; hasMachineNames?: boolean };
+  downstreamAccess?: DeployedAccess;
   /** Versions and schematic of the upgrade that the last `up` has started and not finished. @default none */
   upgradingTo?: Versions & { schematic?: string };
   /** Nodes that are ahead of `release`. @default none */
@@ -448,6 +448,16 @@ export interface Deployed {
   talosconfig?: () => string;
   /** The same for Kubernetes. */
   kubeconfig?: () => string;
+}
+
+/** Defaults that deployed downstream clusters do not have. */
+export interface DeployedAccess {
+  withoutPool?: boolean;
+  unverified?: boolean;
+  hasMachineNames?: boolean;
+  /** Whether machines and templates are in the pool of Orrery's own nodes, unless the stack file names others. */
+  sharesPool?: boolean;
+  isUnfiltered?: boolean;
 }
 
 /** A change that an add-on requires in the nodes' machine configuration. */

@@ -225,6 +225,7 @@ export const guardGroups = {
     "removal-quorum": withoutPreview(atStep, "removing a member that etcd needs for its quorum"),
   },
   render: {
+    "render-decisions": withoutPreview(strict, "a risk that the stack file neither fixes nor accepts"),
     "render-delivery": withoutPreview(strict, "changing the delivery of an add-on that only Git manages"),
     "render-data": withoutPreview(strict, "removing an add-on with data"),
     "render-clusters": withoutPreview(strict, "removing a downstream cluster"),

@@ -47,7 +47,7 @@ export async function openStack(stack: string, files: StackFiles, options: Progr
   const conditions = new ConditionGuard(stack, state, { destroying, importing });
   await conditions.checkState(new VmControl(proxmox.api));
   if (importing) keepNodesUnchanged(importing.controlPlane);
-  const guardSettings = reportOverrides(files.clusters[stack] ?? files.shared, state);
+  const guardSettings = reportOverrides(files.clusters[stack] ?? files.shared, state, files.shared);
   return { options, state, proxmox, conditions, checkout, guardSettings, resources };
 }
 

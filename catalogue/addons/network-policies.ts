@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { valueAt } from "../../config/schema-tree.ts";
 import { listAt } from "../../machines/config/patches/stack-patches.ts";
 import { type ClusterFacts, defineAddon, type KubernetesObject, type Platform } from "../addon.ts";
 
@@ -8,8 +9,10 @@ const settings = z.strictObject({
     .array(z.enum(["ingress", "egress"]))
     .min(1)
     .default(["ingress", "egress"]),
-  /** Namespaces to exclude, in addition to those of the platform. @default none */
+  /** Namespaces to exclude, in addition to those of the catalogue's add-ons. @default none */
   exempt: z.array(z.string().min(1)).default([]),
+  /** Namespaces to exclude whose pods may also reach every other pod, such as your own ingress controller's. @default none */
+  trusted: z.array(z.string().min(1)).optional(),
   /**
    * Allows traffic from all nodes, which includes outside requests that they forward for a Service. With `false`, a pod
    * only accepts its own node and the control plane nodes. If Cilium runs in tunnel mode, then check that the API server
@@ -42,24 +45,46 @@ export default defineAddon({
   workloads: () => [],
 });
 
-/** Returns the namespaces that a deployed policy does not select; undefined if the objects do not include it. */
-export function exemptNamespaces(objects: readonly Partial<KubernetesObject>[]): string[] | undefined {
-  const policy = objects.find(
+type Objects = readonly Partial<KubernetesObject>[];
+
+function policyIn(objects: Objects) {
+  return objects.find(
     ({ kind, metadata }) => kind === "CiliumClusterwideNetworkPolicy" && metadata?.name === "default-deny",
   );
-  const [{ key, operator, values } = {}] = listAt(policy ?? {}, "spec.endpointSelector.matchExpressions");
+}
+
+/** Returns the namespaces that a deployed policy does not select; undefined if the objects do not include it. */
+export function exemptNamespaces(objects: Objects): string[] | undefined {
+  const [{ key, operator, values } = {}] = listAt(policyIn(objects) ?? {}, "spec.endpointSelector.matchExpressions");
   return key === namespaceLabel && operator === "NotIn" ? (values as string[]) : undefined;
+}
+
+const trustedPath = ["spec", "ingress", 1, "fromEndpoints", 0, "matchExpressions", 0, "values"];
+
+/** Returns the namespaces from which a policy allows all traffic; undefined if it denies no ingress. */
+export function trustedNamespaces(objects: Objects): string[] | undefined {
+  return valueAt(policyIn(objects), trustedPath) as string[] | undefined;
+}
+
+/** Returns the objects with the policy that the setting `trusted` would give. */
+export function withTrusted(objects: readonly KubernetesObject[], namespaces: readonly string[]): KubernetesObject[] {
+  return objects.map((object) => {
+    if (!policyIn([object])) return object;
+    const copy = structuredClone(object);
+    for (const list of [exemptNamespaces([copy]), trustedNamespaces([copy])])
+      list?.splice(0, list.length, ...[...new Set([...list, ...namespaces])].sort());
+    return copy;
+  });
 }
 
 /** Allows DNS, the API server, and traffic from the platform: gateways and metrics. */
 function defaultDeny(
   { vip }: ClusterFacts["addresses"],
-  { deny, exempt, allowAllNodes }: z.output<typeof settings>,
+  { deny, exempt, trusted = [], allowAllNodes }: z.output<typeof settings>,
   platform?: Platform,
 ): KubernetesObject {
-  const system = [
-    ...new Set(["kube-node-lease", "kube-public", "kube-system", ...(platform?.namespaces ?? [])]),
-  ].sort();
+  const ofCatalogue = platform?.namespaces.filter((name) => !platform.customNamespaces?.includes(name)) ?? [];
+  const system = [...new Set(["kube-node-lease", "kube-public", "kube-system", ...ofCatalogue, ...trusted])].sort();
   const publicService = [...new Set([...system, ...exempt])].sort();
   return {
     apiVersion: "cilium.io/v2",

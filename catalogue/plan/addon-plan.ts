@@ -1,7 +1,7 @@
 import { type ClusterConfig, either, suggestion } from "../../config/index.ts";
 import { type ClusterFacts, groupOf, type MachineRequirement } from "../../model/facts.ts";
 import type { Addon, AddonPlan, AddonTemplate, KubernetesObject, Platform, Problem, Values } from "../addon.ts";
-import { catalogue } from "../addons/index.ts";
+import { builtInFiles, catalogue } from "../addons/index.ts";
 import { selectorOf } from "../delivery/sveltos.ts";
 import { templateFacts } from "../delivery/sveltos-templates.ts";
 import { mergeValues, withoutPaths, withoutUndefined } from "../merge.ts";
@@ -15,6 +15,7 @@ import {
 } from "../versions/chart-version.ts";
 import { hasListedKeys } from "../versions/listed-keys.ts";
 import { overrideProblems } from "../versions/version-problems.ts";
+import { hasAddonFile } from "./addon-folder.ts";
 import { withNamespaces } from "./addon-namespaces.ts";
 import { detailsOf, isChosen, type Selected, selectAddons } from "./addon-selection.ts";
 import { dependenciesOf } from "./capabilities.ts";
@@ -90,7 +91,16 @@ export function planAddons(
   // Each downstream cluster has a namespace of its name for the workloads that manage it.
   const downstream = Object.keys(config.downstream?.clusters ?? {});
   const namespaces = new Set([...selected.map(({ addon }) => addon.namespace.name), ...downstream]);
-  const platform = { settings: configured, addons: Object.keys(configured), namespaces: [...namespaces].sort() };
+  const isCustom = ({ addon, settings }: Selected): boolean =>
+    (hasAddonFile(addon.name) ? !builtInFiles().has(addon.name) : !known.some(({ name }) => name === addon.name)) &&
+    !addon.provides?.(facts, settings).includes("cni");
+  const ofPlatform = [...selected.flatMap((one) => (isCustom(one) ? [] : one.addon.namespace.name)), ...downstream];
+  const platform = {
+    settings: configured,
+    addons: Object.keys(configured),
+    namespaces: [...namespaces].sort(),
+    customNamespaces: [...namespaces].filter((name) => !ofPlatform.includes(name)),
+  };
   const contentOf = contentFor(selected, facts, platform);
   const templates = selected.some(({ delivery }) => delivery === "sveltos") ? templateFacts(facts) : undefined;
   const anywhere = templates && contentFor(selected, templates, platform);

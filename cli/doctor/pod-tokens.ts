@@ -54,7 +54,7 @@ export function placeOf({ config, shared }: ClusterPlan) {
     (config.downstream && withAccess(config.downstream, shared).proxmox) ?? {};
   return {
     pool: pool || undefined,
-    templatePool: templatePool ?? shared.proxmox.pool,
+    templatePool: templatePool || undefined,
     hosts: hosts ?? Object.keys(shared.proxmox.hosts),
     storage: storage ?? shared.proxmox.diskStorage,
   };
@@ -66,7 +66,7 @@ export function volumeStorages({ config }: ClusterPlan): string[] {
 }
 
 /** Returns the storages of that add-on in the downstream clusters that get their token from the stack. */
-export function downstreamVolumeStorages({ downstream }: ClusterPlan): string[] {
+function downstreamVolumeStorages({ downstream }: ClusterPlan): string[] {
   const storages = Object.values(downstream?.addons ?? {})
     .flat()
     .filter(({ name, secrets }) => name === "proxmox-csi" && secrets.length > 0)

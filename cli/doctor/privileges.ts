@@ -7,7 +7,7 @@ import { shellWord } from "../../model/shell-word.ts";
 import type { Guest } from "../../stacks/checks/proxmox/vm-id-conflicts.ts";
 import { error, type Get, type Planned, plannedVms } from "./findings.ts";
 import { type Need, Permissions } from "./missing-privileges.ts";
-import { placeOf, volumeStorages } from "./pod-tokens.ts";
+import { pathOfPool, placeOf, volumeStorages } from "./pod-tokens.ts";
 import { vmPrivileges } from "./roles.ts";
 
 /**
@@ -138,7 +138,7 @@ function downstreamNeeds({ plans }: Planned): Need[] {
       const hasOwnPool = templatePool !== plan.shared.proxmox.pool;
       return [
         { ...need, paths: [path, "/vms"], isLater: true },
-        ...(hasOwnPool ? [on(`/pool/${templatePool}`, vmPrivileges, "create VM templates", "OrreryVMs")] : []),
+        ...(hasOwnPool ? [on(pathOfPool(templatePool), vmPrivileges, "create VM templates", "OrreryVMs")] : []),
       ];
     });
 }

@@ -12,7 +12,7 @@ import { Permissions } from "./missing-privileges.ts";
 import { type PodToken, placeOf, tokensOf } from "./pod-tokens.ts";
 import type { Probes } from "./probes.ts";
 import { inStep } from "./steps.ts";
-import { checkExcess, checkReach } from "./wide-tokens.ts";
+import { checkExcess } from "./wide-tokens.ts";
 
 /** Returns a client for the endpoint of a host, with another token: `user@realm!token=<secret>`. */
 type Login = (token: string, host?: string) => Get;
@@ -35,7 +35,6 @@ export async function checkTokens(
   const findings: Diagnosis[] = [];
   for (const token of tokensOf(plan)) {
     const { key, account, needs } = token;
-    findings.push(...checkReach(planned, plan, token));
     const secret = await secretOf(key);
     if (!secret) continue;
     const [user, name] = account.split("!").map(shellWord);

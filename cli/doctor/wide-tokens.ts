@@ -1,9 +1,8 @@
 /** Finds tokens of pods that permit more than necessary. All findings are warnings, because such tokens work. */
 import { orrery } from "../../config/command-name.ts";
 import { shellWord } from "../../model/shell-word.ts";
-import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import { type Diagnosis, type Get, type Planned, plannedVms, warning } from "./findings.ts";
-import { downstreamVolumeStorages, type PodToken, pathOfPool, placeOf, tokensOf } from "./pod-tokens.ts";
+import { type Get, type Planned, warning } from "./findings.ts";
+import { tokensOf } from "./pod-tokens.ts";
 import { rolePrivileges } from "./roles.ts";
 
 const section = "docs/security.md#narrow-a-token";
@@ -57,42 +56,4 @@ export async function checkExcess(planned: Planned, account: string, get: Get, i
 
 function abridged(privileges: string[]): string {
   return privileges.length > 5 ? `${privileges.length} privileges` : privileges.join(", ");
-}
-
-/** Reports settings with which a token for downstream clusters has to reach the clusters that have a stack. */
-export function checkReach(planned: Planned, plan: ClusterPlan, { key, account }: PodToken): Diagnosis[] {
-  const { pool, templatePool } = placeOf(plan);
-  const own = pathOfPool(plan.shared.proxmox.pool);
-  const hasNodes = (name: string | undefined) => name === undefined || isWithin(own, pathOfPool(name));
-  const vms = plannedVms(planned);
-  if (vms.length === 0) return [];
-  if (key === "downstreamProxmoxToken") {
-    const settings = [
-      ...(hasNodes(pool) ? ["downstream.proxmox.pool (which replaces the machines)"] : []),
-      ...(hasNodes(templatePool) ? ["downstream.proxmox.templatePool"] : []),
-    ];
-    if (settings.length === 0) return [];
-    const message = `Cluster API's token ${account} can copy the disks of Orrery's own control plane nodes, which contain their keys`;
-    return [warning(message, `name a separate pool in ${settings.join(" and in ")}, and follow ${section}`)];
-  }
-  if (key !== "downstreamProxmoxCsiToken") return [];
-  const isOfOwn = Object.values(planned.plans)
-    .flatMap(tokensOf)
-    .some((other) => other.key !== key && other.account === account);
-  const shared = downstreamVolumeStorages(plan).filter((storage) =>
-    vms.some(({ disks }) => disks.some((disk) => disk.storage === storage)),
-  );
-  const findings = [
-    isOfOwn &&
-      warning(
-        `downstream clusters get the token ${account}, which Orrery's own clusters also use`,
-        `name another tokenId in their settings of proxmox-csi, and follow ${section}`,
-      ),
-    shared.length > 0 &&
-      warning(
-        `downstream clusters can read and delete the disks of Orrery's own nodes, because their volumes are also on ${shared.join(", ")}`,
-        `name another storage in their settings of proxmox-csi, and follow ${section}`,
-      ),
-  ];
-  return findings.filter((finding) => finding !== false);
 }

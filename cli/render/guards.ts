@@ -1,8 +1,10 @@
 /** The guards of `render`. Argo CD and Flux apply a commit without asking the guards of `up`. */
+
 import { join } from "node:path";
 import { ConfigError, type Problem } from "../../config/problems.ts";
 import { askAll, type GuardName, reasonsIn } from "../../model/guards.ts";
 import { type Refused, stopsRun } from "../../model/verdict.ts";
+import { decisionsProblem } from "../../stacks/checks/open-decisions.ts";
 import { firstLine } from "../../stacks/plan/git-repository.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { harmfulCommitProblems } from "./harmful-commits.ts";
@@ -47,6 +49,7 @@ const renderGuards: Record<GuardName<"render">, (commit: Commit & { problems: Pr
   "render-digests": ({ again, next }) => lostDigestsProblem(again, next),
   "render-settings": ({ problems }) => (problems.length > 0 ? new ConfigError(problems).message : undefined),
   "render-charts": ({ chartRefusals }) => chartRefusals?.join("\n"),
+  "render-decisions": ({ stack, plan }) => decisionsProblem(stack, plan),
   "render-foreign-files": ({ again, folder }) =>
     Object.entries(again)
       .filter(([, text]) => !text.startsWith(firstLine))
@@ -65,5 +68,6 @@ export function requireHarmless(commit: Commit): void {
   const isOfSettings = ({ guard }: Refused): boolean => guard === "render-settings";
   const message = reasonsIn([...refusals.filter(isOfSettings), ...refusals]);
   if (refusals[0]?.guard === "render-settings") throw Object.assign(new ConfigError(problems), { message });
-  throw new Error(`${message}. Nothing was written`);
+  // A list of decisions ends with a line for the stack file.
+  throw new Error(`${message}${refusals.at(-1)?.guard === "render-decisions" ? "\n" : ". "}Nothing was written`);
 }

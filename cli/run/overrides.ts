@@ -8,6 +8,6 @@ import type { StackRun } from "./stack-run.ts";
 export function addOverrides({ stack, fleet, outcome }: StackRun, state: ExportedState = {}): void {
   const { shared, clusters } = fleet.selection.files;
   const config = stack === sharedStack ? shared : clusters[stack];
-  const overrides = config ? overridesIn(config, storedGuardSettings(resourcesOf(state))) : [];
+  const overrides = config ? overridesIn(config, storedGuardSettings(resourcesOf(state)), shared) : [];
   if (overrides.length > 0) outcome.overrides = overrides;
 }

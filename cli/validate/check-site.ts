@@ -2,6 +2,7 @@
 
 import { unencryptedSecrets } from "../../config/ciphertexts.ts";
 import { clusterSchema } from "../../config/cluster.ts";
+import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import { isObject } from "../../config/is-object.ts";
 import { clusterKey, sharedKey, stackFileName, stackFilesIn } from "../../config/load.ts";
@@ -137,6 +138,12 @@ function checkPlan(
     found.skipped.push({ check: "secrets", stack, reason });
   } else found.warnings.push(...missing);
   if (usesEsc(text)) found.skipped.push({ check: "secrets", stack, reason: "secrets, which Pulumi ESC can provide" });
+  const risks = (plan.decisions ?? []).map(({ risk }) => ({
+    path: "",
+    message: risk,
+    hint: `\`${orrery(`preview ${stack}`)}\` prints the lines to fix or accept this`,
+  }));
+  found.warnings.push(...locate(risks, stackFileName(stack), clusterKey));
   const deployed = { ...deployedIn({}), unavailableHosts: new Map(), offlineHosts: [] };
   const nothing = { guests: [], deployed, unfinished: [], heldBecause: undefined };
   const published = { releases: plan.shared.releases, images: {} };

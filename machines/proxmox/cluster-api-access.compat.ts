@@ -1,40 +1,59 @@
 /** Finds downstream clusters that earlier releases have created without the current defaults, and warns about them. */
-import type { DownstreamConfig, SharedConfig } from "../../config/index.ts";
+import type { DownstreamConfig } from "../../config/index.ts";
 import { clusterLabel } from "../../model/downstream-names.ts";
-import type { KubernetesObject } from "../../model/facts.ts";
-import { type DeployedAccess, labels } from "./cluster-api-access.ts";
+import type { DeployedAccess, KubernetesObject } from "../../model/facts.ts";
+import { defaultPools, labels } from "./cluster-api-access.ts";
+import { firewallTagPrefix } from "./template-firewall.ts";
 
-/** Reads the objects of a state. Returns undefined if there is no cluster on Proxmox VE. */
+/** Reads the outputs of a state's resources. Returns undefined if there is no cluster on Proxmox VE. */
 export function deployedAccess(objects: readonly Partial<KubernetesObject>[]): DeployedAccess | undefined {
   const found = objects.flatMap(({ kind, metadata }) => {
     const own = metadata?.labels ?? {};
-    return kind === "Secret" && metadata?.name === `${own[clusterLabel]}-proxmox` ? [own] : [];
+    // With `takesOver`, Pulumi only has the Secret that the credentials of all clusters are copied from.
+    const name = own[clusterLabel] === "" ? "downstream-proxmox-token" : `${own[clusterLabel]}-proxmox`;
+    return kind === "Secret" && metadata?.name === name ? [own] : [];
   });
-  if (found.length === 0) return undefined;
-  const lacks = (label: string) => found.every((own) => !(label in own));
-  return { withoutPool: lacks(labels.pool), unverified: lacks(labels.verified), hasMachineNames: lacks(labels.names) };
+  const templates = objects.filter((each) => each.template === true && "vmId" in each);
+  const hasNoRules = !templates.some(({ tags }) => String(tags).includes(firewallTagPrefix));
+  if (found.length > 0) {
+    const lacks = (label: string) => found.every((own) => !(label in own));
+    return {
+      withoutPool: lacks(labels.pool),
+      unverified: lacks(labels.verified),
+      hasMachineNames: lacks(labels.names),
+      sharesPool: lacks(labels.separate),
+      isUnfiltered: templates.length > 0 ? hasNoRules : lacks(labels.separate),
+    };
+  }
+  // A recovery with an empty etcd has removed the credentials, or the first `up` has not reached them.
+  if (templates.length === 0) return undefined;
+  const nodePools = objects.flatMap((each) => ("vmId" in each && !each.template ? [each.poolId || ""] : []));
+  const isShared = (pool: unknown) => !pool || nodePools.includes(pool);
+  return { sharesPool: templates.every(({ poolId }) => isShared(poolId)), isUnfiltered: hasNoRules };
 }
 
 /** Reads the files that `render` has written earlier: machine templates, or the composition that contains them. */
 export function renderedAccess(texts: readonly string[]): DeployedAccess {
   const templates = texts.filter((text) => text.includes("templateSelector:"));
+  const lack = (found: (text: string) => boolean, among: readonly string[] = templates) =>
+    templates.length > 0 && !among.some(found);
   return {
-    withoutPool: templates.length > 0 && !templates.some((text) => /^\s+pool: /m.test(text)),
-    hasMachineNames: templates.length > 0 && !texts.some((text) => text.includes("source: InfrastructureName")),
+    withoutPool: lack((text) => /^\s+pool: /m.test(text)),
+    hasMachineNames: lack((text) => text.includes("source: InfrastructureName"), texts),
+    sharesPool: lack((text) => text.includes(`pool: ${defaultPools.pool}\n`) || text.includes(labels.separate), texts),
+    isUnfiltered: lack((text) => RegExp(`${firewallTagPrefix}[0-9a-f]{8}`).test(text)),
   };
 }
 
 /** @param downstream result of {@link withAccess} */
-export function accessWarnings({ proxmox }: DownstreamConfig, { proxmox: site }: SharedConfig): string[] {
+export function accessWarnings({ proxmox }: DownstreamConfig): string[] {
   if (!proxmox) return [];
-  const outside = `the machines of downstream clusters are created outside the pool ${site.pool}, which a token with privileges on the pool cannot do; set downstream.proxmox.pool to ${site.pool}, which replaces all machines, or to false`;
   const unverified =
     "Cluster API sends its token to Proxmox VE without verifying the certificate; set downstream.proxmox.authority to the content of /etc/pve/pve-root-ca.pem, or set downstream.proxmox.insecure";
   const misnamed =
     'Cluster API removes control plane nodes of downstream clusters from etcd as soon as a cluster has two, also during an upgrade, because they do not have the names of their VMs; before you change these clusters, follow "Rename control planes" in docs/update-orrery.md';
   return [
     ...(proxmox.controlPlaneNames === "machine" ? [misnamed] : []),
-    ...(proxmox.pool === undefined && site.pool !== undefined ? [outside] : []),
     ...(proxmox.insecure === undefined ? [unverified] : []),
   ];
 }

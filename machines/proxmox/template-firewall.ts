@@ -16,9 +16,11 @@ export interface TemplateFirewall {
   rules: { proto?: string; dport?: string; source?: string; dest?: string; comment: string }[];
 }
 
+export const firewallTagPrefix = "firewall-";
+
 /** Returns the tag of the templates that have this firewall. */
 export function firewallTag(firewall: TemplateFirewall): string {
-  return `firewall-${sha256(JSON.stringify(firewall)).slice(0, 8)}`;
+  return firewallTagPrefix + sha256(JSON.stringify(firewall)).slice(0, 8);
 }
 
 /** Adds the missing rules, and then enables the firewall. */

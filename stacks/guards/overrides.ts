@@ -7,10 +7,14 @@ import type { State } from "../../operations/hooks/read-state.ts";
 import { storedGuardSettings } from "../read/guard-settings.ts";
 
 /** Lists the overrides in a preview of plain Pulumi, and returns the settings that `up` must store. */
-export function reportOverrides(config: ClusterConfig | SharedConfig, state: State): GuardSettings {
+export function reportOverrides(
+  config: ClusterConfig | SharedConfig,
+  state: State,
+  shared: SharedConfig,
+): GuardSettings {
   const stored = storedGuardSettings(Object.values(state));
-  previewRecord()?.overrides.push(...overridesIn(config, stored));
-  const settings = guardSettingsOf(config);
+  previewRecord()?.overrides.push(...overridesIn(config, stored, shared));
+  const settings = guardSettingsOf(config, shared);
   const before: GuardSettings = stored ?? { overrides: [], optionalGuards: [] };
   if (!isDeepStrictEqual(settings, before)) sendReport({ kind: "outdated-records" });
   return settings;

@@ -155,7 +155,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const tolerated = checkHazards(draft, plan);
 
   const complete = { ...plan, ...(backups && { backups }), ...withoutEmpty({ tolerated }) };
-  const decisions = openDecisions(complete, draft.known, draft.existing.guests);
+  const decisions = openDecisions(complete, draft.known, draft.existing.guests, site.clusters);
 
   const reported = withoutRangeEffects(draft.problems, machines.addressProblems, config);
   return {

@@ -27,6 +27,7 @@ import { deployedForms } from "./downstream/talos-form.compat.ts";
 import type { Draft } from "./draft.ts";
 import { withCiliumDefaults } from "./kept/cilium-defaults.ts";
 import { withDeployedListeners } from "./kept/listeners.ts";
+import { withTrustedNamespaces } from "./kept/trusted-namespaces.ts";
 import { withNetbootMachines } from "./netboot.ts";
 
 interface Platform {
@@ -74,7 +75,8 @@ export function completeAddons(
   const { facts } = context;
   const prefixed = withDeployedPrefix(addons, config, delivered);
   const named = withDeployedListeners(prefixed, config, delivered, { cluster: facts.name });
-  const kept = withCiliumDefaults(named, delivered, {
+  const trusting = withTrustedNamespaces(named, config, delivered, { cluster: facts.name });
+  const kept = withCiliumDefaults(trusting, delivered, {
     finished: deployed && finishedCharts(deployed)({ addon: "cilium" }),
   });
   const mirrored = withSpegelMirrors(kept, facts, () => facts.nodes.map((node) => registryPatches(context, node)));

@@ -153,7 +153,10 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
     },
   ],
   "nvidia-device-plugin": [{ mappings: ["gpu"] }],
-  "network-policies": [{ deny: ["ingress"], exempt: ["games"], allowAllNodes: false }, { deny: ["egress"] }],
+  "network-policies": [
+    { deny: ["ingress"], exempt: ["games"], trusted: ["proxy"], allowAllNodes: false },
+    { deny: ["egress"] },
+  ],
   openbao: [
     { replicas: 1, ...storage, issuer: "vault", host, injector: false },
     { selfSetUp: { clusters: ["sol"], domains: ["example.net"] } },

@@ -98,6 +98,7 @@ export const remedies: Record<GuardName, string> = {
   replicas: "repair the unhealthy object, and run `up` again",
   "removal-quorum": "repair or remove the unhealthy etcd member first",
 
+  "render-decisions": "set the lines of one answer",
   "render-delivery": "first set `repository.takesOver: false`, and run `up --push`",
   "render-data": keepData,
   "render-clusters": keepData,

@@ -2,9 +2,12 @@
 
 import { gitInSite } from "../../../machines/tools/git.ts";
 import type { UncheckedRelease } from "../../../model/chart-changes.ts";
-import { needsAnswerBeforePush, reasonsIn, waitsForGit } from "../../../model/guards.ts";
+import type { Deployed } from "../../../model/facts.ts";
+import { enforceGuard, needsAnswerBeforePush, reasonsIn, waitsForGit } from "../../../model/guards.ts";
 import { messageOf } from "../../../model/message.ts";
 import { enforce } from "../../../model/verdict.ts";
+import { decisionsProblem } from "../../../stacks/checks/open-decisions.ts";
+import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { verdictsIn } from "../../../stacks/summary/reports.ts";
 import type { EngineStack } from "../../engine/engine.ts";
 import type { Tracker } from "../../progress/tracker.ts";
@@ -25,6 +28,7 @@ import { previewStack } from "../preview.ts";
 import type { StackRun } from "../stack-run.ts";
 import { dependsOnGit, planClone } from "../status/git-status.ts";
 import { confirmDeployment } from "../up/confirm.ts";
+import { previewedDecisions } from "../up/decisions.ts";
 import { stopIfRefused } from "../verdicts.ts";
 import { filesOnlyInGit, waitForAddons, waitForClusters, waitForSync } from "./git-waits.ts";
 import { withRepository } from "./push-access.ts";
@@ -141,10 +145,11 @@ async function finish(run: StackRun, clone: Clone, plan: RenderPlan, deploy: Dep
 
 /** Returns the changes to push before and after `up`. @throws Error if a guard of `render` refuses them */
 async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<PushPlan> {
-  const { request, plan, warnings } = await planClone(run, clone);
-  const wanted = changesIn(clone.folder, plan.part);
+  const { request, plan: undecided, warnings } = await planClone(run, clone);
   const { engine, selection } = run.fleet;
   const deployed = await readerOf(engine)(run.stack);
+  const plan = await withoutDecisions(run, undecided, deployed);
+  const wanted = changesIn(clone.folder, plan.part);
   const isMove = changesSource(plan, deployed);
   const isRead = hasEngine(stack) && !isMove;
   const kubeconfig = hasEngine(stack) ? deployed.kubeconfig?.() : undefined;
@@ -173,6 +178,28 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
   const after = new Map([...wanted].filter(([path]) => !before.has(path) || kept.includes(path)));
   if (run.outcome.git) run.outcome.git.outdated = [...wanted.keys()];
   return { plan, before, after, kept, isRead, unchecked: charts.unchecked.filter(({ source }) => source === "git") };
+}
+
+/**
+ * Only the repository shows what Git has delivered, and only the state shows the rest.
+ * @throws Error with the open decisions of both, except in a preview, which has already listed those of the state
+ */
+async function withoutDecisions(
+  { stack, fleet, outcome }: StackRun,
+  { decisions = [], ...plan }: RenderPlan,
+  deployed: Deployed,
+): Promise<RenderPlan> {
+  if (decisions.length === 0) return plan;
+  const ofState = checkCluster(stack, fleet.selection.files, { deployed }).plan;
+  const others = decisions.filter(({ risk }) => !ofState?.decisions?.some((other) => other.risk === risk));
+  const ofGit = decisionsProblem(stack, { decisions: others });
+  if (fleet.request.verb === "preview") {
+    if (ofGit) outcome.warnings.push(ofGit);
+    return plan;
+  }
+  const listed = (await previewedDecisions(stack, fleet, false)) ?? decisionsProblem(stack, ofState);
+  enforceGuard("open-decisions", [listed, ofGit].filter(Boolean).join("\n"));
+  return plan;
 }
 
 function hasEngine({ deployed }: EngineStack): boolean {

@@ -27,6 +27,7 @@ import type { StackRun } from "../stack-run.ts";
 import { runningRelease } from "../upgrade/running-versions.ts";
 import { stopIfRefused } from "../verdicts.ts";
 import { setResult } from "./apply.ts";
+import { previewedDecisions } from "./decisions.ts";
 
 /** Completes the outcome of a stack without changes since its last `up`. Returns false if a node may need a repair. */
 export async function skipIfUpToDate(run: StackRun, stack: EngineStack): Promise<boolean> {
@@ -111,7 +112,12 @@ export async function checkClusters({ fleet }: StackRun): Promise<void> {
   });
   const problems = checked.flatMap((each) => each.problems);
   if (problems.length > 0) throw new ConfigError(problems);
-  enforceGuard("open-decisions", checked.flatMap(({ stack, plan }) => decisionsProblem(stack, plan) || []).join("\n"));
+  if (checked.some(({ plan }) => plan?.decisions)) {
+    const lists: string[] = [];
+    for (const { stack, plan } of checked)
+      lists.push((await previewedDecisions(stack, fleet, true)) ?? decisionsProblem(stack, plan));
+    enforceGuard("open-decisions", lists.filter(Boolean).join("\n"));
+  }
   if (fleet.request.push) await requirePushAccess(fleet, Object.keys(plans));
 }
 

@@ -5,7 +5,6 @@ import {
   type ClusterConfig,
   type DownstreamClusterConfig,
   type Problem,
-  pathOf,
   problemIf,
   type SharedConfig,
 } from "../../../config/index.ts";
@@ -42,16 +41,8 @@ export function planDownstreamBackups(
   const isListed = config.backup.secrets?.includes("cert-manager/cluster-ca");
   const items = planned.backups?.items.filter(({ addon }) => addon !== "cert-manager" || isListed) ?? [];
   const { accessKeyId } = config.backup as DownstreamBackup;
-  return { ...planned, backups: planned.backups && { ...planned.backups, items, ...(accessKeyId && { accessKeyId }) } };
-}
-
-/** Warns if the data backups of a downstream cluster do not use the access key of its add-on talos-backup. */
-export function ignoredKeyWarnings(name: string, config: ClusterConfig, backups: DataBackups | undefined): string[] {
-  const { accessKeyId } = entryOf(config).settings ?? {};
-  if (!accessKeyId || !backups?.items.length || backups.accessKeyId) return [];
-  return [
-    `cluster ${name}: the backups of its data use the access key of the management cluster, not ${accessKeyId} of its add-on ${backupAddon}; set ${pathOf(["downstream", "clusters", name])}.backup.accessKeyId: docs/backups.md#an-access-key-for-one-cluster`,
-  ];
+  const own = accessKeyId && accessKeyId !== entryOf(management).settings?.accessKeyId ? { accessKeyId } : {};
+  return { ...planned, backups: planned.backups && { ...planned.backups, items, ...own } };
 }
 
 function bucketProblems({ backup }: ClusterConfig): Problem[] {

@@ -51,14 +51,14 @@ import { unquotedPatchesOf } from "../../../machines/config/unquoted-patches.com
 import { clusterApiMachines } from "../../../machines/infrastructures.ts";
 import { tagsOnHost } from "../../../machines/proxmox/cluster-api.ts";
 import { accessWarnings } from "../../../machines/proxmox/cluster-api-access.compat.ts";
-import { type DeployedAccess, withAccess } from "../../../machines/proxmox/cluster-api-access.ts";
+import { withAccess } from "../../../machines/proxmox/cluster-api-access.ts";
 import { machineHosts, machineStorages, placedGroups } from "../../../machines/proxmox/cluster-api-hosts.ts";
 import { firewallTag } from "../../../machines/proxmox/template-firewall.ts";
 import type { MachineTemplate } from "../../../machines/proxmox/vms/vm-template.ts";
 import type { DownstreamAddresses, DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { clusterLabel, sorted } from "../../../model/downstream-names.ts";
 import { factoryMirror } from "../../../model/factory-mirror.ts";
-import type { DeployedDownstream } from "../../../model/facts.ts";
+import type { DeployedAccess, DeployedDownstream } from "../../../model/facts.ts";
 import { groupsOf } from "../../../model/machine-groups.ts";
 import type { MaybeObserved } from "../../../model/observed.ts";
 import { receiverWarnings } from "../../checks/addons/alert-receivers.ts";
@@ -264,7 +264,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
         ...forms.warnings,
         ...planned.flatMap(unquotedPatchWarnings),
         ...configurations.flatMap((checked) => checked.warnings),
-        ...accessWarnings(downstream, shared),
+        ...accessWarnings(downstream),
         ...planned.flatMap((cluster) => groupWarnings(cluster, shared)),
         ...platform.warnings,
         ...planned.flatMap(extensionWarnings),
@@ -340,7 +340,7 @@ function machineTemplates(
   const others = isLocal()
     ? hosts.slice(1)
     : onProxmox.flatMap(groupsOf).flatMap(({ templateHost }) => templateHost ?? []);
-  const pool = proxmox?.templatePool ?? site.pool;
+  const pool = proxmox?.templatePool || undefined;
   const firewall = firewallOf(management);
   const templates = all.flatMap((release) => {
     const image = planImage(release, site);
@@ -377,8 +377,8 @@ function tagsOf({ name }: ImagePlan, management: Management): string[] {
   ];
 }
 
-function firewallOf({ config: { downstream }, shared, facts }: Management) {
-  return downstream && machineFirewall(downstream, shared, facts.addresses);
+function firewallOf({ config: { downstream }, shared, facts, access }: Management) {
+  return downstream && machineFirewall(withAccess(downstream, shared, access), shared, facts.addresses);
 }
 
 function firewallTags(management: Management): string[] {

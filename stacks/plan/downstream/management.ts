@@ -16,7 +16,13 @@ export interface Offers {
   "external-dns-pihole"?: { url: string; domains?: string[] };
   "external-dns-cloudflare"?: { domains?: string[] };
   powerdns?: { zones: string[]; address?: string; storageClass?: string };
-  "proxmox-csi"?: { url: string; insecure: boolean; authority?: string; storageClasses: { storage: string }[] };
+  "proxmox-csi"?: {
+    url: string;
+    insecure: boolean;
+    authority?: string;
+    tokenId: string;
+    storageClasses: { storage: string }[];
+  };
   "cert-manager"?: { acme?: { email: string; server: string } };
   zitadel?: { host?: string };
   "kube-prometheus-stack"?: { receive?: z.output<typeof receiverSettings> };

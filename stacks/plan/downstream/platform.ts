@@ -38,11 +38,12 @@ import { isAutoscaled, patchesByGroup } from "../../../model/machine-groups.ts";
 import { type DataBackups, withRcloneImage } from "../../../operations/backup/data/record.ts";
 import { withAllDownstreamAlerts } from "../backups/alerts.ts";
 import { planWithBarman } from "../backups/barman-plugin.ts";
-import { type BackupSite, ignoredKeyWarnings, planDownstreamBackups } from "../backups/downstream.ts";
+import { type BackupSite, planDownstreamBackups } from "../backups/downstream.ts";
 import { withBackupAddons } from "../backups/settings.ts";
 import { type Delivered, withDeployedPrefix } from "../dns/annotation-prefix.compat.ts";
 import { withCiliumDefaults } from "../kept/cilium-defaults.ts";
 import { withDeployedListeners } from "../kept/listeners.ts";
+import { withTrustedNamespaces } from "../kept/trusted-namespaces.ts";
 import { unusedAddresses } from "../network/downstream.ts";
 import { addonPaths, orderProblems, ownNameProblems } from "./addons.ts";
 import { addonsOf, appsOf, type Site } from "./implied-addons.ts";
@@ -116,13 +117,13 @@ export function planPlatform(
     if (saved.backups) backups[target.name] = withRcloneImage(saved.backups, facts);
     const { relocate, pathOfAddon, isOwn } = places(target.name);
     if (own.length === 0) warnings.push(...exact.problems.map(relocate).map(describe));
-    warnings.push(...ignoredKeyWarnings(target.name, ownConfig, saved.backups));
     warnings.push(...ineffectiveLabels(written, catalogue()).map(relocate).map(describe));
     const alerted = withAllDownstreamAlerts(saved, ownConfig, facts);
     const place = { name: target.name, pathOfAddon };
     const prefixed = withDeployedPrefix(alerted, ownConfig, delivered, place);
     const named = withDeployedListeners(prefixed, ownConfig, delivered, { cluster: target.name, downstream: place });
-    const kept = withCiliumDefaults(named, delivered, { downstream: place });
+    const trusting = withTrustedNamespaces(named, ownConfig, delivered, { cluster: target.name, downstream: place });
+    const kept = withCiliumDefaults(trusting, delivered, { downstream: place });
     const addons = withSpegelMirrors(withServices(kept, facts, site), facts, () =>
       patchesByGroup(target.config).map((patches) => [
         { ...registriesPatch(target.registryMirrors) },

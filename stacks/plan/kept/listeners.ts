@@ -10,9 +10,9 @@ import {
 import { withContent } from "../../../catalogue/plan/addon-content.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
-import { deliveredAddons, type Objects, objectsOfAddon } from "../../charts/delivered-addons.ts";
-import { objectsInTemplates } from "../../charts/template-objects.ts";
+import type { Objects } from "../../charts/delivered-addons.ts";
 import type { Delivered } from "../dns/annotation-prefix.compat.ts";
+import { deployedObjects } from "./deployed-objects.ts";
 import { type DownstreamPlace, withKeptWarnings } from "./warnings.ts";
 
 const addon = "envoy-gateway";
@@ -31,7 +31,7 @@ export function withDeployedListeners(
   const { name, namespace } = gateway.metadata;
   const isSame = (object: Objects[number]): boolean =>
     isGateway(object) && object.metadata?.name === name && object.metadata?.namespace === namespace;
-  const [planned, deployed] = [gateway, deployedObjects(delivered(), cluster, downstream).find(isSame)].map(
+  const [planned, deployed] = [gateway, deployedObjects(delivered(), addon, cluster, downstream).find(isSame)].map(
     listenersOf,
   );
   if (!planned || !deployed?.length) return addons;
@@ -58,16 +58,6 @@ function isGateway({ kind, apiVersion }: Objects[number]): boolean {
 
 function listenersOf(gateway: Objects[number] | undefined): Listener[] {
   return (valueAt(gateway?.spec, ["listeners"]) ?? []) as Listener[];
-}
-
-/** Returns the objects of a cluster, including those in the add-on's template for Sveltos or Argo CD. */
-function deployedObjects(all: Objects, cluster: string, downstream: DownstreamPlace | undefined): Objects {
-  // A shared template says nothing about a cluster that it does not select yet.
-  const showsClusters = all.some(({ kind }) => kind === "Cluster" || kind === "TenantCluster");
-  if (downstream && showsClusters && !deliveredAddons(cluster, all).includes(addon)) return [];
-  const templates = objectsOfAddon(all, { addon, cluster: downstream?.name }, "-objects");
-  const inTemplates = objectsInTemplates(templates, cluster);
-  return downstream ? inTemplates : [...all, ...inTemplates];
 }
 
 /** The routes in a backup or in Git would not find their listeners in a cluster that is built from the stack file alone. */

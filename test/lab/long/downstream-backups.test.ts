@@ -69,7 +69,14 @@ describe("backups of a downstream cluster that Git manages", function () {
           "cloudnative-pg": true,
           powerdns: true,
         },
-        clusters: { media: { id: 1, workers: 1, bootTimeoutSeconds: 120, backup: { volumes: ["default/files"] } } },
+        clusters: {
+          media: {
+            id: 1,
+            workers: 1,
+            bootTimeoutSeconds: 120,
+            backup: { volumes: ["default/files"], accessKeyId: "orrery" },
+          },
+        },
       };
     });
     const git = new TestRepository(join(site.folder, ".orrery/lab/repositories"));

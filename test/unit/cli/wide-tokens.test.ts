@@ -1,21 +1,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { tokensOf } from "../../../cli/doctor/pod-tokens.ts";
-import { checkExcess, checkReach } from "../../../cli/doctor/wide-tokens.ts";
+import { checkExcess } from "../../../cli/doctor/wide-tokens.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import { planCluster } from "../../../stacks/plan/plan.ts";
 
-function example(edit = (_sol) => {}) {
+function example() {
   const files = structuredClone(readStackFiles(join(import.meta.dirname, "../../../examples/platform")));
-  edit(files.clusters.sol);
   return { files, plans: { sol: planCluster("sol", files) } };
-}
-
-function reach(planned: ReturnType<typeof example>): string[] {
-  const { sol } = planned.plans;
-  return tokensOf(sol).flatMap((token) =>
-    checkReach(planned, sol, token).map(({ message, fix }) => `${message}; ${fix}`),
-  );
 }
 
 describe("doctor, about tokens that are wider than necessary", () => {
@@ -32,7 +23,6 @@ describe("doctor, about tokens that are wider than necessary", () => {
     );
 
   it("accepts the example with the roles of the script", async () => {
-    assert.deepEqual(reach(planned), []);
     assert.deepEqual(await excess({ "/pool/orrery": role, "/vms/101011": role, "/storage/rbd-vm": role }), []);
   });
 
@@ -54,21 +44,5 @@ describe("doctor, about tokens that are wider than necessary", () => {
     };
     assert.deepEqual(await excess({ "/storage/other": role }, site), []);
     assert.equal((await excess({ "/": role }, site)).length, 1);
-  });
-
-  it("names the settings with which downstream clusters reach own nodes", () => {
-    const found = reach(
-      example(({ downstream }) => {
-        downstream.proxmox = { ...downstream.proxmox, pool: undefined, templatePool: undefined };
-        downstream.clusters.media.addons = {};
-      }),
-    );
-    assert.equal(found.length, 3);
-    assert.match(found.join("\n"), /get the token kubernetes-csi@pve!csi, which Orrery's own clusters also use/);
-    assert.match(found.join("\n"), /their volumes are also on rbd-vm/);
-    assert.match(
-      found.join("\n"),
-      /own control plane nodes.*downstream\.proxmox\.pool .* and in downstream\.proxmox\.templatePool/,
-    );
   });
 });

@@ -94,6 +94,10 @@ describe("the guards of render", () => {
     edit(isHarmful ? { renewal: 2 } : { workers: 5 }, oldNames),
   );
 
+  testGuard("render-decisions", /proxmox-csi in the downstream cluster media shares the storage/, (isHarmful) =>
+    render({}, planOf({}, { labels: { "proxmox-csi": "true" }, allowSharedDisks: !isHarmful })),
+  );
+
   testGuard("render-foreign-files", /was not created by this command/, (isHarmful) =>
     render({ again: { "a.yaml": isHarmful ? "a: 1" : firstLine } }),
   );

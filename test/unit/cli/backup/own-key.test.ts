@@ -99,14 +99,11 @@ describe("the access key of a downstream cluster", () => {
     assert.equal(downstreamFailure("media", {}, refused), `cluster media: ${refused}`);
   });
 
-  it("is not that of its add-on talos-backup, as a warning says", () => {
+  it("is not that of its add-on talos-backup, so the stack file must still name one", () => {
     const addons = { "talos-backup": { settings: { ...backup, accessKeyId: "media" } } };
-    const warningsOf = (media: object): string => String(siteWith({ media }).plans.sol.downstream?.warnings);
-    assert.match(
-      warningsOf({ id: 1, addons, backup: { volumes } }),
-      /not media of its add-on talos-backup; set downstream.clusters.media.backup.accessKeyId/,
-    );
-    assert.doesNotMatch(warningsOf({ ...own.media, addons }), /accessKeyId/);
+    const decisionsOf = (media: object) => siteWith({ media }).plans.sol.decisions;
+    assert.match(String(decisionsOf({ id: 1, addons, backup: { volumes } })?.[0]?.risk), /media gets the access key/);
+    assert.equal(decisionsOf({ ...own.media, addons }), undefined);
   });
 
   describe("in doctor", () => {

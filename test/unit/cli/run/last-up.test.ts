@@ -150,6 +150,7 @@ describe("cli/last-up", () => {
       "operations/downstream/rollout-steps.ts",
       "operations/downstream/saved-keys.ts",
       "stacks/names.ts",
+      "stacks/plan/plan.ts",
     ]) {
       mkdirSync(dirname(join(folder, file)), { recursive: true });
       symlinkSync(join(project, file), join(folder, file));

@@ -14,7 +14,7 @@ function planned(settings: object = {}, existing: object = {}, site: object = { 
   const downstream = { proxmox, crossplane: true, clusters: { media: { id: 1 } } };
   const shared = testShared();
   Object.assign(shared.proxmox, site);
-  Object.assign(shared.releases.stable ?? {}, { extensions: [], bgpSpeaker: "none" });
+  Object.assign(shared.releases.stable ?? {}, { extensions: [], bgpSpeaker: "none", defaults: "v1.8" });
   const plan = planCluster("sol", { shared, clusters: { sol: testCluster({ addons, downstream }) } }, existing);
   const all = plan.downstream ?? assert.fail();
   const [secret] = all.clusters[0]?.secrets ?? [];
@@ -53,7 +53,10 @@ describe("access of Cluster API to Proxmox VE", () => {
 
   it("clones into the pool and verifies the certificate in a new stack, and in its later runs", () => {
     const first = planned();
-    assert.deepEqual([first.pools, first.keys.insecure, first.warnings], [["orrery", "orrery"], "false", []]);
+    assert.deepEqual(
+      [first.pools, first.keys.insecure, first.warnings],
+      [["orrery-downstream", "orrery-downstream"], "false", []],
+    );
     assert.deepEqual(planned({}, stateOf(first.stored)), first);
   });
 
@@ -65,11 +68,10 @@ describe("access of Cluster API to Proxmox VE", () => {
 
   it("changes no object of clusters from an earlier release, and warns", () => {
     const kept = planned({}, stateOf(secret));
-    assert.deepEqual(kept.objects, planned({ controlPlaneNames: "machine" }, {}, {}).objects);
+    assert.deepEqual(kept.objects, planned({ controlPlaneNames: "machine", pool: false }).objects);
     assert.deepEqual([kept.stored, Object.keys(kept.keys)], [secret, ["url", "token", "secret"]]);
     assert.deepEqual(kept.warnings, [
       misnamed,
-      "the machines of downstream clusters are created outside the pool orrery, which a token with privileges on the pool cannot do; set downstream.proxmox.pool to orrery, which replaces all machines, or to false",
       "Cluster API sends its token to Proxmox VE without verifying the certificate; set downstream.proxmox.authority to the content of /etc/pve/pve-root-ca.pem, or set downstream.proxmox.insecure",
     ]);
   });
@@ -84,6 +86,8 @@ describe("access of Cluster API to Proxmox VE", () => {
       withoutPool: true,
       unverified: false,
       hasMachineNames: true,
+      sharesPool: true,
+      isUnfiltered: true,
     });
     assert.deepEqual(planned({ pool: "orrery" }, stateOf(secret)).pools, ["orrery", "orrery"]);
   });
@@ -104,13 +108,13 @@ describe("access of Cluster API to Proxmox VE", () => {
   it("is read from rendered files", () => {
     const textOf = ({ objects }: ReturnType<typeof planned>, kinds: string[]) =>
       objects.filter(({ kind }) => kinds.includes(kind)).map((object) => stringify(object, { lineWidth: 0 }));
-    const current = { withoutPool: false, hasMachineNames: false };
+    const current = { withoutPool: false, hasMachineNames: false, sharesPool: false, isUnfiltered: true };
     for (const kinds of [["ProxmoxMachineTemplate", "TalosControlPlane"], ["Composition"]]) {
       const read = (settings: object) => renderedAccess(textOf(planned(settings), kinds));
       assert.deepEqual(read({}), current);
-      assert.deepEqual(read({ pool: false }), { ...current, withoutPool: true });
+      assert.deepEqual(read({ pool: false }), { ...current, withoutPool: true, sharesPool: true });
       assert.deepEqual(read({ controlPlaneNames: "machine" }), { ...current, hasMachineNames: true });
     }
-    assert.deepEqual(renderedAccess([]), current);
+    assert.deepEqual(renderedAccess([]), { ...current, isUnfiltered: false });
   });
 });
