@@ -99,8 +99,13 @@ export async function dataStatus(
   const items = (live.isKnown ? live.value : []).map(({ lastBackup, problem, ...place }): ItemStatus => {
     const failure = problem && { problem: `${itemId(place)}: ${problem}` };
     const own = others.get(itemId(place));
-    if (others.delete(itemId(place)) && own)
-      return { ...place, ...failure, ...(failure ? beforeFailure(own, lastBackup, nowMs) : own) };
+    if (others.delete(itemId(place)) && own && listed) {
+      if (failure) return { ...place, ...failure, ...beforeFailure(own, lastBackup, nowMs) };
+      // A schedule ends with its PVC or database.
+      const isRecreated = own.newest && !place.hasNoData && lastBackup.isKnown && lastBackup.value === undefined;
+      const problem = `${itemId(place)} has no backup since it was recreated; ${backupHint(listed.stack)}`;
+      return { ...place, ...(isRecreated && { problem }), ...own };
+    }
     const whole = stored.find((item) => contains(item, place));
     if (whole)
       return { ...place, backup: whole.backup, ...(whole.newest && { newest: whole.newest }), partOf: whole.name };
@@ -132,13 +137,17 @@ async function inBucket(
   if (lines) return { ...status, problem: `${linesText(item, lines)}; ${twoWritersHint(stack)}` };
   const last = points.value.at(-1);
   if (latest && last?.isUnrelated) return { ...status, problem: unrelatedWarning(item, latest) };
-  const reason = `\`${orrery(`backup ${stack}`)}\` takes one, or reports why it cannot`;
+  const reason = backupHint(stack);
   if (last?.isIncomplete) return { ...status, problem: `the last backup of ${itemId(item)} lacks files; ${reason}` };
   if (status.newest && status.newest.ageSeconds <= maxAgeHours * 3600) return status;
   const problem = latest
     ? `the last backup of ${itemId(item)} is ${itemText(status)}`
     : `${itemId(item)} has no backup yet`;
   return { ...status, problem: `${problem}; ${reason}` };
+}
+
+function backupHint(stack: string): string {
+  return `\`${orrery(`backup ${stack}`)}\` takes one, or reports why it cannot`;
 }
 
 /** The bucket does not always show that a snapshot is from a job that has failed. */

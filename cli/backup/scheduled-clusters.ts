@@ -5,16 +5,24 @@ import { select } from "../cluster-state/stack-selection.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
 import { withStoredCluster } from "../context/with-cluster.ts";
 import type { Terminal } from "../progress/terminal.ts";
+import { fullName } from "../project/downstream-names.ts";
 import { projectFolder } from "../project/folders.ts";
 
-/** Returns the clusters whose stack file enables scheduled snapshots. States decide for programs and for invalid files. */
+/**
+ * Returns the clusters whose stack file enables scheduled snapshots, including downstream clusters. States decide for
+ * programs and for invalid files.
+ */
 export async function clustersWithStore(request: ProjectRequest, { options }: Terminal): Promise<string[]> {
   const project = projectFolder(request);
   const found: string[] = [];
   let undecided = clusterStacksIn(project);
   try {
     const { plans, withoutCluster } = select(project, { ...request, verb: "status", stacks: [] });
-    found.push(...Object.keys(plans).filter((name) => plans[name]?.addons.some((addon) => addon.name === backupAddon)));
+    for (const [stack, { addons, downstream }] of Object.entries(plans)) {
+      if (addons.some(({ name }) => name === backupAddon)) found.push(stack);
+      for (const { name, backups } of downstream?.clusters ?? [])
+        if (backups) found.push(fullName({ stack, cluster: name }));
+    }
     undecided = [...withoutCluster.keys()];
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;

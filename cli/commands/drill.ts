@@ -18,8 +18,8 @@ the recovery file can be decrypted. The drill fails if the snapshot is from anot
 has missed two snapshots. It also restores each volume and database listed under \`backup\` next to the original, and
 then deletes the copy.
 
-Without names, it tests every deployed cluster that has the talos-backup add-on, and fails if there is none. The etcd
-binaries must be on your PATH.`,
+Without names, it tests every deployed cluster that has backups, including downstream clusters, and fails if there is
+none. The etcd binaries must be on your PATH.`,
   examples: [
     ["Test the newest backups of all clusters", "drill --key ~/backup-key.txt"],
     ["Test luna's backups, but skip application data", "drill luna --key ~/backup-key.txt --no-data"],

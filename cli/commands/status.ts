@@ -18,7 +18,7 @@ It warns about a failed up, undeployed changes, pending restarts, expiring certi
 doesn't run the Pulumi program. Health only affects the exit code with --wait or --strict.
 
 If the site has a bucket, --strict also fails for a PVC or database without a current backup, unless it's listed in
-\`backup.exclude\`.`,
+\`backup.exclude\`. So do overdue etcd snapshots and a missing recovery file.`,
   examples: [
     ["Show all stacks", "status"],
     ["Show the stacks in the lab", "status --lab"],

@@ -57,7 +57,9 @@ config:
 
     # Volumes with a nightly backup, which `up` restores in a rebuilt cluster. `npx orrery status home` lists those without one.
     backup:
-      volumes: [photos/photos] # repository/clusters/home/apps/photos
+      volumes:
+        - photos/photos # repository/clusters/home/apps/photos
+        - seaweedfs/seaweedfs
 
     # The platform. Add-ons with `existingSecrets` get theirs from Infisical: repository/clusters/home/apps/secrets.
     delivery: argocd

@@ -49,7 +49,7 @@ config:
       exitNodes: [pve01, pve02, pve03]
       primaryExitNode: pve01
 
-    # A bucket outside the site for the recovery file, etcd of all clusters, OpenBAO and the databases of sol, and the
+    # A bucket outside the site for the recovery file, etcd of all clusters, OpenBAO, SeaweedFS and the databases of sol, and the
     # volume of Plex in media: docs/backups.md.
     backup:
       endpoint: https://s3.example.net

@@ -12,6 +12,11 @@ config:
       # While one worker is drained, three others have room for all pods, and for one server of OpenBAO each.
       wk: { count: 4, memoryMiB: 12288 }
 
+    # OpenBAO and the add-ons' databases need no entry.
+    backup:
+      volumes: [seaweedfs/seaweedfs]
+      exclude: [monitoring/prometheus-*] # only metrics
+
     # Login with Zitadel. It assigns the three client IDs in this file after the first `up`.
     machine:
       oidc: { issuerUrl: "https://auth.sol.k8s.example.net", clientId: pending-kubectl, groupsPrefix: "oidc:" }

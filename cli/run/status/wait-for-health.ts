@@ -8,6 +8,7 @@ import { plainDisplay } from "../../progress/display.ts";
 import type { Terminal } from "../../progress/terminal.ts";
 import type { FleetOutcome, StackOutcome } from "../../summary/outcome.ts";
 import { causesOf } from "../../summary/platform-text.ts";
+import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import { runFleet } from "../run.ts";
 
 /** Reads the status until all clusters are healthy in the same reading. Returns the last one, which is only `ok` then. */
@@ -39,13 +40,21 @@ export async function strictStatus(request: FleetRequest, { options }: Terminal)
   return outcome && { ...outcome, ok: isHealthy && !lacksBackups(outcome) };
 }
 
-/** Waiting cannot change this, and a warning has the lines that do. */
-function lacksBackups(outcome: FleetOutcome | undefined): boolean {
-  return (outcome?.stacks ?? []).flatMap(gapsOf).some(({ missing }) => missing.length > 0);
+/** Returns whether a site with a bucket could not be recovered. Waiting cannot change that, and a warning says what does. */
+export function lacksBackups({ stacks = [], recoveryFile }: Partial<FleetOutcome> = {}): boolean {
+  const gaps = stacks.flatMap(gapsOf);
+  const lacksKeys = gaps.length > 0 && ["missing", "unrelated"].includes(recoveryFile?.state ?? "");
+  // A new cluster has no snapshot until its job has run.
+  const isOverdue = stacks.flatMap(clustersOf).some(({ backup }) => backup?.newest && backup.problem);
+  return lacksKeys || isOverdue || gaps.some(({ missing }) => missing.length > 0);
 }
 
-function gapsOf({ summary }: StackOutcome): DataGaps[] {
-  return summary?.kind === "cluster" ? [summary, ...summary.downstream].flatMap(({ data }) => data?.gaps ?? []) : [];
+function clustersOf({ summary }: StackOutcome): Pick<ClusterSummary, "backup" | "data">[] {
+  return summary?.kind === "cluster" ? [summary, ...summary.downstream] : [];
+}
+
+function gapsOf(stack: StackOutcome): DataGaps[] {
+  return clustersOf(stack).flatMap(({ data }) => data?.gaps ?? []);
 }
 
 /**

@@ -135,6 +135,12 @@ describe("backups of a downstream cluster that Git manages", function () {
     await runCommand(site, 0, "restore", "media", "--volume", "default/files", "--at", "latest", "--yes");
     assert.deepEqual(files(), { a: "saved" });
     await runCommand(site, 0, "drill", "media", "--key", key);
+    await runCommand(site, 0, "backup", "sol");
+    const { clusters } = await runCommand(site, 0, "drill", "--key", key);
+    assert.deepEqual(
+      clusters.map(({ cluster }) => cluster),
+      ["sol", "sol/media"],
+    );
     assertOwnKey();
   });
 

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { parse } from "yaml";
 import type { DrilledItem } from "../../../cli/backup/drill-data.ts";
 import { restoreData, restoredText } from "../../../cli/backup/restore-data.ts";
 import { openTerminal } from "../../../cli/progress/terminal.ts";
@@ -11,6 +12,7 @@ import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { withKeyboard } from "../../support/keyboard.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";
+import { runInLab } from "../support/lab-command.ts";
 import { silent, TestSite } from "../support/site.ts";
 
 describe("the commands restore and drill for the data of applications", () => {
@@ -110,7 +112,56 @@ describe("the commands restore and drill for the data of applications", () => {
         .join();
     assert.equal(await drill("--item", "notes/files"), "volume ok");
     const bucket = new LabBucket(join(site.folder, ".orrery/lab"), ownBackupSettings.bucket);
-    for (const { key } of bucket.list("data/luna/volume")) if (key.includes("/snapshots/")) bucket.write(key, "");
+    const keys = bucket.list("data/luna/volume").flatMap(({ key }) => (key.includes("/snapshots/") ? key : []));
+    const snapshots = new Map(keys.map((key) => [key, bucket.read(key) ?? assert.fail(key)]));
+    for (const key of keys) bucket.write(key, "");
     assert.match(await drill(), /^database ok,openbao ok,secret ok,volume .* has restored nothing/);
+    for (const [key, content] of snapshots) bucket.write(key, content);
+  });
+
+  it("are covered for `status --strict`, until a PVC is neither backed up nor excluded", async () => {
+    await runCommand(site, 0, "status", "luna", "--strict");
+    const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+    await byHand(site, "luna", async ({ api, settle }) => {
+      api.apply({
+        apiVersion: "v1",
+        kind: "PersistentVolumeClaim",
+        metadata: { name: "more", namespace: "notes" },
+        spec,
+      });
+      await settle();
+    });
+    const { stacks } = await runCommand(site, 1, "status", "luna", "--strict", "--wait");
+    const [, ...answers] = stacks[0].warnings.find((text) => text.startsWith("no backup covers")).split(/\n\S.*/);
+    const [saved, excluded] = answers.map((text) => parse(text).backup);
+    assert.deepEqual([saved, excluded], [{ volumes: ["notes/files", "notes/more"] }, { exclude: ["notes/more"] }]);
+    site.edit("luna", ({ backup }) => Object.assign(backup, excluded));
+    await runCommand(site, 0, "status", "luna", "--strict");
+  });
+
+  it("fail `backup` if a listed item is not deployed, or does not exist", async () => {
+    const list = (...volumes: string[]) => site.edit("luna", ({ backup }) => Object.assign(backup, { volumes }));
+    const errorOfBackup = async () => {
+      const { code, stdout, stderr } = await runInLab(site.folder, ["backup", "luna"]);
+      assert.equal(code, 1);
+      assert.match(stdout, /backed up volume notes\/files/);
+      return stderr;
+    };
+    list("notes/files", "notes/typo");
+    assert.match(await errorOfBackup(), /volume notes\/typo: its entry in the setting backup is not deployed/);
+    await site.succeed("up luna --only");
+    assert.match(
+      await errorOfBackup(),
+      /volume notes\/typo: it does not exist; correct or remove its entry in backup.volumes/,
+    );
+    list("notes/files");
+    await site.succeed("up luna --only");
+    await runCommand(site, 0, "backup", "luna");
+  });
+
+  it("fail `drill` in a site that has no backups to test", async () => {
+    const plain = new TestSite();
+    const { code, stderr } = await runInLab(plain.folder, ["drill"]).finally(() => plain.remove());
+    assert.deepEqual([code, /nothing was tested/.test(stderr)], [1, true]);
   });
 });

@@ -33,15 +33,23 @@ export async function allowRoot(namespace: KubernetesObject, kubectl: Kubectl): 
   return true;
 }
 
-/** Returns the user of a container that mounts the volume; undefined if no pod shows it. */
+/** Returns the user of a container that mounts the volume; undefined if no pod or Deployment shows it. */
 export async function applicationUser(
   { namespace, name }: BackupItem,
   kubectl: Kubectl,
 ): Promise<SecurityContext | undefined> {
   const pods: PodObject[] = await podsWith(namespace, [name], kubectl);
-  for (const { metadata, spec, status } of pods) {
-    if (metadata.labels?.["app.kubernetes.io/created-by"] === "volsync") continue;
+  // A Deployment can be scaled to zero, or not have its pods yet.
+  const deployments = await listObjects<{ spec: { template: PodObject } }>(
+    kubectl,
+    "deployments",
+    "--namespace",
+    namespace,
+  );
+  for (const { metadata, spec, status } of [...pods, ...deployments.map(({ spec }) => spec.template)]) {
+    if (metadata?.labels?.["app.kubernetes.io/created-by"] === "volsync") continue;
     const volume = spec.volumes?.find((each) => each.persistentVolumeClaim?.claimName === name)?.name;
+    if (volume === undefined) continue;
     const container = spec.containers?.find(({ volumeMounts }) => volumeMounts?.some((each) => each.name === volume));
     const ofImage = status?.containerStatuses?.find((each) => each.name === container?.name)?.user?.linux;
     const chosen = { ...spec.securityContext, ...container?.securityContext };

@@ -143,7 +143,7 @@ describe("the status of a cluster's data", () => {
 
 describe("the data that no backup covers", () => {
   const volume = (name: string) => ({ kind: "volume" as const, namespace: "a", name });
-  const ages = { current: [2], old: [72], first: [], empty: [] };
+  const ages = { current: [2], recreated: [2], old: [72], first: [], empty: [] };
   const listed: ListedItems = {
     stack: "luna",
     maxAgeHours: 49,
@@ -158,7 +158,11 @@ describe("the data that no backup covers", () => {
       { metadata: { ...scratch.metadata, ownerReferences: [{ apiVersion: "v1", kind: "Pod", name: "job" }] } },
       owned("db-1", "postgresql.cnpg.io/v1"),
     ],
-    replicationsources: [source("own", 3), source("empty", 1, { logs: "== Directory is empty skipping backup ===" })],
+    replicationsources: [
+      source("own", 3),
+      source("current", 2),
+      source("empty", 1, { logs: "== Directory is empty skipping backup ===" }),
+    ],
     clusters: [named("db")],
     backups: [],
   });
@@ -175,7 +179,11 @@ describe("the data that no backup covers", () => {
     const { failing = [] } = (await gapsWith({ exclude: ["a/*"] })) ?? {};
     assert.deepEqual(
       failing.map((text) => text.split(";")[0]),
-      ["volume a/first has no backup yet", "the last backup of volume a/old is 3 days old"],
+      [
+        "volume a/first has no backup yet",
+        "the last backup of volume a/old is 3 days old",
+        "volume a/recreated has no backup since it was recreated",
+      ],
     );
   });
 
@@ -186,15 +194,18 @@ describe("the data that no backup covers", () => {
 
   it("has lines to paste that keep the existing entries", () => {
     const setting = { volumes: ["a/current"], exclude: ["b/*"] };
-    assert.deepEqual(missingText(["database a/db", "volume a/plain"], setting, ["backup"], "the stack file").split("\n"), [
-      "no backup covers database a/db, volume a/plain",
-      "to back up the data, set this in the stack file, and run `up`:",
-      "  backup:",
-      "    volumes: [a/current, a/plain]",
-      "    databases: [a/db]",
-      "for data that you can afford to lose, set instead:",
-      "  backup:",
-      "    exclude: [b/*, a/plain, a/db]",
-    ]);
+    assert.deepEqual(
+      missingText(["database a/db", "volume a/plain"], setting, ["backup"], "the stack file").split("\n"),
+      [
+        "no backup covers database a/db, volume a/plain",
+        "to back up the data, set this in the stack file, and run `up`:",
+        "  backup:",
+        "    volumes: [a/current, a/plain]",
+        "    databases: [a/db]",
+        "for data that you can afford to lose, set instead:",
+        "  backup:",
+        "    exclude: [b/*, a/plain, a/db]",
+      ],
+    );
   });
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { healthProblems } from "../../../../cli/run/status/wait-for-health.ts";
+import { healthProblems, lacksBackups } from "../../../../cli/run/status/wait-for-health.ts";
 import { healthOf } from "../../../../cli/summary/health.ts";
 import { nodeTable } from "../../../../cli/summary/node-table.ts";
 import { emptyOutcome, type StackOutcome } from "../../../../cli/summary/outcome.ts";
@@ -62,6 +62,23 @@ describe("status --wait", () => {
     assert.deepEqual(healthProblems(stacks, true), ["sol is not deployed"]);
     assert.deepEqual(healthProblems(stacks, false), ["no cluster is deployed"]);
     assert.deepEqual(healthProblems([...stacks, stack("luna", "failed")], false), ["luna cannot be read"]);
+  });
+
+  it("fails with --strict if a site with a bucket lacks its recovery file, or its snapshots have stopped", () => {
+    const lacks = (cluster: object, state = "current") => {
+      const summary = { kind: "cluster", downstream: [], ...cluster };
+      return lacksBackups({ stacks: [{ ...stack("luna", "shown"), summary }], recoveryFile: { state } } as never);
+    };
+    const data = { items: [], gaps: { missing: [], failing: [] } };
+    const overdue = { backup: { newest: {}, problem: "old" } };
+    assert.deepEqual(
+      [lacks({ data }), lacks({}, "missing"), lacks({ backup: { problem: "none yet" } })],
+      [false, false, false],
+    );
+    assert.deepEqual(
+      [lacks({ data }, "missing"), lacks(overdue), lacks({ downstream: [overdue] })],
+      [true, true, true],
+    );
   });
 
   it("refuses a wrong time limit", () => {

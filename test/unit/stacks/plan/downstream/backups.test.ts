@@ -26,7 +26,7 @@ describe("backups of downstream clusters", () => {
       problems,
     };
   }
-  const withoutBucket = ({ shared }: StackFiles) => delete shared.backup;
+  const withoutBucket = ({ shared, clusters }: StackFiles) => [delete shared.backup, delete clusters.sol?.backup];
 
   it("replace no machine", () => {
     const without = planned(undefined, withoutBucket);
