@@ -14,6 +14,7 @@ import { checkSdk, sdkWarnings } from "../operations/sdk-patches/supported-sdk.t
 import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
 import { requireRehearsalBackend } from "./checks/backups/rehearsal-isolation.ts";
 import { refuseDefaultKubernetes } from "./checks/default-provider.ts";
+import { guardOwnNamespaces } from "./checks/storage/own-namespaces.ts";
 import { fleetRun } from "./fleet-run.ts";
 import type { Outputs, OwnProgram, ProgramOptions, SiteOptions } from "./options.ts";
 import { readExistingImages } from "./read/existing-images.ts";
@@ -40,6 +41,7 @@ export async function runInSite(
   checkSdk();
   for (const warning of sdkWarnings()) void pulumi.log.warn(warning);
   if (!isMocked()) requireRehearsalBackend(options.folder);
+  if (!isMocked()) guardOwnNamespaces();
 
   const stack = pulumi.getStack();
   const run = (onRead?: (files: StackFiles) => void): Promise<Outputs> => readAndRun(stack, runStack, options, onRead);

@@ -78,6 +78,7 @@ export const remedies: Record<GuardName, string> = {
   "boot-images": "eject the image, or give the guest a copy",
   "pending-sdn": "apply or revert them in Proxmox VE",
   "addon-deletion": keepData,
+  "own-namespace": "revert the edit, or back up and delete the PVCs",
   "recreated-namespace": "set `keepNamespace` on its add-on",
   "claim-changes": "revert the edit, or first enlarge the PVCs with `kubectl`",
   "addon-quorum": "first remove the servers from the add-on's own cluster",

@@ -1,0 +1,67 @@
+import assert from "node:assert/strict";
+import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
+import { Cluster } from "../../../stacks/public.ts";
+import { byHand } from "../support/by-hand.ts";
+import { ProgramSite } from "../support/program-site.ts";
+
+describe("a namespace of the user's own program", () => {
+  const site = new ProgramSite();
+  const settings = { id: 102, release: "stable", network: { mode: "vlan" }, controlPlanes: { count: 1 }, workers: {} };
+  /** @param names of the namespaces, by those of their resources */
+  const program = (names: Record<string, string>) => () => {
+    const { kubernetes: provider } = new Cluster("luna", settings, { folder: site.work });
+    for (const [resource, name] of Object.entries(names)) new Namespace(resource, { metadata: { name } }, { provider });
+  };
+  const claim = (namespace: string) => ({
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { name: "data", namespace },
+    spec: { volumeName: namespace },
+  });
+  const volume = (namespace: string) => ({
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: { name: namespace },
+    spec: { claimRef: { name: "data", namespace }, nfs: { server: "nas", path: "/" } },
+  });
+  const has = (name: string) =>
+    Object.values(site.world().parts.kubernetes?.clusters ?? {})
+      .flatMap(({ objects }) => Object.values(objects))
+      .some(({ kind, metadata }) => kind === "Namespace" && metadata.name === name && !metadata.deletionTimestamp);
+  const refusal = /cannot delete namespace shop: 1 claim would lose its volume: shop\/data; revert/;
+
+  before(async () => {
+    await site.deploy("shared");
+    assert.equal(await site.pulumi("up", program({ shop: "shop", blog: "blog", empty: "empty" })), "");
+    await byHand(site, "luna", ({ api }) => {
+      for (const object of ["shop", "blog"].flatMap((name) => [volume(name), claim(name)])) {
+        api.apply(object);
+        api.setStatus(api.live(object), { phase: "Bound" });
+      }
+    });
+  });
+  after(() => site.remove());
+
+  it("is deleted if it has no PVCs", async () => {
+    assert.equal(await site.pulumi("up", program({ shop: "shop", blog: "blog" })), "");
+    assert.deepEqual([has("empty"), has("shop")], [false, true]);
+  });
+
+  it("is kept with its PVCs if it leaves the program, and deleted once they are gone", async () => {
+    assert.match(await site.pulumi("up", program({ blog: "blog" })), refusal);
+    assert.ok(has("shop"));
+    await byHand(site, "luna", ({ api }) => api.delete("v1", "PersistentVolumeClaim", "data", "shop"));
+    assert.equal(await site.pulumi("up", program({ blog: "blog" })), "");
+    assert.ok(!has("shop"));
+  });
+
+  it("is kept if it gets another name, but does not stop a destroy", async () => {
+    assert.match(await site.pulumi("up", program({ blog: "news" })), /cannot delete namespace blog/);
+    assert.equal(await site.pulumi("up", program({ blog: "blog" })), "");
+    assert.deepEqual([has("blog"), has("news")], [true, false]);
+    assert.match(await site.pulumi("up", program({ other: "blog" })), /the program still contains it, .* state delete/);
+    assert.ok(has("blog"));
+    assert.equal(await site.pulumi("destroy", program({ blog: "blog", other: "blog" })), "");
+    assert.equal(site.vmCount(), 0);
+  });
+});
