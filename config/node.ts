@@ -44,8 +44,7 @@ const userVolume = z
     name: z.string().regex(/^[a-z0-9-]{1,34}$/, "1 to 34 lower-case letters, digits and dashes"),
     /**
      * CEL expression that selects the disk. Keep `!system_disk` in it, which tells Orrery that the volume survives a reinstall
-     * even while the node is unreachable. `up` only checks the disks for old data if the expression is simple conditions joined by
-     * `&&`, so check them yourself otherwise.
+     * even while the node is unreachable.
      */
     diskMatch: z
       .string()

@@ -8,9 +8,16 @@ import { selects } from "../install-disk.ts";
  * @param disk undefined if its properties are unknown
  */
 export function selectorMatches(match: string, disk: Disk | undefined, isSystem: boolean): boolean | undefined {
-  if (/\|\||\?|(^|[^\w])\(/.test(match)) return undefined;
-  const results = match.split("&&").map((term) => holds(term.trim(), disk, isSystem));
+  // Parentheses hide their condition, but the other ones can still exclude a disk.
+  const outer = withoutGroups(match);
+  if (/\|\||\?/.test(outer)) return undefined;
+  const results = outer.split("&&").map((term) => holds(term.trim(), disk, isSystem));
   return results.includes(false) ? false : results.includes(undefined) ? undefined : true;
+}
+
+function withoutGroups(match: string): string {
+  const inner = match.replace(/("[^"]*"|'[^']*')|\((?:"[^"]*"|'[^']*'|[^()"'])*\)/g, (_, text?: string) => text ?? "#");
+  return inner === match ? match : withoutGroups(inner);
 }
 
 export function needsProperties(match: string): boolean {

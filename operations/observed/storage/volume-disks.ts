@@ -74,7 +74,7 @@ export function otherDiskProblem(
   return undefined;
 }
 
-/** Counts each disk that matches, because their order can change at a boot. @param command returns a line for `talosctl` */
+/** Counts each disk that matches or may match, because their order can change at a boot. @param command returns a line for `talosctl` */
 export function overwriteProblem(
   volumes: Iterable<WantedVolume>,
   disks: readonly SeenDisk[],
@@ -83,12 +83,17 @@ export function overwriteProblem(
   for (const { name, label, match, min } of volumes) {
     if (exists(label, disks)) continue;
     const disk = disks.find(
-      (each) => each.looksEmpty && !each.readonly && each.size > (min || 0) && selectorMatches(match, each, false),
+      (each) =>
+        each.looksEmpty && !each.readonly && each.size > (min || 0) && selectorMatches(match, each, false) !== false,
     );
+    const how =
+      disk && selectorMatches(match, disk, false)
+        ? ""
+        : `, as in \`(<selector>) && disk.dev_path != '${disk?.dev_path}'\``;
     if (disk)
       return (
         `its volume ${name} can overwrite ${describeDisk(disk)}, which Talos treats as empty; ` +
-        `exclude that disk in \`diskMatch\`, or disconnect it; ${wipeHint(disk, command)}`
+        `exclude that disk in \`diskMatch\`${how}, or disconnect it; ${wipeHint(disk, command)}`
       );
   }
   return undefined;

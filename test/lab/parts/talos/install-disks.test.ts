@@ -101,6 +101,11 @@ describe("the disk of an installation", () => {
       assert.match((await withVolume(match))?.detail ?? "", /volume a can overwrite \/dev\/sda.*sda --insecure/);
     for (const match of ["system_disk", "!system_disk && disk.size < 1u * TB", 'disk.transport != "sata"'])
       assert.equal((await withVolume(match))?.impact, "none");
+    for (const match of ["disk.rotational || !system_disk", "disk.model.startsWith('a)') && (true || false)"]) {
+      const { detail = "" } = (await withVolume(match)) ?? {};
+      const hinted = /can overwrite \/dev\/sda.*as in `([^`]*)`/.exec(detail)?.[1] ?? assert.fail(detail);
+      assert.equal((await withVolume(hinted.replace("<selector>", match)))?.impact, "none");
+    }
     assert.equal((await withVolume("!system_disk", 5000))?.impact, "none");
   });
 
