@@ -209,7 +209,7 @@ function addChangesAndWarnings(run: StackRun): void {
   if (run.touched || verb === "preview") outcome.changes = run.changes;
   const { charts } = run;
   if (charts.length > 0 && (verb === "preview" || outcome.result === "changed")) outcome.charts = charts;
-  if (outcome.result === "changed" && run.tracker.reported.fixes) outcome.fixes = run.tracker.reported.fixes;
+  if (outcome.result === "changed" && run.fixes.length > 0) outcome.fixes = run.fixes;
   if (verb === "preview") addReports(run);
   else if (run.tracker.warningsWith("refused-plan").length > 0) addVerdicts(outcome, run.tracker.reported);
   if (verb !== "preview" && verb !== "destroy" && (run.touched || outcome.git?.pushed.length)) addEffects(run);

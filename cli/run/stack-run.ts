@@ -149,6 +149,11 @@ export class StackRun {
     return sortedReleases([...new Map(all.map((release) => [releaseKey(release), release])).values()]);
   }
 
+  /** Reasons for the fixes that any phase has reported. */
+  get fixes(): string[] {
+    return [...new Set(this.trackers.flatMap(({ reported }) => reported.fixes ?? []))].sort();
+  }
+
   /** Returns whether the last check of a chart has fully compared it with its cluster. */
   hasChecked({ name, cluster }: UncheckedRelease): boolean {
     const last = this.trackers.findLast(({ charts }) =>

@@ -19,7 +19,7 @@ describe("a setting that only deployed clusters can have", () => {
       Object.assign(config, { addons: { "talos-backup": { settings: { ...ownBackupSettings, publicKey } } } }),
     );
 
-  it("makes the stack file invalid before the first `up`, and is a warning afterwards", async () => {
+  it("makes the stack file invalid before the first `up`, and needs a decision afterwards", async () => {
     cpSync(caseFolder("add-ipv6"), site.folder, { recursive: true });
     setCondition("Ready=True");
     for (const line of ["preview x", "up x"]) await assert.rejects(site.run(line), ConfigError);
@@ -28,7 +28,8 @@ describe("a setting that only deployed clusters can have", () => {
     await site.succeed("up x");
     setCondition("Ready=True");
     const { x } = await site.succeed("preview x --only");
-    assert.match(x?.warnings.join() ?? "", /is not the type of a condition/);
+    assert.match(x?.warnings.join() ?? "", /needs a decision.*is not the type of a condition/s);
+    await assert.rejects(site.succeed("up x --only"), /is not the type of a condition/);
   });
 
   it("is the example key, about which a preview and `backup` warn", async () => {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { exampleKey } from "../../../catalogue/addons/talos-backup/backup-store.ts";
 import { readRecord, recordOf, recordType } from "../../../lab/kubernetes/helm-record.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
+import { answerDecisions } from "../../support/decisions.ts";
 import { events, importOf } from "../support/import.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -19,7 +20,7 @@ describe("import of a cluster with settings that `up` only tolerates", () => {
       Object.assign(config, { controlPlanes: { count: 1, cores: 4 }, workers: {}, addons });
     });
 
-  it("succeeds, and the next `up` warns and changes no node", async () => {
+  it("succeeds, and the next `up` changes no node once the stack file accepts them", async () => {
     configure(ownBackupSettings.publicKey, "https://registry.example.net");
     await site.deploy("luna");
     // As an earlier release would have deployed it.
@@ -47,10 +48,13 @@ describe("import of a cluster with settings that `up` only tolerates", () => {
     const mark = site.mark();
 
     await importOf(site, "luna");
-    const warnings = (await site.succeed("up luna")).luna?.warnings.join("\n") ?? "";
-    for (const expected of [/lunacp01 has 4 cores/, /is the key of an example/, /spegel\.settings\.registries/]) {
-      assert.match(warnings, expected);
-    }
+    const { warnings = [], refusals = [] } = (await site.succeed("preview luna")).luna ?? {};
+    assert.match(warnings.join("\n"), /lunacp01 has 4 cores/);
+    assert.deepEqual(answerDecisions(site.folder, refusals.join("\n"), "accept").sort(), [
+      "acceptRisks.addons-spegel-settings-registries-0: true",
+      "acceptRisks.addons-talos-backup-settings-publicKey: true",
+    ]);
+    await site.succeed("up luna");
     assert.doesNotMatch(events(site, mark).join("\n"), /^(node|vm)\./m);
   });
 });

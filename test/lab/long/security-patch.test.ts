@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { answerDecisions } from "../../support/decisions.ts";
 import { followEdit } from "../../support/follow-edit.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { TestSite } from "../support/site.ts";
@@ -14,7 +15,10 @@ describe("a security fault in the lab", () => {
   };
   const fault = /image seaweedfs: version 4.18 allows the user of one bucket to read the other buckets; .*/;
 
-  it("is named by drift, status and the report, which still succeed", async () => {
+  it("is refused until it is accepted, and then named by drift, status and the report", async () => {
+    const { code, stdout, stderr } = await runInLab(site.folder, ["up", "x"]);
+    assert.notEqual(code, 0);
+    assert.deepEqual(answerDecisions(site.folder, stdout + stderr, "accept"), ["acceptRisks.CVE-2026-54917: true"]);
     await orrery("up x");
     assert.match(
       await orrery("drift --strict"),
