@@ -3,6 +3,7 @@
 import { orrery } from "../../config/command-name.ts";
 import { shutdownSeconds } from "../../machines/proxmox/vms/vm-control.ts";
 import type { IdentifiedVms } from "../../machines/proxmox/vms/vm-ownership.ts";
+import { pendingUuidProblem } from "../../machines/proxmox/vms/vm-uuid.ts";
 import { messageOf } from "../../model/message.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { offlineMembers } from "../clients/cluster-tools.ts";
@@ -153,7 +154,12 @@ export class Evacuation extends HostOperation {
   private async loss(): Promise<string | undefined> {
     const { stopping, away } = this;
     if (stopping.length === 0) return undefined;
-    const { cluster, podsOnControlPlanes } = this.options;
+    const { cluster, podsOnControlPlanes, vms } = this.options;
+    for (const node of stopping) {
+      const vm = await this.vmOf(node);
+      const danger = pendingUuidProblem(vm, await vms.settings(vm));
+      if (danger) return `${node.name} cannot be shut down: ${danger}`;
+    }
     const without = `without ${stopping.map(({ name }) => name).join(", ")}`;
     const hint = `to accept an outage, run \`${orrery(`shutdown ${cluster.name}`)}\` first`;
     return this.tools.use(async ({ talosctl, kubectl }) => {

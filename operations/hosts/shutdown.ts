@@ -7,6 +7,7 @@ import type { ConfiguredGuest } from "../../machines/proxmox/vms/guest-configs.t
 import type { Stop } from "../../machines/proxmox/vms/vm-control.ts";
 import { gapIn, isHostOffline, type ListedGuest } from "../../machines/proxmox/vms/vm-inventory.ts";
 import type { IdentifiedVms } from "../../machines/proxmox/vms/vm-ownership.ts";
+import { pendingUuidProblem } from "../../machines/proxmox/vms/vm-uuid.ts";
 import { messageOf } from "../../model/message.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { downstreamCluster, managementOf } from "../downstream/running-cluster.ts";
@@ -26,7 +27,7 @@ import {
 export interface ShutdownOptions {
   /** Time for each group of nodes, after which VMs lose their power. */
   timeoutSeconds: number;
-  /** Continues although another run is changing nodes, and also stops machines that `power-on` cannot start. */
+  /** Continues although another run is changing nodes, and also stops machines that `power-on` cannot bring back. */
   force: boolean;
 }
 
@@ -56,7 +57,7 @@ interface Target {
 /**
  * Continues after failures, because the power can be about to fail.
  * @param inventory undefined if Proxmox VE does not answer; Talos then stops the machines
- * @throws LockedError before any node stops
+ * @throws LockedError before any node stops; Error at that time if a VM would lose its UUID
  */
 export async function shutDownClusters(
   clusters: readonly HostedCluster[],
@@ -67,6 +68,7 @@ export async function shutDownClusters(
   try {
     const locks = await Promise.allSettled(all.map((each) => each.acquire(force)));
     for (const lock of locks) if (lock.status === "rejected") throw lock.reason;
+    await Promise.all(all.map((each) => each.checkUuids(force)));
     await Promise.all(all.map((each) => each.checkPrivileges(force)));
     await Promise.all(all.map((each) => each.prepare()));
     await Promise.all(all.map((each) => each.stop(0)));
@@ -143,6 +145,18 @@ class Shutdown extends HostOperation {
 
   release(): Promise<void> {
     return this.lock.release();
+  }
+
+  /** A VM that cannot be read passes, because the power can be about to fail. */
+  async checkUuids(force: boolean): Promise<void> {
+    const { vms, log } = this.options;
+    const checks = this.targets.map(async ({ vm, tools }) => {
+      if (!vm || tools !== this.tools || vm.status === "stopped") return [];
+      return pendingUuidProblem(vm, await vms.settings(vm).catch(() => [])) ?? [];
+    });
+    const dangers = (await Promise.all(checks)).flat();
+    if (dangers.length > 0 && !force) throw new Error(`no node was shut down: ${dangers.join("\n")}`);
+    for (const danger of dangers) log(`warning: ${danger}`);
   }
 
   /** Talos stops a downstream machine without any privilege. If it then stays off, Cluster API replaces it. */

@@ -2,8 +2,10 @@
 import { messageOf } from "../../../model/message.ts";
 import { type Client, clientOf } from "../group-access.ts";
 import { type ConfiguredGuest, GuestConfigs } from "./guest-configs.ts";
+import { pathOf, type Setting } from "./vm-control.ts";
 import { type Inventory, isSameVm, type ListedGuest, readInventory } from "./vm-inventory.ts";
 import { type IdentifiedVms, ownershipOf, type VmClaim } from "./vm-ownership.ts";
+import { uuidIn } from "./vm-uuid.ts";
 
 /**
  * Reads the VMs at the claimed IDs. It only reads all other VMs if one of ours is missing, which can have another ID.
@@ -26,7 +28,7 @@ export async function identifyWith(
   const deployed = claims.filter(({ isNew }) => !isNew);
   const hiddenIds = await hiddenIdsOf(api, deployed, inventory);
   const read = async (wanted: ListedGuest[]): Promise<IdentifiedVms> => {
-    const found = await configs.read(wanted);
+    const found = await Promise.all((await configs.read(wanted)).map((each) => withRunningUuid(api, claims, each)));
     const byGuest = new Map<ListedGuest, ConfiguredGuest | undefined>(wanted.map((each, at) => [each, found[at]]));
     return { ...inventory, hiddenIds, guests: inventory.guests.map((guest) => byGuest.get(guest) ?? guest) };
   };
@@ -40,6 +42,20 @@ export async function identifyWith(
     return String(found.guest.config.smbios1).toLowerCase().includes(claim.reportedUuid);
   };
   return deployed.every(isSettled) ? first : read(vms);
+}
+
+/** A VM that still runs with its recorded UUID stays ours while another one is pending, so that it is not powered off. */
+async function withRunningUuid(
+  api: Client,
+  claims: readonly VmClaim[],
+  guest: ConfiguredGuest,
+): Promise<ConfiguredGuest> {
+  const { config, status } = guest;
+  const uuid = claims.find((claim) => isSameVm(guest, claim))?.record?.uuid;
+  if (!config || !uuid || status !== "running" || uuidIn(config.smbios1) === uuid) return guest;
+  const settings = await api.call<Setting[]>("GET", `${pathOf(guest)}/pending`).catch(() => []);
+  const smbios1 = settings.find(({ key }) => key === "smbios1")?.value;
+  return uuidIn(smbios1) === uuid ? { ...guest, config: { ...config, smbios1 } } : guest;
 }
 
 /**

@@ -98,6 +98,8 @@ const changedInPlace = [
   "poolId",
   "protection",
   "rebootAfterUpdate",
+  // The provider leaves a change pending.
+  "smbios",
   "started",
   "startup",
   "stopOnDestroy",

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { haOf, purgeResource } from "../../../../lab/proxmox/ha.ts";
 import type { VmState } from "../../../../lab/proxmox/state.ts";
+import { identityOf, setSmbios } from "../../../../lab/proxmox/vm-identity.ts";
 import { HaMembership } from "../../../../machines/proxmox/ha/membership.ts";
 import { describePending, findPendingVms } from "../../../../operations/gate/pending-vms.ts";
 import { Reboot } from "../../../../operations/gate/reboot.ts";
@@ -71,6 +72,26 @@ describe("the power of VMs", () => {
     assert.deepEqual([lostPower, failures, running(), haState()], [[], [], [], "stopped"]);
     assert.deepEqual(rig.events("vm.shutdown", "vm.start", "node.self-drain"), ["vm.shutdown vm/102021"]);
   });
+
+  for (const isRecorded of [false, true]) {
+    it(`stays on while a VM would lose its ${isRecorded ? "recorded " : ""}UUID, unless a shutdown is forced`, async () => {
+      const vm = rig.vmOf("node21");
+      const { vmId, host } = vm;
+      const { uuid } = identityOf(vm);
+      const node = rig.hosted.cluster.nodes.find(({ name }) => name === "node21");
+      if (isRecorded) node.claim = { name: "node21", vmId, host, record: { vmId, host, uuid } };
+      setSmbios(vm, undefined);
+      const hint = new RegExp(`VM 102021 would lose its UUID ${uuid}.*--revert smbios1`);
+      const problems = async (migrates: boolean) =>
+        (await planMaintenance(host, [rig.hosted], rig.vms, migrates)).problems.join();
+      assert.match(await problems(false), hint);
+      assert.equal(await problems(true), "");
+      await assert.rejects(stopAll(), hint);
+      assert.deepEqual(rig.vmStates(), rig.initial);
+      assert.deepEqual([await shutDown(true), running()], [[], []]);
+      assert.match(rig.logged.join("\n"), hint);
+    });
+  }
 
   it("names the VMs that have lost their power", async () => {
     const { power } = rig.lab.talos;

@@ -114,6 +114,7 @@ describe("the hardware of a VM", () => {
     ["tags, a boot image and a host", { tags: ["b"], cdrom: { fileId: "b" }, nodeName: "pve02" }, false],
     ["default values", { cpu: { cores: 4, type: "host", __defaults: ["type"] } }, false],
     ["empty defaults", { template: false, memory: { dedicated: 8192, floating: 0 } }, false],
+    ["SMBIOS settings", { smbios: { serial: "rack-4" } }, false],
     ["a timeout", { timeoutMoveDisk: 1800 }, false],
     ["ballooning", { memory: { dedicated: 8192, floating: 4096 } }, true],
     ["cores", { cpu: { cores: 6, type: "host" } }, true],
