@@ -219,6 +219,9 @@ export interface ClusterFacts {
   tokenIssuer?: string;
 }
 
+/** Storages of the volumes of a VM that are not among its disks. */
+export type SmallVolumes = Partial<Record<"efiDisk" | "tpmState" | "cloudInit", string>>;
+
 /** A node in the stack's state. */
 export interface DeployedNode {
   /** Absent for bare metal. */
@@ -253,6 +256,7 @@ export interface DeployedNode {
   keepsUnreferenced?: true;
   /** Interfaces in the provider's list of disks, with empty text for an empty entry. @default scsi0, scsi1, and so on */
   diskOrder?: string[];
+  smallVolumes?: SmallVolumes;
   /** The VM's cloud-init drive. @default it is not a file */
   cloudInitFile?: { storage: string; format: string };
   /** Interface of a missing disk at which a refresh has read the volume of a pod. @default none */

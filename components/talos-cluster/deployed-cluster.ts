@@ -75,6 +75,7 @@ function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
     fileFormat?: string;
     ipConfigs?: Record<string, { address?: string; gateway?: string } | null>[];
   };
+  const { efiDisk, tpmState } = outputs as Record<string, { datastoreId?: string } | undefined>;
   const bootAddresses = Object.values(ipConfigs?.[0] ?? {}).flatMap((each) => each?.address?.match(/^.+(?=\/)/) ?? []);
   const [device] = Array.isArray(networkDevices) ? networkDevices : [];
   const order = Array.isArray(disks) ? disks.map((disk) => String(disk?.interface ?? "")) : [];
@@ -100,6 +101,7 @@ function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {
       : undefined,
     keepsUnreferenced: outputs.deleteUnreferencedDisksOnDestroy === false || undefined,
     diskOrder: order.some((name, index) => name !== `scsi${index}`) ? order : undefined,
+    smallVolumes: efiDisk && { efiDisk: efiDisk.datastoreId, tpmState: tpmState?.datastoreId, cloudInit: storage },
     cloudInitFile: storage && format ? { storage, format } : undefined,
     takenDisk: Array.isArray(disks) ? disks.find((disk) => isPodVolume(disk?.pathInDatastore))?.interface : undefined,
     gaps: gaps.length > 0 ? gaps : undefined,

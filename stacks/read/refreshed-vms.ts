@@ -3,7 +3,7 @@
  * refresh, so the program would check the plan against the state from before it.
  */
 
-import { attachedDisks } from "../../machines/proxmox/vms/attached-disks.ts";
+import { attachedDisks, storageOf } from "../../machines/proxmox/vms/attached-disks.ts";
 import { at, isOwnDisk } from "../../machines/proxmox/vms/disk-ownership.ts";
 import { optionsIn, sizeGiBIn } from "../../machines/proxmox/vms/manual-settings.ts";
 import type { VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
@@ -54,5 +54,15 @@ function refreshed(node: ObservedNode, config: VmConfig): ObservedNode {
   const { bridge, tag } = optionsIn(String(config.net0 ?? ""), "model");
   const network = bridge ? { bridge, vlanId: Number(tag) || undefined } : node.network;
   const [, storage, format] = /^([^:]+):[^,]*-cloudinit\.(\w+)/.exec(String(config.ide2)) ?? [];
-  return { ...node, disks, network, cloudInitFile: storage && format ? { storage, format } : undefined };
+  const [efiDisk, tpmState, cloudInit] = [config.efidisk0, config.tpmstate0, config.ide2].map((line) =>
+    storageOf(String(line)),
+  );
+  const smallVolumes = efiDisk ? { smallVolumes: { efiDisk, tpmState, cloudInit } } : {};
+  return {
+    ...node,
+    ...smallVolumes,
+    disks,
+    network,
+    cloudInitFile: storage && format ? { storage, format } : undefined,
+  };
 }

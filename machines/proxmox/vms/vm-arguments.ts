@@ -8,7 +8,7 @@ import { guestAgent } from "../../nodes/extension-services.ts";
 import { releaseExtensions } from "../../nodes/node-extensions.ts";
 import { volumeOwnerId } from "../pod-volumes.ts";
 import { inStoredOrder } from "./disk-order.ts";
-import { keptDisks } from "./kept-disks.ts";
+import { keptDisks, smallVolumeStorages } from "./kept-disks.ts";
 import { bootDrive } from "./vm-drive.ts";
 
 /** Returns the hardware of all VMs with Talos, including templates. */
@@ -38,8 +38,8 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
   const { facts, config, shared, image } = context;
   const firewall = context.securityGroup !== undefined;
   const { addresses, release } = facts;
-  const storage = vm.disks[0]?.storage;
   const before = context.deployed?.nodes.get(node.name);
+  const small = smallVolumeStorages(vm.disks, before);
   const drive = before?.cloudInitFile;
   const { sockets } = node.settings;
   const { numa, ballooning, iothread, backup, onBoot, startup } = vm.isImported ? {} : node.settings;
@@ -50,7 +50,7 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     ...(shared.proxmox.pool === undefined ? {} : { poolId: shared.proxmox.pool }),
     description: descriptionOf(facts, node),
     tags: tagsOf(context, node),
-    ...hardware(release, storage, node.image),
+    ...hardware(release, small.efiDisk, node.image),
     cpu: {
       cores: vm.cores / (sockets ?? 1),
       type: vm.cpuType,
@@ -79,10 +79,10 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
     cdrom: { interface: bootDrive, fileId: image.fileIds[vm.host] },
     initialization: {
       interface: "ide2",
-      datastoreId: storage,
+      datastoreId: small.cloudInit,
       // The provider would create a moved drive with its stored format, and only raw suits every storage. A block volume
       // reports no format, so a permanent value would restart the VM in every run.
-      ...(drive && drive.format !== "raw" && drive.storage !== storage ? { fileFormat: "raw" } : {}),
+      ...(drive && drive.format !== "raw" && drive.storage !== small.cloudInit ? { fileFormat: "raw" } : {}),
       ipConfigs: [ipConfig(context, node)],
     },
     bootOrders: ["scsi0", bootDrive],
@@ -103,7 +103,7 @@ export function vmArguments(context: MachineContext, node: NodePlan, vm: VmPlan)
       })),
     ],
     ...hostDevices(node, before?.withoutFirmware),
-    ...(config.machine.diskEncryption === "tpm" ? { tpmState: { datastoreId: storage, version: "v2.0" } } : {}),
+    ...(config.machine.diskEncryption === "tpm" ? { tpmState: { datastoreId: small.tpmState, version: "v2.0" } } : {}),
     // Restarts the VM if its hardware changes; a hook drains the node first. Without an agent, the provider would stop
     // the VM without a shutdown.
     rebootAfterUpdate: hasGuestAgent(release, node.image) && (before?.vmId === undefined || before.hasAgent === true),

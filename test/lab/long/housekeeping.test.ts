@@ -103,6 +103,23 @@ describe("after an administrator's work in Proxmox VE, a node", () => {
     assert.deepEqual([disk("scsi1"), disk("scsi2")], ["local-lvm 200 scsi1", "local-zfs 100 scsi2"]);
   });
 
+  it("keeps running, with all its volumes on the storage to which they were moved", async () => {
+    await byHand((admin) => {
+      for (const key of ["efidisk0", "scsi0"]) admin.move(worker, key, "local-zfs", { deleteSource: true });
+    });
+    const mark = site.mark();
+    const [{ result, changes }] = (await site.run("up luna --only --refresh")).stacks;
+    assert.notEqual(result, "failed");
+    assert.deepEqual(
+      [
+        vm().volumes.efidisk0.storage,
+        site.recordsSince(mark, "node.drain"),
+        changes.filter(({ urn }) => /VmLegacy/.test(urn)),
+      ],
+      ["local-zfs", [], []],
+    );
+  });
+
   it("stays in its cluster until a refresh has found its migrated VM", async () => {
     const other = otherHost();
     await byHand((admin) => admin.migrate(worker, other));

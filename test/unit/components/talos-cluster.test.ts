@@ -301,6 +301,7 @@ describe("TalosCluster", () => {
       rebootAfterUpdate: true,
       migrate: true,
       stopOnDestroy: true,
+      deleteUnreferencedDisksOnDestroy: false,
     });
   });
 
