@@ -24,6 +24,7 @@ export interface Machines {
   vms: readonly VmClaim[];
   /** Has the records of their disks. */
   deployed: Deployed;
+  allowDataLoss: readonly string[];
   api: () => Promise<ProxmoxApi>;
   timeoutSeconds: number;
   log: (message: string) => void;
@@ -39,7 +40,7 @@ export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
   const inventory = await identifyVms(api, vms);
   const found: Vm[] = [];
   const problems: string[] = [];
-  const deletions = new VmDeletions(api, []);
+  const deletions = new VmDeletions(api, machines.allowDataLoss);
   const disks: Promise<DeletedDisk[]>[] = [];
   for (const known of vms) {
     const refusal = `the VM of ${known.name} was not deleted`;

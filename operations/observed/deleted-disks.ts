@@ -3,7 +3,7 @@
  * each volume with the VM's ID that its configuration refers to, and on request all others with that ID. Pure functions.
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`destroy_vm`).
  */
-import { describeDisk, unusedVolumes, volumesIn } from "../../machines/proxmox/vms/attached-disks.ts";
+import { describeDisk, storageOf, unusedVolumes, volumesIn } from "../../machines/proxmox/vms/attached-disks.ts";
 import { at, firmwareBytes, isLeftByMove, provenDisks } from "../../machines/proxmox/vms/disk-ownership.ts";
 import type { ConfiguredGuest } from "../../machines/proxmox/vms/guest-configs.ts";
 import { isPodVolume } from "../../machines/proxmox/vms/vm-changes.ts";
@@ -113,7 +113,11 @@ export function lentVolumes(vm: DeletedVm, guest: ConfiguredGuest): { volume: st
     }));
 }
 
-/** The volume of a linked clone names its base first. */
+/**
+ * A file belongs to the ID of its directory, whatever its name is. The volume of a linked clone names its base first.
+ * Source: github.com/proxmox/pve-storage: src/PVE/Storage/Plugin.pm (`parse_volname`).
+ */
 function belongsTo(vmId: number, volume: string): boolean {
-  return new RegExp(`[:/](vm|base)-${vmId}-[^/]*$`).test(volume);
+  const [, owner] = /[:/](\d+)\/[^/]+$/.exec(volume) ?? /[:/](?:vm|base)-(\d+)-[^/]*$/.exec(volume) ?? [];
+  return storageOf(volume) !== undefined && Number(owner) === vmId;
 }

@@ -9,6 +9,7 @@ import {
   type Inventory,
   isHostOffline,
   isSameVm,
+  type ListedGuest,
   readInventory,
 } from "../../machines/proxmox/vms/vm-inventory.ts";
 import { describeGuest } from "../../machines/proxmox/vms/vm-ownership.ts";
@@ -148,12 +149,18 @@ export class VmDeletions {
   }
 }
 
-/** A guest can be deleted or migrated between the list and its configuration, so a failure gets a second reading. */
-async function readGuests(api: Client, isLast = false): Promise<Guests> {
+/**
+ * A guest can be deleted or migrated between the list and its configuration, so a failure gets a second reading. That only
+ * asks for the missing ones, because a destroy keeps deleting others.
+ */
+async function readGuests(api: Client, earlier?: readonly ConfiguredGuest[]): Promise<Guests> {
   const inventory = await readInventory(api);
-  const guests = await new GuestConfigs(api, inventory).read();
-  const hasFailure = guests.some(({ config, host }) => !config && !isHostOffline(inventory, host));
-  return hasFailure && !isLast ? readGuests(api, true) : { inventory, guests };
+  const known = (guest: ListedGuest): ConfiguredGuest | undefined =>
+    earlier?.find(({ config, vmId, host }) => config && vmId === guest.vmId && host === guest.host);
+  const read = await new GuestConfigs(api, inventory).read(inventory.guests.filter((guest) => !known(guest)));
+  const guests = [...inventory.guests.flatMap((guest) => known(guest) ?? []), ...read];
+  const hasFailure = read.some(({ config, host }) => !config && !isHostOffline(inventory, host));
+  return hasFailure && !earlier ? readGuests(api, guests) : { inventory, guests };
 }
 
 function refusal(message: string): DeletedDisk {

@@ -122,6 +122,7 @@ function machinesIn(
     cluster: { ...cluster, nodes: cluster.nodes.map((node) => ({ ...planned.get(node.name), ...node })) },
     vms: nodeClaims(clusterState.deployed, facts.nodes),
     deployed: clusterState.deployed,
+    allowDataLoss: config.allowDataLoss,
     api: once(() => proxmoxOf(engine, name, files.shared.proxmox)),
     timeoutSeconds: config.rollout.healthTimeoutSeconds,
     log,

@@ -86,6 +86,7 @@ describe("the guards of recover", () => {
       cluster: { name: "luna", talos: "v1.13.9", nodes: [], talosconfig: async () => "" },
       vms: [{ name: "lunacp01", vmId, host: "a", macAddresses: ["bc:24:11:10:20:11"] }],
       deployed: { nodes: new Map() },
+      allowDataLoss: [],
       api: async () => new ProxmoxApi({ insecure: false, hosts: { a: { endpoint: host.url } } }, env),
       log() {},
     }) as unknown as Machines;
@@ -123,6 +124,13 @@ describe("the guards of recover", () => {
   testGuard("new-keys-vms", /does not have the node's MAC address/, (isHarmful) => {
     if (isHarmful) replies.config = { name: "lunacp01" };
     return remove(isHarmful);
+  });
+
+  testGuard("new-keys-vms", /host b is offline.*allowDataLoss: \[lunacp01\/volumes\]/, (isHarmful) => {
+    replies.nodes.push({ node: "b", status: "offline" });
+    replies.resources.push({ type: "qemu", vmid: 500, node: "b", name: "nas" });
+    replies.config = { net0, efidisk0: "ceph:vm-102011-disk-0" };
+    return requireDeletableVms({ ...machinesWith(), allowDataLoss: isHarmful ? [] : ["lunacp01/volumes"] });
   });
 
   it("delete no other VM that has got the ID of a node", async () => {
