@@ -11,7 +11,7 @@ import type { VmAddress, VmConfig } from "../../machines/proxmox/vms/vm-control.
 import { describeGuest } from "../../machines/proxmox/vms/vm-ownership.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { foreignDisks } from "./vm-devices.ts";
-import { ownDisksOf } from "./vm-records.ts";
+import { ownDisksOf, storedDisks } from "./vm-records.ts";
 
 export interface DeletedDisk {
   message: string;
@@ -47,7 +47,9 @@ export function disksDeletedWith(
 ): DeletedDisk[] {
   const known = ownDisksOf(deployed, name);
   // A command that runs no program has the record of the last `up`.
-  const evidence = { before: deployed.vmRecords?.vms[name], wanted: known, stored: known, isImported: false };
+  const stored = storedDisks(deployed, name);
+  const wanted = known.filter((disk) => at(stored, disk));
+  const evidence = { before: deployed.vmRecords?.vms[name], wanted, stored, isImported: false };
   const record = provenDisks(config, evidence);
   const own = record.disks ?? known;
   const isDeleted = ({ volume }: { volume: string }): boolean => belongsTo(vmId, volume);

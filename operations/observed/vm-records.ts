@@ -78,7 +78,7 @@ export function storedVm({ resources }: Deployed, name: string): VmValues | unde
   return resources?.().find((each) => each.type === types.vm && each.name === name)?.outputs;
 }
 
-function storedDisks(deployed: Deployed, name: string): RecordedDisk[] {
+export function storedDisks(deployed: Deployed, name: string): RecordedDisk[] {
   return deployed.nodes.get(name)?.disks ?? describedDisks(storedVm(deployed, name));
 }
 

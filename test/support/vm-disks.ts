@@ -21,3 +21,9 @@ export const record = {
     { ...data, volume: volume(1) },
   ],
 };
+
+/** A record of version 1.8, which also has a user's disk. */
+export const mistaken = {
+  ...record,
+  disks: [...record.disks, { ...data, interface: "scsi5", volume: volume(5), sizeGiB: 500 }],
+};

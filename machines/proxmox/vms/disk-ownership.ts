@@ -49,13 +49,14 @@ export interface DiskEvidence {
 
 /** Returns the disks for the next record of a VM: the recorded ones, and those that the stack file describes. */
 export function provenDisks(config: VmConfig, evidence: DiskEvidence): DiskRecord {
-  const { before, stored, isImported } = evidence;
+  const { stored, isImported } = evidence;
+  const attached = attachedDisks(config);
+  const before = withoutMistakes(attached, evidence);
   const wanted = isImported ? [] : evidence.wanted;
   const recorded = before?.disks ?? [];
-  const attached = attachedDisks(config);
   const own = attached.flatMap((disk): RecordedDisk | [] => {
     const { interface: name, storage, sizeGiB, volume } = disk;
-    if (!storage || !isProven(disk, config, { ...evidence, wanted })) return [];
+    if (!storage || !isProven(disk, config, { ...evidence, before, wanted })) return [];
     const former = isImported ? undefined : at(before?.disks ?? stored, disk);
     const planned = former && plannedPlace(former.planned ?? former, { storage, sizeGiB }, at(wanted, disk));
     return { interface: name, volume, storage, sizeGiB, ...(planned && { planned }) };
@@ -70,6 +71,16 @@ export function provenDisks(config: VmConfig, evidence: DiskEvidence): DiskRecor
     (disk) => disk === at(wanted, disk) && !at(attached, disk) && !at(unproven, disk) && !at(own, disk),
   );
   return { disks: [...own, ...unproven, ...coming], ...leftByMoves(config, before, own) };
+}
+
+/** Version 1.8 also recorded a user's disk on another interface, if a migration had given it the name of one of ours. */
+function withoutMistakes(
+  attached: readonly AttachedDisk[],
+  { before, wanted, stored }: DiskEvidence,
+): DiskEvidence["before"] {
+  const isMistake = (disk: RecordedDisk): boolean =>
+    stored.length > 0 && !at([...stored, ...wanted], disk) && at(attached, disk)?.isOfProvider === false;
+  return before && { ...before, disks: before.disks?.filter((disk) => !isMistake(disk)) };
 }
 
 function isProven(disk: AttachedDisk, config: VmConfig, { before, wanted, stored, isImported }: DiskEvidence): boolean {

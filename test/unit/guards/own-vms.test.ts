@@ -261,7 +261,8 @@ describe("the destroy of a stack", () => {
 describe("the record of a VM after its step", () => {
   const system = { interface: "scsi0", storage: "lvm", sizeGiB: 40, volume: "lvm:vm-100-disk-0" };
   const data = { interface: "scsi1", storage: "lvm", sizeGiB: 9, volume: "lvm:vm-100-disk-1" };
-  const config = { ...ours, scsi0: `${system.volume},size=40G`, scsi1: `${data.volume},size=9G` };
+  const scsi1 = `${data.volume},aio=io_uring,cache=none,size=9G`;
+  const config = { ...ours, scsi0: `${system.volume},size=40G`, scsi1 };
   const before = { ...record, disks: [data] };
   const values = { ...vm, disks: [{ interface: "scsi0", datastoreId: "lvm", size: 40 }] };
   const unread = new Error("no route");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { VmDeletions } from "../../../../operations/observed/vm-deletions.ts";
-import { data, disk, ours, record, scsi0, system, volume } from "../../../support/vm-disks.ts";
+import { data, disk, mistaken, ours, record, scsi0, system, volume } from "../../../support/vm-disks.ts";
 
 const unread = new Error("no route");
 const safe = { nodeName: "a", deleteUnreferencedDisksOnDestroy: false };
@@ -81,6 +81,7 @@ describe("a disk that would be deleted with its VM", () => {
     ["it is a linked clone there", { scsi2: "nfs:9/base-9-disk-0.raw/100/a.qcow2,size=9G" }, "refused", "refused"],
     ["it is a file in another VM's directory", { scsi2: "nfs:200/vm-100-disk-5.raw,size=9G" }, "", ""],
     ["it is a path of the host", { scsi2: "/mnt/100/photos.raw,size=9G" }, "", ""],
+    ["1.8 has recorded it because of its name", { scsi5: disk(5, 500) }, "refused", "refused", 0, mistaken],
     ["a user has attached it as the eleventh disk", { scsi10: disk(7, 9) }, "refused", "refused"],
     ["it is ours, and detached", { unused0: volume(1) }, "refused", "warned", 100],
     ["it is detached, and only has the name of ours", { unused0: volume(1) }, "refused", "refused", 500],

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { attachedDisks } from "../../../../../machines/proxmox/vms/attached-disks.ts";
 import { provenDisks } from "../../../../../machines/proxmox/vms/disk-ownership.ts";
 import { keptDisks } from "../../../../../machines/proxmox/vms/kept-disks.ts";
-import { data, disk, ours, record, scsi0, system, volume } from "../../../../support/vm-disks.ts";
+import { data, disk, mistaken, ours, record, scsi0, system, volume } from "../../../../support/vm-disks.ts";
 
 describe("the options of a disk", () => {
   for (const [origin, options, isOfProvider] of [
@@ -78,6 +78,18 @@ describe("the data disk in a VM's next record", () => {
       `${recorded}, spare lvm:vm-100-disk-7`,
     ],
     ["the first record finds a user's disk", { scsi1: disk(1, 100), scsi2: disk(2, 9) }, first, recorded],
+    [
+      "1.8 has also recorded a user's disk",
+      { scsi1: ours(1, 100), scsi5: disk(5, 500) },
+      { before: mistaken },
+      recorded,
+    ],
+    [
+      "a failed removal has left another disk of ours",
+      { scsi1: ours(1, 100), scsi5: ours(5, 500) },
+      { before: mistaken },
+      `${recorded}, scsi5 lvm:vm-100-disk-5 500`,
+    ],
     ["an unused volume appears later", { scsi1: ours(1, 100), unused0: volume(7) }, {}, recorded],
     ["another disk has its interface and volume name", { scsi1: disk(1, 500) }, {}, recorded],
     ["that happens to a removed node", { scsi1: disk(1, 500) }, { wanted: [] }, recorded],

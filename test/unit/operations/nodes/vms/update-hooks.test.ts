@@ -120,7 +120,7 @@ describe("the update of a VM", () => {
     ["new tags", { next: { tags: ["a"] }, gates: { ...hasPair, ...inUse, ...withImage, ...seenAs({}) } }, "UPDATE"],
     ["more memory", { next: memory }, restart, /changes .*hardware/],
     ["memory that was changed by hand", { old: memory, inputs: vm, next: vm }, restart, /changes .*hardware/],
-    ["a setting that Orrery does not know", { next: { smbios: { serial: "1" } } }, restart, /changes .*hardware/],
+    ["a setting that Orrery does not know", { next: { futureSetting: "1" } }, restart, /changes .*hardware/],
     ["more memory without a guest agent", { old: noAgent, next: memory }, "UPDATE", /power cycle.* no guest agent/],
     ["more memory for a VM that is off", { old: off, next: memory, gates: seenAs({ isRunning: false }) }, "UPDATE"],
     [
