@@ -252,6 +252,8 @@ export interface DeployedNode {
   disks?: VmPlan["disks"];
   /** Where Orrery has last put its disks, which can have been moved or enlarged by hand since. @default unknown */
   formerDisks?: VmPlan["disks"];
+  /** Stored disks on its interfaces that are not proven to be its own. The stack file can name them. @default none */
+  unprovenDisks?: VmPlan["disks"];
   /** Whether the deletion of the VM keeps the volumes that have its ID, but are not its disks. @default false */
   keepsUnreferenced?: true;
   /** Interfaces in the provider's list of disks, with empty text for an empty entry. @default scsi0, scsi1, and so on */

@@ -111,7 +111,7 @@ export function lentVolumes(vm: DeletedVm, guest: ConfiguredGuest): { volume: st
     .filter(({ volume }) => deletes(vm, volume))
     .map(({ key, volume }) => ({
       volume,
-      problem: `the deletion of ${vm.name} would delete ${volume}, which ${describeGuest(guest)} has as ${key}; in Proxmox VE, move that disk to another storage, which gives it the ID ${guest.vmId}`,
+      problem: `the deletion of ${vm.name} would delete ${volume}, which ${describeGuest(guest)} has as ${key}; in Proxmox VE, move that disk to another storage with "Delete source", which gives it the ID ${guest.vmId}`,
     }));
 }
 

@@ -40,7 +40,8 @@ export function withRecordedDisks(deployed: Observed, owned: readonly OwnedVm[])
     const formerDisks = recorded
       .filter((disk) => at(attached, disk))
       .map(({ planned, volume: _, ...disk }) => ({ ...disk, ...planned }));
-    return [name, { ...node, disks, formerDisks }];
+    const unprovenDisks = node.disks.filter((disk) => at(recorded, disk) && !at(attached, disk));
+    return [name, { ...node, disks, formerDisks, unprovenDisks }];
   });
   return { ...deployed, nodes: new Map(nodes) };
 }

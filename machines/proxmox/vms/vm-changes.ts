@@ -194,8 +194,11 @@ export function migrationProblem(
 ): string | undefined {
   if (old?.nodeName === next?.nodeName) return undefined;
   const keep = `keep it on ${old?.nodeName} with \`overrides\``;
+  // A device without a mapping was added by hand, and the state can lack it. Proxmox VE is asked about those.
   const isKept = (list: "hostpcis" | "usbs") =>
-    devicesOf(old?.[list])?.some(({ mapping }, index) => devicesOf(next?.[list])?.[index]?.mapping === mapping);
+    devicesOf(old?.[list])?.some(
+      ({ mapping }, index) => mapping && devicesOf(next?.[list])?.[index]?.mapping === mapping,
+    );
   if (old?.started !== false && (isKept("hostpcis") || isKept("usbs"))) {
     return `Proxmox VE cannot migrate it while it uses devices of its host: ${keep}, or remove its devices from ${settingsPlace()}`;
   }

@@ -66,7 +66,7 @@ export async function findObstacle(api: Api, update: VmUpdate): Promise<Rejectio
     ["system disk", isEmptied(old) || isEmptied(next), snapshots("delete its system disk")],
     ["storage", moved.some((name) => name !== cloudInit), snapshots("move its volumes")],
     ["storage", moved.includes(cloudInit), () => driveProblem(api, update, read())],
-    ["host", migrates, () => migrationSnapshotProblem(api, vm, String(next.nodeName))],
+    ["host", migrates, () => liveMigrationProblem(api, vm, update)],
   ];
   for (const [part, , find] of checks.filter(([, applies]) => applies)) {
     const found = await observe(find);
@@ -111,8 +111,14 @@ async function driveProblem(api: Api, { stack, old, next }: VmUpdate, config: Vm
   return left.length > 0 ? `a leftover volume blocks its cloud-init drive; ${freeingHint(left, host)}` : undefined;
 }
 
-async function migrationSnapshotProblem(api: Api, vm: VmAddress, target: string): Promise<string | undefined> {
-  const { names, replicas } = await localSnapshots(api, vm, await new VmControl(api).preconditions(vm));
+async function liveMigrationProblem(api: Api, vm: VmAddress, { next }: VmUpdate): Promise<string | undefined> {
+  const target = String(next.nodeName);
+  const preconditions = await new VmControl(api).preconditions(vm);
+  const devices = preconditions.local_resources?.join(", ");
+  if (devices) {
+    return `its VM cannot migrate to ${target}, because it uses ${devices} of ${vm.host}; to leave it there, set \`overrides.${next.name}.host: ${vm.host}\`, or remove ${devices} in Proxmox VE`;
+  }
+  const { names, replicas } = await localSnapshots(api, vm, preconditions);
   return replicas.includes(target) ? undefined : snapshotProblem(vm, names, "migrate its local volumes");
 }
 

@@ -5,6 +5,7 @@ import { type ClusterConfig, type Problem, problemIf } from "../../../config/ind
 import { forAllNodes } from "../../../config/problems.ts";
 import { devicesOf } from "../../../machines/nodes/node-devices.ts";
 import { diskNumber, settingsPath } from "../../../machines/nodes/node-settings.ts";
+import { at } from "../../../machines/proxmox/vms/disk-ownership.ts";
 import { keptDisks } from "../../../machines/proxmox/vms/kept-disks.ts";
 import type { Deployed, NodePlan } from "../../../model/facts.ts";
 import { addAgainHint } from "../../../model/removal-hints.ts";
@@ -26,7 +27,8 @@ export function fixedDiskProblems(deployed: Deployed, config: ClusterConfig, pla
     (node.vm?.disks ?? []).flatMap((disk): Problem | [] => {
       const index = diskNumber(disk);
       const present = before.get(node.name)?.disks?.find((other) => other.interface === disk.interface);
-      if (!present) return [];
+      const unproven = at(before.get(node.name)?.unprovenDisks, disk);
+      if (!present || (unproven?.storage === disk.storage && unproven.sizeGiB === disk.sizeGiB)) return [];
       if (disk.sizeGiB < present.sizeGiB) {
         const key = index === 0 ? "diskGiB" : "dataDisksGiB";
         return {

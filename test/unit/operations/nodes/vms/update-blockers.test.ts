@@ -118,6 +118,13 @@ describe("obstacles to the update of a VM", () => {
     assert.match(await find({ nodeName: "c" }, {}, replies), /cannot migrate its local volumes/);
   });
 
+  it("are devices of the host for a migration", async () => {
+    assert.match(
+      await find({ nodeName: "b", name: "wk" }, {}, { migrate: { local_resources: ["usb0"] } }),
+      /its VM cannot migrate to b, because it uses usb0 of a; to leave it there, set `overrides.wk.host: a`, or remove usb0 in Proxmox VE$/,
+    );
+  });
+
   const withData = { ...old, disks: [...old.disks, disk("scsi1", 8)] };
   const ownDisks = describedDisks(withData).map((each, index) => ({ ...each, volume: `lvm:vm-7-disk-${index}` }));
   const [scsi0, scsi1] = ["lvm:vm-7-disk-0,size=40G", "lvm:vm-7-disk-1,size=8G"];
