@@ -1,9 +1,10 @@
 /** What an administrator does to a VM in Proxmox VE. Each action throws where Proxmox VE refuses it. */
 import type { Properties } from "../protocol/properties.ts";
-import { fileKey, type ProxmoxState, type SavedVm, type VmState } from "./state.ts";
+import { diskDefaults } from "./disk-options.ts";
+import type { ProxmoxState, SavedVm, VmState } from "./state.ts";
 import type { VirtualMachines } from "./vm.ts";
 import { hardwareSettings } from "./vm-config.ts";
-import { restoreInPlace, rollBack, saveVm } from "./vm-copies.ts";
+import { leaveVolume, rescan, restoreInPlace, rollBack, saveVm } from "./vm-copies.ts";
 import { attachDisk, detachDisk, diskAt, moveDisk, pinNumbers, removeDisk, volumeAt } from "./vm-disks.ts";
 import { identityOf, setSmbios } from "./vm-identity.ts";
 import { volumeIdOf } from "./volumes.ts";
@@ -62,6 +63,15 @@ export class Administration {
     attachDisk(this.state, this.vm(vmId), key, unused, options);
   }
 
+  /**
+   * Hardware > Edit, which leaves out these options at their default values.
+   * Source: github.com/proxmox/pve-manager, 9.2.11: www/manager6/qemu/HDEdit.js (`onGetValues`).
+   */
+  editDisk(vmId: number, key: string, options: Properties): void {
+    const disk = Object.assign(diskAt(this.vm(vmId), key) ?? {}, options);
+    for (const name of ["backup", "iothread", "replicate"]) if (disk[name] === diskDefaults[name]) delete disk[name];
+  }
+
   /** Hardware > Remove, which deletes an unused disk. */
   remove(vmId: number, unused: string): void {
     removeDisk(this.vm(vmId), unused);
@@ -81,10 +91,15 @@ export class Administration {
     const vm = this.vm(vmId);
     pinNumbers(vm);
     const unused = diskAt(vm, key) ? detachDisk(vm, key) : key;
-    const [id, { sizeGiB, content }] = [volumeIdOf(vm, unused), volumeAt(vm, unused)];
+    const id = volumeIdOf(vm, unused);
+    leaveVolume(this.state, vm, id, volumeAt(vm, unused));
     delete vm.volumes[unused];
-    this.state.volumes = { ...this.state.volumes, [fileKey(this.state, vm.host, id)]: { sizeGiB, content } };
     return id;
+  }
+
+  /** `qm disk rescan`, which lists the unreferenced volumes with the VM's ID as unused disks. */
+  rescan(vmId: number): void {
+    rescan(this.state, this.vm(vmId));
   }
 
   snapshot(vmId: number, name: string): void {
@@ -141,6 +156,12 @@ export class Administration {
     config.usbs = [...(config.usbs ?? []), { host }];
     const key = `usb${config.usbs.length - 1}`;
     if (applied) applied[key] = hardwareSettings(config)[key] ?? "";
+  }
+
+  removeUsbs(vmId: number): void {
+    const { config, applied = {} } = this.vm(vmId);
+    for (const key of Object.keys(applied)) if (key.startsWith("usb")) delete applied[key];
+    config.usbs = [];
   }
 
   /** The guest is not simulated: after the start, it has the state that it had before, whatever its disks contain. */

@@ -36,7 +36,10 @@ export function parseOptions(options: Record<string, string>): Properties {
   const known = Object.entries(options).filter(([name]) => name in diskDefaults);
   const limits = Object.entries(speedOptions).filter(([, name]) => name in options);
   return Object.fromEntries([
-    ...known.map(([name, value]) => [name, typeof diskDefaults[name] === "boolean" ? value === "1" : value]),
+    ...known.map(([name, value]) => [
+      name,
+      typeof diskDefaults[name] === "boolean" ? ["1", "on"].includes(value) : value,
+    ]),
     ...(limits.length > 0
       ? [["speed", Object.fromEntries(limits.map(([key, name]) => [key, Number(options[name])]))]]
       : []),

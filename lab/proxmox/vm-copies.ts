@@ -3,7 +3,7 @@
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuConfig.pm (`__snapshot_rollback_get_unused`) and
  * src/PVE/QemuServer.pm (`restore_cleanup_oldconf`, `restore_allocate_devices`, `rescan`).
  */
-import type { ProxmoxState, SavedVm, VmState } from "./state.ts";
+import { fileKey, type ProxmoxState, type SavedVm, type VmState, type VolumeState } from "./state.ts";
 import { diskAt, isSameVolume, isUnused, keepAsUnused, numberVolumes, pinNumbers } from "./vm-disks.ts";
 import { identityOf } from "./vm-identity.ts";
 import { driveName, strayVolumes, volumeIdOf } from "./volumes.ts";
@@ -46,19 +46,37 @@ export function rollBack(vm: VmState, snapshot: SavedVm): void {
 
 /**
  * Deletes the disks on the interfaces of a backup and all snapshots, and allocates the disks again. All other volumes
- * with the VM's ID become unused disks, in the order of their names.
+ * with the VM's ID become unused disks.
  */
 export function restoreInPlace(state: ProxmoxState, vm: VmState, backup: SavedVm): void {
-  const strays = Object.entries(strayVolumes(state, vm)).filter(([, { number }]) => number !== undefined);
-  const kept = [
-    ...disksOf(vm).filter(({ key }) => !backup.volumes[key]),
-    ...strays.map(([key, volume]) => ({ id: key.replace(/^[^:]*\//, ""), volume })),
-  ];
-  for (const [key] of strays) delete state.volumes?.[key];
+  for (const { id, key, volume } of disksOf(vm)) {
+    if (!backup.volumes[key]) leaveVolume(state, vm, id, volume);
+  }
   load(vm, backup);
   delete vm.snapshots;
   delete vm.savedStates;
   for (const volume of Object.values(vm.volumes)) delete volume.number;
-  for (const { volume } of kept.toSorted((a, b) => (a.id < b.id ? -1 : 1))) keepAsUnused(vm, volume);
   numberVolumes(state, vm);
+  rescan(state, vm);
+}
+
+/** Stores a volume that no VM refers to. */
+export function leaveVolume(
+  state: ProxmoxState,
+  { host }: VmState,
+  id: string,
+  { sizeGiB, content }: VolumeState,
+): void {
+  state.volumes = { ...state.volumes, [fileKey(state, host, id)]: { sizeGiB, ...(content && { content }) } };
+}
+
+/** Adds the unreferenced disks with the VM's ID as unused ones, in the order of their names. */
+export function rescan(state: ProxmoxState, vm: VmState): void {
+  pinNumbers(vm);
+  const idOf = (key: string) => key.replace(/^[^:]*\//, "");
+  const strays = Object.entries(strayVolumes(state, vm)).filter(([, { number }]) => number !== undefined);
+  for (const [key, volume] of strays.toSorted(([a], [b]) => (idOf(a) < idOf(b) ? -1 : 1))) {
+    keepAsUnused(vm, volume);
+    delete state.volumes?.[key];
+  }
 }

@@ -1,6 +1,7 @@
 /** The running cluster at the start of every day. */
 import { cpSync, existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { extract } from "tar";
 import { withCluster } from "../../cli/context/with-cluster.ts";
 import { rebootNodes } from "../../cli/hosts/reboot.ts";
 import type { StackOutcome } from "../../cli/summary/outcome.ts";
@@ -18,6 +19,7 @@ import { hooksEnded } from "../lab/support/kill-engine.ts";
 import { type PulumiCommand, runPulumi } from "../lab/support/plain-pulumi.ts";
 import { withPlainStack } from "../lab/support/plain-stack.ts";
 import { rotateLuna } from "../lab/support/rotation.ts";
+import { setClock } from "../lab/support/set-clock.ts";
 import { type Mishaps, neverStopped, silent, TestSite } from "../lab/support/site.ts";
 import { hasLostEtcd, restoreSnapshot, type Snapshot, takeSnapshot, writtenSnapshots } from "./backups.ts";
 import { driftOf, runOnHosts } from "./conditions.ts";
@@ -44,6 +46,39 @@ export interface Result {
   during?: string;
   /** Names of the resources that changed. */
   changes: string[];
+  /** Only of the fleet program. */
+  warnings?: string[];
+}
+
+/** The running clusters at the start of days, by the names of their sites. Each is deployed when a day first needs it. */
+export class PreparedClusters {
+  private readonly clusters = new Map<string, DaysCluster>();
+
+  /** @param origin edits of the usual stack files, or the name of an archive in test/lab/stored */
+  async with<T>(
+    site: string,
+    origin: readonly Edit[] | string,
+    play: (cluster: DaysCluster) => Promise<T>,
+  ): Promise<T> {
+    const known = this.clusters.get(site);
+    const cluster = known ?? new DaysCluster();
+    try {
+      if (known) known.restore();
+      else if (typeof origin === "string") cluster.open(origin);
+      else await cluster.prepare(origin);
+    } catch (error) {
+      cluster.remove();
+      throw error;
+    }
+    this.clusters.set(site, cluster);
+    // The certificates in an archive expire.
+    const restoreClock = typeof origin === "string" ? setClock(cluster.deployedMs + 3_600_000) : undefined;
+    return play(cluster).finally(restoreClock);
+  }
+
+  remove(): void {
+    for (const cluster of this.clusters.values()) cluster.remove();
+  }
 }
 
 /** A small cluster with data, which can be reset within milliseconds. */
@@ -62,6 +97,17 @@ export class DaysCluster {
     this.site.changeWorld(bindClaim);
     this.firstSnapshot = await takeSnapshot(this.site, stack);
     this.copy(this.site.folder, this.beginning);
+  }
+
+  /** Takes the cluster from an archive in test/lab/stored. It has no snapshot. */
+  open(archive: string): void {
+    extract({ sync: true, file: join(import.meta.dirname, "../lab/stored", `${archive}.tgz`), cwd: this.site.folder });
+    this.copy(this.site.folder, this.beginning);
+  }
+
+  get deployedMs(): number {
+    const { checkpoint } = JSON.parse(this.site.read(`.orrery/lab/state/.pulumi/stacks/orrery/${stack}.json`));
+    return Date.parse(checkpoint.latest.manifest.time);
   }
 
   private configure(): void {
@@ -104,7 +150,7 @@ export class DaysCluster {
 
   /** Snapshots that Orrery has written during the day. */
   get newSnapshots(): string[] {
-    return writtenSnapshots(this.site).filter((file) => file !== this.firstSnapshot.file);
+    return writtenSnapshots(this.site).filter((file) => file !== this.firstSnapshot?.file);
   }
 
   /** Deletes all files. */
@@ -293,6 +339,7 @@ export class DaysCluster {
       changes: stacks.flatMap(({ changes }) =>
         changes.map(({ operation, urn }) => `${operation} ${urn.split("::").at(-1)}`),
       ),
+      warnings: stacks.flatMap(({ warnings }) => warnings),
       ...(failures.length > 0 ? { failure: failures.join("\n"), during: stacks.at(-1)?.failure?.during } : {}),
     };
   }

@@ -11,6 +11,7 @@
  * lost.
  * Every tenth day belongs to a downstream cluster with data (downstream.ts), and as many end in a loss and `recover` (recovery.ts).
  * After every third day comes an additional one, on which an administrator works in Proxmox VE and on the router (bystanders).
+ * After the next one comes a day with an administrator's housekeeping on the VMs of the nodes (housekeeping).
  */
 import "../support/engine.ts";
 import { fork } from "node:child_process";
@@ -25,6 +26,8 @@ import { DaysCluster } from "./cluster.ts";
 import { type Day, playDay } from "./day.ts";
 import { DownstreamDays, type DownstreamStep, downstreamDayOf } from "./downstream.ts";
 import { found } from "./found.ts";
+import { HousekeepingDays } from "./housekeeping/day.ts";
+import { type HousekeepingDay, housekeepingDayOf } from "./housekeeping/steps.ts";
 import { RecoveryDays, type RecoveryStep, recoveryDayOf } from "./recovery.ts";
 import { dayOf, isRepetition, shorten } from "./search.ts";
 import type { Step } from "./steps.ts";
@@ -35,14 +38,15 @@ Usage
   npm run days [-- options]
 
 Options
-  --runs <n>    number of random days (default 100); those that once failed come first
-  --minutes <n> starts no day after this time (default: no limit)
-  --seed <n>    decides which days (default: the date)
-  --first <n>   number of the first day; with --runs 1 it repeats a day (default 1)
-  --jobs <n>    days to run in parallel (default: one per processor)
-  --bystanders  only days on which an administrator changes guests, disks, rules and the router
-  --verbose     prints every day
-  --help        show this text`;
+  --runs <n>      number of random days (default 100); those that once failed come first
+  --minutes <n>   starts no day after this time (default: no limit)
+  --seed <n>      decides which days (default: the date)
+  --first <n>     number of the first day; with --runs 1 it repeats a day (default 1)
+  --jobs <n>      days to run in parallel (default: one per processor)
+  --bystanders    only days on which an administrator changes guests, disks, rules and the router
+  --housekeeping  only days on which an administrator migrates, moves, resizes and restores nodes
+  --verbose       prints every day
+  --help          show this text`;
 
 const { values } = parseArgs({
   options: {
@@ -52,6 +56,7 @@ const { values } = parseArgs({
     first: { type: "string", default: "1" },
     jobs: { type: "string", default: String(availableParallelism()) },
     bystanders: { type: "boolean", default: false },
+    housekeeping: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
     help: { type: "boolean", short: "h" },
   },
@@ -71,6 +76,8 @@ interface Task {
   recovery?: RecoveryStep[];
   /** Replaces `steps`. @default none */
   bystanders?: BystanderDay;
+  /** Replaces `steps`. @default none */
+  housekeeping?: HousekeepingDay;
 }
 
 /** A known problem. */
@@ -135,9 +142,19 @@ function tasksOf(first: number, runs: number, seed: number): Task[] {
     steps: [],
     bystanders: bystanderDayOf(seed, run),
   });
+  const withHousekeeping = (run: number): Task => ({
+    options: `--housekeeping ${optionsOf(run)}`,
+    steps: [],
+    housekeeping: housekeepingDayOf(seed, run),
+  });
+  if (values.housekeeping) return numbers.map(withHousekeeping);
   if (values.bystanders) return numbers.map(withBystanders);
   if (runs === 1) return numbers.map(usual);
-  const random = numbers.flatMap((run) => [usual(run), ...(run % 3 === 0 ? [withBystanders(run / 3)] : [])]);
+  const random = numbers.flatMap((run) => [
+    usual(run),
+    ...(run % 3 === 0 ? [withBystanders(run / 3)] : []),
+    ...(run % 3 === 1 ? [withHousekeeping((run + 2) / 3)] : []),
+  ]);
   return [...found.map((steps) => ({ options: "--runs 0", steps })), ...random];
 }
 
@@ -153,7 +170,9 @@ async function work(): Promise<void> {
   const downstreamDays = new DownstreamDays();
   const recoveryDays = new RecoveryDays();
   const bystanderDays = new BystanderDays();
+  const housekeepingDays = new HousekeepingDays();
   const end = () => {
+    housekeepingDays.remove();
     bystanderDays.remove();
     recoveryDays.remove();
     cluster.remove();
@@ -162,9 +181,9 @@ async function work(): Promise<void> {
     process.exit(0);
   };
   process.on("disconnect", end);
-  if (!values.bystanders) await cluster.prepare();
+  if (!values.bystanders && !values.housekeeping) await cluster.prepare();
   process.on("message", async (task: Partial<Task> & { known: Day<unknown>[] }) => {
-    const { steps, downstream, recovery, bystanders, known } = task;
+    const { steps, downstream, recovery, bystanders, housekeeping, known } = task;
     if (!steps) return end();
     const search = async <S>(all: S[], play: (steps: S[]) => Promise<Day<S>>): Promise<Day<S>> => {
       const attempt = (some: S[]) =>
@@ -177,9 +196,11 @@ async function work(): Promise<void> {
     await expecting(/unknown: /, async () => {
       const special = () =>
         (downstream && downstreamDays.play(downstream)) ?? (recovery && recoveryDays.play(recovery));
-      const day = bystanders
-        ? await search(bystanders.steps, (some) => bystanderDays.play({ ...bystanders, steps: some }))
-        : await search(steps, (some) => special() ?? playDay(cluster, some));
+      const day = await (bystanders
+        ? search(bystanders.steps, (some) => bystanderDays.play({ ...bystanders, steps: some }))
+        : housekeeping
+          ? search(housekeeping.steps, (some) => housekeepingDays.play({ ...housekeeping, steps: some }))
+          : search(steps, (some) => special() ?? playDay(cluster, some)));
       process.send?.(day);
     });
   });

@@ -4,7 +4,7 @@
  * ends with a complete cluster, or with none.
  */
 import { asAdministrator } from "../../lab/support/other-guests.ts";
-import { DaysCluster, type Result } from "../cluster.ts";
+import { type DaysCluster, PreparedClusters, type Result } from "../cluster.ts";
 import { commandOf } from "../conditions.ts";
 import type { Day } from "../day.ts";
 import { brokenInvariants, unfinished } from "../invariants.ts";
@@ -15,35 +15,21 @@ import { type SiteName, sites } from "./sites.ts";
 import { type Act, type BystanderDay, type BystanderStep, textOfStep } from "./steps.ts";
 import { waysOut } from "./ways-out.ts";
 
-/** The running clusters at the start of such days. Each is deployed when a day first needs it. */
 export class BystanderDays {
-  private readonly clusters = new Map<SiteName, DaysCluster>();
+  private readonly clusters = new PreparedClusters();
 
   /** Runs a day, up to the first broken invariant. */
-  async play({ site, steps }: BystanderDay): Promise<Day<BystanderStep>> {
-    const player = new Player(await this.restored(site), site);
-    for (const step of steps) if (!player.isOver) await player.play(step);
-    if (!player.isOver) await player.settle();
-    return { steps, broken: player.broken, log: player.log };
+  play({ site, steps }: BystanderDay): Promise<Day<BystanderStep>> {
+    return this.clusters.with(site, sites[site], async (cluster) => {
+      const player = new Player(cluster, site);
+      for (const step of steps) if (!player.isOver) await player.play(step);
+      if (!player.isOver) await player.settle();
+      return { steps, broken: player.broken, log: player.log };
+    });
   }
 
   remove(): void {
-    for (const cluster of this.clusters.values()) cluster.remove();
-  }
-
-  private async restored(site: SiteName): Promise<DaysCluster> {
-    const known = this.clusters.get(site);
-    known?.restore();
-    if (known) return known;
-    const cluster = new DaysCluster();
-    try {
-      await cluster.prepare(sites[site]);
-    } catch (error) {
-      cluster.remove();
-      throw error;
-    }
-    this.clusters.set(site, cluster);
-    return cluster;
+    this.clusters.remove();
   }
 }
 

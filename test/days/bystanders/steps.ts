@@ -1,5 +1,6 @@
 /** Generates days with bystanders. Each act on an object meets a command that would change or delete that object. */
 import fc from "fast-check";
+import { all, maybe, one, weighted } from "../sequences.ts";
 import { type Command, type Edit, textOf } from "../steps.ts";
 import { siteActs, template, vmActs } from "./acts.ts";
 import type { SiteName } from "./sites.ts";
@@ -24,12 +25,6 @@ export interface Attempt extends Command {
 }
 
 type Steps = fc.Arbitrary<BystanderStep[]>;
-
-const all = (...parts: Steps[]): Steps => fc.tuple(...parts).map((each) => each.flat());
-const one = (...steps: BystanderStep[]): Steps => fc.constantFrom(...steps.map((step) => [step]));
-const weighted = (...choices: [weight: number, steps: Steps][]): Steps =>
-  fc.oneof(...choices.map(([weight, arbitrary]) => ({ weight, arbitrary })));
-const maybe = (steps: Steps, weight = 1): Steps => weighted([weight, steps], [1, fc.constant([])]);
 
 const matching = <Name extends string>(acts: Record<Name, unknown>, pattern: RegExp) =>
   (Object.keys(acts) as Name[]).filter((name) => pattern.test(name));
