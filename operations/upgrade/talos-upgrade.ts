@@ -86,7 +86,8 @@ export class TalosUpgrade {
     const { talos } = next;
     const { gate, log, progress } = this.options;
     const { talosctl } = this.tools;
-    log(`${node.name}: Talos ${running.talos} -> ${talos}`);
+    const change = running.talos === talos ? `another image of Talos ${talos}` : `Talos ${running.talos} -> ${talos}`;
+    log(`${node.name}: ${change}`);
     const isWritten = await this.write(upgrade);
     const configuration = await this.options.machineConfiguration(node.name);
     let reason = "";

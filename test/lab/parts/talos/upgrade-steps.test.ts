@@ -5,7 +5,7 @@ import { describeUpgrade } from "../../../../model/effects.ts";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { waitForLeaders } from "../../../../operations/health/leader-election.ts";
 import { address } from "./helpers.ts";
-import { installerOf, openRig, type Rig } from "./operations-rig.ts";
+import { installerOf, openRig, type Rig, schematic } from "./operations-rig.ts";
 
 describe("an upgrade of nodes with Talos 1.13", () => {
   let rig: Rig;
@@ -34,6 +34,14 @@ describe("an upgrade of nodes with Talos 1.13", () => {
     );
     await rig.upgrade({ to, installer }).run();
     assert.deepEqual(versions(), Array(5).fill(to));
+    assert.ok(rig.logged.includes("node21: Talos v1.13.8 -> v1.13.9"), rig.logged.join("\n"));
+  });
+
+  it("reports another image of the same version as such", async () => {
+    const other = "1".repeat(64);
+    rig.lab.talos.api.part.schematics[other] = "customization:\n  extraKernelArgs: [quiet]\n";
+    await rig.upgrade({ installer: installerOf("v1.13.8").replace(schematic, other) }).run();
+    assert.ok(rig.logged.includes("node21: another image of Talos v1.13.8"), rig.logged.join("\n"));
   });
 
   it("pulls on all nodes first, writes each system before the drain, and reboots the holder of the VIP last", async () => {
