@@ -48,12 +48,7 @@ export function renderedAccess(texts: readonly string[]): DeployedAccess {
 /** @param downstream result of {@link withAccess} */
 export function accessWarnings({ proxmox }: DownstreamConfig): string[] {
   if (!proxmox) return [];
-  const unverified =
-    "Cluster API sends its token to Proxmox VE without verifying the certificate; set downstream.proxmox.authority to the content of /etc/pve/pve-root-ca.pem, or set downstream.proxmox.insecure";
   const misnamed =
     'Cluster API removes control plane nodes of downstream clusters from etcd as soon as a cluster has two, also during an upgrade, because they do not have the names of their VMs; before you change these clusters, follow "Rename control planes" in docs/update-orrery.md';
-  return [
-    ...(proxmox.controlPlaneNames === "machine" ? [misnamed] : []),
-    ...(proxmox.insecure === undefined ? [unverified] : []),
-  ];
+  return proxmox.controlPlaneNames === "machine" ? [misnamed] : [];
 }

@@ -5,7 +5,12 @@ import { type Decision, describeDecisions } from "../../model/decisions.ts";
 import type { MaybeObserved } from "../../model/observed.ts";
 import type { ClusterPlan } from "../plan/cluster-plan.ts";
 import { readerDecisions } from "./addons/login-readers.ts";
-import { backupKeyDecisions, firewallDecisions, poolDecisions } from "./downstream/access-decisions.ts";
+import {
+  backupKeyDecisions,
+  certificateDecisions,
+  firewallDecisions,
+  poolDecisions,
+} from "./downstream/access-decisions.ts";
 import { volumeDecisions } from "./downstream/shared-disks.ts";
 import { hazardDecisions } from "./hazards.ts";
 import type { Guest } from "./proxmox/vm-id-conflicts.ts";
@@ -31,6 +36,7 @@ type Finder = (
 const finders: Finder[] = [
   firewallDecisions,
   poolDecisions,
+  certificateDecisions,
   volumeDecisions,
   backupKeyDecisions,
   addonDecisions,

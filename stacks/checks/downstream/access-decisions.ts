@@ -43,6 +43,19 @@ export function poolDecisions({ config, shared, downstream }: ClusterPlan, deplo
   ];
 }
 
+export function certificateDecisions({ config, shared, downstream }: ClusterPlan, deployed: Access): Decision[] {
+  if (!config.downstream?.proxmox || !downstream) return [];
+  if (withAccess(config.downstream, shared, deployed?.downstreamAccess).proxmox?.insecure !== undefined) return [];
+  const note = "without a public CA, also set downstream.proxmox.authority to the content of /etc/pve/pve-root-ca.pem";
+  return [
+    {
+      risk: "Cluster API sends its token to Proxmox VE without verifying the certificate",
+      fix: { set: { "downstream.proxmox.insecure": false }, note },
+      accept: { set: { "downstream.proxmox.insecure": true } },
+    },
+  ];
+}
+
 /** Only the user can create an access key, so a new cluster must choose too. */
 export function backupKeyDecisions({ config, facts, downstream }: ClusterPlan): Decision[] {
   const shared = bucketOf(config)?.accessKeyId;

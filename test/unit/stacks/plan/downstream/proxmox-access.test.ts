@@ -23,7 +23,8 @@ function planned(settings: object = {}, existing: object = {}, site: object = { 
   const templates = objects.filter(({ kind }) => kind === "ProxmoxMachineTemplate");
   const pools = templates.map(({ spec }) => (spec as { template: { spec: { pool?: string } } }).template.spec.pool);
   const stored = { kind: "Secret", metadata: { name: secret.name, namespace: "media", labels: secret.labels } };
-  return { objects, pools, keys: secret.keys, stored, warnings: all.warnings };
+  const risks = (plan.decisions ?? []).map(({ risk }) => risk).join();
+  return { risks, objects, pools, keys: secret.keys, stored, warnings: all.warnings };
 }
 
 /** The state of a release without these settings. */
@@ -66,14 +67,14 @@ describe("access of Cluster API to Proxmox VE", () => {
     assert.equal(planned({}, {}, { insecure: true }).keys.insecure, "true");
   });
 
-  it("changes no object of clusters from an earlier release, and warns", () => {
+  it("changes no object of clusters from an earlier release, and asks", () => {
     const kept = planned({}, stateOf(secret));
     assert.deepEqual(kept.objects, planned({ controlPlaneNames: "machine", pool: false }).objects);
     assert.deepEqual([kept.stored, Object.keys(kept.keys)], [secret, ["url", "token", "secret"]]);
-    assert.deepEqual(kept.warnings, [
-      misnamed,
-      "Cluster API sends its token to Proxmox VE without verifying the certificate; set downstream.proxmox.authority to the content of /etc/pve/pve-root-ca.pem, or set downstream.proxmox.insecure",
-    ]);
+    assert.deepEqual(kept.warnings, [misnamed]);
+    assert.match(kept.risks, /can copy the disks.*without verifying the certificate/);
+    for (const insecure of [true, false])
+      assert.doesNotMatch(planned({ insecure }, stateOf(secret)).risks, /certificate/);
   });
 
   it("changes them when their owner asks for it, one setting at a time", () => {
