@@ -12,6 +12,7 @@ import { stackContent } from "../../config/stack-yaml.ts";
 import { skippedPatchCheck } from "../../machines/config/checks/index.ts";
 import { keptDefaults, needsState, siteDefaults } from "../../stacks/charts/kept-defaults.ts";
 import { chartKey, plannedCharts } from "../../stacks/charts/planned-charts.ts";
+import { unacceptedHazards } from "../../stacks/checks/hazards.ts";
 import { ignoredSettings } from "../../stacks/checks/settings/ignored-settings.ts";
 import { misspelledKeys } from "../../stacks/checks/settings/misspelled-keys.ts";
 import { clusterWarnings, versionWarnings } from "../../stacks/cluster/warnings.ts";
@@ -143,7 +144,9 @@ function checkPlan(
     message: risk,
     hint: `\`${orrery(`preview ${stack}`)}\` prints the lines to fix or accept this`,
   }));
-  found.warnings.push(...locate(risks, stackFileName(stack), clusterKey));
+  // Only the state shows whether `up` refuses these, or asks for a decision.
+  const hazards = unacceptedHazards(plan);
+  found.warnings.push(...locate([...risks, ...hazards], stackFileName(stack), clusterKey));
   const deployed = { ...deployedIn({}), unavailableHosts: new Map(), offlineHosts: [] };
   const nothing = { guests: [], deployed, unfinished: [], heldBecause: undefined };
   const published = { releases: plan.shared.releases, images: {} };

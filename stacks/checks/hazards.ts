@@ -57,22 +57,21 @@ export function splitHazards(hazards: readonly Hazard[]): { refused: Problem[]; 
   };
 }
 
-/** Each setting has one decision, which `acceptRisks` accepts by its path. */
-export function hazardDecisions(
-  { config, tolerated = [] }: Pick<ClusterPlan, "config" | "tolerated">,
-  deployed: MaybeObserved | undefined,
-): Decision[] {
+type WithHazards = Pick<ClusterPlan, "config" | "tolerated">;
+
+/** `acceptRisks` accepts a setting by its path. */
+const riskName = ({ path }: Problem): string => path.match(/[\w-]+/g)?.join("-") ?? "";
+
+/** Returns the harmful settings that a deployed cluster must fix or accept. */
+export function unacceptedHazards({ config, tolerated = [] }: WithHazards): Problem[] {
+  return tolerated.filter((problem) => !problem.onlyWarns && !config.acceptRisks?.[riskName(problem)]);
+}
+
+export function hazardDecisions(plan: WithHazards, deployed: MaybeObserved | undefined): Decision[] {
   if (!deployed) return [];
-  return tolerated.flatMap(({ onlyWarns, hint, ...problem }) => {
-    const name = problem.path.match(/[\w-]+/g)?.join("-") ?? "";
-    return onlyWarns
-      ? []
-      : unlessAccepted(
-          config,
-          name,
-          describe(problem),
-          hint?.replace(/^or /, "change it, or ") ?? "change this setting",
-        );
+  return unacceptedHazards(plan).flatMap(({ hint, ...problem }) => {
+    const fix = hint?.replace(/^or /, "change it, or ") ?? "change this setting";
+    return unlessAccepted(plan.config, riskName(problem), describe(problem), fix);
   });
 }
 

@@ -90,6 +90,15 @@ describe("validate", () => {
       assert.match(warnings(), /supports Kubernetes 1.31 to 1.35, not 1.36/);
     });
 
+    it("about a harmful setting, until the stack file accepts it", () => {
+      const issuerUrl = "https://auth.example.net/.well-known/openid-configuration";
+      const machine = { oidc: { issuerUrl, clientId: "kubectl" } };
+      writeCluster("luna", { machine });
+      assert.match(warnings(), /machine.oidc.issuerUrl.* is the URL of the issuer's discovery document/);
+      writeCluster("luna", { machine, acceptRisks: { "machine-oidc-issuerUrl": true } });
+      assert.doesNotMatch(warnings(), /discovery document/);
+    });
+
     it("about unreleased defaults", () => {
       release({ defaults: "next" });
       assert.match(warnings(), /the defaults next change with each update of Orrery/);
