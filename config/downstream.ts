@@ -338,7 +338,7 @@ export const downstreamSchema = z.strictObject({
   tenantIds: z.array(z.number().int().min(1).max(14)).optional(),
   /**
    * Largest cluster that a tenant can request, as totals across its control
-   * plane nodes and workers. With this setting, a tenant also cannot request the ID of another cluster in `clusters`.
+   * plane nodes and workers.
    * An existing cluster above the limits keeps running, but cannot grow.
    * @default none
    */

@@ -23,7 +23,6 @@ import { checkGroups } from "./groups.ts";
 import { accountOf } from "./missing-privileges.ts";
 import { type Probes, realProbes } from "./probes.ts";
 import { withoutSteps, withSteps } from "./steps.ts";
-import { checkTenants } from "./tenants.ts";
 import { checkUserVolumes } from "./user-volumes.ts";
 import { checkBackend, checkDownloads, checkTools, pulumiJson } from "./workstation.ts";
 
@@ -73,7 +72,6 @@ async function runChecks(
     ...(await checkBucketKeys(selection, { probes, secretOf })),
     ...(await checkEtcd(plans, folders)),
     ...(await checkUserVolumes(plans, folders)),
-    ...checkTenants(selection),
   ];
   return Object.values(plans).some(({ downstream }) => downstream) ? withSteps(checks) : withoutSteps(checks);
 }
