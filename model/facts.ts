@@ -464,6 +464,8 @@ export interface DeployedAccess {
   /** Whether machines and templates are in the pool of Orrery's own nodes, unless the stack file names others. */
   sharesPool?: boolean;
   isUnfiltered?: boolean;
+  /** Whether all machines and templates are lost, so that only the files of the delivery `git` still have these values. */
+  isOnlyInGit?: boolean;
 }
 
 /** A change that an add-on requires in the nodes' machine configuration. */

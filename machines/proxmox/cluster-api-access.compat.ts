@@ -5,8 +5,14 @@ import type { DeployedAccess, KubernetesObject } from "../../model/facts.ts";
 import { defaultPools, labels } from "./cluster-api-access.ts";
 import { firewallTagPrefix } from "./template-firewall.ts";
 
-/** Reads the outputs of a state's resources. Returns undefined if there is no cluster on Proxmox VE. */
-export function deployedAccess(objects: readonly Partial<KubernetesObject>[]): DeployedAccess | undefined {
+/**
+ * Reads the outputs of a state's resources. Returns undefined if there is no cluster on Proxmox VE.
+ * @param stack outputs of the last successful `up`, less those that a recovery has removed
+ */
+export function deployedAccess(
+  objects: readonly Partial<KubernetesObject>[],
+  stack: Record<string, unknown> = {},
+): DeployedAccess | undefined {
   const found = objects.flatMap(({ kind, metadata }) => {
     const own = metadata?.labels ?? {};
     // With `takesOver`, Pulumi only has the Secret that the credentials of all clusters are copied from.
@@ -26,10 +32,12 @@ export function deployedAccess(objects: readonly Partial<KubernetesObject>[]): D
     };
   }
   // A recovery with an empty etcd has removed the credentials, or the first `up` has not reached them.
-  if (templates.length === 0) return undefined;
+  const isLostEarlier = Boolean(stack.downstream && !stack.release && !stack.orreryFixes);
+  if (templates.length === 0)
+    return isLostEarlier ? { sharesPool: true, isUnfiltered: true, isOnlyInGit: true } : undefined;
   const nodePools = objects.flatMap((each) => ("vmId" in each && !each.template ? [each.poolId || ""] : []));
   const isShared = (pool: unknown) => !pool || nodePools.includes(pool);
-  return { sharesPool: templates.every(({ poolId }) => isShared(poolId)), isUnfiltered: hasNoRules };
+  return { sharesPool: isLostEarlier || templates.every(({ poolId }) => isShared(poolId)), isUnfiltered: hasNoRules };
 }
 
 /** Reads the files that `render` has written earlier: machine templates, or the composition that contains them. */

@@ -28,10 +28,12 @@ export const labels = {
 export function withAccess(
   downstream: DownstreamConfig,
   { proxmox: site, firewall }: SharedConfig,
-  { withoutPool, unverified, hasMachineNames, sharesPool, isUnfiltered }: DeployedAccess = {},
+  deployed: DeployedAccess = {},
 ): DownstreamConfig {
   const { proxmox } = downstream;
   if (!proxmox) return downstream;
+  const kept: DeployedAccess = deployed.isOnlyInGit && downstream.delivery !== "git" ? {} : deployed;
+  const { withoutPool, unverified, hasMachineNames, sharesPool, isUnfiltered } = kept;
   const pools = sharesPool ? { pool: withoutPool ? undefined : site.pool, templatePool: site.pool } : defaultPools;
   const [host = ""] = proxmox.hosts ?? Object.keys(site.hosts);
   const usual = proxmox.authority ? false : unverified ? undefined : (site.hosts[host]?.insecure ?? site.insecure);

@@ -43,7 +43,7 @@ export function deployedAddons(all: readonly StoredResource[], stack: Outputs): 
       : undefined,
     records: outputs.addonRecords || outputs.keyRecords ? records : undefined,
     downstream: found.size > 0 ? new Map([...found].map(withRecord)) : undefined,
-    downstreamAccess: deployedAccess(objects),
+    downstreamAccess: deployedAccess(objects, stack),
   };
 }
 

@@ -11,7 +11,8 @@ type Access = Pick<Deployed, "downstreamAccess"> | undefined;
 
 export function firewallDecisions({ config, shared, downstream }: ClusterPlan, deployed: Access): Decision[] {
   const isOpen = shared.firewall.enabled && config.downstream?.firewall === undefined;
-  if (!isOpen || !downstream?.templates.length || !deployed?.downstreamAccess?.isUnfiltered) return [];
+  if (!isOpen || !config.downstream?.proxmox || !downstream?.templates.length) return [];
+  if (withAccess(config.downstream, shared, deployed?.downstreamAccess).firewall) return [];
   return [
     {
       risk: "the firewall does not cover downstream machines, so their Talos, etcd and kubelet ports are open",

@@ -64,8 +64,8 @@ describe("open decisions", () => {
 
   describe("about the pools and the firewall of downstream machines", () => {
     const firewall = { firewall: { enabled: true, managementRanges: ["10.0.10.0/24"] } };
-    const stateOf = (objects: object[]) => ({
-      deployed: { ...deployedIn({}), downstreamAccess: deployedAccess(objects) },
+    const stateOf = (objects: object[], outputs = {}) => ({
+      deployed: { ...deployedIn({}), downstreamAccess: deployedAccess(objects, outputs) },
     });
 
     function deployment(existing = {}) {
@@ -153,6 +153,31 @@ describe("open decisions", () => {
       const { earlier } = ofEarlierRelease();
       const existing = stateOf([earlier.node, ...earlier.templates]);
       assert.deepEqual([deployment(existing).objects, risks(existing).length], [earlier.objects, 2]);
+    });
+
+    describe("in the recovery of a cluster that has lost all nodes", () => {
+      const outputs = { downstream: { clusters: ["demo"] } };
+      const argocd = { settings: { repository: { url: "https://git.example.net/clusters.git" } } };
+
+      it("keeps the pool of the templates that are left", () => {
+        const { earlier } = ofEarlierRelease();
+        const existing = stateOf(earlier.templates, outputs);
+        assert.deepEqual([deployment(existing), risks(existing).length], [earlier, 2]);
+      });
+
+      it("creates the templates that the files in Git select", () => {
+        const { earlier } = ofEarlierRelease();
+        write(management({}, { delivery: "git" }, { argocd }), firewall);
+        const existing = stateOf([], outputs);
+        assert.deepEqual([deployment(existing).templates, risks(existing).length], [earlier.templates, 2]);
+        assert.deepEqual(machines(deployment(stateOf([], { ...outputs, orreryFixes: [] }))), safe);
+      });
+
+      it("uses the safe values if nothing has the earlier ones", () => {
+        ofEarlierRelease();
+        const existing = stateOf([], outputs);
+        assert.deepEqual([machines(deployment(existing)), risks(existing)], [safe, []]);
+      });
     });
 
     it("finds the earlier defaults if Git has taken over the credentials", () => {
