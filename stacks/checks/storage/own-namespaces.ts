@@ -3,8 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { describeLoss, partialDeletionHint } from "../../../catalogue/plan/lost-volumes.ts";
 import { cli } from "../../../config/command-name.ts";
 import { nameOf } from "../../../model/urn.ts";
-import { readObject, withKubectl } from "../../../operations/clients/kubectl.ts";
-import { readVolumes } from "../../../operations/clients/persistent-volumes.ts";
+import { readNamespaceVolumes } from "../../../operations/guards/namespace-volumes.ts";
 import { refusalHook } from "../../../operations/hooks/guard-hooks.ts";
 import { passedRefusals } from "../../../operations/hooks/passed-refusals.ts";
 import { readOwnState, type State } from "../../../operations/hooks/read-state.ts";
@@ -29,15 +28,7 @@ export function guardOwnNamespaces(state: Promise<State> = readOwnState()): void
     const { name, uid } = (outputs?.metadata ?? {}) as Partial<Metadata>;
     const kubeconfig = name && deployedIn(await state).kubeconfig?.();
     if (!name || !kubeconfig) return undefined;
-    const purpose = `cannot check which data would be lost with the namespace ${name}`;
-    const live = await withKubectl(kubeconfig, purpose, (kubectl) =>
-      readObject<{ metadata: Metadata }>(kubectl, "namespace", name),
-    );
-    // One with another UID is in another cluster.
-    if (!live || live.metadata.uid !== uid) return undefined;
-    const lost = (await readVolumes(kubeconfig, purpose)).filter(
-      ({ isBound, claim }) => isBound && claim.namespace === name,
-    );
+    const lost = await readNamespaceVolumes(kubeconfig, name, uid);
     if (lost.length === 0) return undefined;
     const isRenamed = [...planned].some(([resource, each]) => each === name && resource !== nameOf(urn));
     const hint = isRenamed
