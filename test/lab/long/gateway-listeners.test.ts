@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Listener } from "../../../catalogue/gateway-listeners.ts";
 import { byHand } from "../support/by-hand.ts";
-import { runCommand } from "../support/command-line.ts";
+import { silent } from "../support/site.ts";
 import { storedSite } from "../support/stored-site.ts";
 
 describe("a gateway that version 1.7 has deployed", function () {
@@ -25,8 +25,8 @@ describe("a gateway that version 1.7 has deployed", function () {
 
   it("keeps the names of its listeners if hostnames are inserted", async () => {
     setGateway(inserted);
-    const { stacks } = await runCommand(site, 0, "up", "sol", "--only", "--yes");
-    assert.match(JSON.stringify(stacks[0].warnings), /its listeners keep their deployed names/);
+    const { sol } = await site.succeed("up sol --only", silent, true);
+    assert.match(JSON.stringify(sol?.warnings), /its listeners keep their deployed names/);
     await byHand(site, "sol", ({ api }) => {
       const [gateway = assert.fail()] = api.all("gateways.gateway.networking.k8s.io");
       const listeners = (gateway.spec.listeners as Listener[]).filter(({ hostname }) => hostname);

@@ -66,6 +66,8 @@ describe("a stack whose program has returned PlatformAddons with version 1.5", f
   });
 
   it("has no secret in the backend after the first two steps", async () => {
+    // The stored site accepts its open decisions.
+    await site.succeed("preview sol --only");
     assert.deepEqual(leakedIn(await orrery(up)), []);
     assert.notDeepEqual(filesWithSecrets(), []);
     execFileSync("sh", ["-c", clean], { cwd: backend });

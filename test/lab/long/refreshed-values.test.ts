@@ -10,6 +10,7 @@ import { oneNodeSite } from "../support/common-sites.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
 import { silent, type TestSite } from "../support/site.ts";
 import { storedSite } from "../support/stored-site.ts";
+import { unreviewed } from "../support/stored-suites/unchanged.ts";
 
 const unsealSecret = (api: ClusterApi) => api.get("v1", "Secret", "openbao-unseal", "openbao") ?? assert.fail();
 const otherKey = "f".repeat(64);
@@ -130,9 +131,9 @@ describe("fixed settings and keys after a refresh", () => {
 describe("the records of a site of version 1.7", () => {
   const { site } = storedSite("69989fd8");
 
-  it("are written by an `up` without changes, with nothing secret in plain text", async () => {
+  it("are written by an `up` that only brings fixes, with nothing secret in plain text", async () => {
     const { sol } = await site.succeed("up sol --only", silent, true);
-    assert.deepEqual(sol.changes, []);
+    assert.deepEqual(unreviewed(sol), []);
     const outputs = recordsOf(site, "sol");
     assert.deepEqual(Object.keys(outputs.addonRecords.openebs.fixed), ["localpv.basePath"]);
     assert.deepEqual(Object.keys(outputs.downstreamRecords).sort(), ["dev", "media"]);

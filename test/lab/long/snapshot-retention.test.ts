@@ -178,7 +178,8 @@ describe("old snapshots of etcd, with rclone and SeaweedFS", () => {
     account = randomUUID();
     const own = await runForWeeks();
     await expire();
-    assert.deepEqual(await names(), [...lost, ...own.slice(-2)]);
+    // Its first job cannot tell whether the other cluster still runs.
+    assert.deepEqual(await names(), [...lost, own[0], ...own.slice(-2)]);
     assert.equal(await find(), own.at(-1));
     assert.match(rig.logged.join(), new RegExp(`was created again, ${lost.at(-1)} is the last snapshot`));
   });
