@@ -15,7 +15,7 @@ import { isPartOf, nameOf } from "../../model/urn.ts";
 import { allowed, refusedIf } from "../../model/verdict.ts";
 import { afterUp } from "../../operations/hooks/after-up.ts";
 import { type Guard, guardHook, type Step } from "../../operations/hooks/guard-hooks.ts";
-import { hookLog, resourceHook } from "../../operations/hooks/hooks.ts";
+import { hookLog, resourceHook, sendReport } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import type { ApiContext } from "../network/api-resources.ts";
 
@@ -89,12 +89,14 @@ async function problemOf(context: Context, site: Site, urn: string): Promise<str
 export class ImageFiles {
   readonly hooks: pulumi.ResourceHookBinding;
   private readonly recorded: Record<string, number>;
+  private readonly isRetained: boolean;
   private readonly planned = new Set<string>();
   private readonly created = new Set<string>();
 
   /** @param apiOf returns the client for a host, which can have left the stack file with its endpoint */
   constructor(context: ApiContext, site: Site, apiOf: (host: string) => Client & Pick<ProxmoxApi, "run">) {
     this.recorded = recordedSizes(context);
+    this.isRetained = hasRetainedFiles(context);
     // A replaced file stays in use.
     const isReplaced = ({ name }: Step): boolean => this.planned.has(name) && !context.deployed.isDestroyed;
     const guard: Guard = async (step) => {
@@ -106,7 +108,7 @@ export class ImageFiles {
     const removes = site.retiredImages === "remove";
     // The provider deletes a file whose resource an earlier release has stored, with this hook or without any.
     const used = guardHook("boot-images", "used-boot-image", guard);
-    if (removes || !hasRetainedFiles(context)) context.deployed.preflight?.beforeDeletions(guard);
+    if (removes || !this.isRetained) context.deployed.preflight?.beforeDeletions(guard);
     const [info, isPreview] = [hookLog("info"), pulumi.runtime.isDryRun()];
     const remove = async (step: Step): Promise<void> => {
       if (isReplaced(step)) return;
@@ -135,6 +137,9 @@ export class ImageFiles {
       const size = reported.apply((value) => (this.created.has(name) ? value : (recorded ?? value)) || undefined);
       return [name, pulumi.recover(size, () => recorded)];
     });
-    return entries.length > 0 ? { fileSizes: afterUp(Object.fromEntries(entries)), retainsFiles: true } : {};
+    if (entries.length === 0) return {};
+    // The engine reports no change for the options of a resource, so `orrery up` would end after its preview.
+    if (!this.isRetained) sendReport({ kind: "outdated-records" });
+    return { fileSizes: afterUp(Object.fromEntries(entries)), retainsFiles: true };
   }
 }

@@ -57,12 +57,22 @@ describe("boot images with guests and files of others", () => {
     assert.deepEqual([await destroy(), files()], ["", before]);
   });
 
-  it("leaves it if a destroy is the first run on the state of an earlier release", async () => {
+  function storeAsEarlierRelease(): void {
     const path = ".orrery/lab/state/.pulumi/stacks/orrery/shared.json";
     const text = site.read(path).replaceAll(/"(retainOnDelete|retainsFiles)": true/g, '"$1": false');
     writeFileSync(join(site.folder, path), text.replaceAll("retired-boot-image", "used-boot-image"));
+  }
+
+  it("leaves it if a destroy is the first run on the state of an earlier release", async () => {
+    storeAsEarlierRelease();
     await site.succeed("destroy shared --yes");
     assert.deepEqual(Object.keys(files()), [image]);
+  });
+
+  it("leaves it after an `up` without changes on the state of an earlier release", async () => {
+    storeAsEarlierRelease();
+    await site.succeed("up shared");
+    assert.deepEqual([await destroy(), Object.keys(files())], ["", [image]]);
   });
 
   it("is not pruned by a token without Datastore.Allocate, which is told how to go on", async () => {
