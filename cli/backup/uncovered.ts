@@ -4,7 +4,7 @@ import { itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
 import type { DataGaps, DataStatus, ItemStatus } from "./data-status.ts";
 
-export interface CoveredCluster {
+interface CoveredCluster {
   /** Its setting `backup`, as the user has written it. */
   setting: ClusterConfig["backup"];
   /** Items of the last `up`. */

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import { rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { foldersOf } from "../../../cli/project/folders.ts";
 import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
+import { referenceTo } from "../../../config/secret-text.ts";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { World } from "../../../lab/world/world.ts";
 import { Cluster, program } from "../../../stacks/public.ts";
@@ -118,10 +119,16 @@ describe("plain Pulumi with a deployed cluster", function () {
   });
 
   it("refuses a secret in plain text while its add-on is off", async () => {
-    writeFileSync(join(site.folder, "Pulumi.x.yaml"), `${file}  orrery:cloudflareToken: made-up-value\n`);
+    const line = "  orrery:cloudflareToken: made-up-value\n";
+    // The lab only opens with valid files.
+    const ofPulumi = await summaryOf(() => {
+      appendFileSync(join(folder, "Pulumi.x.yaml"), line);
+      return program({ folder });
+    });
+    writeFileSync(join(site.folder, "Pulumi.x.yaml"), file + line);
     const ofFleet = await runInLab(site.folder, ["preview", "x", "--only"]);
     assert.equal(ofFleet.code, 2);
-    for (const output of [ofFleet.stderr, await summaryOf(() => program({ folder }))]) {
+    for (const output of [ofFleet.stderr, ofPulumi]) {
       assert.match(output, /orrery:cloudflareToken: is a secret in plain text/);
       assert.doesNotMatch(output, /made-up-value/);
     }
@@ -150,8 +157,9 @@ describe("plain Pulumi with a deployed cluster", function () {
     assert.deepEqual([locations[0].file, locations[0].line], [own, line]);
   });
 
-  it("refuses a secret of an add-on in plain text, whatever its name", async () => {
-    writeFileSync(join(site.folder, "Pulumi.x.yaml"), `${file}  orrery:seaweedfsAdminKey: abc\n`);
-    assert.match(await summaryOf(() => program({ folder })), /seaweedfsAdminKey: is a secret in plain text/);
+  it("refuses a referenced secret in plain text, whatever its name", async () => {
+    edit({ machine: { patches: [{ machine: { env: { LICENSE: referenceTo("license") } } }] } });
+    writeFileSync(join(site.folder, "Pulumi.x.yaml"), `${site.read("Pulumi.x.yaml")}  orrery:license: abc\n`);
+    assert.match(await summaryOf(() => program({ folder })), /orrery:license: is a secret in plain text/);
   });
 });
