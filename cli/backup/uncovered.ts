@@ -1,4 +1,5 @@
 /** Finds the PVCs and databases that a cluster with a bucket would lose, for `status --strict`. */
+import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
@@ -28,6 +29,13 @@ export function gapsIn({ items, problem }: DataStatus, { setting, deployed }: Co
     missing: needed.filter((item) => item.backup === "none" && !item.problem).map(itemId),
     failing: [...(problem ? [problem] : []), ...needed.flatMap((item) => item.problem ?? [])],
   };
+}
+
+/** Returns a gap if the stack files give a cluster a bucket, but no `up` has set up its backups. */
+export function undeployedGaps(planned: readonly { name: string }[], deployed: typeof planned): DataGaps | undefined {
+  const hasBackups = (addons: typeof planned): boolean => addons.some(({ name }) => name === backupAddon);
+  if (!hasBackups(planned) || hasBackups(deployed)) return undefined;
+  return { missing: [], failing: ["its backups are not set up yet; run `up`"] };
 }
 
 /**

@@ -11,7 +11,7 @@ import { otherImages } from "../../../operations/observed/running-release.ts";
 import { expiringCertificates } from "../../../operations/rotation/expiring-certificates.ts";
 import { backupStatus } from "../../backup/backup-status.ts";
 import { dataStatus, dataTimeMs, listedItems } from "../../backup/data-status.ts";
-import { gapsIn, missingText } from "../../backup/uncovered.ts";
+import { gapsIn, missingText, undeployedGaps } from "../../backup/uncovered.ts";
 import { clusterFiles, storeOf } from "../../cluster-state/cluster-files.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { knownFaults } from "../../cluster-state/vulnerabilities.ts";
@@ -104,7 +104,10 @@ async function reportDataBackups(
   summary.data = await dataStatus(coverage, listed, dataTimeMs());
   run.outcome.warnings.push(...summary.data.items.flatMap(({ problem }) => problem ?? []));
   const setting = (run.plan?.config ?? clusterState.settings)?.backup;
-  const gaps = store && gapsIn(summary.data, { setting, deployed: listed?.items ?? [] });
+  // A failed first `up` has recorded no add-ons, and has its own warning.
+  const undeployed = summary.addons.length > 0 ? undeployedGaps(run.plan?.addons ?? [], summary.addons) : undefined;
+  run.outcome.warnings.push(...(undeployed?.failing ?? []));
+  const gaps = store ? gapsIn(summary.data, { setting, deployed: listed?.items ?? [] }) : undeployed;
   if (gaps) summary.data.gaps = gaps;
   if (gaps?.missing.length) run.outcome.warnings.push(missingText(gaps.missing, setting, ["backup"], settingsPlace()));
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type DataStatus, dataStatus, itemText, type ListedItems } from "../../../../cli/backup/data-status.ts";
-import { gapsIn, missingText } from "../../../../cli/backup/uncovered.ts";
+import { gapsIn, missingText, undeployedGaps } from "../../../../cli/backup/uncovered.ts";
 import { readCoverage } from "../../../../operations/backup/data/coverage.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 
@@ -27,6 +27,12 @@ function clusterWith(objects: Record<string, object[] | Error>): Kubectl {
 }
 
 describe("the status of a cluster's data", () => {
+  it("has a gap while the bucket is only in the stack files", () => {
+    const [before, after] = [[{ name: "cilium" }], [{ name: "cilium" }, { name: "talos-backup" }]];
+    assert.match(undeployedGaps(after, before).failing.join(), /not set up yet/);
+    assert.deepEqual([undeployedGaps(after, after), undeployedGaps(before, before)], [undefined, undefined]);
+  });
+
   it("has the backups that users have set up themselves", async () => {
     const claims = ["plain", "saved", "failing", "empty", "recreated"].map((name) => named(name));
     const backup = (phase: string, hours: number) => ({
