@@ -6,7 +6,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { dropsDhcpDomain } from "../../machines/config/network/dhcp-domain.ts";
 import type { ClusterPlan } from "../plan/cluster-plan.ts";
 
-export interface Fix {
+interface Fix {
   /** What changes and why, and what restarts, without a full stop. Begin with the add-on or the object. */
   text: string;
   /** Returns whether the fix changes anything in this cluster or its downstream clusters. */
