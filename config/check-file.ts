@@ -229,7 +229,9 @@ function strayKeys(config: Record<string, unknown>, file: string): Problem[] {
     if (key === sharedKey || key === clusterKey || (isObject(value) && "secure" in value)) return [];
     // Any namespace counts, because Pulumi gives a key without one that of the project.
     const name = key.replace(/^.*:/, "");
-    if (typeof value !== "object" && value !== "" && isSecretKey(name, String(value)))
+    // Elsewhere, a URL without a token in its path can be the user's own, such as that of a dashboard.
+    const isOwnUrl = !key.startsWith(`${namespace}:`) && !/^https?:\/\/[^/]+\/.*\w{20}/.test(String(value));
+    if (typeof value !== "object" && value !== "" && isSecretKey(name, isOwnUrl ? "" : String(value)))
       return [{ ...exposedSecret(`${namespace}:${name}`, file), path: key }];
     if (!key.startsWith(`${namespace}:`)) return foreignSecret(key, value, file);
     const place = settingPlace(key.slice(namespace.length + 1));

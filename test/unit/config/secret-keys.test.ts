@@ -28,9 +28,10 @@ describe("secret keys in plain text", () => {
     const others = {
       "orrery:downstreamCloudflareToken": "a",
       "orrery:alertsChat": "https://chat.example.net/b",
+      "site:alertsChat": `https://chat.example.net/hooks/${"x".repeat(24)}`,
       "orrery:piholePassword": 471100,
     };
-    assert.equal(problemsWith(others).length, 3);
+    assert.equal(problemsWith(others).length, 4);
   });
 
   it("do not include encrypted values and the user's own keys", () => {
@@ -38,6 +39,7 @@ describe("secret keys in plain text", () => {
       "orrery:cloudflareToken": { secure: "v1:a" },
       "orrery:tokenName": "a",
       "site:alertsChannel": "ops",
+      "site:alertsDashboard": "https://grafana.example.net/alerting/list",
     };
     assert.deepEqual(problemsWith(written), []);
   });
