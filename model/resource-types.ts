@@ -50,6 +50,7 @@ export const types = {
   sdnApplier: "proxmoxve:sdn/applier:Applier",
 
   helmRelease: "kubernetes:helm.sh/v3:Release",
+  namespace: "kubernetes:core/v1:Namespace",
   kubernetesSecret: "kubernetes:core/v1:Secret",
   volumeClaim: "kubernetes:core/v1:PersistentVolumeClaim",
   clusterApiCluster: "kubernetes:cluster.x-k8s.io/v1beta2:Cluster",

@@ -2,14 +2,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import { describeLoss, partialDeletionHint } from "../../../catalogue/plan/lost-volumes.ts";
 import { cli } from "../../../config/command-name.ts";
+import { types } from "../../../model/resource-types.ts";
 import { nameOf } from "../../../model/urn.ts";
 import { readNamespaceVolumes } from "../../../operations/guards/namespace-volumes.ts";
 import { refusalHook } from "../../../operations/hooks/guard-hooks.ts";
 import { passedRefusals } from "../../../operations/hooks/passed-refusals.ts";
 import { readOwnState, type State } from "../../../operations/hooks/read-state.ts";
 import { deployedIn } from "../../read/deployed.ts";
-
-const namespaceType = "kubernetes:core/v1:Namespace";
 
 interface Metadata {
   name: string;
@@ -49,7 +48,7 @@ export function guardOwnNamespaces(state: Promise<State> = readOwnState()): void
   });
   pulumi.runtime.registerStackTransformation(({ type, name, props, opts }) => {
     // Orrery's own namespaces have their guards.
-    if (type !== namespaceType || opts.retainOnDelete || opts.hooks?.beforeDelete?.length) return undefined;
+    if (type !== types.namespace || opts.retainOnDelete || opts.hooks?.beforeDelete?.length) return undefined;
     planned.set(name, props.metadata?.name);
     const beforeCreate = [replacement, ...(opts.hooks?.beforeCreate ?? [])];
     return { props, opts: { ...opts, hooks: { ...opts.hooks, beforeCreate, beforeDelete: [deletion] } } };

@@ -68,7 +68,7 @@ describe("Cilium's upgradeCompatibility", () => {
   });
 
   it("does not protect a new cluster from BPF masquerading, which the next defaults disable", () => {
-    assert.match(byPulumi()({}, { cilium: "1.21.0" }).warnings.join(), /Cilium 1\.21 enables BPF masquerading/);
+    assert.match(byPulumi()({}, { cilium: "1.21.0", defaults: "v1.7" }).warnings.join(), /Cilium 1\.21 enables BPF masquerading/);
     const { text, warnings } = byPulumi()({}, { cilium: "1.21.0", defaults: "next" });
     assert.match(text, /"bpf":\{"masquerade":false\}/);
     assert.deepEqual(warnings, []);
