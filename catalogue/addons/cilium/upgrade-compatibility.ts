@@ -4,8 +4,6 @@
  * charts 1.18.17, 1.19.11, 1.20.2, 1.20.4 to 1.20.6 and 1.21.0-pre.5.
  */
 import { compareVersions, minorNumber, minorOf } from "../../../config/compatibility.ts";
-import { valueAt } from "../../../config/schema-tree.ts";
-import type { Values } from "../../addon.ts";
 
 /**
  * Returns the value of `upgradeCompatibility`. Cilium's guide asks for the first version of the cluster, but a release
@@ -23,14 +21,4 @@ export function hasOlderDefaults(version: string, compatibility: string): boolea
   // 1.20.4 has taken back the only new default of 1.20, Envoy's xDS mode.
   const isUnchanged = compareVersions(version, "1.20.0") < 0 || /^1\.20\.([4-9]|\d\d)/.test(version);
   return minorNumber(compatibility) < (isUnchanged ? 17 : minorNumber(version));
-}
-
-/** Warns about a cluster that gets BPF masquerading as a default of the chart. */
-export function masqueradeWarnings(version: string, values: Values): string[] {
-  const defaults = String(values.upgradeCompatibility ?? version);
-  if (Math.min(minorNumber(version), minorNumber(defaults)) < 21 || valueAt(values, ["bpf", "masquerade"]) != null)
-    return [];
-  return [
-    `Cilium ${minorOf(version)} enables BPF masquerading, which Orrery is not tested with; set bpf.masquerade in the add-on's values, to false for a new cluster`,
-  ];
 }

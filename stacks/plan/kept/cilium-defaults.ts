@@ -1,10 +1,6 @@
 /** Gives Cilium the value `upgradeCompatibility` from its first minor upgrade on. The deployed values are its record. */
 import type { AddonPlan } from "../../../catalogue/addon.ts";
-import {
-  compatibilityFor,
-  hasOlderDefaults,
-  masqueradeWarnings,
-} from "../../../catalogue/addons/cilium/upgrade-compatibility.ts";
+import { compatibilityFor, hasOlderDefaults } from "../../../catalogue/addons/cilium/upgrade-compatibility.ts";
 import { deployedValue } from "../../../catalogue/delivery/deployed-values.ts";
 import { chartVersionIn } from "../../../catalogue/delivery/release-inputs.ts";
 import { withContent } from "../../../catalogue/plan/addon-content.ts";
@@ -31,7 +27,7 @@ export function withCiliumDefaults(
     value: deployedValue([key], undefined, chartIn(objects, id))?.value,
   };
   const kept = key in values ? undefined : compatibilityFor(version, deployed);
-  if (kept === undefined) return withKeptWarnings(addons, name, masqueradeWarnings(version, values));
+  if (kept === undefined) return addons;
   const setting = `${downstream?.pathOfAddon(name) ?? `addons.${name}`}.values.${key}`;
   const warning = `keeps the defaults of Cilium ${kept}, which a rebuilt cluster would not get; set ${setting} to "${kept}", or to "${minorOf(version)}" for the new defaults`;
   return withKeptWarnings(

@@ -67,10 +67,11 @@ describe("Cilium's upgradeCompatibility", () => {
     assert.deepEqual(valuesIn(named("1.21")), ["1.21"]);
   });
 
-  it("does not protect a new cluster from BPF masquerading, which the next defaults disable", () => {
-    assert.match(byPulumi()({}, { cilium: "1.21.0", defaults: "v1.7" }).warnings.join(), /Cilium 1\.21 enables BPF masquerading/);
-    const { text, warnings } = byPulumi()({}, { cilium: "1.21.0", defaults: "next" });
-    assert.match(text, /"bpf":\{"masquerade":false\}/);
-    assert.deepEqual(warnings, []);
+  it("is not needed against the BPF masquerading of 1.21, which is disabled with any defaults", () => {
+    for (const defaults of ["v1.7", "next"]) {
+      const { text, warnings } = byPulumi()({}, { cilium: "1.21.0", defaults });
+      assert.match(text, /"bpf":\{"masquerade":false\}/);
+      assert.deepEqual(warnings, []);
+    }
   });
 });
