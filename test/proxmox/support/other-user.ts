@@ -74,6 +74,7 @@ export class OtherUser {
   async whileStopped(vmid: number, change: (path: string) => Promise<void>): Promise<void> {
     const path = await this.pathOf(vmid);
     await this.api.change("POST", `${path}/status/stop`);
+    await this.site.untilListed(vmid, "stopped");
     await this.site.environment.nodes.follow();
     await change(path);
     await this.api.change("POST", `${path}/status/start`);
