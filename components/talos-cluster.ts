@@ -90,7 +90,7 @@ export class TalosCluster extends TalosClusterCompat {
     const { hooks } = lifecycle;
 
     // The machines get their configurations, and the control planes then start etcd.
-    const { vms, haRules } = createMachines(cluster, secrets, lifecycle);
+    const { vms, haRules } = createMachines(cluster, secrets, lifecycle, forms);
     const configured = applyConfigurations(cluster, { secrets, configurations, vms, hooks });
     const bootstrap = bootstrapEtcd(cluster, { talosconfig, configured, hooks });
     this.kubeconfig = createKubeconfig(cluster, secrets, bootstrap);

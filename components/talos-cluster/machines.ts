@@ -4,6 +4,7 @@ import { parkVms, protectVms } from "../../machines/proxmox/proxmox.ts";
 import { createVm } from "../../machines/proxmox/vms/vm.ts";
 import { withShortTraces } from "../../machines/tools/short-traces.ts";
 import { types } from "../../model/resource-types.ts";
+import { resourceHook } from "../../operations/hooks/hooks.ts";
 import { type ClusterContext, nodesWith } from "./args.ts";
 import type { NodeLifecycle } from "./node-lifecycle.ts";
 
@@ -14,16 +15,22 @@ interface Machines {
   haRules: pulumi.Resource[];
 }
 
+/** @param forms the last values that the component's outputs wait for */
 export function createMachines(
   cluster: ClusterContext,
   secrets: pulumi.Resource,
   { hooks, machineGuard }: NodeLifecycle,
+  forms: ReadonlyMap<string, unknown>,
 ): Machines {
   const { parent, facts } = cluster;
   // As a result, a state without secrets never contains machines. Machines on the hosts belong to another state.
   const common = { parent, dependsOn: [...cluster.network, secrets] };
   // The new machine has the same ID as the old one. The hook prevents the deletion, and therefore the replacement.
-  const guarded = { deleteBeforeReplace: true, hooks: { ...hooks.machine, beforeDelete: [machineGuard.hook] } };
+  const beforeCreate = [...afterRecords(cluster, forms), ...(hooks.machine?.beforeCreate ?? [])];
+  const guarded = {
+    deleteBeforeReplace: true,
+    hooks: { ...hooks.machine, beforeCreate, beforeDelete: [machineGuard.hook] },
+  };
   const vms = new Map<string, pulumi.Resource>();
   for (const node of nodesWith(types.vm, cluster).filter(({ metal }) => !metal)) {
     const vm = withShortTraces(() => createVm(node, cluster, { ...common, ...guarded }));
@@ -41,4 +48,13 @@ export function createMachines(
     parent,
   );
   return { vms, haRules };
+}
+
+/**
+ * Delays a VM that takes the place of a lost one until the component has stored that. After a killed run, the next one would
+ * otherwise take the new VM for a clone.
+ */
+function afterRecords({ name, deployed }: ClusterContext, forms: ReadonlyMap<string, unknown>): pulumi.ResourceHook[] {
+  if (!Object.values(deployed?.vmRecords?.vms ?? {}).some(({ mayBeReplaced }) => mayBeReplaced)) return [];
+  return [resourceHook(`${name}-records-stored`, async () => void (await Promise.all(forms.values())))];
 }

@@ -6,7 +6,13 @@ describe("random days with a loss in the lab", () => {
   const days = new RecoveryDays();
   after(() => days.remove());
 
-  for (const steps of [54, 64].map((run) => recoveryDayOf(1, run))) {
+  const killedAtNewVm = [
+    { edit: "a label" },
+    { lose: "the control plane" },
+    { run: "recover", killedAfter: 4 },
+    { run: "recover" },
+  ];
+  for (const steps of [...[54, 64].map((run) => recoveryDayOf(1, run)), killedAtNewVm]) {
     it(`bring the data back: ${JSON.stringify(steps)}`, async () => {
       const { broken, log } = await days.play(steps);
       assert.deepEqual(broken, [], log.join("\n"));
