@@ -26,7 +26,13 @@ describe("an account without a group", () => {
     valueAt(site.plan("a").addons.find(({ name }) => name === addon)?.values, path);
   const access = () => ({
     argocd: chartValue("argocd", "configs", "rbac", "policy.default"),
-    isStrict: chartValue("kube-prometheus-stack", "grafana", "grafana.ini", "auth.generic_oauth", "role_attribute_strict"),
+    isStrict: chartValue(
+      "kube-prometheus-stack",
+      "grafana",
+      "grafana.ini",
+      "auth.generic_oauth",
+      "role_attribute_strict",
+    ),
   });
   const asked = (deployed = site.deployed.get("a")) => decisionsProblem("a", site.plan("a", { deployed }));
 

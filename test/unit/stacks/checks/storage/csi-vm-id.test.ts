@@ -15,7 +15,8 @@ describe("the VM ID of the volumes of proxmox-csi", () => {
     const { problems, plan } = check(changes, {}, deployed);
     const found = { published: plan.shared, guests, deployed, unfinished: [], heldBecause: "held" };
     const warnings = clusterWarnings("x", plan, found as never);
-    const count = (texts: string[]) => texts.filter((text) => JSON.stringify(text).includes("can delete all volumes")).length;
+    const count = (texts: string[]) =>
+      texts.filter((text) => JSON.stringify(text).includes("can delete all volumes")).length;
     const asks = count(volumeOwnerDecisions(plan, deployed, guests).map(({ risk }) => risk));
     return "refuses".repeat(count(problems)) + "asks".repeat(asks) + "warns".repeat(count(warnings));
   }
