@@ -29,7 +29,7 @@ export function describeLosses(commit: string): void {
         new Set(
           site
             .read(".orrery/lab/state/.pulumi/stacks/orrery/sol.json")
-            .match(/orrery\/(in-pool|vm-names|verifies-certificate)|"InfrastructureName"|ImportedLabels/g),
+            .match(/orrery\/(in-pool|vm-names|verifies-certificate": ?"true)|"InfrastructureName"|ImportedLabels/g),
         );
       const before = defaults();
       rmSync(join(site.folder, ".orrery/lab/state"), { recursive: true });
