@@ -26,10 +26,10 @@ describe("the preview of a change that Kubernetes accepts", () => {
     );
   });
 
-  it("names the claim that a renamed StatefulSet leaves behind", async () => {
-    assert.match(
-      await warningsAfter("renamed-statefulset-starts-empty", { name: "db-primary" }),
-      /PVC shop\/data-db-0/,
+  it("refuses to leave the claim of a renamed StatefulSet behind", async () => {
+    await assert.rejects(
+      warningsAfter("renamed-statefulset-starts-empty", { name: "db-primary" }),
+      /no pod uses the PVC shop\/data-db-0.*nothing was changed/,
     );
   });
 });
