@@ -25,13 +25,13 @@ const withoutFolder = ["completion"];
 /** Commands that run the program. For a `Cluster` with arguments, only Pulumi can do that. */
 const pulumiVerbs = ["up", "preview", "destroy"];
 
-/** Returns the fleet program as the user calls it: `npx orrery`, or `orrery` if it is on the PATH. */
+/** Returns the Orrery CLI as the user calls it: `npx orrery`, or `orrery` if it is on the PATH. */
 export function commandName(): string {
   return process.env.ORRERY_COMMAND || "npx orrery";
 }
 
 /**
- * Returns a command of the fleet program, or those of Pulumi that do the same for a `Cluster` with arguments.
+ * Returns a command of the Orrery CLI, or those of Pulumi that do the same for a `Cluster` with arguments.
  * @param words the whole command without `--lab` and `--folder`, with its names before its options: `up luna --refresh`
  */
 export function orrery(words: string, options: HintOptions = {}): string {

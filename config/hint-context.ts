@@ -3,7 +3,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { Position } from "./problem.ts";
 
-/** How the user has called the fleet program. */
+/** How the user has called the Orrery CLI. */
 export interface Invocation {
   lab: boolean;
   /** Value of `--folder`, as one word of a shell command. @default none */

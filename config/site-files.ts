@@ -15,7 +15,7 @@ export interface ChartFolder {
 /** Returns the usual spelling of a path from a stack file, or why it is not allowed. */
 export function sitePath(name: unknown): { path: string; problem?: Omit<Problem, "path"> } {
   const path = typeof name === "string" ? posix.normalize(name.replaceAll("\\", "/")) : "";
-  // The fleet program copies the files next to its own links to these folders.
+  // The Orrery CLI copies the files next to its own links to these folders.
   if (!/^(\.?\/?$|(\.\.|\.orrery|components|vendor)(\/|$))/.test(path) && !isAbsolute(path)) return { path };
   const allowed = "a relative path in the folder of the stack file, outside of components and vendor";
   return { path, problem: { value: name, message: "is not a valid file name", allowed } };

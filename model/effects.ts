@@ -122,7 +122,7 @@ export function effectsOfUpgrade(upgrade: PlannedUpgrade): Effect[] {
   ];
 }
 
-/** The data of a warning that the fleet program acts on. */
+/** The data of a warning that the Orrery CLI acts on. */
 export interface Meaning {
   /** They apply to each of `nodes`, or else to the stack. @default none */
   effects?: readonly EffectKind[];

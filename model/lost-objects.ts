@@ -1,5 +1,5 @@
 /**
- * How to find and recognize an object whose creation has lost its response. The fleet program adopts such an object
+ * How to find and recognize an object whose creation has lost its response. The Orrery CLI adopts such an object
  * (`cli/state-repair`), and the program alone deletes it (`machines/proxmox/leftovers.ts`). Both leave all others unchanged.
  */
 import { isObject } from "../config/is-object.ts";

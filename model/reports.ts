@@ -1,4 +1,4 @@
-/** Carries data from the program to the fleet program through Pulumi, which only carries text. */
+/** Carries data from the program to the Orrery CLI through Pulumi, which only carries text. */
 import type { ReleaseChanges, UncheckedRelease } from "./chart-changes.ts";
 import type { PlannedChange, PlannedUpgrade, Warning } from "./effects.ts";
 
@@ -46,7 +46,7 @@ export function decodeReport(severity: string, text: string): Report | undefined
 /** Why a run has failed: etcd has lost its data, the connection to the engine broke, or a condition refuses a change. */
 export type FailureReason = "lost-etcd" | "lost-engine" | "condition";
 
-/** A program that fails may be unable to send a report. The fleet program runs it in its own process, so they share this. */
+/** A program that fails may be unable to send a report. The Orrery CLI runs it in its own process, so they share this. */
 const failures = new Map<string, FailureReason>();
 
 /** Returns the message of an error, or a part of it, and records its reason for {@link failureReasonOf}. */

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { afterUp } from "../operations/hooks/after-up.ts";
 import { readOwnState } from "../operations/hooks/read-state.ts";
-import { fleetRun } from "./fleet-run.ts";
+import { commandRun } from "./command-run.ts";
 import type { Outputs } from "./options.ts";
 import { isEmpty } from "./read/deployed.ts";
 
@@ -9,7 +9,7 @@ const long = ["nodes", "release", "addons", "routerConfiguration", "downstream",
 
 /** Makes the long outputs unknown in a stack's first preview, because the CLI would print them all below the plan. */
 export async function withShortFirstPreview(outputs: Outputs): Promise<Outputs> {
-  if (fleetRun.getStore() || !pulumi.runtime.isDryRun() || !isEmpty(await readOwnState())) return outputs;
+  if (commandRun.getStore() || !pulumi.runtime.isDryRun() || !isEmpty(await readOwnState())) return outputs;
   return Object.fromEntries(
     Object.entries(outputs).map(([name, value]) => [name, long.includes(name) ? afterUp(value) : value]),
   );

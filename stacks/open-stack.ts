@@ -10,7 +10,7 @@ import { hookLog, whenRegistered } from "../operations/hooks/hooks.ts";
 import { readOwnState, type State } from "../operations/hooks/read-state.ts";
 import { ignoredSettings } from "./checks/settings/ignored-settings.ts";
 import { misspelledKeys } from "./checks/settings/misspelled-keys.ts";
-import { fleetRun } from "./fleet-run.ts";
+import { commandRun } from "./command-run.ts";
 import { guardCheckout } from "./guards/checkout-guard.ts";
 import { ConditionGuard } from "./guards/condition-guard.ts";
 import { reportOverrides } from "./guards/overrides.ts";
@@ -55,7 +55,7 @@ function warnOfSettings(stack: string, folder: string): void {
   const ignored = ignoredSettings(stack, pulumi.runtime.allConfig(), (name) => writtenConfig(folder, name));
   for (const warning of ignored) hookLog("warn")(warning);
   // `orrery` reports them once for all stacks, even if it skips each of them.
-  for (const problem of fleetRun.getStore() ? [] : misspelledKeys(folder, pulumi.getProject())) {
+  for (const problem of commandRun.getStore() ? [] : misspelledKeys(folder, pulumi.getProject())) {
     const isReported =
       problem.file === stackFileName(stack) && ignored.some((text) => text.startsWith(`${problem.path} `));
     if (!isReported) hookLog("warn")(describe(problem));

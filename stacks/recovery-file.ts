@@ -11,7 +11,7 @@ import { messageOf } from "../model/message.ts";
 import { hookLog, whenSettled } from "../operations/hooks/hooks.ts";
 import { aroundDeletions } from "../operations/sdk-patches/end-of-plan.ts";
 import { isCompiled, projectFolder } from "../setup/places.js";
-import { fleetRun } from "./fleet-run.ts";
+import { commandRun } from "./command-run.ts";
 import type { ProgramOptions } from "./options.ts";
 import { bucketOf } from "./plan/backups/settings.ts";
 
@@ -37,7 +37,7 @@ export class RecoveryFileSaver {
 
   /** Returns undefined in a preview, without a bucket, and if a command of `orrery` saves the file itself. */
   static of(stack: string, files: StackFiles, { folder, recovery }: ProgramOptions): RecoveryFileSaver | undefined {
-    if (fleetRun.getStore() || recovery || pulumi.runtime.isDryRun()) return undefined;
+    if (commandRun.getStore() || recovery || pulumi.runtime.isDryRun()) return undefined;
     const hasBucket = files.shared.backup || Object.values(files.clusters).some(bucketOf);
     return hasBucket ? new RecoveryFileSaver(stack, folder) : undefined;
   }

@@ -15,7 +15,7 @@ import { registerAllResources } from "../operations/sdk-patches/whole-program.ts
 import { requireRehearsalBackend } from "./checks/backups/rehearsal-isolation.ts";
 import { refuseDefaultKubernetes } from "./checks/default-provider.ts";
 import { guardOwnNamespaces } from "./checks/storage/own-namespaces.ts";
-import { fleetRun } from "./fleet-run.ts";
+import { commandRun } from "./command-run.ts";
 import type { Outputs, OwnProgram, ProgramOptions, SiteOptions } from "./options.ts";
 import { readExistingImages } from "./read/existing-images.ts";
 import { withStackFiles } from "./stack-files.ts";
@@ -46,7 +46,7 @@ export async function runInSite(
   const stack = pulumi.getStack();
   const run = (onRead?: (files: StackFiles) => void): Promise<Outputs> => readAndRun(stack, runStack, options, onRead);
   // `orrery` prints the summary itself.
-  const hasSummary = !isMocked() && !fleetRun.getStore() && pulumi.runtime.isDryRun();
+  const hasSummary = !isMocked() && !commandRun.getStore() && pulumi.runtime.isDryRun();
   const folder = resolve(site.folder ?? ".");
   return aboutStack({ name: stack, hasArguments: own?.cluster !== undefined, site: { folder } }, () => {
     if (isMocked()) return withoutTools(run);
@@ -71,7 +71,7 @@ function readAndRun(
 
 /** Returns the options of the run. They come from the command `orrery` if that has started the engine. */
 function prepareSite({ folder = process.cwd(), transforms = [] }: SiteOptions, own?: OwnProgram): ProgramOptions {
-  const run = fleetRun.getStore();
+  const run = commandRun.getStore();
   // `exec --lab` sets it. The lab's charts, checksums and snapshots must not get into the site.
   const work = process.env.ORRERY_LAB_WORK;
   // The copy lacks the patches that only the arguments of `Cluster` name.

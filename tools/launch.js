@@ -12,7 +12,7 @@ import { nodeFlags } from "./node-flags.js";
 const firstParent = process.ppid;
 
 /** The file of the command `orrery`, relative to Orrery's folder. */
-export const fleetEntry = isCompiled ? "cli/main.js" : "cli/main.ts";
+export const cliEntry = isCompiled ? "cli/main.js" : "cli/main.ts";
 
 /**
  * Runs a file of Orrery with the supported Node.js, which is installed first if it is missing.

@@ -20,8 +20,8 @@ if (!existsSync(launcher)) {
   process.exit(1);
 }
 /** @type {typeof import("./launch.js")} */
-const { fleetEntry, launch } = await import(pathToFileURL(launcher).href);
-await launch(fleetEntry, process.argv.slice(2));
+const { cliEntry, launch } = await import(pathToFileURL(launcher).href);
+await launch(cliEntry, process.argv.slice(2));
 
 /** The sources act on the clone's stack files, so a site that links to a clone must use its `dist`. */
 function isUsedInClone() {

@@ -5,14 +5,14 @@ import { exampleFolder, projectFolder } from "../setup/places.js";
  * `node tools/run.js <file> [arguments]`: installs missing tools, then runs a file of this project with the supported
  * Node.js. Without a file, it only installs.
  */
-import { fleetEntry, launch } from "./launch.js";
+import { cliEntry, launch } from "./launch.js";
 import { basicTools, helmForTests, installTestTools, needsOf, olderTalosFolders } from "./test-tools.js";
 
-const [file = fleetEntry, ...args] = process.argv.length > 2 ? process.argv.slice(2) : [fleetEntry, "setup"];
+const [file = cliEntry, ...args] = process.argv.length > 2 ? process.argv.slice(2) : [cliEntry, "setup"];
 // The workflows that `init` generates in a clone call the command by this name.
-const entry = file === "fleet/main.ts" ? fleetEntry : file;
+const entry = file === "fleet/main.ts" ? cliEntry : file;
 
-if (entry === fleetEntry) {
+if (entry === cliEntry) {
   // npm changes to the project folder, but paths on the command line refer to the user's.
   if (process.env.INIT_CWD) process.chdir(process.env.INIT_CWD);
   await launch(entry, args);

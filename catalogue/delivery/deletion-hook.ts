@@ -93,7 +93,7 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
           `${step.early ? `${resource}: ` : ""}only Git manages it now, so it must be kept; remove it from Pulumi's state instead: run ${stackFileCommand("up")}, or ${cli("pulumi")} state delete '${urn}' --target-dependents`,
         );
       }
-      // The fleet program also previews these deletions, and removes the resources from the state instead.
+      // The Orrery CLI also previews these deletions, and removes the resources from the state instead.
       if (!hasNamedGit) info(gitWarning());
       hasNamedGit = true;
       return allowed;

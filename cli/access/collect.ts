@@ -5,7 +5,7 @@ import { backendNote } from "../backend/missing-stack.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import { readClusterStates } from "../cluster-state/many-stacks.ts";
 import { select } from "../cluster-state/stack-selection.ts";
-import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
+import { type RunRequest, UsageError } from "../command-line/arguments.ts";
 import { unfinishedUp } from "../context/with-cluster.ts";
 import { withEngine } from "../context/with-engine.ts";
 import type { RunOptions } from "../progress/run-options.ts";
@@ -16,7 +16,7 @@ import type { Access } from "./merge.ts";
 /** Reads the credentials of deployed clusters and of their downstream clusters. One that fails does not stop the others. */
 export async function collectAccess(
   folders: Folders,
-  request: Pick<FleetRequest, "stacks" | "lab" | "folder">,
+  request: Pick<RunRequest, "stacks" | "lab" | "folder">,
   options: RunOptions,
 ): Promise<{ found: Access[]; problems: string[] }> {
   const selection = select(folders.project, { ...request, verb: "status", readsStates: true });

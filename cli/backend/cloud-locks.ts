@@ -1,6 +1,6 @@
 /**
  * Pulumi Cloud locks a stack while an update is in progress, also after its engine was killed. It does not record the
- * machine, so the fleet program adds that to each update as its user agent.
+ * machine, so the Orrery CLI adds that to each update as its user agent.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/cmd/pulumi/stack/stack_history.go, pkg/cmd/pulumi/metadata/metadata.go.
  */
 import { hostname } from "node:os";
@@ -8,7 +8,7 @@ import { hostname } from "node:os";
 interface Update {
   kind: string;
   startTime: string;
-  /** Absent unless the fleet program has started the update. */
+  /** Absent unless the Orrery CLI has started the update. */
   origin?: { pid: number; hostname: string; agent: string };
 }
 

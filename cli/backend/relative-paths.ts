@@ -1,5 +1,5 @@
 /**
- * The Pulumi CLI resolves relative paths in its working directory. The fleet program starts it in `.orrery/work`, so it
+ * The Pulumi CLI resolves relative paths in its working directory. The Orrery CLI starts it in `.orrery/work`, so it
  * makes them absolute first.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy/backend.go (`massageBlobPath`).
  */

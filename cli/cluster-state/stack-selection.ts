@@ -8,7 +8,7 @@ import { sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster, problemsOfOthers } from "../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
 import { sidesOf } from "../../stacks/plan/site.ts";
-import { type FleetRequest, UsageError } from "../command-line/arguments.ts";
+import { type RunRequest, UsageError } from "../command-line/arguments.ts";
 import { environmentProblems, secretProblems } from "../engine/stack-secrets.ts";
 import { foldersOf } from "../project/folders.ts";
 import { refuseOtherName } from "../project/other-names.ts";
@@ -28,7 +28,7 @@ export interface Selection {
   withoutCluster: Map<string, Problem>;
 }
 
-type SelectionRequest = Pick<FleetRequest, "verb" | "stacks" | "lab" | "only"> & {
+type SelectionRequest = Pick<RunRequest, "verb" | "stacks" | "lab" | "only"> & {
   /** Whether the caller reads the clusters that programs define from their states. @default false */
   readsStates?: boolean;
 };

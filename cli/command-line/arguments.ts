@@ -14,7 +14,7 @@ export interface EngineRequest extends ProjectRequest {
   parallel: number;
 }
 
-export interface FleetRequest extends EngineRequest {
+export interface RunRequest extends EngineRequest {
   verb: Verb;
   /** Names of the stacks; empty means all stacks with a file. */
   stacks: string[];

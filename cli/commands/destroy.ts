@@ -1,6 +1,6 @@
 import { defineCommand, yesOption } from "../command-line/command.ts";
 import { performOnStacks } from "../run/perform.ts";
-import { checkEngineOptions, engineOptions, fleetRequest } from "../run/stack-options.ts";
+import { checkEngineOptions, engineOptions, stackRequest } from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "[stacks...]",
@@ -12,5 +12,5 @@ otherwise only deleted if you name it. It refuses to delete a protected cluster,
   ],
   options: { yes: yesOption, ...engineOptions },
   check: checkEngineOptions,
-  run: (call) => performOnStacks(fleetRequest("destroy", call)),
+  run: (call) => performOnStacks(stackRequest("destroy", call)),
 });

@@ -2,7 +2,7 @@ import { UsageError } from "../command-line/arguments.ts";
 import { defineCommand } from "../command-line/command.ts";
 import { prepare } from "../context/prepare.ts";
 import { performOnStacks } from "../run/perform.ts";
-import { checkEngineOptions, engineOptions, fleetRequest, planOptions, unusedYes } from "../run/stack-options.ts";
+import { checkEngineOptions, engineOptions, planOptions, stackRequest, unusedYes } from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "[stacks...]",
@@ -29,7 +29,7 @@ markdown, it prints a pull request comment, and exits with 1 if up would refuse 
     checkEngineOptions(call);
   },
   async run(call) {
-    const request = fleetRequest("preview", call);
+    const request = stackRequest("preview", call);
     if (call.options.format === "markdown") return (await import("../run/print-review.ts")).printReview(request);
     await prepare(request);
     return performOnStacks(request);

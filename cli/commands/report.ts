@@ -27,12 +27,12 @@ self-contained and has no secrets in it. If a stack can't be read, the page show
     const file = pageFile(to);
     const hint =
       !lab && forgottenLabHint(projectFolder({ folder }), orrery(`report --to ${shellWord(to)}`, { lab: true }));
-    const [{ runFleet }, { openTerminal, print }] = await Promise.all([
+    const [{ runRequest }, { openTerminal, print }] = await Promise.all([
       import("../run/run.ts"),
       import("../progress/terminal.ts"),
     ]);
     const { options, log } = openTerminal({ lab, json: false });
-    const outcome = await runFleet({ verb: "status", stacks: [], lab, folder, json: true, parallel: 4 }, options);
+    const outcome = await runRequest({ verb: "status", stacks: [], lab, folder, json: true, parallel: 4 }, options);
     if (!outcome || options.stop.run.aborted) return exitCodes.failed;
     writeAtomically(file, renderPage(outcome, Date.now()));
     for (const { stack, failure } of outcome.stacks) {

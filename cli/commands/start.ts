@@ -3,7 +3,7 @@ import { siteFolder } from "../../setup/places.js";
 import { defineCommand } from "../command-line/command.ts";
 import { installLabPrograms } from "../context/install-tools.ts";
 import { performOnStacks } from "../run/perform.ts";
-import { checkEngineOptions, engineOptions, fleetRequest, planOptions } from "../run/stack-options.ts";
+import { checkEngineOptions, engineOptions, planOptions, stackRequest } from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "[stacks...]",
@@ -23,7 +23,7 @@ luna.`,
     skipHelmInstallation();
     useInHints({ ...options, lab: true, stacks });
     await installLabPrograms("up", options, stacks);
-    return performOnStacks(fleetRequest("up", { names: stacks, options: { ...options, lab: true } }));
+    return performOnStacks(stackRequest("up", { names: stacks, options: { ...options, lab: true } }));
   },
 });
 

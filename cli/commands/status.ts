@@ -6,8 +6,8 @@ import type { Terminal } from "../progress/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
 import { forgottenLabHint } from "../run/lab-hint.ts";
 import { perform } from "../run/perform.ts";
-import { checkEngineOptions, engineOptions, fleetRequest, unusedYes } from "../run/stack-options.ts";
-import type { FleetOutcome } from "../summary/outcome.ts";
+import { checkEngineOptions, engineOptions, stackRequest, unusedYes } from "../run/stack-options.ts";
+import type { RunOutcome } from "../summary/outcome.ts";
 
 const waitSeconds = 600;
 
@@ -42,11 +42,11 @@ If the site has a bucket, --strict also fails for a PVC or database without a cu
   },
   // The function `status` in ../run/status/status.ts lists the steps for each stack.
   async run(call) {
-    const request = fleetRequest("status", call);
+    const request = stackRequest("status", call);
     const project = projectFolder(request);
-    const read = async (terminal: Terminal): Promise<FleetOutcome | undefined> => {
+    const read = async (terminal: Terminal): Promise<RunOutcome | undefined> => {
       const { wait, strict } = call.options;
-      if (!wait && !strict) return (await import("../run/run.ts")).runFleet(request, terminal.options);
+      if (!wait && !strict) return (await import("../run/run.ts")).runRequest(request, terminal.options);
       const [{ strictStatus, waitForHealth }, { interruptible }] = await Promise.all([
         import("../run/status/wait-for-health.ts"),
         import("../progress/result.ts"),

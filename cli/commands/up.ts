@@ -1,6 +1,6 @@
 import { defineCommand } from "../command-line/command.ts";
 import { performOnStacks } from "../run/perform.ts";
-import { checkEngineOptions, engineOptions, fleetRequest, planOptions } from "../run/stack-options.ts";
+import { checkEngineOptions, engineOptions, planOptions, stackRequest } from "../run/stack-options.ts";
 
 export default defineCommand({
   names: "[stacks...]",
@@ -21,5 +21,5 @@ Pulumi.<name>.yaml. Without names, it deploys all of them. After an interruption
   },
   check: checkEngineOptions,
   // The function `up` in ../run/up.ts lists the steps for each stack.
-  run: (call) => performOnStacks(fleetRequest("up", call)),
+  run: (call) => performOnStacks(stackRequest("up", call)),
 });

@@ -8,7 +8,7 @@ import { messageOf } from "../../model/message.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
 import { type Selection, select } from "../cluster-state/stack-selection.ts";
-import type { FleetRequest } from "../command-line/arguments.ts";
+import type { RunRequest } from "../command-line/arguments.ts";
 import { withEngine } from "../context/with-engine.ts";
 import { hasProxmoxKeys, secretProblems, usesEsc } from "../engine/stack-secrets.ts";
 import { configKeys } from "../engine/work-copy.ts";
@@ -28,7 +28,7 @@ import { checkBackend, checkDownloads, checkTools, pulumiJson } from "./workstat
 
 /** @throws UsageError or ConfigError if the command line or a stack file is invalid */
 export async function examine(
-  request: Pick<FleetRequest, "stacks" | "lab" | "folder">,
+  request: Pick<RunRequest, "stacks" | "lab" | "folder">,
   probes: Probes = realProbes,
 ): Promise<CheckResult[]> {
   const project = projectFolder(request);

@@ -3,9 +3,9 @@ import { describeCause } from "../../operations/observed/platform/causes.ts";
 import type { Cause, PlatformHealth } from "../../operations/observed/platform/types.ts";
 import { describeRemaining } from "../../operations/pending-settings/finding.ts";
 import type { AskedBackend } from "../backend/missing-stack.ts";
-import type { FleetRequest } from "../command-line/arguments.ts";
+import type { RunRequest } from "../command-line/arguments.ts";
 import type { RunOptions } from "../progress/run-options.ts";
-import { runFleet } from "../run/run.ts";
+import { runRequest } from "../run/run.ts";
 import type { StackOutcome } from "../summary/outcome.ts";
 import { shownCauses } from "../summary/platform-text.ts";
 
@@ -20,11 +20,11 @@ export interface ClusterHealth {
 
 /** Leaves out the clusters that are not deployed, and then names the backend. */
 export async function readHealth(
-  request: Omit<FleetRequest, "verb">,
+  request: Omit<RunRequest, "verb">,
   options: RunOptions,
 ): Promise<{ health: ClusterHealth[]; remaining: string[]; knownFaults?: string[]; backend?: AskedBackend }> {
   if (request.stacks.length === 0) return { health: [], remaining: [] };
-  const outcome = await runFleet({ ...request, verb: "status", json: false }, options);
+  const outcome = await runRequest({ ...request, verb: "status", json: false }, options);
   const health = (outcome?.stacks ?? [])
     .filter(({ stack, result }) => request.stacks.includes(stack) && result !== "absent")
     .map(healthIn);

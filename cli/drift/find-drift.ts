@@ -8,11 +8,11 @@ import type { AskedBackend } from "../backend/missing-stack.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import { ClusterState } from "../cluster-state/cluster-state.ts";
 import { expiryNotices } from "../cluster-state/expiry.ts";
-import type { FleetRequest } from "../command-line/arguments.ts";
+import type { RunRequest } from "../command-line/arguments.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { sorted } from "../review/stack-review.ts";
 import { preview } from "../run/preview.ts";
-import { runFleet } from "../run/run.ts";
+import { runRequest } from "../run/run.ts";
 import type { StackRun } from "../run/stack-run.ts";
 import { reportGit } from "../run/status/git-status.ts";
 import { hasPendingOperations } from "../state/format.ts";
@@ -54,7 +54,7 @@ export interface Drift {
 const renewalDays = 30;
 
 /** Compares the stack files with the running resources and nodes. Changes neither them nor the state. */
-export async function findDrift(request: Omit<FleetRequest, "verb">, options: RunOptions): Promise<Drift> {
+export async function findDrift(request: Omit<RunRequest, "verb">, options: RunOptions): Promise<Drift> {
   const found: Drift = { failures: [], drift: [], certificates: [], newerVersions: [] };
   const differences = new Map<string, Difference[]>();
   const unpushed: string[] = [];
@@ -63,7 +63,7 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
     const isPlanned = run.outcome.result === "planned" && !(run.outcome.restores && run.tracker.unchanged);
     if (isPlanned) differences.set(run.stack, differencesIn(run));
     addCharts(run, found);
-    const { releases } = run.fleet.selection.files.shared;
+    const { releases } = run.context.selection.files.shared;
     found.failures.push(...(run.unreadable?.warnings ?? []).map((text) => `${run.stack}: ${text}`));
     if (run.stack === sharedStack) found.newerVersions = await newerVersions(releases);
     else await checkNodes(run, found);
@@ -71,7 +71,7 @@ export async function findDrift(request: Omit<FleetRequest, "verb">, options: Ru
     if (warning && run.outcome.git) unpushed.push(`${run.stack}: ${warning}`);
     else if (warning) found.unreadRepositories = [...(found.unreadRepositories ?? []), `${run.stack}: ${warning}`];
   };
-  const outcome = await runFleet({ ...request, verb: "preview", refresh: true }, options, compare);
+  const outcome = await runRequest({ ...request, verb: "preview", refresh: true }, options, compare);
   for (const each of outcome?.stacks ?? []) {
     const { conditions = [] } = each;
     const named = (texts: string[]) => texts.map((text) => `${each.stack}: ${text}`);
@@ -115,15 +115,15 @@ function addCharts({ stack, chartDrift }: StackRun, found: Drift): void {
 
 /** Previews the stacks with differences again, without a refresh. If that fails, their differences count as drift. */
 async function findUndeployed(
-  request: Omit<FleetRequest, "verb">,
+  request: Omit<RunRequest, "verb">,
   options: RunOptions,
   differences: ReadonlyMap<string, Difference[]>,
 ): Promise<string[]> {
   if (differences.size === 0) return [];
   const found: string[] = [];
-  await runFleet({ ...request, stacks: [...differences.keys()], verb: "preview" }, options, async (run) => {
+  await runRequest({ ...request, stacks: [...differences.keys()], verb: "preview" }, options, async (run) => {
     await preview(run);
-    const stack = await run.fleet.engine.open(run.stack);
+    const stack = await run.context.engine.open(run.stack);
     // After a failed or interrupted `up`, the remaining changes count as drift, because they need attention.
     if (!stack || hasPendingOperations(stack.opened) || (await stack.hasFailedUp())) return;
     const texts = undeployedOf(differences.get(run.stack) ?? [], differencesIn(run));
@@ -138,7 +138,7 @@ function differencesIn({ outcome, changes, tracker }: StackRun): Difference[] {
 }
 
 async function checkNodes(run: StackRun, found: Drift): Promise<void> {
-  const { engine } = run.fleet;
+  const { engine } = run.context;
   const { folders } = engine;
   run.begin("reading the nodes");
   const stack = await engine.open(run.stack);
@@ -163,7 +163,7 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   found.drift.push(...named([...manual, ...expiryNotices(run.stack, outputs, renewalDays)]));
   // Before the first `up` with downstream clusters, Cluster API can be missing.
   if (!clusterState.outputs.downstream) return;
-  const { clusters = {} } = run.fleet.selection.files.clusters[run.stack]?.downstream ?? {};
+  const { clusters = {} } = run.context.selection.files.clusters[run.stack]?.downstream ?? {};
   // The preview reports a cluster that no `up` has deployed yet.
   const { clusters: names } = clusterState.outputs.downstream as { clusters?: string[] };
   const deployed = Object.entries(clusters).filter(([name]) => names?.includes(name) ?? true);

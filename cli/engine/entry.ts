@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 import { isObject } from "../../config/is-object.ts";
 import { readYaml } from "../../config/yaml-text.ts";
 import { isCompiled, projectFolder as ownFolder } from "../../setup/places.js";
-import { fleetRun } from "../../stacks/fleet-run.ts";
+import { commandRun } from "../../stacks/command-run.ts";
 import type { Outputs, ProgramOptions } from "../../stacks/options.ts";
 import { projectSettings } from "../project/project-settings.ts";
 
@@ -43,7 +43,7 @@ export async function runEntry(project: string, options: ProgramOptions): Promis
   const file = entryOf(project) ?? defaultEntry;
   const main = (await import(pathToFileURL(file).href)).default;
   const run = { options, isStarted: false };
-  const outputs = typeof main === "function" ? await fleetRun.run(run, main) : undefined;
+  const outputs = typeof main === "function" ? await commandRun.run(run, main) : undefined;
   if (!run.isStarted || !outputs) {
     throw new Error(
       `${file} must export a function that returns program() of this installation of Orrery; see docs/site.md`,

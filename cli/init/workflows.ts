@@ -13,7 +13,7 @@ const read = (name: string) => readFileSync(join(import.meta.dirname, "github", 
 
 /**
  * Returns the workflows for GitHub Actions, by their paths in the repository.
- * @param command that starts the fleet program. A cancel only signals the process of the step, and npm would not pass that on
+ * @param command that starts the Orrery CLI. A cancel only signals the process of the step, and npm would not pass that on
  */
 export function githubWorkflows(command?: string, place: WorkflowPlace = atRoot): Files {
   // `tools/run.js` accepts this name for `cli/main.ts` in every release, so the workflows also work on older branches.

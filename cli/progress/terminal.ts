@@ -9,7 +9,7 @@ export { confirm };
 
 /** Connects a command to its user. Tests and benchmarks create their own. */
 export interface Terminal {
-  /** Options for `runFleet`: progress display, handling of Ctrl-C, and confirmation. */
+  /** Options for `runRequest`: progress display, handling of Ctrl-C, and confirmation. */
   options: RunOptions;
   /** Prints a line of progress. With `json`, it goes to standard error. */
   log: (line: string) => void;

@@ -5,7 +5,7 @@ import { orrery } from "../../config/command-name.ts";
 import { siteFolder } from "../../setup/places.js";
 import { UsageError } from "../command-line/arguments.ts";
 
-/** Folders of the fleet program. Git ignores them. */
+/** Folders of the Orrery CLI. Git ignores them. */
 export interface Folders {
   /** Folder with the stack files, and perhaps its own `Pulumi.yaml`. */
   project: string;

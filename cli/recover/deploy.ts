@@ -11,7 +11,7 @@ import { runCli } from "../backend/cli.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { variablesOf } from "../engine/proxmox.ts";
 import { deleteRecord } from "../recovery-file/records.ts";
-import { runFleet } from "../run/run.ts";
+import { runRequest } from "../run/run.ts";
 import {
   type DeploymentResource,
   hasPendingOperations,
@@ -31,7 +31,7 @@ import type { Session } from "./session.ts";
 export async function deployStack(session: Session, stack: string, recovery: RecoveryStep = {}): Promise<string[]> {
   const { request, terminal, files } = session;
   if (stack !== sharedStack && !files.clusters[stack]) return deployProgram(session, stack, recovery);
-  const outcome = await runFleet(
+  const outcome = await runRequest(
     { ...request, verb: "up", stacks: [stack], only: true, refresh: true, parallel: 1 },
     { ...terminal.options, previewFirst: false },
     (run) => redeploy(run, recovery),

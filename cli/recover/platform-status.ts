@@ -4,7 +4,7 @@ import { stateOf } from "../../operations/observed/platform/causes.ts";
 import { unknownPlatform } from "../../operations/observed/platform/read.ts";
 import type { Cause, PlatformHealth } from "../../operations/observed/platform/types.ts";
 import { plainDisplay } from "../progress/display.ts";
-import { runFleet } from "../run/run.ts";
+import { runRequest } from "../run/run.ts";
 import { healthOf } from "../summary/health.ts";
 import { causesOf } from "../summary/platform-text.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
@@ -13,7 +13,7 @@ import type { Session } from "./session.ts";
 /** Reads what runs in a cluster at the end of its recovery. */
 export async function seenPlatform({ request, terminal }: Session, cluster: string): Promise<PlatformHealth> {
   try {
-    const outcome = await runFleet(
+    const outcome = await runRequest(
       { ...request, verb: "status", stacks: [cluster], only: true, json: false, parallel: 1 },
       { ...terminal.options, display: () => plainDisplay(() => {}) },
     );

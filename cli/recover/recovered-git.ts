@@ -22,13 +22,13 @@ export async function finishFromGit(
   deploy: (stack: EngineStack) => Promise<void>,
 ): Promise<void> {
   if (!plan.addons.some(({ name }) => name === "argocd" || name === "flux") || (await isGitBehind(run))) return;
-  const stack = await run.fleet.engine.openOrCreate(run.stack);
+  const stack = await run.context.engine.openOrCreate(run.stack);
   await tolerate(run, () => waitForAddons(run, stack, plan));
   await tolerate(run, () => waitForClusters(run, plan));
   if (!(await awaitsGit(stack))) {
     // The warnings about downstream clusters come from the summary, which is older than their machines.
     if (plan.downstream?.delivery === "git")
-      run.outcome.summary = await summaryOf(run.fleet.engine.folders, run.stack, await stack.outputs());
+      run.outcome.summary = await summaryOf(run.context.engine.folders, run.stack, await stack.outputs());
     return;
   }
   await tolerate(run, () => waitForData(run, stack));
@@ -66,7 +66,7 @@ async function waitForData(run: StackRun, { deployed }: EngineStack): Promise<vo
   const items = deployedSteps(deployed).flatMap((step) => (step.present && !step.downstream ? missingItems(step) : []));
   if (items.length === 0) return;
   run.begin("waiting for the data to back up");
-  const kubeconfig = await readFile(clusterFiles(run.fleet.engine.folders, run.stack).kubeconfig, "utf8");
+  const kubeconfig = await readFile(clusterFiles(run.context.engine.folders, run.stack).kubeconfig, "utf8");
   await stoppedBy(run.stopped, () =>
     withClusterAccess(kubeconfig, {}, ({ kubectl }) => awaitedItems(items, kubectl, (text) => run.tracker.show(text))),
   );

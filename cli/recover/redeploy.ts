@@ -32,7 +32,7 @@ export async function redeploy(run: StackRun, step: RecoveryStep): Promise<void>
     const { finishFromGit } = await import("./recovered-git.ts");
     await finishFromGit(run, stack, run.plan, (current) => deploy(run, current, false));
   }
-  const { folders } = run.fleet.engine;
+  const { folders } = run.context.engine;
   recordDeployedFile(folders, run.stack);
   if (!step.continues) deleteRecord(folders, run.stack, "recovering");
 

@@ -5,7 +5,7 @@ import { causeLine, stateOf } from "../../operations/observed/platform/causes.ts
 import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterDetails } from "../summary/cluster-details.ts";
 import type { GuestStatus, HostStatus } from "../summary/data-center.ts";
-import type { FleetOutcome, StackOutcome } from "../summary/outcome.ts";
+import type { RunOutcome, StackOutcome } from "../summary/outcome.ts";
 import { causesOf, shownCauses } from "../summary/platform-text.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
 import { count, type Level, span } from "./html.ts";
@@ -61,7 +61,7 @@ export const isControlPlane = ({ role }: NodeView): boolean => role === "control
 export const isDeployed = ({ state }: NodeView): boolean => state !== planned;
 
 export function viewOf(
-  { stacks, recoveryFile }: Pick<FleetOutcome, "stacks" | "recoveryFile">,
+  { stacks, recoveryFile }: Pick<RunOutcome, "stacks" | "recoveryFile">,
   nowMs: number,
 ): FleetView {
   const shared = stacks.find(({ stack }) => stack === sharedStack);

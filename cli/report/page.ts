@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { FleetOutcome } from "../summary/outcome.ts";
+import type { RunOutcome } from "../summary/outcome.ts";
 import { addressesSection } from "./addresses.ts";
 import { clustersSection, timeOf } from "./clusters.ts";
 import { viewOf } from "./fleet-view.ts";
@@ -19,7 +19,7 @@ const asset = (name: string) => readFileSync(join(import.meta.dirname, "assets",
  * Returns the report as one file. The same arguments give the same page.
  * @param status the document of `status --json`
  */
-export function renderPage(status: Pick<FleetOutcome, "stacks" | "lab" | "recoveryFile">, nowMs: number): string {
+export function renderPage(status: Pick<RunOutcome, "stacks" | "lab" | "recoveryFile">, nowMs: number): string {
   const view = viewOf(status, nowMs);
   const script = asset("search.js");
   const hash = createHash("sha256").update(script.replace(/\r\n/g, "\n")).digest("base64");

@@ -2,7 +2,7 @@
 
 import { upgradeLines } from "../../model/effects.ts";
 import { changeLines } from "../../stacks/summary/plan-text.ts";
-import { describeChanges, type FleetOutcome, reported, type StackOutcome } from "../summary/outcome.ts";
+import { describeChanges, type RunOutcome, reported, type StackOutcome } from "../summary/outcome.ts";
 import { chartSummary, foldedFields } from "./chart-markdown.ts";
 import { durationOf } from "./duration.ts";
 import { codeBlock, item, sentence, table } from "./markdown-text.ts";
@@ -31,7 +31,7 @@ interface Reviewed {
 }
 
 /** @returns `ok` is false if a preview has failed, or shows something that `up` refuses */
-export function previewMarkdown({ stacks, ok }: FleetOutcome): { text: string; ok: boolean } {
+export function previewMarkdown({ stacks, ok }: RunOutcome): { text: string; ok: boolean } {
   const all = stacks.map((outcome) => ({ outcome, review: reviewOf(outcome) }));
   const refused = all.filter(({ review }) => review.refusals.length > 0);
   const shown = all.filter(({ outcome }) => outcome.result !== "unchanged" || overrideCount(outcome));

@@ -44,7 +44,7 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
   const { plan } = run;
   const outputs = stack.deployed.outputs?.();
   if (!plan || !outputs) return drift;
-  const { folders } = run.fleet.engine;
+  const { folders } = run.context.engine;
   await (await ClusterState.read(stack)).saveCredentials();
   const own = (): Promise<string> => readFile(clusterFiles(folders, run.stack).kubeconfig, "utf8");
   let applications: Promise<object[]> | undefined;

@@ -9,7 +9,7 @@ import { settle } from "../state-repair/settle.ts";
 import type { StackRun } from "./stack-run.ts";
 
 export async function destroy(run: StackRun): Promise<void> {
-  const { engine, request, selection } = run.fleet;
+  const { engine, request, selection } = run.context;
   const { folders } = engine;
   const opening = run.begin("opening");
   await engine.removeTornSidecars(run.stack);

@@ -74,7 +74,7 @@ function hashOf(cwd: string, patterns: string[]): string {
 
 /** Returns whether a plan of the stack would show no changes; false if that is uncertain. */
 export async function isUpToDate(run: StackRun, stack: EngineStack): Promise<boolean> {
-  const { engine, request, options } = run.fleet;
+  const { engine, request, options } = run.context;
   const isProgramKnown = siteHash(engine.folders.project) !== undefined;
   if (!options.skipUpToDate || !isProgramKnown || request.refresh || hasOtherInputs(run, stack)) return false;
   const [day, fingerprint] = (await stack.tag(tag))?.split(" ") ?? [];
@@ -82,14 +82,17 @@ export async function isUpToDate(run: StackRun, stack: EngineStack): Promise<boo
   const isSame = age >= 0 && age < validDays && fingerprint === (await fingerprintOf(run, stack.opened));
   if (!isSame || (await awaitsGit(stack)) || (await waitsOf(run, stack))?.length !== 0) return false;
   // The hosts for downstream machines follow maintenances and outages.
-  return !(run.plan?.downstream?.templates.length && (await run.fleet.conditions.hasUnavailableHost(stack)));
+  return !(run.plan?.downstream?.templates.length && (await run.context.conditions.hasUnavailableHost(stack)));
 }
 
 /** Returns the control planes that Git or a tenant has changed; undefined if the management cluster does not answer. */
-export async function waitsOf({ plan, fleet, stack: name }: StackRun, stack: EngineStack): Promise<Wait[] | undefined> {
+export async function waitsOf(
+  { plan, context, stack: name }: StackRun,
+  stack: EngineStack,
+): Promise<Wait[] | undefined> {
   const downstream = plan?.config.downstream;
   if (!downstream || !hasOtherWriters(downstream)) return [];
-  const { folders } = fleet.engine;
+  const { folders } = context.engine;
   const kubeconfig = hasClusterFiles(folders, name, stack.opened)
     ? textOf(clusterFiles(folders, name).kubeconfig)
     : (await stack.outputs()).kubeconfig;
@@ -98,18 +101,18 @@ export async function waitsOf({ plan, fleet, stack: name }: StackRun, stack: Eng
 }
 
 /** Returns whether the plan depends on more than the fingerprint. */
-function hasOtherInputs({ fleet, stack: name }: StackRun, stack: EngineStack): boolean {
-  const { shared, clusters } = fleet.selection.files;
+function hasOtherInputs({ context, stack: name }: StackRun, stack: EngineStack): boolean {
+  const { shared, clusters } = context.selection.files;
   // A deliberate rollback must record the older checkout in the state, even if no resource changes.
   if (process.env[rollBackVariable]) return true;
   // Environments of Pulumi ESC change without any change of the files.
-  if (usesEsc(fleet.selection.texts[name] ?? "")) return true;
+  if (usesEsc(context.selection.texts[name] ?? "")) return true;
   // Former images are deleted as soon as no VM of any cluster uses them.
   if (name === sharedStack) return shared.retiredImages === "remove";
   // A delayed release becomes due without any change of the files.
   const isDelayed = clusters[name]?.after !== undefined;
   // An `up` can succeed and leave an upgrade unfinished, if a node does not answer.
-  return isDelayed || stack.deployed.upgradingTo !== undefined || fleet.hasSharedChanges === true;
+  return isDelayed || stack.deployed.upgradingTo !== undefined || context.hasSharedChanges === true;
 }
 
 /** Returns whether the last `up` has missed a volume, a database or a cluster, which Git can create at any time. */
@@ -127,29 +130,29 @@ async function lacksKeys({ opened, state }: EngineStack): Promise<boolean> {
 }
 
 export async function recordUp(run: StackRun, stack: EngineStack): Promise<void> {
-  if (!run.fleet.options.skipUpToDate) return;
+  if (!run.context.options.skipUpToDate) return;
   const state = await stack.state.read();
   if (leavesDecisions(run, stack, state)) return;
   await stack.setTag(tag, `${today()} ${await fingerprintOf(run, state)}`);
 }
 
 /** A repair succeeds with open decisions, so the next run must not be skipped. */
-function leavesDecisions({ plan, fleet }: StackRun, { name, purpose }: EngineStack, state: ExportedState): boolean {
+function leavesDecisions({ plan, context }: StackRun, { name, purpose }: EngineStack, state: ExportedState): boolean {
   if (!plan || !(purpose.isRepair || purpose.recovery)) return false;
-  return checkCluster(name, fleet.selection.files, { deployed: deployedOf(state) }).plan?.decisions !== undefined;
+  return checkCluster(name, context.selection.files, { deployed: deployedOf(state) }).plan?.decisions !== undefined;
 }
 
 /** Removes the record before an `up` with changes, because it can be interrupted. */
 export async function clearLastUp(run: StackRun, stack: EngineStack): Promise<void> {
-  if (run.fleet.options.skipUpToDate && (await stack.tag(tag)) !== undefined) await stack.setTag(tag, undefined);
+  if (run.context.options.skipUpToDate && (await stack.tag(tag)) !== undefined) await stack.setTag(tag, undefined);
 }
 
 function today(): number {
   return Math.floor(Date.now() / 86_400_000);
 }
 
-async function fingerprintOf({ fleet, stack: name }: StackRun, state: ExportedState): Promise<string> {
-  const { engine, request, selection } = fleet;
+async function fingerprintOf({ context, stack: name }: StackRun, state: ExportedState): Promise<string> {
+  const { engine, request, selection } = context;
   const { folders } = engine;
   const parts = [
     programHash,

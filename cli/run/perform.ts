@@ -1,8 +1,8 @@
 /** Shows the progress and the outcome of the commands that run the engine. */
-import type { EngineRequest, FleetRequest } from "../command-line/arguments.ts";
+import type { EngineRequest, RunRequest } from "../command-line/arguments.ts";
 import { exitCodes } from "../command-line/command.ts";
 import type { Terminal } from "../progress/terminal.ts";
-import type { FleetOutcome } from "../summary/outcome.ts";
+import type { RunOutcome } from "../summary/outcome.ts";
 
 /**
  * Returns the exit code of a run.
@@ -10,7 +10,7 @@ import type { FleetOutcome } from "../summary/outcome.ts";
  */
 export async function perform(
   request: EngineRequest,
-  run: (terminal: Terminal) => Promise<FleetOutcome | undefined>,
+  run: (terminal: Terminal) => Promise<RunOutcome | undefined>,
   refused = "nothing was destroyed",
 ): Promise<number> {
   // Imported on demand, so that help and errors are shown immediately.
@@ -22,6 +22,6 @@ export async function perform(
   return exitCodes.failed;
 }
 
-export function performOnStacks(request: FleetRequest): Promise<number> {
-  return perform(request, async ({ options }) => (await import("./run.ts")).runFleet(request, options));
+export function performOnStacks(request: RunRequest): Promise<number> {
+  return perform(request, async ({ options }) => (await import("./run.ts")).runRequest(request, options));
 }

@@ -23,7 +23,7 @@ import { hasRefusedPlan, refusingCauses } from "./verdicts.ts";
 
 /** Shows the changes that `up` would make. Creates an empty stack to plan in if there is none. */
 export async function preview(run: StackRun): Promise<void> {
-  const { engine, request, selection } = run.fleet;
+  const { engine, request, selection } = run.context;
   run.begin("opening");
   const afterShared = selection.stacks.includes(sharedStack);
   if (!afterShared && !(await engine.sharedOutputs())) {
@@ -57,15 +57,15 @@ export async function preview(run: StackRun): Promise<void> {
   addPlan(run, stack);
   outcome.result = !run.tracker.unchanged || outcome.leftToGit.length > 0 ? "planned" : "unchanged";
   if (request.refresh) await planRestores(run, stack);
-  if (run.stack === sharedStack) run.fleet.hasSharedChanges = outcome.result === "planned";
+  if (run.stack === sharedStack) run.context.hasSharedChanges = outcome.result === "planned";
 }
 
-function addPlan({ stack, fleet, outcome, plan, tracker }: StackRun, { opened }: EngineStack): void {
+function addPlan({ stack, context, outcome, plan, tracker }: StackRun, { opened }: EngineStack): void {
   outcome.comparison = {
     cluster: plan?.facts.name,
     before: viewOf(plainOutputs(opened)),
     after: viewOf(tracker.outputs),
-    ...(stack === sharedStack && { followers: followersOf(fleet.selection.files.clusters) }),
+    ...(stack === sharedStack && { followers: followersOf(context.selection.files.clusters) }),
   };
   if (plan) outcome.leftToGit = managedByGitIn(opened, plan);
   outcome.unchangedResources = tracker.unchangedResources;
@@ -81,7 +81,7 @@ export async function previewStack(
   run: StackRun,
   stack: EngineStack,
   afterShared = false,
-  refresh = run.fleet.request.refresh,
+  refresh = run.context.request.refresh,
 ): Promise<void> {
   stack.purpose.correctsState = true;
   const plan = () =>

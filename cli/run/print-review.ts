@@ -1,16 +1,16 @@
-import type { FleetRequest } from "../command-line/arguments.ts";
+import type { RunRequest } from "../command-line/arguments.ts";
 import { exitCodes } from "../command-line/command.ts";
 import { prepare } from "../context/prepare.ts";
 import { openTerminal, print } from "../progress/terminal.ts";
 import { previewMarkdown } from "../review/markdown.ts";
 import { problemMarkdown } from "../review/problems.ts";
-import { runFleet } from "./run.ts";
+import { runRequest } from "./run.ts";
 
 /** Previews stacks. Standard output gets only Markdown, also after an error, so that a pull request always has a comment. */
-export async function printReview(request: FleetRequest): Promise<number> {
+export async function printReview(request: RunRequest): Promise<number> {
   try {
     await prepare(request);
-    const outcome = await runFleet(request, openTerminal({ ...request, json: true }).options);
+    const outcome = await runRequest(request, openTerminal({ ...request, json: true }).options);
     const { text, ok } = outcome ? previewMarkdown(outcome) : { text: "", ok: false };
     await print(text);
     return ok ? exitCodes.ok : exitCodes.failed;

@@ -79,8 +79,8 @@ export async function refreshResources(
 }
 
 /** Returns the resources that a refresh leaves out: unreadable images, and what is on offline machines. */
-export function unrefreshedUrns({ unreadable, plan, fleet }: StackRun, stack: EngineStack): string[] | undefined {
-  const { hosts } = fleet.selection.files.shared.proxmox;
+export function unrefreshedUrns({ unreadable, plan, context }: StackRun, stack: EngineStack): string[] | undefined {
+  const { hosts } = context.selection.files.shared.proxmox;
   const planned = plan?.facts.nodes ?? [];
   const removed = [...stack.deployed.nodes].filter(([name]) => plan && !planned.some((node) => node.name === name));
   const offline = [
@@ -92,7 +92,7 @@ export function unrefreshedUrns({ unreadable, plan, fleet }: StackRun, stack: En
   const urns = [
     ...(unreadable?.urns ?? []),
     ...vms,
-    ...urnsInOfflineGroups(stack, fleet.selection.files.shared.proxmox),
+    ...urnsInOfflineGroups(stack, context.selection.files.shared.proxmox),
   ];
   return urns.length > 0 ? urns : undefined;
 }

@@ -5,7 +5,7 @@ import { factsOfState } from "../../operations/health/node-states.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { backendNote } from "../backend/missing-stack.ts";
 import { select } from "../cluster-state/stack-selection.ts";
-import type { FleetRequest, ReplaceRequest } from "../command-line/arguments.ts";
+import type { ReplaceRequest, RunRequest } from "../command-line/arguments.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import { pendingLines } from "../confirmations/before-replace.ts";
 import type { EngineStack } from "../engine/engine.ts";
@@ -13,10 +13,10 @@ import type { RunOptions } from "../progress/run-options.ts";
 import { projectFolder } from "../project/folders.ts";
 import { resourcesOf } from "../state/format.ts";
 import { requireSameGroups } from "../state-repair/endpoints.ts";
-import type { FleetOutcome } from "../summary/outcome.ts";
+import type { RunOutcome } from "../summary/outcome.ts";
 import { clearLastUp } from "./last-up.ts";
 import { machinesIn } from "./refresh.ts";
-import { runFleet } from "./run.ts";
+import { runRequest } from "./run.ts";
 import type { StackRun } from "./stack-run.ts";
 import { finishDeployment } from "./up/apply.ts";
 import { checkCheckout, leaveToGit, prepareProgram, readStack, repairState } from "./up/prepare.ts";
@@ -28,21 +28,21 @@ import { deploy } from "./up.ts";
  * an interruption, the same command continues; once the system disk is empty, `up` does too.
  * @returns undefined if the user did not confirm it
  */
-export async function runReplace(request: ReplaceRequest, options: RunOptions): Promise<FleetOutcome | undefined> {
+export async function runReplace(request: ReplaceRequest, options: RunOptions): Promise<RunOutcome | undefined> {
   const { stack, node, ...rest } = request;
-  const up: FleetRequest = { ...rest, verb: "up", stacks: [stack], only: true };
+  const up: RunRequest = { ...rest, verb: "up", stacks: [stack], only: true };
   if (options.confirmReplace && !request.yes) {
     // The run reports a name that is not a node.
     const isNode = select(projectFolder(up), up).plans[stack]?.facts.nodes.some(({ name }) => name === node);
     if (isNode) {
-      const preview = await runFleet({ ...up, verb: "preview" }, options);
+      const preview = await runRequest({ ...up, verb: "preview" }, options);
       const pending = preview?.stacks.flatMap((outcome) => pendingLines(outcome, node)) ?? [];
       if (options.stop.run.aborted || !(await options.confirmReplace(node, pending))) return undefined;
     }
   }
   // A second question would come when the node is already empty.
   const command = orrery(`replace ${stack} ${node}`);
-  return runFleet({ ...up, yes: true }, { ...options, command }, (run) => replaceNode(run, node));
+  return runRequest({ ...up, yes: true }, { ...options, command }, (run) => replaceNode(run, node));
 }
 
 /** The steps of `replace`: those of `up`, with the removal of the node before the deployment. */
@@ -52,7 +52,7 @@ export async function replaceNode(run: StackRun, node: string): Promise<void> {
   // The program checks the conditions too, but `emptyNode` refreshes the VM before it.
   requireAllowed("replace", await run.readConditions(stack), [node]);
   await repairState(run, stack);
-  requireSameGroups(stack, run.fleet.selection.files.shared.proxmox);
+  requireSameGroups(stack, run.context.selection.files.shared.proxmox);
   await prepareProgram(run, stack);
   stack.purpose.isRepair = true;
   await leaveToGit(run, stack);
@@ -84,7 +84,7 @@ function requireReady({ stack, outcome: { summary } }: StackRun, node: string): 
 async function emptyNode(run: StackRun, stack: EngineStack, node: string, plan: ClusterPlan): Promise<void> {
   const { facts } = plan;
   if (!stack.deployed.hasSecrets) {
-    const note = await backendNote(stack.engine.folders.project, run.fleet.request.lab);
+    const note = await backendNote(stack.engine.folders.project, run.context.request.lab);
     throw new Error(`cannot replace ${node}: cluster ${facts.name} is not deployed${note}`);
   }
   const planned = facts.nodes.find(({ name }) => name === node);

@@ -39,7 +39,7 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
   const clusterState = await ClusterState.read(stack);
   await clusterState.saveCredentials();
   await clearLastUp(run, stack);
-  const talosconfig = () => readFile(clusterFiles(run.fleet.engine.folders, run.stack).talosconfig, "utf8");
+  const talosconfig = () => readFile(clusterFiles(run.context.engine.folders, run.stack).talosconfig, "utf8");
   // For the program, a node that still answers does not join.
   const access = stack.deployed.isBootstrapped ? await talosconfig() : undefined;
   if (access)
@@ -64,7 +64,7 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
       run.begin(step);
     },
   });
-  await stoppedBy(run.fleet.options.stop.engine, () => replacement.empty());
+  await stoppedBy(run.context.options.stop.engine, () => replacement.empty());
 }
 
 /** Returns whether the stack file sets the address that a machine has without a configuration. */

@@ -16,7 +16,7 @@ import { DamagedState } from "../backend/damaged-states.ts";
 import { askedBackend } from "../backend/missing-stack.ts";
 import { orderOf, runSteps, type Steps } from "../cluster-state/schedule.ts";
 import { select } from "../cluster-state/stack-selection.ts";
-import type { FleetRequest, Verb } from "../command-line/arguments.ts";
+import type { RunRequest, Verb } from "../command-line/arguments.ts";
 import { ConditionReader } from "../conditions/condition-reader.ts";
 import { NotConfirmed } from "../confirmations/not-confirmed.ts";
 import { withEngine } from "../context/with-engine.ts";
@@ -27,11 +27,11 @@ import { findDownstream } from "../project/downstream-names.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { failureOf } from "../summary/failure.ts";
-import { describeChanges, type FleetOutcome, type StackOutcome } from "../summary/outcome.ts";
+import { describeChanges, type RunOutcome, type StackOutcome } from "../summary/outcome.ts";
 import { destroy } from "./destroy.ts";
 import { checkNewClusters } from "./new-clusters.ts";
 import { addReports, preview } from "./preview.ts";
-import { type FleetRun, StackRun } from "./stack-run.ts";
+import { type RunContext, StackRun } from "./stack-run.ts";
 import { status } from "./status/status.ts";
 import { addStoredClusters } from "./stored-selection.ts";
 import { up } from "./up.ts";
@@ -50,11 +50,11 @@ const verbs: Record<Verb, StackSteps> = { up, preview: previewWithPush, destroy,
  * @returns undefined if the user did not confirm it
  * @throws UsageError or ConfigError before anything is started
  */
-export async function runFleet(
-  request: FleetRequest,
+export async function runRequest(
+  request: RunRequest,
   options: RunOptions,
   stackSteps: StackSteps = verbs[request.verb],
-): Promise<FleetOutcome | undefined> {
+): Promise<RunOutcome | undefined> {
   const startedMs = performance.now();
   const project = projectFolder(request);
   const folders = foldersOf(project, request.lab);
@@ -74,12 +74,12 @@ export async function runFleet(
       const state = await engine.backendFolder();
       const settings = { skipUpToDate: true, previewFirst: true, ...options };
       const conditions = new ConditionReader(engine, selection.files.shared.proxmox);
-      const fleet = { request, options: settings, selection, engine, display, conditions };
-      const stacks = await runStacks(order, fleet, stackSteps);
+      const context = { request, options: settings, selection, engine, display, conditions };
+      const stacks = await runStacks(order, context, stackSteps);
       for (const stack of stacks) stack.warnings.push(...warnings);
       stacks.find(({ stack }) => stack === sharedStack)?.warnings.push(...selection.skipped);
       if (request.verb === "up" || request.verb === "preview") warnOfMisspelledKeys(project, stacks);
-      return await fleetOutcome(fleet, project, { seconds: (performance.now() - startedMs) / 1000, stacks, state });
+      return await runOutcome(context, project, { seconds: (performance.now() - startedMs) / 1000, stacks, state });
     } finally {
       await display.close();
     }
@@ -97,14 +97,14 @@ function warnOfMisspelledKeys(project: string, stacks: StackOutcome[]): void {
 
 async function previewWithPush(run: StackRun): Promise<void> {
   await preview(run);
-  if (run.fleet.request.push) await (await import("./gitops/push.ts")).previewPush(run);
+  if (run.context.request.push) await (await import("./gitops/push.ts")).previewPush(run);
 }
 
-async function fleetOutcome(
-  { request, engine }: FleetRun,
+async function runOutcome(
+  { request, engine }: RunContext,
   project: string,
-  results: Pick<FleetOutcome, "seconds" | "stacks" | "state">,
-): Promise<FleetOutcome> {
+  results: Pick<RunOutcome, "seconds" | "stacks" | "state">,
+): Promise<RunOutcome> {
   const { stacks } = results;
   const isShown = stacks.some(({ result, summary }) => result === "shown" && summary?.kind === "cluster");
   return {
@@ -125,7 +125,7 @@ async function fleetOutcome(
  * Selects the stacks of a request. If the stack files are invalid, clusters can still be destroyed with those of the last
  * run. To destroy `shared`, the files of all its clusters are required.
  */
-function selectFrom(source: string, request: FleetRequest, { work }: Folders) {
+function selectFrom(source: string, request: RunRequest, { work }: Folders) {
   try {
     const readsStates = request.verb === "status";
     // The status of a downstream cluster is part of that of its management cluster.
@@ -143,20 +143,20 @@ function selectFrom(source: string, request: FleetRequest, { work }: Folders) {
   }
 }
 
-async function runStacks(order: Steps, fleet: FleetRun, stackSteps: StackSteps): Promise<StackOutcome[]> {
-  const runs = new Map(order.flat().map((stack) => [stack, new StackRun(stack, fleet)]));
+async function runStacks(order: Steps, context: RunContext, stackSteps: StackSteps): Promise<StackOutcome[]> {
+  const runs = new Map(order.flat().map((stack) => [stack, new StackRun(stack, context)]));
   await runSteps(
     order,
-    fleet.request.parallel,
+    context.request.parallel,
     (stack) => aboutStack({ name: stack }, () => runStack(runs.get(stack) as StackRun, stackSteps)),
     (stack, causes) => {
       const { outcome } = runs.get(stack) as StackRun;
       outcome.result = "skipped";
       const isDeclined = runs.get(sharedStack)?.outcome.skipped === notConfirmed;
-      outcome.skipped = isDeclined ? notConfirmed : skipReason(causes, fleet.options.stop);
-      fleet.display.finish(stack, { kind: "skipped", text: `skipped, ${outcome.skipped}` });
+      outcome.skipped = isDeclined ? notConfirmed : skipReason(causes, context.options.stop);
+      context.display.finish(stack, { kind: "skipped", text: `skipped, ${outcome.skipped}` });
     },
-    (stack) => (fleet.request.verb === "up" ? netbootServers(stack, fleet.selection.files.clusters) : []),
+    (stack) => (context.request.verb === "up" ? netbootServers(stack, context.selection.files.clusters) : []),
   );
   return [...runs.values()].map(({ outcome }) => outcome);
 }
@@ -169,7 +169,7 @@ function skipReason(causes: string[], stop: Stop): string {
 
 /** Returns false if the stacks that depend on this one must be skipped. */
 async function runStack(run: StackRun, stackSteps: StackSteps): Promise<boolean> {
-  const { outcome, fleet, stack } = run;
+  const { outcome, context, stack } = run;
   const startedMs = performance.now();
   try {
     run.stopped.throwIfAborted();
@@ -179,20 +179,20 @@ async function runStack(run: StackRun, stackSteps: StackSteps): Promise<boolean>
   }
   outcome.seconds = (performance.now() - startedMs) / 1000;
   addChangesAndWarnings(run);
-  fleet.display.finish(stack, lineOf(outcome));
+  context.display.finish(stack, lineOf(outcome));
   return outcome.result !== "failed" && outcome.skipped !== notConfirmed;
 }
 
 async function addFailure(run: StackRun, error: unknown): Promise<void> {
-  const { outcome, fleet, stack } = run;
+  const { outcome, context, stack } = run;
   const restore = orrery(`restore ${stack} --from <snapshot>`);
-  const [damage] = run.touched ? await fleet.engine.damagedStates(stack) : [];
+  const [damage] = run.touched ? await context.engine.damagedStates(stack) : [];
   const failure = failureOf(error, {
     damaged: damage && new DamagedState(damage),
     during: run.phase,
     tracker: run.tracker,
     touched: run.touched || Boolean(outcome.git?.pushed.length),
-    isDestroy: fleet.request.verb === "destroy",
+    isDestroy: context.request.verb === "destroy",
     command: retryCommand(run),
     restore,
     interrupted: run.stopped.aborted,
@@ -204,8 +204,8 @@ async function addFailure(run: StackRun, error: unknown): Promise<void> {
 
 /** Adds what the engine and the program have reported to the outcome, even after a failure. */
 function addChangesAndWarnings(run: StackRun): void {
-  const { outcome, fleet, stack } = run;
-  const { verb } = fleet.request;
+  const { outcome, context, stack } = run;
+  const { verb } = context.request;
   if (run.touched || verb === "preview") outcome.changes = run.changes;
   const { charts } = run;
   if (charts.length > 0 && (verb === "preview" || outcome.result === "changed")) outcome.charts = charts;
@@ -218,7 +218,7 @@ function addChangesAndWarnings(run: StackRun): void {
     outcome.moves = [...own, ...downstreamMovesOf(stack, outcome.changes)];
   }
   outcome.warnings.unshift(...run.warnings);
-  if (fleet.selection.withoutCluster.has(stack)) outcome.definedByProgram = true;
+  if (context.selection.withoutCluster.has(stack)) outcome.definedByProgram = true;
 }
 
 /** Adds what a deployment was planned to do. Without a preview, only the program's warnings tell that. */
@@ -231,7 +231,7 @@ function addEffects({ outcome, reportedWarnings: warnings, plannedEffects: plann
 /**
  * Returns the command that continues after a failure. If `shared` failed, it includes the clusters that were skipped.
  */
-function retryCommand({ stack, command, fleet: { request } }: StackRun): string {
+function retryCommand({ stack, command, context: { request } }: StackRun): string {
   if (command !== undefined) return command;
   const builds = request.verb === "up" || request.verb === "preview";
   const all = stack === sharedStack && builds && !request.only;

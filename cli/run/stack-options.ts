@@ -1,7 +1,7 @@
 /** Options of the commands that run the engine. */
 
 import { isStrict } from "../../model/guards.ts";
-import { type EngineRequest, type FleetRequest, UsageError, type Verb } from "../command-line/arguments.ts";
+import { type EngineRequest, type RunRequest, UsageError, type Verb } from "../command-line/arguments.ts";
 import { commonOptions, verbose, yesOption } from "../command-line/command.ts";
 
 export const engineOptions = {
@@ -38,7 +38,7 @@ export function engineRequest({ lab, json, folder, parallel = "2" }: Given["opti
   return { lab, json, folder, parallel: Number(parallel) };
 }
 
-export function fleetRequest(verb: Verb, { names, options }: Given): FleetRequest {
+export function stackRequest(verb: Verb, { names, options }: Given): RunRequest {
   const { only = false, refresh = false, yes = false, exclusive } = options;
   const stacks = [...new Set(names)];
   const failOnRefusal = verb === "preview" && (options["fail-on-refusal"] || isStrict());

@@ -8,7 +8,7 @@ import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { labeled } from "../../stacks/summary/labels.ts";
 import type { Selection } from "../cluster-state/stack-selection.ts";
 import { withStoredDefaults } from "../cluster-state/stored-defaults.ts";
-import type { FleetRequest } from "../command-line/arguments.ts";
+import type { RunRequest } from "../command-line/arguments.ts";
 import type { ConditionReader } from "../conditions/condition-reader.ts";
 import type { Engine, EngineStack, OperationOptions } from "../engine/engine.ts";
 import type { Display } from "../progress/display.ts";
@@ -18,8 +18,8 @@ import type { Settled } from "../state-repair/settle.ts";
 import { emptyOutcome, type StackOutcome } from "../summary/outcome.ts";
 
 /** Data that all stacks of a run share. */
-export interface FleetRun {
-  request: FleetRequest;
+export interface RunContext {
+  request: RunRequest;
   options: RunOptions;
   selection: Selection;
   engine: Engine;
@@ -36,7 +36,7 @@ export interface FleetRun {
 /** Progress and outcome of one stack in a run. */
 export class StackRun {
   readonly stack: string;
-  readonly fleet: FleetRun;
+  readonly context: RunContext;
   readonly outcome: StackOutcome;
   phase = "opening";
   /** Command that continues after a failure. @default that of the request */
@@ -61,27 +61,27 @@ export class StackRun {
   /** Only after a preview with `--refresh`. */
   chartDrift?: { findings: { text: string }[]; failures: string[]; unseen: string[] };
 
-  constructor(stack: string, fleet: FleetRun) {
+  constructor(stack: string, context: RunContext) {
     this.stack = stack;
-    this.fleet = fleet;
+    this.context = context;
     this.outcome = emptyOutcome(stack);
-    this.command = fleet.options.command;
+    this.command = context.options.command;
   }
 
   /** Undefined for the stack `shared`. */
   get plan(): ClusterPlan | undefined {
-    return this.fleet.selection.plans[this.stack];
+    return this.context.selection.plans[this.stack];
   }
 
   /** Gives the plan the versions that the cluster keeps. Until then, it only knows the stack files. */
   async planWithState(stack: EngineStack): Promise<void> {
-    const { plans, files } = this.fleet.selection;
+    const { plans, files } = this.context.selection;
     if (this.plan) plans[this.stack] = await withStoredDefaults(this.plan, files, stack);
   }
 
   /** Aborted when no new operations must be started. */
   get stopped(): AbortSignal {
-    return this.fleet.options.stop.run;
+    return this.context.options.stop.run;
   }
 
   /**
@@ -103,19 +103,19 @@ export class StackRun {
     this.trackers.push(tracker);
     // The engine only receives a stop during an operation.
     this.stopped.throwIfAborted();
-    this.fleet.display.phase(this.stack, phase, () => tracker.view);
+    this.context.display.phase(this.stack, phase, () => tracker.view);
     return this.operation;
   }
 
   /** Options for an operation of the engine in the current phase. */
   get operation(): OperationOptions {
     const { tracker } = this;
-    return { onEvent: (event) => tracker.take(event), signal: this.fleet.options.stop.engine };
+    return { onEvent: (event) => tracker.take(event), signal: this.context.options.stop.engine };
   }
 
   /** Reads the conditions of the stack, and adds them to the outcome. */
   async readConditions(stack: EngineStack | undefined, warn?: (text: string) => void): Promise<Condition[]> {
-    const conditions = await this.fleet.conditions.read(stack, warn);
+    const conditions = await this.context.conditions.read(stack, warn);
     this.outcome.conditions = conditions.length > 0 ? conditions : undefined;
     return conditions;
   }

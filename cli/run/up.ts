@@ -1,5 +1,5 @@
 /**
- * The steps of `up` for one stack. Before them, `runFleet` in run.ts has read and checked all stack files. It calls `up`
+ * The steps of `up` for one stack. Before them, `runRequest` in run.ts has read and checked all stack files. It calls `up`
  * for the stack `shared` first, and then for the clusters in parallel. `replace` and `recover` compose the same steps.
  */
 import { sharedStack } from "../../stacks/names.ts";
@@ -25,7 +25,7 @@ export async function up(run: StackRun): Promise<void> {
   await leaveToGit(run, stack);
 
   // Build and apply.
-  if (run.fleet.request.push && run.plan) await deployAndPush(run, stack);
+  if (run.context.request.push && run.plan) await deployAndPush(run, stack);
   else await deploy(run, stack);
   await finishDeployment(run, stack);
 
@@ -33,11 +33,11 @@ export async function up(run: StackRun): Promise<void> {
 }
 
 /** @param refresh whether the state is first compared with the running resources. @default as the request says */
-export async function deploy(run: StackRun, stack: EngineStack, refresh = run.fleet.request.refresh): Promise<void> {
+export async function deploy(run: StackRun, stack: EngineStack, refresh = run.context.request.refresh): Promise<void> {
   if (await skipIfUpToDate(run, stack)) return;
   const change = (): Promise<StackOutputs> => previewAndApply(run, stack);
   const outputs = refresh ? await deployRefreshed(run, stack, change) : await change();
-  writeClusterFiles(run.fleet.engine.folders, run.stack, outputs);
+  writeClusterFiles(run.context.engine.folders, run.stack, outputs);
   await waitForReadyNodes(run);
   await updateLastUp(run, stack);
   await readResult(run, stack, outputs);
@@ -49,7 +49,7 @@ export async function deploy(run: StackRun, stack: EngineStack, refresh = run.fl
  */
 async function previewAndApply(run: StackRun, stack: EngineStack): Promise<StackOutputs> {
   await completeFrozenInputs(stack, run.plan?.facts.nodes);
-  if (run.fleet.options.previewFirst) {
+  if (run.context.options.previewFirst) {
     await previewChanges(run, stack);
     if (!(await needsUpdate(run, stack))) return outputsOf(run, stack);
   }
@@ -62,6 +62,6 @@ async function previewAndApply(run: StackRun, stack: EngineStack): Promise<Stack
 async function deployAndPush(run: StackRun, stack: EngineStack): Promise<void> {
   const { deployWithGit } = await import("./gitops/push.ts");
   await deployWithGit(run, stack, (current) => deploy(run, current));
-  const { outcome, fleet } = run;
-  if (outcome.git) outcome.summary = await summaryOf(fleet.engine.folders, run.stack, await outputsOf(run, stack));
+  const { outcome, context } = run;
+  if (outcome.git) outcome.summary = await summaryOf(context.engine.folders, run.stack, await outputsOf(run, stack));
 }

@@ -39,7 +39,7 @@ function lockedBy(holder: string, { name }: EngineStack): Error {
   );
 }
 
-/** Returns whether a fleet program on this machine has an engine. The engine can outlive the program. */
+/** Returns whether an Orrery CLI on this machine has an engine. The engine can outlive the program. */
 function hasEngine({ pid, agent }: { pid: number; agent: string }): boolean {
   if (!existsSync("/proc/self/cmdline")) return isRunning(pid);
   // Without permission to see the processes of other users, the program itself must have ended.

@@ -1,9 +1,9 @@
 import { isAbsolute, relative } from "node:path";
 import { cli, orrery } from "../../config/command-name.ts";
 import { isRefused } from "../../stacks/summary/findings-text.ts";
-import type { FleetOutcome } from "./outcome.ts";
+import type { RunOutcome } from "./outcome.ts";
 
-export function nextSteps(outcome: FleetOutcome): string[] {
+export function nextSteps(outcome: RunOutcome): string[] {
   if (!outcome.ok) return [];
   const only = outcome.only ? ["--only"] : [];
   if (outcome.verb === "preview") {

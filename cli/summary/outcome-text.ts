@@ -15,11 +15,11 @@ import { etcdText } from "./etcd-text.ts";
 import { renderFailure, untouched } from "./failure.ts";
 import { nextSteps, shortPath } from "./next-steps.ts";
 import { nodeTable } from "./node-table.ts";
-import { describeChanges, type FleetOutcome, type StackOutcome } from "./outcome.ts";
+import { describeChanges, type RunOutcome, type StackOutcome } from "./outcome.ts";
 import { addonDetails, platformLines } from "./platform-text.ts";
 import type { ClusterSummary, SharedSummary } from "./stack-summary.ts";
 
-export function renderOutcome(outcome: FleetOutcome, folder: string): string {
+export function renderOutcome(outcome: RunOutcome, folder: string): string {
   const parts = outcome.stacks.map((stack) => renderStack(outcome, stack, folder));
   if (outcome.backend) parts.push(describeBackend(outcome.backend));
   if (outcome.state) parts.push(`state: ${shortPath(outcome.state, folder)}`);
@@ -32,7 +32,7 @@ export function renderOutcome(outcome: FleetOutcome, folder: string): string {
   return printable(`${parts.filter((part) => part !== "").join("\n\n")}\n`);
 }
 
-function renderStack(outcome: FleetOutcome, stack: StackOutcome, folder: string): string {
+function renderStack(outcome: RunOutcome, stack: StackOutcome, folder: string): string {
   const lines = [headline(outcome, stack)];
   // Conditions have warnings, with their ways out.
   const problems = stack.health?.problems.filter((problem) => !stack.conditions?.some(({ text }) => text === problem));
@@ -64,7 +64,7 @@ function hasPlan({ result, comparison, changes }: StackOutcome): boolean {
   return result === "planned" || (result === "failed" && comparison !== undefined && changes.length > 0);
 }
 
-function headline(outcome: FleetOutcome, stack: StackOutcome): string {
+function headline(outcome: RunOutcome, stack: StackOutcome): string {
   const seconds = duration(stack.seconds);
   const { failure, result } = stack;
   if (isRefused(stack) && (!failure || hasPlan(stack))) {
@@ -97,7 +97,7 @@ function headline(outcome: FleetOutcome, stack: StackOutcome): string {
 }
 
 /** Formats the resources that only Git manages now as one line, because there can be many. */
-function renderLeftToGit({ verb }: FleetOutcome, urns: string[]): string {
+function renderLeftToGit({ verb }: RunOutcome, urns: string[]): string {
   const names = truncateList(urns.map(labelOf), 3);
   const what = verb === "preview" ? "will be managed by Git only, not deleted" : "now managed by Git only, not deleted";
   return `  ${what}: ${names.join(", ")}`;
@@ -125,7 +125,7 @@ function renderCluster(cluster: ClusterSummary, conditions: Condition[], folder:
 }
 
 /** The lab's clusters only exist while `exec` runs their simulated tools. */
-function labNote({ lab }: FleetOutcome): string[] {
+function labNote({ lab }: RunOutcome): string[] {
   return lab ? ["  in the lab, both files only work through `exec`"] : [];
 }
 

@@ -51,7 +51,7 @@ export interface StackOutcome extends Plan {
 }
 
 /** Result of a run; `--json` prints it. */
-export interface FleetOutcome {
+export interface RunOutcome {
   verb: Verb;
   lab: boolean;
   /** Folder of the stack files, as specified. @default the project's own */

@@ -18,14 +18,14 @@ import {
   secretsInEnvironment,
   secretsInState,
 } from "../cluster-state/known-secrets.ts";
-import type { FleetRequest } from "../command-line/arguments.ts";
+import type { RunRequest } from "../command-line/arguments.ts";
 import { requireAnyCluster, withStoredCluster } from "../context/with-cluster.ts";
 import { withEngine } from "../context/with-engine.ts";
 import { examine } from "../doctor/examine.ts";
 import { renderResults } from "../doctor/findings.ts";
 import type { Terminal } from "../progress/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
-import { runFleet } from "../run/run.ts";
+import { runRequest } from "../run/run.ts";
 import { resourcesOf } from "../state/format.ts";
 import { renderOutcome } from "../summary/outcome-text.ts";
 import { clusterLogs, downstreamLogs } from "./cluster-logs.ts";
@@ -40,7 +40,7 @@ export interface Bundle {
 }
 
 export async function collectBundle(
-  request: Pick<FleetRequest, "stacks" | "lab" | "folder">,
+  request: Pick<RunRequest, "stacks" | "lab" | "folder">,
   { options, log }: Terminal,
 ): Promise<Bundle> {
   const project = projectFolder(request);
@@ -70,7 +70,7 @@ export async function collectBundle(
   }
   await add("doctor", async () => renderResults(await examine({ ...request, stacks: [...new Set(named)] })));
   await add("status", async () => {
-    const outcome = await runFleet({ ...request, verb: "status", json: false, parallel: 4 }, options);
+    const outcome = await runRequest({ ...request, verb: "status", json: false, parallel: 4 }, options);
     // A bundle is shared with others, so it has no logs of workloads.
     const clusters = outcome?.stacks.flatMap(({ summary }) =>
       summary?.kind === "cluster" ? [summary, ...summary.downstream] : [],

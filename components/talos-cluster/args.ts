@@ -27,7 +27,7 @@ export interface TalosClusterArgs extends ConfigurationArgs {
   netboot?: { nodes: readonly string[]; tinkerbell: Promise<pulumi.Resource[]> };
   /** State of the stack. @default empty */
   deployedStack?: DeployedStack;
-  /** Whether the fleet program corrects the state before it deploys. @default false */
+  /** Whether the Orrery CLI corrects the state before it deploys. @default false */
   correctsState?: boolean;
   /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
   awaitsEtcd?: boolean;

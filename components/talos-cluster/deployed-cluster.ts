@@ -45,7 +45,7 @@ export async function readDeployed(
   facts: ClusterFacts,
   given: MaybeObserved | undefined,
 ): Promise<MaybeObserved> {
-  // The fleet program imports this file, and must not load the Pulumi SDK for a stack that it skips.
+  // The Orrery CLI imports this file, and must not load the Pulumi SDK for a stack that it skips.
   const { readOwnState } = await import("../../operations/hooks/read-state.ts");
   const own = resourcesIn(await readOwnState()).filter(isOfCluster);
   const has = (resource: string) => own.some((each) => each.name === `${name}-${resource}`);

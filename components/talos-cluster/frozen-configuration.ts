@@ -9,7 +9,7 @@ interface Frozen {
 
 /**
  * Returns what keeps the configuration of an offline node unchanged. The state can lack its write-only inputs, which only
- * the fleet program repairs (`completeFrozenInputs`). Its preview passes an unknown configuration instead, which is not a
+ * the Orrery CLI repairs (`completeFrozenInputs`). Its preview passes an unknown configuration instead, which is not a
  * change. An update cannot do that, so the preview of plain Pulumi must fail like its update.
  * Source: github.com/siderolabs/terraform-provider-talos, v0.11.0: pkg/talos/talos_machine_configuration_apply_resource.go
  * (`ModifyPlan`).

@@ -46,7 +46,7 @@ export type Action = keyof typeof table;
 
 const ofUp: Action[] = ["up", "up with changes", "up that changes nodes", "up --refresh", "upgrade"];
 
-/** Rows of each command of the fleet program. Plain `pulumi` has those of `preview`, `up` and `destroy`. */
+/** Rows of each command of the Orrery CLI. Plain `pulumi` has those of `preview`, `up` and `destroy`. */
 export const rowsOf: Record<string, readonly Action[]> = {
   preview: ofUp,
   up: ofUp,

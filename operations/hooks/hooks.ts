@@ -29,7 +29,7 @@ export function hookLog(level: "info" | "warn", resource?: pulumi.Resource): War
   });
 }
 
-/** Sends data to the fleet program, or to the summary of a preview. Hooks must use one of the log functions instead. */
+/** Sends data to the Orrery CLI, or to the summary of a preview. Hooks must use one of the log functions instead. */
 export function sendReport(report: Report, about?: pulumi.Resource): void {
   void pulumi.log.debug(encodeReport(report), about);
   failIfStrict(report);

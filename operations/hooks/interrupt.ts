@@ -13,7 +13,7 @@ let interrupted: AbortSignal | undefined;
 
 /**
  * Returns a signal that Ctrl-C aborts. It is undefined unless the language host has started this process, because the
- * fleet program and other users of the Automation API handle their own signals.
+ * Orrery CLI and other users of the Automation API handle their own signals.
  */
 export function interruptSignal(): AbortSignal | undefined {
   if (interrupted || !isProgramProcess()) return interrupted;

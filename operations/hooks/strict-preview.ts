@@ -9,7 +9,7 @@ const strictRuns = new WeakSet<RunStore>();
 
 /**
  * Makes any later refusal fail the preview, in strict mode.
- * The fleet program must not call this: it evaluates the verdicts itself, and its `up` also begins with a preview.
+ * The Orrery CLI must not call this: it evaluates the verdicts itself, and its `up` also begins with a preview.
  */
 export function watchRefusals(): void {
   if (isStrict() && pulumi.runtime.isDryRun()) strictRuns.add(currentRun());

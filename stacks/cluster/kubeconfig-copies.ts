@@ -10,7 +10,7 @@ import { join } from "node:path";
 import type * as pulumi from "@pulumi/pulumi";
 import { type OwnProcess, ownProcesses } from "../../machines/tools/own-processes.ts";
 import { whenSettled } from "../../operations/hooks/hooks.ts";
-import { fleetRun } from "../fleet-run.ts";
+import { commandRun } from "../command-run.ts";
 
 const kubeconfigs = new Set<string>();
 
@@ -22,7 +22,7 @@ const clockErrorMs = 5000;
  * until Pulumi's last step has finished.
  */
 export function deleteCopiesAtExit(kubeconfig: pulumi.Output<string>): void {
-  if (fleetRun.getStore()) return;
+  if (commandRun.getStore()) return;
   const watch = (text: string): void => {
     if (kubeconfigs.size === 0)
       process.on("exit", () => deleteCopies([...kubeconfigs], tmpdir(), performance.timeOrigin, ownProcesses()));

@@ -10,7 +10,7 @@ import { watchRefusals } from "../../operations/hooks/strict-preview.ts";
 import { compareCheckout } from "../checks/checkout/older-checkout.ts";
 import type { ProgramOptions } from "../options.ts";
 
-/** End of the path of the folder in which the fleet program and the lab keep their copies of the stack files. */
+/** End of the path of the folder in which the Orrery CLI and the lab keep their copies of the stack files. */
 const workCopy = /\/\.orrery(\/lab)?\/work$/;
 
 /**

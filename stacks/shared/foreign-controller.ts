@@ -23,7 +23,7 @@ interface ListedController {
 }
 
 /**
- * Runs before any resource is registered, because the fleet program adopts a matching object whose creation has failed.
+ * Runs before any resource is registered, because the Orrery CLI adopts a matching object whose creation has failed.
  * @returns a refusal if the controller of the stack file exists, and is neither Orrery's nor a leftover
  */
 export async function foreignControllerVerdict(config: SharedConfig, context: ApiContext): Promise<Verdict> {

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { configOptions, gitInClone } from "../../machines/tools/git.ts";
-import { type CommandTime, runCommand, runFleet } from "./fleet-run.ts";
+import { type CommandTime, measureRun, runCommand } from "./measured-run.ts";
 import { cpuTimeIn } from "./processes.ts";
 import { type Scenario, withChange, writeScenario } from "./scenario.ts";
 import { runStatus } from "./status.ts";
@@ -29,14 +29,14 @@ const pulumiPreview = ["pulumi", "preview", "--expect-no-changes", "--stack", st
 
 /** In this order, on one site. */
 const steps: Step[] = [
-  { what: "first `up`", changesSite: true, run: (site) => runFleet(site, "up", []) },
-  { what: "`up`, unchanged", run: (site) => runFleet(site, "up", []) },
-  { what: "`preview`, unchanged", aim: 0.5, run: (site) => runFleet(site, "preview", []) },
+  { what: "first `up`", changesSite: true, run: (site) => measureRun(site, "up", []) },
+  { what: "`up`, unchanged", run: (site) => measureRun(site, "up", []) },
+  { what: "`preview`, unchanged", aim: 0.5, run: (site) => measureRun(site, "preview", []) },
   { what: "`status`", aim: 0.55, run: runStatus },
   {
     what: "`preview`, changed",
     aim: 0.65,
-    run: (site) => withChange(site, stack, () => runFleet(site, "preview", [])),
+    run: (site) => withChange(site, stack, () => measureRun(site, "preview", [])),
   },
   { what: "`outdated`", run: (site) => runCommand(site, ["outdated", "--lab"]) },
   { what: "plain `pulumi preview`", aim: 0.85, run: runPlainPreview },
@@ -46,7 +46,7 @@ const steps: Step[] = [
     changesSite: true,
     run: (site) => {
       changeImage(site);
-      return runFleet(site, "up", []);
+      return measureRun(site, "up", []);
     },
   },
 ];

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { clearLastUps, runFleet } from "./fleet-run.ts";
+import { clearLastUps, measureRun } from "./measured-run.ts";
 import { writeScenario } from "./scenario.ts";
 
 export interface DownstreamPreview {
@@ -26,8 +26,8 @@ export async function measureDownstream(folder: string, clusters: number): Promi
     },
   });
   writeFileSync(file, stringify(content));
-  await runFleet(scenario, "up", []);
+  await measureRun(scenario, "up", []);
   clearLastUps(scenario);
-  const { wallMs } = await runFleet(scenario, "preview", [...scenario.stacks, "--only"]);
+  const { wallMs } = await measureRun(scenario, "preview", [...scenario.stacks, "--only"]);
   return { clusters, wallMs };
 }

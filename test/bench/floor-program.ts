@@ -57,7 +57,7 @@ const stack = await automation.LocalWorkspace.createOrSelectStack(
       PULUMI_CONFIG_PASSPHRASE: "floor",
       PULUMI_DEBUG_PROVIDERS: served.attachment,
       PULUMI_HOME: join(folder, "pulumi"),
-      // As in previews of the fleet program.
+      // As in previews of the Orrery CLI.
       PULUMI_PARALLEL_DIFF: "true",
       PULUMI_SKIP_UPDATE_CHECK: "1",
     },

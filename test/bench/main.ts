@@ -7,9 +7,9 @@ import { parseArgs } from "node:util";
 import { type Comparison, compare } from "./comparison.ts";
 import { useDefaultCosts } from "./default-site.ts";
 import { type DownstreamPreview, measureDownstream } from "./downstream.ts";
-import { runFleet } from "./fleet-run.ts";
 import { install, pack, useShellEnvironment } from "./installation.ts";
 import { type Measurement, measure } from "./measure.ts";
+import { measureRun } from "./measured-run.ts";
 import { resultText, writePage } from "./page.ts";
 import { measurePlainPreview } from "./plain-preview.ts";
 import { measureRecovery } from "./recovery.ts";
@@ -183,7 +183,7 @@ async function upgrades(folder: string): Promise<void> {
   for (const nodesPerCluster of list(nodeCounts).filter((count) => count <= 30)) {
     print(`upgrade of ${nodesPerCluster} nodes`);
     const scenario = writeScenario(join(folder, `1x${nodesPerCluster}`), 1, nodesPerCluster);
-    await runFleet(scenario, "up", []);
+    await measureRun(scenario, "up", []);
     lines.push(...upgradeLine({ nodesPerCluster, upgrade: await measureUpgrade(scenario, scenario.stacks[0] ?? "") }));
   }
   console.log(aimsTable(lines));

@@ -1,5 +1,5 @@
-import { clearLastUps, counters, type FleetRun, runFleet, stateBytes } from "./fleet-run.ts";
 import { measureFloorMs } from "./floor.ts";
+import { clearLastUps, counters, type MeasuredRun, measureRun, stateBytes } from "./measured-run.ts";
 import { median } from "./numbers.ts";
 import { type Scenario, withChange, writeScenario } from "./scenario.ts";
 import { measureUpgrade, type UpgradeTime } from "./upgrade.ts";
@@ -50,10 +50,10 @@ export async function measure(
   const scenario = writeScenario(folder, size.clusters, size.nodes);
   const stack = scenario.stacks[0] ?? "";
   const repeat = async (verb: string, stacks: string[], times: number): Promise<Cost> => {
-    const all: FleetRun[] = [];
+    const all: MeasuredRun[] = [];
     for (let run = 0; run < times; run += 1) {
       report(`${verb} ${stacks.join(" ") || "everything"}, run ${run + 1} of ${times}`);
-      all.push(await runFleet(scenario, verb, stacks));
+      all.push(await measureRun(scenario, verb, stacks));
     }
     return costOf(all, stack);
   };
@@ -88,19 +88,19 @@ export async function measure(
 
 /** Measures the program and the bare engine alternately, so that other load affects them equally. */
 async function comparePreviews(scenario: Scenario, stack: string, runs: number, report: (what: string) => void) {
-  const previews: FleetRun[] = [];
+  const previews: MeasuredRun[] = [];
   const floorsMs: number[] = [];
   clearLastUps(scenario);
   for (let run = 0; run < runs; run += 1) {
     report(`preview ${stack} and the bare engine, run ${run + 1} of ${runs}`);
-    previews.push(await runFleet(scenario, "preview", [stack, "--only"]));
+    previews.push(await measureRun(scenario, "preview", [stack, "--only"]));
     floorsMs.push(measureFloorMs(`${scenario.folder}-floor`, costOf(previews, stack).unchangedResources));
   }
   return { preview: costOf(previews, stack), floorMs: median(floorsMs) };
 }
 
-function costOf(runs: FleetRun[], stack: string): Cost {
-  const outcomeIn = (run?: FleetRun) => run?.outcome.stacks.find((outcome) => outcome.stack === stack);
+function costOf(runs: MeasuredRun[], stack: string): Cost {
+  const outcomeIn = (run?: MeasuredRun) => run?.outcome.stacks.find((outcome) => outcome.stack === stack);
   return {
     wallMs: median(runs.map(({ wallMs }) => wallMs)),
     cpuMs: median(runs.map(({ cpuMs }) => cpuMs)),

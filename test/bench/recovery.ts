@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { parseDocument } from "yaml";
 import { loseEverything } from "../lab/support/recovery-site.ts";
-import { runFleet } from "./fleet-run.ts";
+import { measureRun } from "./measured-run.ts";
 import { writeScenario } from "./scenario.ts";
 
 /** Durations of the whole commands, while the lab's machines take their real time. */
@@ -31,10 +31,10 @@ export async function measureRecovery(folder: string, nodes = 6): Promise<Recove
   for (const addon of ["cloudnative-pg", "powerdns"]) set(stack, `addons.${addon}`, true);
 
   const env = { ORRERY_LAB_SPEED: "1", ORRERY_BACKUP_KEY: key };
-  const up = await runFleet(scenario, "up", [], env);
-  await runFleet(scenario, "backup", [stack]);
+  const up = await measureRun(scenario, "up", [], env);
+  await measureRun(scenario, "backup", [stack]);
   await loseEverything(scenario);
-  const recovery = await runFleet(scenario, "recover", [], env);
+  const recovery = await measureRun(scenario, "recover", [], env);
   if (!JSON.stringify(recovery.outcome).includes('"restored":[{')) throw new Error("recover has restored no data");
   return { nodes, upMs: up.wallMs, recoverMs: recovery.wallMs };
 }

@@ -1,7 +1,7 @@
 import type { Comparison } from "./comparison.ts";
 import type { DownstreamPreview } from "./downstream.ts";
-import type { CommandTime } from "./fleet-run.ts";
 import type { Cost, Measurement } from "./measure.ts";
+import type { CommandTime } from "./measured-run.ts";
 import { bytes, duration, median, slope } from "./numbers.ts";
 import type { CpuParts, PlainPreview } from "./plain-preview.ts";
 import type { RecoveryTime } from "./recovery.ts";

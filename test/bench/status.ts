@@ -1,7 +1,7 @@
 /** Measures `status` with few and with many pods. */
 import type { ClusterApi } from "../../lab/kubernetes/api.ts";
 import { byHand } from "../lab/support/by-hand.ts";
-import { counters, type FleetRun, runFleet } from "./fleet-run.ts";
+import { counters, type MeasuredRun, measureRun } from "./measured-run.ts";
 import { median } from "./numbers.ts";
 import { type Scenario, writeScenario } from "./scenario.ts";
 
@@ -22,7 +22,7 @@ const [applications, replicas] = [100, 50];
 
 export async function measureStatus(folder: string, runs: number): Promise<StatusCosts> {
   const site = writeScenario(folder, 1, 6);
-  await runFleet(site, "up", []);
+  await measureRun(site, "up", []);
   // The first run fills the compile cache.
   await runStatus(site);
   const few = await medianCost(site, runs);
@@ -30,8 +30,8 @@ export async function measureStatus(folder: string, runs: number): Promise<Statu
   return { few, many: await medianCost(site, runs), pods: applications * replicas };
 }
 
-export async function runStatus(site: Scenario): Promise<FleetRun> {
-  const run = await runFleet(site, "status", []);
+export async function runStatus(site: Scenario): Promise<MeasuredRun> {
+  const run = await measureRun(site, "status", []);
   const health = run.outcome.stacks.find((each) => each.health)?.health;
   // A command that gives up early would look fast.
   if (!health?.text.startsWith("healthy")) throw new Error(`the measured cluster is not healthy: ${health?.text}`);

@@ -8,7 +8,7 @@ import type { WorldRecord } from "../../lab/world/state.ts";
 import { provenSeconds } from "../../operations/health/leader-election.ts";
 import { stablePauses } from "../../operations/health/node-health.ts";
 import { hasOldLab } from "./default-site.compat.ts";
-import { runFleet } from "./fleet-run.ts";
+import { measureRun } from "./measured-run.ts";
 import type { Scenario } from "./scenario.ts";
 
 type Period = [fromMs: number, toMs: number];
@@ -31,7 +31,7 @@ export async function measureUpgrade(scenario: Scenario, stack: string): Promise
   if (hasOldLab(scenario.folder)) return undefined;
   changeImage(scenario);
   const before = recordsOf(scenario).length;
-  await runFleet(scenario, "up", [stack], { ORRERY_LAB_SPEED: "Infinity" });
+  await measureRun(scenario, "up", [stack], { ORRERY_LAB_SPEED: "Infinity" });
   return upgradeTime(recordsOf(scenario).slice(before));
 }
 

@@ -42,11 +42,11 @@ const changing = [
 export interface Result {
   /** Reasons for the failure; absent after a success. */
   failure?: string;
-  /** The phase in which a command of the fleet program has failed. */
+  /** The phase in which a command of the Orrery CLI has failed. */
   during?: string;
   /** Names of the resources that changed. */
   changes: string[];
-  /** Only of the fleet program. */
+  /** Only of the Orrery CLI. */
   warnings?: string[];
 }
 
@@ -245,25 +245,25 @@ export class DaysCluster {
     const isKilled = faults.some(({ kind }) => kind === "kill");
     if (isKilled) process.env[name] = "false";
     try {
-      if (command.run === "fleet backup") this.snapshot = await takeSnapshot(this.site, stack, mishaps);
-      if (command.run === "fleet restore") await restoreSnapshot(this.site, stack, this.snapshot, mishaps);
-      if (command.run === "fleet defragment") await this.defragment();
-      if (command.run === "fleet import") await this.importState(mishaps);
-      if (command.run === "fleet rotate") await rotateLuna(this.site, { apis: ["talos", "kubernetes"] }, mishaps);
-      if (command.run === "fleet reboot") await this.reboot(command.node ?? "", mishaps);
+      if (command.run === "orrery backup") this.snapshot = await takeSnapshot(this.site, stack, mishaps);
+      if (command.run === "orrery restore") await restoreSnapshot(this.site, stack, this.snapshot, mishaps);
+      if (command.run === "orrery defragment") await this.defragment();
+      if (command.run === "orrery import") await this.importState(mishaps);
+      if (command.run === "orrery rotate") await rotateLuna(this.site, { apis: ["talos", "kubernetes"] }, mishaps);
+      if (command.run === "orrery reboot") await this.reboot(command.node ?? "", mishaps);
       if (command.run === "pulumi refresh --run-program") await this.withProgram("refresh");
       if (command.refresh && /^pulumi (up|destroy)$/.test(command.run))
         return await this.withProgram(command.run === "pulumi up" ? "up" : "destroy", true);
       if (command.run === "pulumi destroy --run-program") await this.withProgram("destroy");
-      if (command.run === "fleet upgrade") await this.site.upgrade(stack, mishaps);
-      if (command.run === "fleet drift") await this.drift();
+      if (command.run === "orrery upgrade") await this.site.upgrade(stack, mishaps);
+      if (command.run === "orrery drift") await this.drift();
       if (/ (maintain|update-hosts|resume|shutdown|power-on)$/.test(command.run))
         await runOnHosts(this.site, command, mishaps);
-      if (command.run === "fleet destroy") return await this.fleet(`destroy ${stack}`, mishaps);
+      if (command.run === "orrery destroy") return await this.orrery(`destroy ${stack}`, mishaps);
       const options = `${only ? " --only" : ""}${command.refresh ? " --refresh" : ""}`;
-      if (command.run === "fleet up" || command.run === "fleet replace")
-        return await this.fleet(`up ${stack}${options}`, { ...mishaps, replacedNode: command.node });
-      if (/^fleet |program$/.test(command.run)) return { changes: [] };
+      if (command.run === "orrery up" || command.run === "orrery replace")
+        return await this.orrery(`up ${stack}${options}`, { ...mishaps, replacedNode: command.node });
+      if (/^orrery |program$/.test(command.run)) return { changes: [] };
       const verb = command.run.replace("pulumi ", "") as PulumiCommand;
       const { changes, failure } = await runPulumi(this.site.folder, command.stack ?? stack, verb, mishaps);
       return {
@@ -329,7 +329,7 @@ export class DaysCluster {
     return (await this.site.run(`status ${stack}`)).stacks.flatMap(({ conditions = [] }) => conditions);
   }
 
-  private async fleet(line: string, mishaps: Mishaps): Promise<Result> {
+  private async orrery(line: string, mishaps: Mishaps): Promise<Result> {
     const { stacks } = await this.site.run(line, silent, mishaps);
     const failures = stacks.flatMap(({ failure, skipped }) => [
       ...(failure?.causes ?? []).map(({ resource, message }) => (resource ? `${resource}: ${message}` : message)),

@@ -12,15 +12,15 @@ export async function runOnHosts(site: TestSite, { run, host = "", migrates, aba
   const terminal = { options: { display: () => silent, stop: neverStopped, ...mishaps }, log() {} };
   const place = { lab: true, folder: site.folder };
   const commands: Record<string, () => Promise<{ error?: string }>> = {
-    "fleet maintain": () => maintainHost({ ...place, host, noMigration: !migrates }, terminal),
-    "fleet update-hosts": () =>
+    "orrery maintain": () => maintainHost({ ...place, host, noMigration: !migrates }, terminal),
+    "orrery update-hosts": () =>
       updateHosts({ ...place, hosts: [host], startOver: true, optionalReboot: true, command: async () => 0 }, terminal),
-    "fleet resume": () =>
+    "orrery resume": () =>
       abandon
         ? abandonMaintenance({ ...place, host }, terminal).then(() => ({}))
         : resumeHost({ ...place, host }, terminal),
-    "fleet shutdown": () => shutDown(place, terminal),
-    "fleet power-on": () => powerOn(place, terminal),
+    "orrery shutdown": () => shutDown(place, terminal),
+    "orrery power-on": () => powerOn(place, terminal),
   };
   const { error } = (await commands[run]?.()) ?? { error: `${run} is not a command for hosts` };
   if (error) throw new Error(error);
@@ -40,5 +40,5 @@ export function adviceIn(failure = ""): Command[] {
 /** Returns the step for a command line that ends a condition. */
 export function commandOf(line: string): Command | undefined {
   const [, verb, name] = / (resume|power-on|import|restore|rotate|up) (\w+)/.exec(line) ?? [];
-  return verb ? { run: `fleet ${verb}` as Command["run"], ...(verb === "resume" ? { host: name } : {}) } : undefined;
+  return verb ? { run: `orrery ${verb}` as Command["run"], ...(verb === "resume" ? { host: name } : {}) } : undefined;
 }

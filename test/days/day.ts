@@ -74,7 +74,7 @@ class Player {
       await this.followAdvice(step, failure);
       // Later in a day, the stack file can differ from the cluster, which an import refuses.
       const isUntouched = this.log.length === 2 && this.log[0] === textOf({ lose: pulumiState });
-      const isFaultless = step.run === "fleet import" && step.fault === undefined;
+      const isFaultless = step.run === "orrery import" && step.fault === undefined;
       if (isFaultless && isUntouched && failure) this.broken.push(`the import fails: ${failure}`);
       return;
     }
@@ -107,7 +107,7 @@ class Player {
   private async leave(commands: Command[]): Promise<void> {
     for (const command of commands) {
       let { failure } = this.isOver ? { failure: undefined } : await this.command(command);
-      if (failure !== undefined && command.run === "fleet up" && adviceIn(failure).length === 0) {
+      if (failure !== undefined && command.run === "orrery up" && adviceIn(failure).length === 0) {
         this.takeBack();
         ({ failure } = await this.command(command));
       }
@@ -137,10 +137,10 @@ class Player {
       await this.leave(held.flatMap(({ next }) => commandOf(next) ?? []));
     }
     if (this.isRotating && !this.isOver) {
-      const { failure } = await this.command({ run: "fleet rotate" });
+      const { failure } = await this.command({ run: "orrery rotate" });
       if (failure !== undefined) this.broken.push(`the rotation cannot be finished: ${failure}`);
     }
-    if (this.halfReplaced && !this.isOver) await this.command({ run: "fleet replace", node: this.halfReplaced });
+    if (this.halfReplaced && !this.isOver) await this.command({ run: "orrery replace", node: this.halfReplaced });
     const shared = steps.some(
       (step) => ("set" in step && step.file === "shared") || ("lose" in step && step.lose === pulumiState),
     );
@@ -150,7 +150,7 @@ class Player {
     if (steps.some((step) => "lose" in step && step.lose !== pulumiState))
       await this.command({ run: "pulumi refresh" });
     if (this.isOver) return;
-    const up: Command = { run: mishaps || shared ? "fleet up" : "pulumi up" };
+    const up: Command = { run: mishaps || shared ? "orrery up" : "pulumi up" };
     let result = this.refusal ?? (await this.command(up, !shared));
     if (result.failure !== undefined && !this.isOver) {
       this.takeBack();
@@ -182,15 +182,15 @@ class Player {
       await this.play({ lose: "all control planes" });
       await this.recover(true);
       if (this.isOver) return;
-      const { failure } = await this.command({ run: "fleet up", refresh: true });
+      const { failure } = await this.command({ run: "orrery up", refresh: true });
       if (failure !== undefined) this.broken.push(`up fails after the restore of ${snapshot.file}: ${failure}`);
     }
   }
 
   /** Follows docs/recovery.md, if necessary without the edits that `up` refuses. */
   private async recover(only: boolean): Promise<void> {
-    const restore: Command = { run: "fleet restore" };
-    const up: Command = { run: "fleet up", refresh: true };
+    const restore: Command = { run: "orrery restore" };
+    const up: Command = { run: "orrery up", refresh: true };
     this.cluster.findState();
     if (!this.isRestoring) await this.command(up, only);
     let { failure } = await this.command(restore);
@@ -229,13 +229,13 @@ class Player {
     if (preview && !isDisturbed) this.broken.push(...verdictErrors(preview, own));
     const isStopped = !isDisturbed && !preview?.failure && preview?.verdicts?.some(stopsRun) === true;
     const isRefused = adviceIn(failure).length > 0;
-    if (step.run === "fleet rotate" && !isRefused) this.isRotating = failure !== undefined;
-    if (step.run === "fleet replace" && !isRefused)
+    if (step.run === "orrery rotate" && !isRefused) this.isRotating = failure !== undefined;
+    if (step.run === "orrery replace" && !isRefused)
       this.halfReplaced = step.fault && result.during?.startsWith("removing") ? step.node : undefined;
     const written = this.cluster.newSnapshots.filter((file) => !this.snapshots.some((each) => each.file === file));
     this.snapshots.push(...written.map((file) => ({ file, claims: boundClaims(before) })));
     this.refusal = isUp && !isDisturbed && !isRefused && failure !== undefined ? result : undefined;
-    if ((isUp || step.run === "fleet replace") && failure === undefined) {
+    if ((isUp || step.run === "orrery replace") && failure === undefined) {
       const { shared = "", ...own } = this.cluster.files;
       // The cluster's `up` does not report undeployed changes of the shared stack.
       this.accepted = { ...this.accepted, ...own, ...(only ? {} : { shared }) };
@@ -245,10 +245,10 @@ class Player {
     for (const setting of lasting) this.accepted = withSetting(this.accepted, this.cluster.files, setting);
     this.destroyed = step.run.includes("destroy") && !step.stack && failure === undefined;
     const isDown = hasLostEtcd(before);
-    const isRestore = step.run === "fleet restore" && (isDown || this.isRestoring);
+    const isRestore = step.run === "orrery restore" && (isDown || this.isRestoring);
     if (isRestore) this.isRestoring = failure !== undefined && (this.isRestoring || kinds.has("etcd.restore"));
     // A successful `up` ends an interrupted restore.
-    if (step.run === "fleet up" && !step.stack && failure === undefined) this.isRestoring = false;
+    if (step.run === "orrery up" && !step.stack && failure === undefined) this.isRestoring = false;
     // Without its preview, `pulumi up` can make allowed changes before a refusal.
     const isUntouched = isStopped || (isRefused && step.run !== "pulumi up" && !(isUp && isDisturbed));
     const readOnly = isUntouched || (/preview|refresh|backup|restore|import|drift/.test(step.run) && !isRestore);

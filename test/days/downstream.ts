@@ -23,7 +23,7 @@ export type DownstreamStep =
   | { media: Settings }
   | { shared: Settings }
   | { replace: "the control plane" | "the worker with the volume" | "the other worker" }
-  | { run: "fleet up" | "pulumi up" }
+  | { run: "orrery up" | "pulumi up" }
   /** For longer than the health check waits. */
   | { stop: "the worker with the volume" | "the other worker" };
 
@@ -39,7 +39,7 @@ const edits = fc.constantFrom<DownstreamStep>(
   { replace: "the worker with the volume" },
   { replace: "the other worker" },
 );
-const ups = fc.constantFrom<DownstreamStep>({ run: "fleet up" }, { run: "pulumi up" });
+const ups = fc.constantFrom<DownstreamStep>({ run: "orrery up" }, { run: "pulumi up" });
 const outages = fc.constantFrom<DownstreamStep>({ stop: "the worker with the volume" }, { stop: "the other worker" });
 const days = fc
   .array(fc.oneof({ arbitrary: fc.tuple(edits, ups), weight: 3 }, { arbitrary: fc.tuple(outages), weight: 1 }), {
@@ -79,7 +79,7 @@ export class DownstreamDays {
     if (day.broken.length > 0) return day;
     day.log.push("take back what was refused");
     for (const [name, text] of accepted) writeFileSync(join(this.site.folder, name), text);
-    const failure = await this.up("fleet up", day);
+    const failure = await this.up("orrery up", day);
     if (failure !== undefined) day.broken.push(`taking an edit back does not help: ${failure}`);
     await this.site.pass(900);
     const { health } = (await this.site.run("status sol")).stacks.find(({ stack }) => stack === "sol") ?? {};
@@ -142,13 +142,13 @@ export class DownstreamDays {
   }
 
   /** Returns why it has failed. */
-  private async up(run: "fleet up" | "pulumi up", day: Day): Promise<string | undefined> {
+  private async up(run: "orrery up" | "pulumi up", day: Day): Promise<string | undefined> {
     const { site } = this;
     try {
       await site.succeed("up shared");
       const preview = (await site.run("preview sol --only")).stacks.find(({ stack }) => stack === "sol");
       const mark = site.mark();
-      const result = await (run === "fleet up" ? this.fleetUp() : this.pulumiUp());
+      const result = await (run === "orrery up" ? this.orreryUp() : this.pulumiUp());
       day.log.push(`  ${result.failure ?? "ok"}; ${result.changes.join(", ")}`);
       if (preview) day.broken.push(...verdictErrors(preview, result));
       const isAnnounced = preview?.effects?.some(({ kind }) => kind === "new-machine" || kind === "data-loss");
@@ -164,7 +164,7 @@ export class DownstreamDays {
     }
   }
 
-  private async fleetUp(): Promise<Result> {
+  private async orreryUp(): Promise<Result> {
     const { stacks } = await this.site.run("up sol --only", silent, { previewFirst: false });
     const { failure, changes = [] } = stacks.find(({ stack }) => stack === "sol") ?? {};
     return { changes: changes.map(nameOf), failure: failure?.causes.map(({ message }) => message).join("\n") };

@@ -4,15 +4,15 @@ import { pulumiState, type Step } from "./steps.ts";
 export const lastReplicaDay: Step[] = [
   { outside: "Longhorn gets a detached volume with two replicas" },
   { outside: "the Talos API of lunawk01 refuses connections" },
-  { run: "fleet replace", node: "lunawk01" },
-  { run: "fleet replace", node: "lunawk02" },
+  { run: "orrery replace", node: "lunawk01" },
+  { run: "orrery replace", node: "lunawk02" },
 ];
 
 /** One edit restarts all nodes, and the other one would delete a volume. */
 export const refusedDay: Step[] = [
   { set: "nodes.memoryMiB", to: 6144 },
   { set: "addons", to: {} },
-  { run: "fleet up" },
+  { run: "orrery up" },
   { run: "pulumi up" },
 ];
 
@@ -33,8 +33,8 @@ export const found: readonly Step[][] = [
     { set: "machine.patches", to: [{ machine: { env: { MODE: "a" } } }] },
   ],
   [{ set: "releases.stable.kubernetes", to: "1.30.0", file: "shared" }],
-  [{ set: "controlPlanes", to: { count: 1 } }, { run: "fleet up", killedAfter: 5 }, { undo: "the last edit" }],
-  [{ set: "controlPlanes", to: { suffixes: [12] } }, { run: "fleet up", killedAfter: 3 }, { undo: "the last edit" }],
+  [{ set: "controlPlanes", to: { count: 1 } }, { run: "orrery up", killedAfter: 5 }, { undo: "the last edit" }],
+  [{ set: "controlPlanes", to: { suffixes: [12] } }, { run: "orrery up", killedAfter: 3 }, { undo: "the last edit" }],
   [
     { set: "workers.wk", to: { count: 1 } },
     { run: "pulumi up", fault: "deleting VMs fails" },
@@ -42,11 +42,11 @@ export const found: readonly Step[][] = [
   ],
   [
     { set: "overrides", to: { lunacp01: { host: "pve02" }, lunacp02: { host: "pve01" } } },
-    { run: "fleet replace", node: "lunacp01", killedAfter: 1 },
+    { run: "orrery replace", node: "lunacp01", killedAfter: 1 },
   ],
   [
     { set: "nodes.sysctls", to: { "vm.max_map_count": "262144" } },
-    { run: "fleet replace", node: "lunawk01", fault: "updating VMs fails" },
+    { run: "orrery replace", node: "lunawk01", fault: "updating VMs fails" },
   ],
   [
     { set: "releases.stable.kubernetes", to: "1.32.10", file: "shared" },

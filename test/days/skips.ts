@@ -1,4 +1,4 @@
-/** Random events after a successful `up`, and the check that the fleet program only skips stacks without changes. */
+/** Random events after a successful `up`, and the check that the Orrery CLI only skips stacks without changes. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
@@ -36,7 +36,7 @@ const events = {
       writeFileSync(join(site.folder, file), stringify(content));
     }
   },
-  "the fleet program deploys luna alone": ({ site }) => site.run("up luna --only", silent, skipping),
+  "the Orrery CLI deploys luna alone": ({ site }) => site.run("up luna --only", silent, skipping),
   "shared publishes another release": (cluster) =>
     reverted(cluster, () => {
       cluster.edit({ file: "shared", set: "releases.stable.cilium", to: "1.18.6" });
@@ -68,7 +68,7 @@ async function reverted(cluster: DaysCluster, work: () => Promise<unknown>): Pro
 }
 
 /**
- * Plays events, then previews with the fleet program.
+ * Plays events, then previews with the Orrery CLI.
  * @returns the stacks that it skips, and those of them for which the engine finds changes or fails
  */
 export async function playEvents(cluster: DaysCluster, sequence: Event[]) {

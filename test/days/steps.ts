@@ -39,31 +39,31 @@ export interface Command {
     | "pulumi destroy"
     // Unlike in the one above, the program does not know that it runs for a destroy.
     | "pulumi destroy --run-program"
-    | "fleet up"
-    | "fleet replace"
-    | "fleet reboot"
-    | "fleet rotate"
-    | "fleet backup"
-    | "fleet defragment"
-    | "fleet restore"
-    | "fleet import"
-    | "fleet upgrade"
-    | "fleet destroy"
-    | "fleet drift"
-    | "fleet maintain"
-    | "fleet update-hosts"
-    | "fleet resume"
-    | "fleet shutdown"
-    | "fleet power-on";
-  /** Host of `fleet maintain`, `fleet update-hosts` and `fleet resume`. */
+    | "orrery up"
+    | "orrery replace"
+    | "orrery reboot"
+    | "orrery rotate"
+    | "orrery backup"
+    | "orrery defragment"
+    | "orrery restore"
+    | "orrery import"
+    | "orrery upgrade"
+    | "orrery destroy"
+    | "orrery drift"
+    | "orrery maintain"
+    | "orrery update-hosts"
+    | "orrery resume"
+    | "orrery shutdown"
+    | "orrery power-on";
+  /** Host of `orrery maintain`, `orrery update-hosts` and `orrery resume`. */
   host?: string;
-  /** Whether `fleet maintain` migrates VMs. @default false */
+  /** Whether `orrery maintain` migrates VMs. @default false */
   migrates?: boolean;
-  /** Option of `fleet resume`. @default false */
+  /** Option of `orrery resume`. @default false */
   abandon?: boolean;
-  /** Option of `fleet up`, `pulumi up` and `pulumi destroy`. @default false */
+  /** Option of `orrery up`, `pulumi up` and `pulumi destroy`. @default false */
   refresh?: boolean;
-  /** Node that `fleet replace` creates again, or that `fleet reboot` reboots. */
+  /** Node that `orrery replace` creates again, or that `orrery reboot` reboots. */
   node?: string;
   /** @default luna */
   stack?: "shared";
@@ -180,7 +180,7 @@ function edits(values: Values, file?: "shared"): fc.Arbitrary<Edit> {
 }
 
 const losses: Loss[] = ["lunacp02", "lunawk01", pulumiState].map((lose) => ({ lose }));
-const up = fc.constantFrom<Command["run"]>("pulumi up", "fleet up");
+const up = fc.constantFrom<Command["run"]>("pulumi up", "orrery up");
 const change: fc.Arbitrary<Step> = fc.oneof(
   { weight: 12, arbitrary: edits(changes) },
   { weight: 2, arbitrary: edits(mistakes) },
@@ -192,7 +192,7 @@ const kills = fc.constantFrom(0, 1, 2, 3, 5, 8, 13, 21);
 const faulty = fc.constantFrom(...(Object.keys(faults) as (keyof typeof faults)[]));
 const replacement = fc.record(
   {
-    run: fc.constant<Command["run"]>("fleet replace"),
+    run: fc.constant<Command["run"]>("orrery replace"),
     node: fc.constantFrom("lunacp01", "lunacp02", "lunawk01"),
     killedAfter: kills,
     fault: faulty,
@@ -236,20 +236,20 @@ const withFault = (run: Command["run"]) =>
 /** A backup, a loss, and the first steps of a recovery. Each can be missing. */
 const recovery: fc.Arbitrary<Step[]> = fc
   .tuple(
-    maybe(withFault("fleet backup")),
+    maybe(withFault("orrery backup")),
     fc.constantFrom<Step[]>(...Object.keys(disasters).map((lose) => [{ lose }]), []),
     maybe(
       fc.record(
-        { run: fc.constant<Command["run"]>("fleet up"), refresh: fc.constant(true), killedAfter: kills },
+        { run: fc.constant<Command["run"]>("orrery up"), refresh: fc.constant(true), killedAfter: kills },
         { requiredKeys: ["run", "refresh"] },
       ),
     ),
-    maybe(withFault("fleet restore")),
+    maybe(withFault("orrery restore")),
   )
   .map((parts) => parts.flat());
 
 /** The state is lost permanently. */
-export const importedState: Step[] = [{ lose: pulumiState }, { run: "fleet import" }];
+export const importedState: Step[] = [{ lose: pulumiState }, { run: "orrery import" }];
 
 /** Ordinary days, some of them with a recovery or an import before or between their steps. */
 export const days: fc.Arbitrary<Step[]> = fc
@@ -284,9 +284,9 @@ export const stormyDays: fc.Arbitrary<Step[]> = fc
   .tuple(
     fc.oneof(
       { weight: 5, arbitrary: fc.tuple(edits(disruptions), fc.record({ run: up, meanwhile })) },
-      { weight: 1, arbitrary: ownCommand("fleet reboot") },
-      { weight: 1, arbitrary: ownCommand("fleet replace") },
-      { weight: 2, arbitrary: meanwhile.map((event): Step[] => [{ run: "fleet rotate", meanwhile: event }]) },
+      { weight: 1, arbitrary: ownCommand("orrery reboot") },
+      { weight: 1, arbitrary: ownCommand("orrery replace") },
+      { weight: 2, arbitrary: meanwhile.map((event): Step[] => [{ run: "orrery rotate", meanwhile: event }]) },
     ),
     maybe(fc.constant<Step>({ run: "pulumi refresh --run-program" })),
   )
@@ -294,19 +294,19 @@ export const stormyDays: fc.Arbitrary<Step[]> = fc
 
 /** Steps that lead a cluster into each column of the table of conditions. */
 export const entrances: Record<Column, Step[]> = {
-  shutdown: [{ run: "fleet shutdown" }],
-  drained: [{ run: "fleet maintain", host: "pve01" }],
-  migrated: [{ run: "fleet maintain", host: "pve01", migrates: true }],
-  import: [{ lose: pulumiState }, { run: "fleet import", fault: "the search for VMs is killed" }],
+  shutdown: [{ run: "orrery shutdown" }],
+  drained: [{ run: "orrery maintain", host: "pve01" }],
+  migrated: [{ run: "orrery maintain", host: "pve01", migrates: true }],
+  import: [{ lose: pulumiState }, { run: "orrery import", fault: "the search for VMs is killed" }],
   restore: [
     { lose: "all control planes" },
-    { run: "fleet up", refresh: true },
-    { run: "fleet restore", fault: "reboots fail" },
+    { run: "orrery up", refresh: true },
+    { run: "orrery restore", fault: "reboots fail" },
   ],
-  rotation: [{ run: "fleet rotate", fault: "the third configuration fails" }],
+  rotation: [{ run: "orrery rotate", fault: "the third configuration fails" }],
   upgrade: [
     { set: "release", to: "candidate" },
-    { run: "fleet up", fault: "drains fail" },
+    { run: "orrery up", fault: "drains fail" },
   ],
 };
 
@@ -316,14 +316,14 @@ const attempt = fc.oneof(
     up.map((run): Step => ({ run })),
   ),
   fc.constantFrom<Step[]>(
-    [{ run: "fleet up", refresh: true }],
-    [{ run: "fleet replace", node: "lunawk01" }],
-    [{ run: "fleet reboot", node: "lunacp02" }],
-    [{ run: "fleet maintain", host: "pve02" }],
-    [{ run: "fleet update-hosts", host: "pve02" }],
-    [{ run: "fleet rotate" }],
-    [{ run: "fleet backup" }],
-    [{ run: "fleet drift" }],
+    [{ run: "orrery up", refresh: true }],
+    [{ run: "orrery replace", node: "lunawk01" }],
+    [{ run: "orrery reboot", node: "lunacp02" }],
+    [{ run: "orrery maintain", host: "pve02" }],
+    [{ run: "orrery update-hosts", host: "pve02" }],
+    [{ run: "orrery rotate" }],
+    [{ run: "orrery backup" }],
+    [{ run: "orrery drift" }],
     [{ run: "pulumi destroy --run-program" }],
   ),
 );
@@ -348,7 +348,7 @@ const applied = (values: Values): fc.Arbitrary<Step[]> =>
 /** Steps that delete a disk. */
 const erasure: fc.Arbitrary<Step[]> = fc.oneof(
   applied({ "workers.wk": [{ count: 0 }, { count: 1 }, { suffixes: [22] }, { suffixes: [23, 24] }] }),
-  fc.constantFrom("lunawk01", "lunawk02", "lunacp02").map((node): Step[] => [{ run: "fleet replace", node }]),
+  fc.constantFrom("lunawk01", "lunawk02", "lunacp02").map((node): Step[] => [{ run: "orrery replace", node }]),
 );
 
 /** Days of a cluster that has replicated volumes, and that others change too. Each change meets a step that can harm it. */

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { ownNeeds } from "../../cli/doctor/privileges.ts";
 import type { Session } from "../../cli/init/connect.ts";
 import { saveToken } from "../../cli/project/saved-access.ts";
-import type { FleetOutcome } from "../../cli/summary/outcome.ts";
+import type { RunOutcome } from "../../cli/summary/outcome.ts";
 import { createToken } from "../../cli/tokens/create.ts";
 import { newest } from "../../cli/tokens/script.ts";
 import { readStackFiles } from "../../config/load.ts";
@@ -109,7 +109,7 @@ export class Steps implements Record<(typeof stepNames)[number], () => Promise<v
     const running = (await objects.vms()).filter(({ isRunning }) => isRunning).map(({ vmId }) => vmId);
     const { cluster } = this.names;
     await this.orrery(["status", cluster, "--wait", "--strict"]);
-    const { stacks }: FleetOutcome = JSON.parse(await this.orrery(["status", cluster, "--json"]));
+    const { stacks }: RunOutcome = JSON.parse(await this.orrery(["status", cluster, "--json"]));
     const nodes = stacks.flatMap(({ summary }) => (summary?.kind === "cluster" ? summary.nodes : []));
     for (const { name, vmId } of record.vms) {
       if (!running.includes(vmId)) throw new Error(`VM ${vmId} of node ${name} is not running`);

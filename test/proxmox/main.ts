@@ -1,5 +1,5 @@
 /**
- * `npm run test:proxmox [-- <files>] [--grep <part of a title>]` runs the fleet program without `--lab`, with the real
+ * `npm run test:proxmox [-- <files>] [--grep <part of a title>]` runs the Orrery CLI without `--lab`, with the real
  * provider, on up to three hosts. Talos and Kubernetes are simulated: each VM gets a node of the lab, which follows its
  * power state. Only cluster.test.ts boots real Talos. It needs a network for the nodes, and only runs if you name it.
  * Needs spare hosts with the token of `orrery tokens`, 12 GiB of free memory, and access to the Internet.
@@ -24,7 +24,7 @@
  * - `ORRERY_PROXMOX_OTHER_ENDPOINT`, `ORRERY_PROXMOX_OTHER_TOKEN` and `ORRERY_PROXMOX_OTHER_BRIDGE` describe a host outside
  *   of this Proxmox cluster. They enable the file `standalone`.
  * - `ORRERY_PROXMOX_SPARE=true` enables the file `spare-host`, which USES ADDRESSES IN THE NETWORK OF THE HOSTS.
- * - `ORRERY_TEST_LOGS=fleet` shows the progress of the fleet program.
+ * - `ORRERY_TEST_LOGS=orrery` shows the progress of the Orrery CLI.
  *
  * A file that you name fails if it skips all its tests.
  */

@@ -46,7 +46,7 @@ import { guestsOf } from "./support/target.ts";
       }
     };
     const report = join(folder, "report.txt");
-    const print = (text: string) => process.env.ORRERY_TEST_LOGS?.includes("fleet") && process.stderr.write(text);
+    const print = (text: string) => process.env.ORRERY_TEST_LOGS?.includes("orrery") && process.stderr.write(text);
     const code = await testHost(
       { address: target.api.endpoint, id: String(target.id), yes: true, report },
       {

@@ -24,7 +24,7 @@ async function memberOf(name: string) {
   return { id, peerUrl };
 }
 
-/** Runs the fleet program, and returns the nodes that have rebooted. */
+/** Runs the Orrery CLI, and returns the nodes that have rebooted. */
 async function rebootedBy(line: string): Promise<string[]> {
   const before = await cluster.boots();
   await cluster.succeed(line);

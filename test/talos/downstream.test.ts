@@ -29,8 +29,8 @@ import { Application } from "./support/application.ts";
 import { DownstreamCluster } from "./support/downstream-cluster.ts";
 import { describeDriver } from "./support/driver.ts";
 import { startManagement, token } from "./support/management.ts";
-import { ManagementFleet } from "./support/management-fleet.ts";
 import { ManagementNode } from "./support/management-node.ts";
+import { ManagementSite } from "./support/management-site.ts";
 import { within } from "./support/wait.ts";
 
 const { ORRERY_TALOS_SITE: earlier, ORRERY_TALOS_KEEP } = process.env;
@@ -42,7 +42,7 @@ describe("a downstream cluster on real Talos", () => {
   const cleanUp: (() => unknown)[] = [];
   let cluster: DownstreamCluster;
   let web: Application;
-  let fleet: ManagementFleet;
+  let management: ManagementSite;
   let node: ManagementNode;
 
   before("starts the servers of the management cluster", async () => {
@@ -54,15 +54,15 @@ describe("a downstream cluster on real Talos", () => {
       await startManagement(folder, cleanUp);
       if (ORRERY_TALOS_KEEP) console.log(`ORRERY_TALOS_SITE=${folder} uses this cluster.`);
     }
-    fleet = await ManagementFleet.open(folder);
+    management = await ManagementSite.open(folder);
     node = new ManagementNode(folder);
-    await node.start(fleet.lab);
+    await node.start(management.lab);
   });
 
   after(async function () {
     await node?.stop();
-    await fleet?.lab.close();
-    if (ORRERY_TALOS_KEEP && !earlier && fleet) {
+    await management?.lab.close();
+    if (ORRERY_TALOS_KEEP && !earlier && management) {
       // Mocha only prints errors at its end.
       console.log(this.test?.parent?.tests.find(({ err }) => err)?.err ?? "");
       await once(process, "SIGINT");
@@ -96,12 +96,12 @@ describe("a downstream cluster on real Talos", () => {
 
   async function push(): Promise<void> {
     const repository = join(cluster.site.folder, "gitops");
-    await fleet.succeed(`render sol --to ${repository}`);
-    await fleet.commit(repository);
+    await management.succeed(`render sol --to ${repository}`);
+    await management.commit(repository);
     await cluster.sync(repository);
   }
 
-  const status = async (): Promise<string> => JSON.stringify(await fleet.run("status sol"));
+  const status = async (): Promise<string> => JSON.stringify(await management.run("status sol"));
 
   it("deploys the management cluster", async () => {
     let downstream: unknown;
@@ -111,15 +111,15 @@ describe("a downstream cluster on real Talos", () => {
     });
     try {
       // The lab's machines need no real time.
-      await fleet.succeed("up sol", { ORRERY_POLL_INTERVAL_MS: "200" });
+      await management.succeed("up sol", { ORRERY_POLL_INTERVAL_MS: "200" });
     } finally {
       cluster.site.edit("sol", (config) => Object.assign(config, { downstream }));
     }
-    await fleet.setSecret("downstreamProxmoxToken", token.split("=")[1] ?? "");
+    await management.setSecret("downstreamProxmoxToken", token.split("=")[1] ?? "");
   });
 
   it("gets a ready control plane and worker, and an application answers", async () => {
-    await fleet.succeed("up sol");
+    await management.succeed("up sol");
     await cluster.assertComplete(kubernetes[0]);
     await web.create();
     await assertAnswers();
@@ -130,7 +130,7 @@ describe("a downstream cluster on real Talos", () => {
     await cluster.create([budget], "apply");
     await web.kubectl("wait", "pdb/web", "--for=jsonpath={.status.currentHealthy}=1");
     setKubernetes(firstPatch);
-    const { stacks } = await fleet.succeed("preview sol");
+    const { stacks } = await management.succeed("preview sol");
     assert.match(stacks.at(-1).warnings.join("\n"), /web\/web.*overrideBudgets/);
     assert.deepEqual(await names(), before);
   });
@@ -138,7 +138,7 @@ describe("a downstream cluster on real Talos", () => {
   it("replaces both machines with an override of that budget, after a snapshot", async () => {
     const before = await names();
     cluster.edit((config) => Object.assign(config, { rollout: { overrideBudgets: ["web/web"] } }));
-    await fleet.succeed("up sol");
+    await management.succeed("up sol");
     assert.deepEqual(
       (await names()).map((name) => before.includes(name)),
       [false, false],
@@ -158,7 +158,7 @@ describe("a downstream cluster on real Talos", () => {
     try {
       await deliver?.();
       assert.deepEqual(await names(), before);
-      assert.match(await fleet.fail("up sol"), /does not work: the API server .*it was removed/);
+      assert.match(await management.fail("up sol"), /does not work: the API server .*it was removed/);
     } finally {
       cluster.edit((config) => Object.assign(config, { controlPlanes: 1, rollout: {} }));
     }
@@ -170,7 +170,7 @@ describe("a downstream cluster on real Talos", () => {
   it("keeps its machines if the API server of a new control plane has a wrong flag", async () => {
     const before = await names();
     await survivesWrongFlag();
-    await fleet.succeed("up sol");
+    await management.succeed("up sol");
     assert.deepEqual(await names(), before);
   });
 
@@ -180,7 +180,7 @@ describe("a downstream cluster on real Talos", () => {
     await cluster.kubectl("wait", "pvc/files", "--namespace=web", "--for=jsonpath={.status.phase}=Bound");
     cluster.edit((config) => Object.assign(config, { renewal: 1 }));
     try {
-      assert.match(await fleet.fail("up sol"), /will not delete machines of the cluster media .*web\/files/);
+      assert.match(await management.fail("up sol"), /will not delete machines of the cluster media .*web\/files/);
     } finally {
       cluster.edit((config) => delete config.renewal);
     }
@@ -208,7 +208,7 @@ describe("a downstream cluster on real Talos", () => {
       Object.assign(config.downstream, { delivery: "git", controlPlaneUpdates: "up" }),
     );
     await push();
-    await fleet.succeed("up sol");
+    await management.succeed("up sol");
     assert.deepEqual(await names(), before);
   });
 
@@ -223,7 +223,7 @@ describe("a downstream cluster on real Talos", () => {
     const before = await names();
     await push();
     assert.doesNotMatch(await status(), waitsForUp);
-    await fleet.succeed("up sol");
+    await management.succeed("up sol");
     assert.deepEqual(await names(), before);
     const list = (kinds: string, output: string) => cluster.management("get", kinds, "--namespace=media", output);
     // In the pools of the Proxmox provider, a deleted claim keeps its address for a minute: `addressReuseGracePeriodSeconds`.
@@ -245,14 +245,14 @@ describe("a downstream cluster on real Talos", () => {
     });
     assert.match(await status(), waitsForUp);
     assert.deepEqual(await names(), before);
-    await fleet.succeed("up sol");
+    await management.succeed("up sol");
     await cluster.assertComplete(kubernetes[1]);
     await assertAnswers();
   });
 
   it("shows its nodes and etcd in `status`, and saves a snapshot with `backup`", async () => {
     const nodes = (await cluster.machines()).map(({ node }) => node);
-    const [media] = (await fleet.run("status media")).stacks[0].summary.downstream;
+    const [media] = (await management.run("status media")).stacks[0].summary.downstream;
     assert.deepEqual([media.machines, media.problems], [{ ready: 2, total: 2 }, []]);
     assert.deepEqual(
       media.nodes.map(({ name, state }: Open) => [name, state]),
@@ -266,7 +266,7 @@ describe("a downstream cluster on real Talos", () => {
       new Set(media.addons.map(({ state }: Open) => state)),
       new Set([canRunCilium ? "delivered" : "pending"]),
     );
-    assert.ok(statSync((await fleet.succeed("backup media")).snapshot).size > 500_000);
+    assert.ok(statSync((await management.succeed("backup media")).snapshot).size > 500_000);
   });
 });
 

@@ -1,5 +1,5 @@
 /**
- * `npm run test:talos [-- <files>] [--grep <part of a title>]` runs the fleet program without `--lab` against real
+ * `npm run test:talos [-- <files>] [--grep <part of a title>]` runs the Orrery CLI without `--lab` against real
  * Talos nodes. Each file creates its own cluster, in 10.102.0.0/24 and fd00:102::/64. All files together take an hour or
  * more; `worst-day`, `downstream` and the files that use support/platform.ts or support/helm-releases.ts only run if they
  * are named.

@@ -26,7 +26,7 @@ const rawError = /rpc error|\b(code|desc) = |transport: |dial tcp/;
 
 const environment = () => ({ ...process.env, ...cluster.dataCenter.env });
 
-/** Runs the fleet program without `--json`, and returns what a user reads. */
+/** Runs the Orrery CLI without `--json`, and returns what a user reads. */
 async function orrery(line: string): Promise<{ ok: boolean; output: string }> {
   const args = [...nodeFlags, join(import.meta.dirname, "../../cli/main.ts"), ...line.split(" "), "--folder", folder];
   const child = spawn(process.execPath, args, { env: environment(), stdio: ["ignore", "pipe", "pipe"] });

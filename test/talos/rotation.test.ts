@@ -18,8 +18,8 @@ const listNodes = () => promisify(execFile)("kubectl", ["--kubeconfig", pathOf("
 
 /** Runs `rotate`, and returns its output. @param killAt text in the output after which the process is killed */
 async function rotate(flag: string, killAt?: RegExp): Promise<string> {
-  const fleet = join(import.meta.dirname, "../../cli/main.ts");
-  const args = [...nodeFlags, fleet, "rotate", "luna", flag, "--folder", cluster.site.folder];
+  const cliMain = join(import.meta.dirname, "../../cli/main.ts");
+  const args = [...nodeFlags, cliMain, "rotate", "luna", flag, "--folder", cluster.site.folder];
   const child = spawn(process.execPath, args, { env: { ...process.env, ...cluster.dataCenter.env } });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {

@@ -1,4 +1,4 @@
-/** Settings of the add-on talos-backup, which databases and the fleet program also use. */
+/** Settings of the add-on talos-backup, which databases and the Orrery CLI also use. */
 import { z } from "zod";
 import { bucketSettings } from "../../../config/backup.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../addon.ts";

@@ -25,7 +25,7 @@ import { type ClusterCommand, withStoredCluster } from "../../context/with-clust
 import type { EngineStack } from "../../engine/engine.ts";
 import { proxmoxOf } from "../../engine/proxmox.ts";
 import { writeRecord } from "../../recovery-file/records.ts";
-import { runFleet } from "../../run/run.ts";
+import { runRequest } from "../../run/run.ts";
 import { type ExportedState, resourcesOf } from "../../state/format.ts";
 import { breakStaleLocks } from "../../state-repair/locks.ts";
 import type { Session } from "../session.ts";
@@ -35,7 +35,7 @@ import { verifyBackups } from "./verify.ts";
 
 /** The actions that need an engine or a cluster. Tests replace them. */
 const realActions = {
-  runFleet,
+  runRequest,
   withStoredCluster,
   verifyBackups,
   requireDeletableVms,
@@ -102,7 +102,7 @@ async function requireDeployable(
   const state = await withEngine((engine) => engine.readState(stack));
   // An earlier run has checked it, and the program refuses to run since.
   if (!files.clusters[stack] || earlierKeysIn(resourcesOf(state ?? {}))?.step) return;
-  const outcome = await actions.runFleet(
+  const outcome = await actions.runRequest(
     { ...request, verb: "preview", stacks: [stack], only: true, parallel: 1 },
     terminal.options,
   );

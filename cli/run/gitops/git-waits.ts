@@ -99,7 +99,7 @@ export async function waitForAddons(run: StackRun, stack: EngineStack, plan: Clu
  */
 async function waitFor(run: StackRun, what: string, poll: (rollout: GitRollout) => Promise<string[]>): Promise<void> {
   run.begin(`waiting for ${what}`);
-  const { engine } = run.fleet;
+  const { engine } = run.context;
   const seconds = run.plan?.config.rollout.healthTimeoutSeconds ?? 0;
   const kubeconfig = requireCredential((await readerOf(engine)(run.stack)).kubeconfig?.(), "kubeconfig");
   const { line } = foreignText(await secretsOf(await engine.openOrCreate(run.stack)));

@@ -3,12 +3,12 @@
 import { Askpass } from "../../../machines/tools/askpass.ts";
 import { messageOf } from "../../../model/message.ts";
 import { type Clone, type GitUser, remoteOf, withClone } from "../../render/repository.ts";
-import { type FleetRun, StackRun } from "../stack-run.ts";
+import { type RunContext, StackRun } from "../stack-run.ts";
 import { dependsOnGit, outdatedFiles } from "../status/git-status.ts";
 
 /** Runs `work` with a clone, if the cluster has a repository. */
 export async function withRepository(
-  { plan, outcome, fleet }: StackRun,
+  { plan, outcome, context }: StackRun,
   work: (clone: Clone) => Promise<void>,
 ): Promise<void> {
   if (!plan) return;
@@ -28,8 +28,8 @@ export async function withRepository(
         return work(clone);
       },
       {
-        ...userOf(fleet),
-        signal: fleet.options.stop.run,
+        ...userOf(context),
+        signal: context.options.stop.run,
         warn: (text) => void (outcome.warnings.includes(text) || outcome.warnings.push(text)),
       },
     );
@@ -45,9 +45,9 @@ export async function withRepository(
  * Checks the pushes of clusters ahead of their turn. Read access is enough for a cluster that has nothing to push.
  * @throws Error if a push would fail
  */
-export async function requirePushAccess(fleet: FleetRun, clusters: string[]): Promise<void> {
+export async function requirePushAccess(context: RunContext, clusters: string[]): Promise<void> {
   const writable = new Set<string>();
-  for (const run of clusters.map((name) => new StackRun(name, fleet))) {
+  for (const run of clusters.map((name) => new StackRun(name, context))) {
     const key = JSON.stringify(remoteOf(run.plan?.addons ?? []) ?? {});
     if (writable.has(key)) continue;
     await withRepository(run, async (clone) => {
@@ -62,11 +62,11 @@ export async function requirePushAccess(fleet: FleetRun, clusters: string[]): Pr
   }
 }
 
-function userOf(fleet: FleetRun): GitUser {
-  const { askForGit } = fleet.options;
-  const folder = fleet.engine.folders.project;
+function userOf(context: RunContext): GitUser {
+  const { askForGit } = context.options;
+  const folder = context.engine.folders.project;
   if (!askForGit) return { folder };
-  const pause = <T>(work: () => Promise<T>): Promise<T> => fleet.display.pause?.(work) ?? work();
-  fleet.askpass ??= new Askpass((...question) => pause(() => askForGit(...question)));
-  return { folder, askpass: fleet.askpass, pause };
+  const pause = <T>(work: () => Promise<T>): Promise<T> => context.display.pause?.(work) ?? work();
+  context.askpass ??= new Askpass((...question) => pause(() => askForGit(...question)));
+  return { folder, askpass: context.askpass, pause };
 }

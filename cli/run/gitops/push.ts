@@ -46,7 +46,7 @@ export async function previewPush(run: StackRun): Promise<void> {
   const { outcome, tracker } = run;
   if (outcome.result === "skipped") return;
   await withRepository(run, async (clone) => {
-    const { before, after } = await render(run, await run.fleet.engine.openOrCreate(run.stack), clone);
+    const { before, after } = await render(run, await run.context.engine.openOrCreate(run.stack), clone);
     if (before.size + after.size === 0) return;
     outcome.result = "planned";
     await warnOfTrial(run, clone);
@@ -102,7 +102,7 @@ async function take(step: PushStep, { run, stack, clone, plan, deploy }: Push): 
     case "deploy":
       return deploy(stack);
     case "check-adoption":
-      enforce(await keptFilesVerdict(run.stack, step.files, await readerOf(run.fleet.engine)(run.stack)));
+      enforce(await keptFilesVerdict(run.stack, step.files, await readerOf(run.context.engine)(run.stack)));
       return;
     case "protect-claims":
       return protectAfterUp(run, plan, step.releases);
@@ -112,7 +112,7 @@ async function take(step: PushStep, { run, stack, clone, plan, deploy }: Push): 
 }
 
 async function checkAccess(run: StackRun, clone: Clone, changes: FileChanges): Promise<void> {
-  const { display, options } = run.fleet;
+  const { display, options } = run.context;
   await clone.requireWritable(changes, await commitMessage(run));
   const warning = await warnOfTrial(run, clone);
   if (!warning) return;
@@ -120,18 +120,18 @@ async function checkAccess(run: StackRun, clone: Clone, changes: FileChanges): P
   await (display.pause?.(print) ?? print());
 }
 
-async function warnOfTrial({ fleet, stack, outcome }: StackRun, clone: Clone): Promise<string | undefined> {
-  const warning = await trialWarning(fleet.engine.folders.project, stack, clone);
+async function warnOfTrial({ context, stack, outcome }: StackRun, clone: Clone): Promise<string | undefined> {
+  const warning = await trialWarning(context.engine.folders.project, stack, clone);
   if (warning) outcome.warnings.push(warning);
   return warning;
 }
 
 /** Waits until the cluster runs what Git has, and deploys what had to wait for that. */
 async function finish(run: StackRun, clone: Clone, plan: RenderPlan, deploy: Deploy): Promise<void> {
-  const { outcome, fleet } = run;
+  const { outcome, context } = run;
   await waitForSync(run, clone, { folders: plan.part.folders, read: [], applied: filesOnlyInGit(plan), leaving: [] });
   await waitForClusters(run, plan);
-  const current = await fleet.engine.openOrCreate(run.stack);
+  const current = await context.engine.openOrCreate(run.stack);
   if (await hasWorkFromGit(run, current)) {
     run.earlierChanges = run.changes;
     const { result } = outcome;
@@ -146,7 +146,7 @@ async function finish(run: StackRun, clone: Clone, plan: RenderPlan, deploy: Dep
 /** Returns the changes to push before and after `up`. @throws Error if a guard of `render` refuses them */
 async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<PushPlan> {
   const { request, plan: undecided, warnings } = await planClone(run, clone);
-  const { engine, selection } = run.fleet;
+  const { engine, selection } = run.context;
   const deployed = await readerOf(engine)(run.stack);
   const plan = await withoutDecisions(run, undecided, deployed);
   const wanted = changesIn(clone.folder, plan.part);
@@ -185,19 +185,19 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
  * @throws Error with the open decisions of both, except in a preview, which has already listed those of the state
  */
 async function withoutDecisions(
-  { stack, fleet, outcome }: StackRun,
+  { stack, context, outcome }: StackRun,
   { decisions = [], ...plan }: RenderPlan,
   deployed: Deployed,
 ): Promise<RenderPlan> {
   if (decisions.length === 0) return plan;
-  const ofState = checkCluster(stack, fleet.selection.files, { deployed }).plan;
+  const ofState = checkCluster(stack, context.selection.files, { deployed }).plan;
   const others = decisions.filter(({ risk }) => !ofState?.decisions?.some((other) => other.risk === risk));
   const ofGit = decisionsProblem(stack, { decisions: others });
-  if (fleet.request.verb === "preview") {
+  if (context.request.verb === "preview") {
     if (ofGit) outcome.warnings.push(ofGit);
     return plan;
   }
-  const listed = (await previewedDecisions(stack, fleet, false)) ?? decisionsProblem(stack, ofState);
+  const listed = (await previewedDecisions(stack, context, false)) ?? decisionsProblem(stack, ofState);
   enforceGuard("open-decisions", [listed, ofGit].filter(Boolean).join("\n"));
   return plan;
 }
@@ -235,7 +235,7 @@ async function protectAfterUp(run: StackRun, { facts }: RenderPlan, releases: Un
 }
 
 async function protect(run: StackRun, cluster: string, releases: UncheckedRelease[]): Promise<void> {
-  const warnings = await protectClaims(cluster, releases, await readerOf(run.fleet.engine)(run.stack));
+  const warnings = await protectClaims(cluster, releases, await readerOf(run.context.engine)(run.stack));
   run.outcome.warnings.push(...warnings);
 }
 
@@ -243,8 +243,8 @@ function stopWithoutAnswer(reason: string): never {
   throw new Error(`${reason}; nothing was pushed. If \`up\` must repair the cluster, first run it without --push`);
 }
 
-async function commitMessage({ fleet, stack }: StackRun): Promise<string> {
-  const { code, stdout } = await gitInSite(fleet.engine.folders.project, ["rev-parse", "HEAD"]);
+async function commitMessage({ context, stack }: StackRun): Promise<string> {
+  const { code, stdout } = await gitInSite(context.engine.folders.project, ["rev-parse", "HEAD"]);
   // The repository can be the site itself, whose workflow must not start again.
   return `Render ${stack} [skip ci]${code === 0 ? `\n\nOrrery-Source: ${stdout.trim()}` : ""}`;
 }
@@ -256,7 +256,7 @@ async function push(run: StackRun, clone: Clone, changes: FileChanges, folders: 
   if (!git) return;
   git.pushed.push({ commit, files: [...changes.keys()] });
   git.outdated = git.outdated.filter((path) => !changes.has(path));
-  const warning = git.pushed.length === 1 && (await pullWarning(run.fleet.engine.folders.project, clone));
+  const warning = git.pushed.length === 1 && (await pullWarning(run.context.engine.folders.project, clone));
   if (warning) run.outcome.warnings.push(warning);
 }
 

@@ -67,7 +67,7 @@ async function askCluster(
   const { lastingRefusals, prunedDataVerdicts, unappliedFiles, usedObjectsVerdict } = await import(
     "../../render/live-guards.ts"
   );
-  const { runFleet } = await import("../run.ts");
+  const { runRequest } = await import("../run.ts");
   const { openTerminal } = await import("../../progress/terminal.ts");
   const { prepare } = await import("../../context/prepare.ts");
   const seen = await statesOf(
@@ -91,7 +91,7 @@ async function askCluster(
   const { options } = openTerminal(preview);
   const outcome = await observe(async () => {
     if (!lab) await prepare({ folder, lab });
-    return runFleet(preview, options);
+    return runRequest(preview, options);
   });
   options.stop.run.throwIfAborted();
   if (!outcome.isKnown) return { ...seen.value, doubt: outcome.reason };

@@ -1,12 +1,12 @@
 import { orrery } from "../../../config/command-name.ts";
 import { sharedKey } from "../../../config/load.ts";
 import { sharedStack } from "../../../stacks/names.ts";
-import { type FleetRequest, type ImagesRequest, UsageError } from "../../command-line/arguments.ts";
+import { type ImagesRequest, type RunRequest, UsageError } from "../../command-line/arguments.ts";
 import { withChangedStackFiles } from "../../engine/work-copy.ts";
 import type { RunOptions } from "../../progress/run-options.ts";
 import { foldersOf, projectFolder } from "../../project/folders.ts";
-import type { FleetOutcome } from "../../summary/outcome.ts";
-import { runFleet } from "../run.ts";
+import type { RunOutcome } from "../../summary/outcome.ts";
+import { runRequest } from "../run.ts";
 
 /**
  * Shows the boot images, or deletes those that neither a release nor a VM uses.
@@ -16,12 +16,12 @@ import { runFleet } from "../run.ts";
 export async function runImages(
   { prune, ...request }: ImagesRequest,
   options: RunOptions,
-): Promise<FleetOutcome | undefined> {
-  const fleet: FleetRequest = { ...request, verb: "status", stacks: [sharedStack] };
-  if (!prune) return runFleet(fleet, options);
-  const up: FleetRequest = { ...fleet, verb: "up", only: true, yes: true };
+): Promise<RunOutcome | undefined> {
+  const status: RunRequest = { ...request, verb: "status", stacks: [sharedStack] };
+  if (!prune) return runRequest(status, options);
+  const up: RunRequest = { ...status, verb: "up", only: true, yes: true };
   const command = orrery("images --prune");
-  const preview = await runFleet({ ...up, verb: "preview" }, options);
+  const preview = await runRequest({ ...up, verb: "preview" }, options);
   if (!preview?.ok) return preview;
   if (preview.stacks.some(({ result }) => result === "planned")) {
     const deploy = orrery(`up ${sharedStack}`);
@@ -34,6 +34,6 @@ export async function runImages(
   return withChangedStackFiles(
     foldersOf(projectFolder(request), request.lab),
     { [sharedStack]: remove },
-    (stackFiles) => runFleet(up, { ...options, command, stackFiles }),
+    (stackFiles) => runRequest(up, { ...options, command, stackFiles }),
   );
 }

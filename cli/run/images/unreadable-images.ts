@@ -24,13 +24,13 @@ const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
  * @throws Error if no endpoint can be read
  */
 export async function excludeUnreadableImages(run: StackRun, stack: EngineStack): Promise<void> {
-  const { proxmox } = run.fleet.selection.files.shared;
+  const { proxmox } = run.context.selection.files.shared;
   const images = resourcesOf(stack.opened)
     .filter(({ type }) => fileTypes.includes(type))
     .map((each) => ({ urn: each.urn, host: hostOf(each) ?? "", storage: String(each.outputs?.datastoreId) }))
     .filter(({ host, storage }) => proxmox.hosts[host] && proxmox.storages[storage]);
   if (images.length === 0) return;
-  const isPreview = run.fleet.request.verb === "preview";
+  const isPreview = run.context.request.verb === "preview";
   const isUsed = (host: string, storage: string) => {
     const group = hostGroups(proxmox).find(({ hosts }) => hosts.includes(host));
     const users = group && proxmox.storages[storage]?.shared ? group.hosts : [host];

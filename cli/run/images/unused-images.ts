@@ -7,7 +7,7 @@ import type { StackRun } from "../stack-run.ts";
 export async function unusedImageNotices(run: StackRun, outputs: object, prune: string): Promise<string[]> {
   const { retiredReleases = {} } = outputs as { retiredReleases?: object };
   const retired = Object.keys(retiredReleases);
-  const { engine, selection } = run.fleet;
+  const { engine, selection } = run.context;
   // A site without hosts stores no boot images, although its state lists the former releases.
   if (retired.length === 0 || Object.keys(selection.files.shared.proxmox.hosts).length === 0) return [];
   const opened = clusterStacksIn(engine.folders.project).map((stack) => engine.open(stack));

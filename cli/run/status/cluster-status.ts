@@ -42,7 +42,7 @@ interface DeployedCluster {
 export async function examineCluster(cluster: DeployedCluster): Promise<void> {
   const { run, clusterState, summary, conditions, isBehind } = cluster;
   if (!run.isShutDown) await readHealth(cluster);
-  const store = storeOf(run.fleet.engine.folders, run.stack);
+  const store = storeOf(run.context.engine.folders, run.stack);
   if (store) await reportSnapshots(cluster, store);
   reportOfflineNodes(cluster);
   if (!isBehind) await reportCopiedVms(run, clusterState.deployed);
@@ -127,7 +127,7 @@ async function reportDifferences({ run, clusterState, summary }: DeployedCluster
   if (!run.plan) return;
   const pending = summary.remaining?.flatMap(({ kind, nodes }) => (kind === "vm" ? nodes : [])) ?? [];
   const nodes = clusterState.stored?.nodes.filter(({ name }) => !pending.includes(name)) ?? [];
-  const files = clusterFiles(run.fleet.engine.folders, run.stack);
+  const files = clusterFiles(run.context.engine.folders, run.stack);
   run.outcome.warnings.push(...(await readDifferences(run.plan.facts, files, nodes)));
 }
 
@@ -140,10 +140,10 @@ async function reportOtherImages({ run, clusterState, summary }: DeployedCluster
 
 /** Must follow `reportGit`, which reads the objects in Git. */
 function reportKnownFaults({ run, clusterState, summary }: DeployedCluster): void {
-  const { stack, plan, fleet, outcome, objectsInGit } = run;
+  const { stack, plan, context, outcome, objectsInGit } = run;
   if (!plan) return;
   const seen = { addons: summary.platform?.addons, inGit: objectsInGit };
-  const faults = knownFaults(stack, plan, fleet.selection.files, clusterState.stack.deployed, seen);
+  const faults = knownFaults(stack, plan, context.selection.files, clusterState.stack.deployed, seen);
   outcome.warnings.push(...faults);
   if (faults.length > 0) outcome.knownFaults = faults;
 }

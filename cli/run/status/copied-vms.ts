@@ -13,14 +13,14 @@ import { proxmoxOf } from "../../engine/proxmox.ts";
 import type { StackRun } from "../stack-run.ts";
 
 /** Reports nothing without credentials for Proxmox VE, which `status` does not require. */
-export async function reportCopiedVms({ stack, fleet, outcome }: StackRun, deployed: Deployed): Promise<void> {
-  const { shared, clusters } = fleet.selection.files;
+export async function reportCopiedVms({ stack, context, outcome }: StackRun, deployed: Deployed): Promise<void> {
+  const { shared, clusters } = context.selection.files;
   const claims = stackClaims(deployed, wantedVms(clusters[stack], stack, deployed, shared.proxmox.pool)).filter(
     ({ isNew }) => !isNew,
   );
   if (claims.length === 0) return;
   const seen = await observe(async () => {
-    const api = await proxmoxOf(fleet.engine, stack, shared.proxmox);
+    const api = await proxmoxOf(context.engine, stack, shared.proxmox);
     const configs = new GuestConfigs(api, await readInventory(api));
     // Skips the nodes of other clusters, or a site with many clusters would read each VM once for each of them.
     const mayBeCopy = ({ status, name = "", tags }: ListedGuest): boolean =>

@@ -33,13 +33,13 @@ type Inside = Pick<Entry, "nodes" | "etcd" | "problems">;
 
 /** @param store of the management cluster */
 export async function addDownstreamNodes(
-  { stack, fleet, plan, outcome: { warnings } }: StackRun,
+  { stack, context, plan, outcome: { warnings } }: StackRun,
   summary: ClusterSummary,
   clusterState: ClusterState | undefined,
   store: Store | undefined,
 ): Promise<void> {
-  const named = fleet.request.stacks
-    .flatMap((name) => findDownstream(fleet.engine.folders.project, name) ?? [])
+  const named = context.request.stacks
+    .flatMap((name) => findDownstream(context.engine.folders.project, name) ?? [])
     .flatMap((each) => (each.stack === stack ? each.cluster : []));
   const management = quickManagement(summary.release.talos, summary.kubeconfig);
   const isAvailable = summary.downstream.some(({ machines }) => machines);

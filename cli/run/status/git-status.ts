@@ -19,13 +19,13 @@ export function dependsOnGit(plan: ClusterPlan): boolean {
 
 /** Plans the files of a clone, with the stack files and the states of a run. */
 export async function planClone(
-  { stack, fleet }: StackRun,
+  { stack, context }: StackRun,
   clone: Clone,
 ): Promise<StagedPlan & { request: RenderRequest }> {
   // Imported on demand, because they load the Pulumi SDK.
   const { planStaged } = await import("../../render/render-stack.ts");
   const { readerOf } = await import("../../render/site-states.ts");
-  const { engine, selection } = fleet;
+  const { engine, selection } = context;
   // Take the installers from the outputs of `shared`. In CI, another job has built them, and their digests are not
   // committed yet.
   const images = ((await engine.sharedOutputs())?.images ?? {}) as SharedFacts["images"];
@@ -34,7 +34,7 @@ export async function planClone(
     stack,
     to: clone.folder,
     json: false,
-    lab: fleet.request.lab,
+    lab: context.request.lab,
     files: selection.files,
     installers: Object.values(images).flatMap((image) => image.downstreamInstaller ?? []),
   } as const;
@@ -69,7 +69,7 @@ export async function compareWithGit(run: StackRun): Promise<string | undefined>
       pushed: [],
       outdated: await outdatedFiles(run, clone),
     });
-    return withClone(remote, compare, { folder: run.fleet.engine.folders.project, signal: run.stopped });
+    return withClone(remote, compare, { folder: run.context.engine.folders.project, signal: run.stopped });
   });
   if (seen.isKnown) outcome.git = seen.value;
   const files = outcome.git?.outdated ?? [];

@@ -8,15 +8,15 @@ import type { StackRun } from "../stack-run.ts";
 
 /** Adds what only the JSON document of `status` has to the outcome of a stack. */
 export async function addDetails(run: StackRun, clusterState: ClusterState | undefined): Promise<void> {
-  const { outcome, plan, fleet } = run;
+  const { outcome, plan, context } = run;
   if (run.stack === sharedStack) {
-    outcome.dataCenter = await readDataCenter(fleet.selection.files.shared, (host) => connect(run, host));
+    outcome.dataCenter = await readDataCenter(context.selection.files.shared, (host) => connect(run, host));
   }
   if (!plan) return;
   const summary = outcome.summary?.kind === "cluster" ? outcome.summary : undefined;
   const { after } = plan.config;
   // The other stack reports its own failure.
-  const predecessor = after && summary ? await fleet.engine.open(after).catch(() => undefined) : undefined;
+  const predecessor = after && summary ? await context.engine.open(after).catch(() => undefined) : undefined;
   const { kubeconfig, talosconfig } = clusterState?.outputs ?? {};
   const releases = { release: clusterState?.deployed.release, predecessor: predecessor?.deployed.release };
   const states = { deployed: clusterState?.deployed, earlier: predecessor?.deployed };
@@ -27,7 +27,7 @@ export async function addDetails(run: StackRun, clusterState: ClusterState | und
   );
 }
 
-export async function connect({ fleet: { engine, selection } }: StackRun, host?: string): Promise<Get> {
+export async function connect({ context: { engine, selection } }: StackRun, host?: string): Promise<Get> {
   const api = await proxmoxOf(engine, sharedStack, selection.files.shared.proxmox);
   return (path) => api.of(host).call("GET", path);
 }

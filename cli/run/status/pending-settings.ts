@@ -12,7 +12,7 @@ import { readyAmong } from "./platform.ts";
  * @param afterUp access to the configurations that are encrypted in that state. @default no `up` has run
  */
 export async function addRemaining(
-  { stack, plan, outcome, fleet }: StackRun,
+  { stack, plan, outcome, context }: StackRun,
   running: RemainingOptions["cluster"],
   state: Deployed,
   afterUp?: Pick<RemainingOptions, "configurationOf">,
@@ -25,7 +25,7 @@ export async function addRemaining(
   const { VmControl } = await import("../../../machines/proxmox/vms/vm-control.ts");
   // Without credentials for Proxmox VE, `status` still compares the cores and the memory.
   const api = plan?.facts.nodes.some(({ vm }) => vm)
-    ? await proxmoxOf(fleet.engine, stack, fleet.selection.files.shared.proxmox).catch(() => undefined)
+    ? await proxmoxOf(context.engine, stack, context.selection.files.shared.proxmox).catch(() => undefined)
     : undefined;
   const name = plan?.facts.name ?? running.name;
   // `up` reads the state without its secrets.
@@ -41,6 +41,6 @@ export async function addRemaining(
     vms: api && new VmControl(api),
   });
   if (remaining.length > 0) summary.remaining = remaining;
-  const hasRun = fleet.request.verb === "up" && !outcome.upToDate;
+  const hasRun = context.request.verb === "up" && !outcome.upToDate;
   warnings.push(...remaining.filter((each) => !hasRun || !isWarnedByProgram(each)).map(describeRemaining));
 }

@@ -37,7 +37,7 @@ export async function status(run: StackRun): Promise<void> {
   if (run.stack === sharedStack)
     outcome.warnings.push(...(await unusedImageNotices(run, clusterState?.outputs ?? {}, orrery("images --prune"))));
   // Imported on demand, because it loads the Pulumi SDK.
-  if (run.fleet.request.json) await (await import("./json-details.ts")).addDetails(run, clusterState);
+  if (run.context.request.json) await (await import("./json-details.ts")).addDetails(run, clusterState);
 
   if (summary) outcome.health = healthOf(summary, conditions);
   outcome.result = outcome.summary ? "shown" : "absent";
@@ -45,7 +45,7 @@ export async function status(run: StackRun): Promise<void> {
 
 /** Reads the state, saves the credentials in it, and sets the summary. Returns undefined if the stack does not exist. */
 async function readDeployment(run: StackRun): Promise<ClusterState | undefined> {
-  const { engine } = run.fleet;
+  const { engine } = run.context;
   run.begin("reading");
   const stack = await engine.open(run.stack);
   if (stack) await run.planWithState(stack);
@@ -72,7 +72,7 @@ async function reportConditions(run: StackRun, stack?: EngineStack, summary?: Cl
   const isReady = summary?.nodes.every(({ state, offline }) => offline || state === "ready") ?? true;
   const conditions = await run.readConditions(stack, (text) => void (isReady || warnings.push(text)));
   warnings.push(...conditions.map(describeCondition));
-  const marks = stack && (await run.fleet.conditions.oldMarksWarning(stack));
+  const marks = stack && (await run.context.conditions.oldMarksWarning(stack));
   if (marks) warnings.push(marks);
   return conditions;
 }

@@ -33,12 +33,12 @@ export async function undeployedWarnings(run: StackRun, clusterState: ClusterSta
 }
 
 /** Names the new versions of charts in a cluster with `after`, and why they wait. */
-async function stagedWarnings({ plan, fleet, stack }: StackRun, deployed: Deployed): Promise<string[]> {
+async function stagedWarnings({ plan, context, stack }: StackRun, deployed: Deployed): Promise<string[]> {
   if (plan?.config.after === undefined) return [];
   const { stagedChanges, waitingCharts } = await import("../../../stacks/charts/staged-charts.ts");
   if (stagedChanges(plan, deployed).length === 0) return [];
   const { after } = plan.config;
-  const predecessor = await observe(async () => deployedOf((await fleet.engine.readState(after)) ?? {}));
+  const predecessor = await observe(async () => deployedOf((await context.engine.readState(after)) ?? {}));
   if (!predecessor.isKnown) return [`new charts wait, because the state of cluster ${after} cannot be read`];
   return waitingCharts(plan, deployed, predecessor.value, Date.now()).map(({ change, reason }) =>
     reason

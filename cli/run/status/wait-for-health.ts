@@ -3,26 +3,26 @@ import { waitUntil } from "../../../machines/wait.ts";
 import { causeLine } from "../../../operations/observed/platform/causes.ts";
 import { sharedStack } from "../../../stacks/names.ts";
 import type { DataGaps } from "../../backup/data-status.ts";
-import type { FleetRequest } from "../../command-line/arguments.ts";
+import type { RunRequest } from "../../command-line/arguments.ts";
 import { plainDisplay } from "../../progress/display.ts";
 import type { Terminal } from "../../progress/terminal.ts";
-import type { FleetOutcome, StackOutcome } from "../../summary/outcome.ts";
+import type { RunOutcome, StackOutcome } from "../../summary/outcome.ts";
 import { causesOf } from "../../summary/platform-text.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
-import { runFleet } from "../run.ts";
+import { runRequest } from "../run.ts";
 
 /** Reads the status until all clusters are healthy in the same reading. Returns the last one, which is only `ok` then. */
 export async function waitForHealth(
-  request: FleetRequest,
+  request: RunRequest,
   timeoutSeconds: number,
   { options, log }: Terminal,
   isStrict = false,
-): Promise<FleetOutcome | undefined> {
+): Promise<RunOutcome | undefined> {
   const startedMs = performance.now();
-  let outcome: FleetOutcome | undefined;
+  let outcome: RunOutcome | undefined;
   let problems: string[] = [];
   await waitUntil(async () => {
-    outcome = await runFleet(request, { ...options, display: () => plainDisplay(() => {}) });
+    outcome = await runRequest(request, { ...options, display: () => plainDisplay(() => {}) });
     const earlier = problems;
     problems = healthProblems(outcome?.stacks ?? [], request.stacks.length > 0, isStrict);
     for (const problem of problems) if (!earlier.includes(problem)) log(`waiting: ${problem}`);
@@ -34,14 +34,14 @@ export async function waitForHealth(
 }
 
 /** Reads the status once. It is only `ok` if the add-ons are healthy too, and the data is covered. */
-export async function strictStatus(request: FleetRequest, { options }: Terminal): Promise<FleetOutcome | undefined> {
-  const outcome = await runFleet(request, options);
+export async function strictStatus(request: RunRequest, { options }: Terminal): Promise<RunOutcome | undefined> {
+  const outcome = await runRequest(request, options);
   const isHealthy = healthProblems(outcome?.stacks ?? [], request.stacks.length > 0, true).length === 0;
   return outcome && { ...outcome, ok: isHealthy && !lacksBackups(outcome) };
 }
 
 /** Returns whether a site with a bucket could not be recovered. Waiting cannot change that, and a warning says what does. */
-export function lacksBackups({ stacks = [], recoveryFile }: Partial<FleetOutcome> = {}): boolean {
+export function lacksBackups({ stacks = [], recoveryFile }: Partial<RunOutcome> = {}): boolean {
   const gaps = stacks.flatMap(gapsOf);
   const lacksKeys = gaps.length > 0 && ["missing", "unrelated"].includes(recoveryFile?.state ?? "");
   // A new cluster has no snapshot until its job has run.

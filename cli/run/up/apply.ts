@@ -58,7 +58,7 @@ export function setResult({ outcome, tracker, earlierChanges }: StackRun): void 
 export async function waitForReadyNodes(run: StackRun): Promise<void> {
   if (!run.plan || !run.touched) return;
   const { facts, config } = run.plan;
-  const { kubeconfig, talosconfig } = clusterFiles(run.fleet.engine.folders, run.stack);
+  const { kubeconfig, talosconfig } = clusterFiles(run.context.engine.folders, run.stack);
   if (!existsSync(kubeconfig)) return;
   // These warnings name nodes that can be off on purpose, or that no wait makes ready.
   const held = [...run.postponed, ...run.tracker.warningsWith("broken-node")].flatMap(({ nodes = [] }) => nodes);
@@ -90,12 +90,12 @@ export async function readResult(run: StackRun, stack: EngineStack, outputs: Sta
   // A successful `up` has ended all conditions, except those that keep VMs as they are.
   const held = run.postponed.length > 0 ? (await run.readConditions(stack)).filter(({ stopped }) => stopped) : [];
   run.outcome.conditions = held.length > 0 ? held : undefined;
-  run.outcome.summary = await summaryOf(run.fleet.engine.folders, run.stack, outputs);
+  run.outcome.summary = await summaryOf(run.context.engine.folders, run.stack, outputs);
 }
 
 /** Records the deployed stack file, ends an interrupted recovery, and removes the mark of `--exclusive`. */
 export async function finishDeployment(run: StackRun, stack: EngineStack): Promise<void> {
-  const { engine, request } = run.fleet;
+  const { engine, request } = run.context;
   recordDeployedFile(engine.folders, run.stack);
   if (request.refresh || run.touched) deleteRecord(engine.folders, run.stack, "recovering");
   if (request.exclusive) await handBack(stack);

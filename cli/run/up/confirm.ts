@@ -13,7 +13,7 @@ import { setLabSecrets } from "../../lab/random-secrets.ts";
 import { plainOutputs } from "../../state/secrets.ts";
 import { managedByGitIn } from "../../state-repair/git-managed.ts";
 import { previewStack } from "../preview.ts";
-import { type FleetRun, StackRun } from "../stack-run.ts";
+import { type RunContext, StackRun } from "../stack-run.ts";
 import { stopIfRefused } from "../verdicts.ts";
 
 interface StackPlan {
@@ -30,33 +30,34 @@ interface StackPlan {
  * @throws NotConfirmed
  */
 export async function confirmDeployment(run: StackRun, stack: EngineStack): Promise<void> {
-  const { fleet, phase, tracker } = run;
-  const { ask, previewFirst } = fleet.options;
+  const { context, phase, tracker } = run;
+  const { ask, previewFirst } = context.options;
   if (!previewFirst) return;
   const own = planOf(run, stack);
   const earlier = (run.plannedEffects ?? []).filter(({ text }) => !own.effects.some((each) => each.text === text));
   run.plannedEffects = [...earlier, ...own.effects];
-  if (!ask || fleet.request.yes || fleet.selection.files.shared.confirm === false) return announceSteps(fleet, own);
+  if (!ask || context.request.yes || context.selection.files.shared.confirm === false)
+    return announceSteps(context, own);
   if (run.stack === sharedStack) run.begin("waiting for the plans of the clusters");
-  const all = run.stack === sharedStack ? [own, ...(await planClusters(fleet))] : [own];
-  const plans = all.filter((plan) => keysOf(plan).some((key) => !fleet.confirmed?.includes(key)));
+  const all = run.stack === sharedStack ? [own, ...(await planClusters(context))] : [own];
+  const plans = all.filter((plan) => keysOf(plan).some((key) => !context.confirmed?.includes(key)));
   if (plans.length > 0) {
     run.begin("waiting for an answer");
     const lines = plans.flatMap((plan) => [`${plan.stack}: ${plan.counts}`, ...consequenceLines(plan.consequences)]);
     const question = (): Promise<boolean> => ask(lines);
-    if (!(await (fleet.display.pause?.(question) ?? question()))) throw new NotConfirmed();
-    fleet.confirmed = [...(fleet.confirmed ?? []), ...plans.flatMap(keysOf)];
+    if (!(await (context.display.pause?.(question) ?? question()))) throw new NotConfirmed();
+    context.confirmed = [...(context.confirmed ?? []), ...plans.flatMap(keysOf)];
   }
   if (run.tracker !== tracker) run.returnTo(phase, tracker);
 }
 
-async function announceSteps(fleet: FleetRun, { stack, consequences }: StackPlan): Promise<void> {
+async function announceSteps(context: RunContext, { stack, consequences }: StackPlan): Promise<void> {
   const all = warningTexts(consequences).map((text) => `${stack}: warning: ${text}`);
-  const lines = [...new Set(all)].filter((line) => !fleet.confirmed?.includes(line));
+  const lines = [...new Set(all)].filter((line) => !context.confirmed?.includes(line));
   if (lines.length === 0) return;
-  fleet.confirmed = [...(fleet.confirmed ?? []), ...lines];
-  const print = async (): Promise<void> => fleet.options.announce?.(lines);
-  await (fleet.display.pause?.(print) ?? print());
+  context.confirmed = [...(context.confirmed ?? []), ...lines];
+  const print = async (): Promise<void> => context.options.announce?.(lines);
+  await (context.display.pause?.(print) ?? print());
 }
 
 function planOf({ stack, outcome, changes, tracker, announcedInGit }: StackRun, { opened }: EngineStack): StackPlan {
@@ -82,8 +83,8 @@ function keysOf({ stack, consequences }: StackPlan): string[] {
  * Plans the deployed clusters before `shared` changes, so that a "no" does not leave a new release behind.
  * If a plan fails or is refused, its cluster reports that or asks when it is its turn.
  */
-async function planClusters(fleet: FleetRun): Promise<StackPlan[]> {
-  const { engine, request, selection } = fleet;
+async function planClusters(context: RunContext): Promise<StackPlan[]> {
+  const { engine, request, selection } = context;
   const names = Object.keys(selection.plans).sort();
   const plans = new Map<string, StackPlan>();
   const preview = async (run: StackRun): Promise<boolean> => {
@@ -101,7 +102,7 @@ async function planClusters(fleet: FleetRun): Promise<StackPlan[]> {
     return true;
   };
   const work = (name: string): Promise<boolean> =>
-    aboutStack({ name }, () => preview(new StackRun(name, fleet))).catch(() => false);
+    aboutStack({ name }, () => preview(new StackRun(name, context))).catch(() => false);
   await runSteps([names], request.parallel, work, () => {});
   return names.flatMap((name) => plans.get(name) ?? []);
 }

@@ -19,7 +19,7 @@ import type { StackRun } from "../stack-run.ts";
 
 /** Opens or creates the stack, and completes its plan with the versions in its state. */
 export async function readStack(run: StackRun): Promise<EngineStack> {
-  const { engine } = run.fleet;
+  const { engine } = run.context;
   run.begin("opening");
   await engine.removeTornSidecars(run.stack);
   const stack = await engine.openOrCreate(run.stack);
@@ -36,7 +36,7 @@ export async function checkCheckout(run: StackRun, stack: EngineStack, { isRecov
   const comparison = await compareWithState(stack, isRecovery);
   run.hasUnrecordedFiles = comparison?.needsRecord ?? false;
   const verdicts = comparison?.verdicts.filter(stopsRun) ?? [];
-  if (verdicts.length > 0 && (run.fleet.request.push || !(await isUpToDate(run, stack)))) {
+  if (verdicts.length > 0 && (run.context.request.push || !(await isUpToDate(run, stack)))) {
     Object.assign(run.outcome, { verdicts, refusals: verdicts.map(({ text }) => text) });
     throw new Error(reasonsIn(verdicts));
   }
@@ -46,7 +46,7 @@ export async function checkCheckout(run: StackRun, stack: EngineStack, { isRecov
 
 /** Removes the locks and settles the operations that an interrupted run has left. With `--refresh`, prepares the refresh. */
 export async function repairState(run: StackRun, stack: EngineStack): Promise<void> {
-  const { request, selection } = run.fleet;
+  const { request, selection } = run.context;
   const { proxmox } = selection.files.shared;
   if (request.refresh) {
     // The program checks the conditions too, but the refresh comes before it.
@@ -67,7 +67,7 @@ export async function repairState(run: StackRun, stack: EngineStack): Promise<vo
  * @param recovery @default the run is not part of a recovery
  */
 export async function prepareProgram(run: StackRun, stack: EngineStack, recovery?: RecoveryRun): Promise<void> {
-  const { engine, request } = run.fleet;
+  const { engine, request } = run.context;
   if (request.lab && run.plan) await setLabSecrets(run.stack, engine.folders, run.plan);
   stack.purpose.recovery = recovery;
   stack.purpose.reportsRemaining = !recovery;
@@ -75,9 +75,9 @@ export async function prepareProgram(run: StackRun, stack: EngineStack, recovery
 }
 
 /** With `--push`, checks the access to the repository before {@link leaveToGit} changes the state. */
-export async function checkPushAccess({ fleet, plan }: StackRun, stack: EngineStack): Promise<void> {
-  if (fleet.request.push && plan && managedByGitIn(stack.opened, plan).length > 0)
-    await requirePushAccess(fleet, [stack.name]);
+export async function checkPushAccess({ context, plan }: StackRun, stack: EngineStack): Promise<void> {
+  if (context.request.push && plan && managedByGitIn(stack.opened, plan).length > 0)
+    await requirePushAccess(context, [stack.name]);
 }
 
 /** Removes the objects that Argo CD or Flux now manages from the state, so that Pulumi does not delete them. */

@@ -32,7 +32,7 @@ import { previewedDecisions } from "./decisions.ts";
 /** Completes the outcome of a stack without changes since its last `up`. Returns false if a node may need a repair. */
 export async function skipIfUpToDate(run: StackRun, stack: EngineStack): Promise<boolean> {
   if (mustStoreCommit(run) || run.hasUnrecordedFiles || !(await isUpToDate(run, stack))) return false;
-  const { folders } = run.fleet.engine;
+  const { folders } = run.context.engine;
   const outputs = await outputsOf(run, stack);
   writeClusterFiles(folders, run.stack, outputs);
   run.begin("reading the result");
@@ -44,7 +44,7 @@ export async function skipIfUpToDate(run: StackRun, stack: EngineStack): Promise
     return false;
   const isCordoned = summary?.kind === "cluster" && summary.nodes.some(({ state }) => factsOfState(state).isCordoned);
   if (isCordoned && (await hasVolumeCordon(summary.kubeconfig))) return false;
-  if (await run.fleet.conditions.oldMarksWarning(stack)) return false;
+  if (await run.context.conditions.oldMarksWarning(stack)) return false;
   Object.assign(run.outcome, { upToDate: true, summary });
   return true;
 }
@@ -65,7 +65,7 @@ export async function needsUpdate(run: StackRun, stack: EngineStack): Promise<bo
   const { unchanged, hasOutdatedRecords } = run.tracker;
   const hasUncheckedNodes = run.tracker.warningsWith("unchecked-nodes").length > 0;
   // A refresh drops the machine configurations, which `drift` and `rotate` read. An update stores them again.
-  const isRefreshed = run.plan !== undefined && run.fleet.request.refresh;
+  const isRefreshed = run.plan !== undefined && run.context.request.refresh;
   if (isRefreshed || resourcesOf(stack.opened).some(lacksWriteOnlyInputs)) return true;
   // `status` reports a failed `up` until another one succeeds, even if its change was reverted.
   return !unchanged || mustStoreCommit(run) || hasUncheckedNodes || hasOutdatedRecords || stack.hasFailedUp();
@@ -84,8 +84,8 @@ function mustStoreCommit({ outcome: { git }, touched }: StackRun): boolean {
  * @throws ConfigError with all changes that a deployed cluster does not support
  * @throws Error with the open decisions of all clusters
  */
-export async function checkClusters({ fleet }: StackRun): Promise<void> {
-  const { engine, selection } = fleet;
+export async function checkClusters({ context }: StackRun): Promise<void> {
+  const { engine, selection } = context;
   const { files, plans } = selection;
   const clusters = await Promise.all(
     Object.keys(files.clusters).map(async (stack) => {
@@ -115,10 +115,10 @@ export async function checkClusters({ fleet }: StackRun): Promise<void> {
   if (checked.some(({ plan }) => plan?.decisions)) {
     const lists: string[] = [];
     for (const { stack, plan } of checked)
-      lists.push((await previewedDecisions(stack, fleet, true)) ?? decisionsProblem(stack, plan));
+      lists.push((await previewedDecisions(stack, context, true)) ?? decisionsProblem(stack, plan));
     enforceGuard("open-decisions", lists.filter(Boolean).join("\n"));
   }
-  if (fleet.request.push) await requirePushAccess(fleet, Object.keys(plans));
+  if (context.request.push) await requirePushAccess(context, Object.keys(plans));
 }
 
 /**
@@ -126,12 +126,12 @@ export async function checkClusters({ fleet }: StackRun): Promise<void> {
  * state, because deriving the key from a passphrase takes longer than all other steps.
  */
 export async function outputsOf(
-  { fleet, plan, stack: name, touched }: StackRun,
+  { context, plan, stack: name, touched }: StackRun,
   stack: EngineStack,
 ): Promise<StackOutputs> {
   // An earlier operation of this run has changed the state since it was opened.
   if (touched) return stack.outputs();
-  const complete = !plan || hasClusterFiles(fleet.engine.folders, name, stack.opened);
+  const complete = !plan || hasClusterFiles(context.engine.folders, name, stack.opened);
   const known = complete ? plainOutputs(stack.opened) : undefined;
   return known ?? stack.outputs();
 }

@@ -28,14 +28,14 @@ export async function reportResult(run: StackRun, stack: EngineStack): Promise<v
 }
 
 /** Deletes the record of an unfinished restore, which does not fit the deployed cluster, and warns of it. */
-export function reportAbandonedRestore({ fleet, stack, outcome }: StackRun): void {
-  outcome.warnings.push(...abandonRestore(restoreRecordIn(join(fleet.engine.folders.root, stack))));
+export function reportAbandonedRestore({ context, stack, outcome }: StackRun): void {
+  outcome.warnings.push(...abandonRestore(restoreRecordIn(join(context.engine.folders.root, stack))));
 }
 
 /** Reports the health of the add-ons, the settings that are not in effect, and the files that Git lacks. */
 async function reportCluster(run: StackRun, stack: EngineStack): Promise<void> {
   if (!run.plan) return;
-  const { engine, request } = run.fleet;
+  const { engine, request } = run.context;
   const state = run.touched ? await engine.readState(run.stack) : undefined;
   const deployed = state ? deployedOf(state) : stack.deployed;
   let decrypted: Promise<Deployed> | undefined;
@@ -61,6 +61,6 @@ export async function reportDownstreamClusters(run: StackRun, stack: EngineStack
   if (run.touched) for (const wait of (await waitsOf(run, stack)) ?? []) warnings.push(describeWait(run.stack, wait));
   await reportDownstreamAddons(run, stack);
   await reportTenantIds(run);
-  const { kubeconfig } = clusterFiles(run.fleet.engine.folders, run.stack);
+  const { kubeconfig } = clusterFiles(run.context.engine.folders, run.stack);
   warnings.push(...(await readFolderWarnings(run.stack, kubeconfig, Object.keys(plan.downstream.files))));
 }

@@ -10,16 +10,16 @@ import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
 import { NotDeployed } from "../../backend/missing-stack.ts";
 import { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { select } from "../../cluster-state/stack-selection.ts";
-import { type FleetRequest, type UpgradeRequest, UsageError } from "../../command-line/arguments.ts";
+import { type RunRequest, type UpgradeRequest, UsageError } from "../../command-line/arguments.ts";
 import { withChangedStackFiles } from "../../engine/work-copy.ts";
 import type { RunOptions } from "../../progress/run-options.ts";
 import { Tracker } from "../../progress/tracker.ts";
 import { foldersOf, projectFolder } from "../../project/folders.ts";
 import { deployedOf } from "../../state/deployed.ts";
 import { failureOf } from "../../summary/failure.ts";
-import type { FleetOutcome, StackOutcome } from "../../summary/outcome.ts";
+import type { RunOutcome, StackOutcome } from "../../summary/outcome.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
-import { runFleet } from "../run.ts";
+import { runRequest } from "../run.ts";
 import { status } from "../status/status.ts";
 import { runningRelease } from "./running-versions.ts";
 import { type ReleaseVersions, remainingPath } from "./upgrade-path.ts";
@@ -28,7 +28,7 @@ import { changesFor, releaseFor, withWaitingCharts } from "./upgrade-release.ts"
 /** The cluster before the first step. */
 interface Start {
   /** Outcome of `status` for the cluster, and for the one that its `after` names. */
-  status: FleetOutcome | undefined;
+  status: RunOutcome | undefined;
   /** Has the versions that the cluster keeps from its state. */
   plan: ClusterPlan;
   deployed: Deployed;
@@ -49,10 +49,10 @@ export async function runUpgrade(
   request: UpgradeRequest,
   options: RunOptions,
   report: (step: string) => void,
-): Promise<FleetOutcome | undefined> {
+): Promise<RunOutcome | undefined> {
   const { stack } = request;
   const project = projectFolder(request);
-  const up: FleetRequest = { ...request, verb: "up", stacks: [stack] };
+  const up: RunRequest = { ...request, verb: "up", stacks: [stack] };
   const { files, plans } = select(project, up);
   const plan = plans[stack];
   if (!plan) throw new UsageError(`unknown cluster "${stack}"; available: ${Object.keys(files.clusters).join(", ")}`);
@@ -104,10 +104,10 @@ async function readStart(
   const target = plan.facts.release;
   const stacks = after === undefined ? [stack] : [stack, after];
   const start: Omit<Start, "status"> = { plan, deployed: deployedOf({}) };
-  const outcome = await runFleet({ ...request, verb: "status", stacks }, options, async (run) => {
+  const outcome = await runRequest({ ...request, verb: "status", stacks }, options, async (run) => {
     await status(run);
     if (run.stack !== stack) return;
-    const { engine } = run.fleet;
+    const { engine } = run.context;
     start.plan = run.plan ?? plan;
     start.running = await runningRelease(engine, stack, target);
     start.deployed = deployedOf((await engine.readState(stack)) ?? {});
@@ -119,7 +119,7 @@ async function readStart(
   return { ...start, status: outcome };
 }
 
-function outcomeOf({ stacks }: FleetOutcome, stack: string): StackOutcome | undefined {
+function outcomeOf({ stacks }: RunOutcome, stack: string): StackOutcome | undefined {
   return stacks.find((each) => each.stack === stack);
 }
 
@@ -127,7 +127,7 @@ function outcomeOf({ stacks }: FleetOutcome, stack: string): StackOutcome | unde
  * Returns the outcome of a failed `up` if a condition of the cluster forbids an upgrade. The program refuses it too, but
  * only after the first step has deployed the stack `shared`.
  */
-function refusedOutcome(outcome: FleetOutcome, stack: string, command: string): FleetOutcome | undefined {
+function refusedOutcome(outcome: RunOutcome, stack: string, command: string): RunOutcome | undefined {
   const own = outcomeOf(outcome, stack);
   const refusal = refusalOf("upgrade", own?.conditions ?? []);
   if (!own || !refusal) return undefined;
@@ -137,7 +137,7 @@ function refusedOutcome(outcome: FleetOutcome, stack: string, command: string): 
 }
 
 /** @throws NotDeployed */
-function deployedSummary(outcome: FleetOutcome, stack: string): ClusterSummary {
+function deployedSummary(outcome: RunOutcome, stack: string): ClusterSummary {
   const summary = outcomeOf(outcome, stack)?.summary;
   if (summary?.kind === "cluster") return summary;
   throw new NotDeployed(`cluster "${stack}" is not deployed; to deploy it, run \`${orrery(`up ${stack}`)}\``);
@@ -181,11 +181,11 @@ function describeStep(step: number, steps: number, { talos, kubernetes, cilium }
  * @param announced what needs a preparation or cannot be undone in all steps together
  */
 function upOfSteps(
-  request: FleetRequest,
+  request: RunRequest,
   options: RunOptions,
   path: ReleaseVersions[],
   announced: string[],
-): (stackFiles?: string) => Promise<FleetOutcome | undefined> {
+): (stackFiles?: string) => Promise<RunOutcome | undefined> {
   let { yes } = request;
   const later = path.map(({ talos, kubernetes }) => `  Talos ${talos}, Kubernetes ${kubernetes}`);
   const heading = "These steps follow without a question. Each new version of Talos reboots all nodes:";
@@ -195,6 +195,6 @@ function upOfSteps(
   };
   return (stackFiles) => {
     later.shift();
-    return runFleet({ ...request, yes }, { ...options, stackFiles, ask: options.ask && ask });
+    return runRequest({ ...request, yes }, { ...options, stackFiles, ask: options.ask && ask });
   };
 }

@@ -69,12 +69,12 @@ class Player {
   /** After a day, the ways out must lead to a successful `up`, and a second one must change nothing. */
   async settle(): Promise<void> {
     this.log.push("the day ends");
-    if (this.log.some((line) => /^fleet (maintain|update-hosts|shutdown)/.test(line))) {
+    if (this.log.some((line) => /^orrery (maintain|update-hosts|shutdown)/.test(line))) {
       const held = (await this.cluster.conditions()).filter(({ kind }) => /maintenance|shutdown/.test(kind));
       for (const command of held.flatMap(({ next }) => commandOf(next) ?? [])) await this.insist(command);
     }
     // Pulumi detects a lost VM only with a refresh.
-    await this.insist({ run: "fleet up", refresh: this.missing.length > 0 });
+    await this.insist({ run: "orrery up", refresh: this.missing.length > 0 });
     if (this.isOver) return;
     const { failure, changes } = await this.command({ run: "pulumi up" });
     if (failure !== undefined) this.broken.push(`a second up fails: ${failure}`);

@@ -36,11 +36,11 @@ const attempt = (...commands: Command[]): Steps =>
   one(...commands.flatMap((command) => [command, { ...command, insists: true }]));
 const withAndWithoutRefresh = (run: Command["run"]): Command[] => [{ run }, { run, refresh: true }];
 
-const up = attempt(...withAndWithoutRefresh("fleet up"), ...withAndWithoutRefresh("pulumi up"));
-const destroy = attempt({ run: "fleet destroy" }, ...withAndWithoutRefresh("pulumi destroy"));
+const up = attempt(...withAndWithoutRefresh("orrery up"), ...withAndWithoutRefresh("pulumi up"));
+const destroy = attempt({ run: "orrery destroy" }, ...withAndWithoutRefresh("pulumi destroy"));
 const refresh = one({ run: "pulumi refresh" }, { run: "pulumi refresh --run-program" });
 const fill = around(/each free ID/);
-const upgrade = all(one({ set: "release", to: "candidate" }), fc.oneof(up, attempt({ run: "fleet upgrade" })));
+const upgrade = all(one({ set: "release", to: "candidate" }), fc.oneof(up, attempt({ run: "orrery upgrade" })));
 
 function vmIdentity(target: string): Steps {
   return weighted(
@@ -60,7 +60,7 @@ const hosts = { lunacp02: "pve02", lunawk01: "pve01", lunawk02: "pve02" };
 function episode(node: keyof typeof hosts, network: Steps): Steps {
   const host = hosts[node];
   const removal = all(one({ remove: node }), up);
-  const replacement = attempt({ run: "fleet replace", node });
+  const replacement = attempt({ run: "orrery replace", node });
   const newNode = one({ set: "workers.db", to: { count: 1, firstSuffix: 41 } });
   const ofVm = weighted(
     [2, up],
@@ -69,8 +69,8 @@ function episode(node: keyof typeof hosts, network: Steps): Steps {
     [2, replacement],
     [1, upgrade],
     [2, destroy],
-    [2, attempt({ run: "fleet reboot", node }, { run: "fleet update-hosts", host }, { run: "fleet shutdown" })],
-    [1, attempt({ run: "fleet maintain", host }, { run: "fleet maintain", host, migrates: true })],
+    [2, attempt({ run: "orrery reboot", node }, { run: "orrery update-hosts", host }, { run: "orrery shutdown" })],
+    [1, attempt({ run: "orrery maintain", host }, { run: "orrery maintain", host, migrates: true })],
   );
   const diskEdit = fc.oneof(
     one({ set: dataDisks, to: [20] }, { set: dataDisks, to: [10, 10] }, { set: "nodes.diskGiB", to: 64 }),
@@ -79,14 +79,14 @@ function episode(node: keyof typeof hosts, network: Steps): Steps {
   const ofDisks = weighted([3, all(diskEdit, up)], [1, removal], [1, replacement], [1, destroy]);
   const newRange = all(
     one({ file: "shared", set: "firewall.managementRanges", to: ["fd00:0:0:10::/64", "10.0.10.0/24", "10.0.20.0/24"] }),
-    attempt(...withAndWithoutRefresh("fleet up")),
+    attempt(...withAndWithoutRefresh("orrery up")),
   );
   const ofLists = fc.oneof(up, newRange, all(newNode, up), removal, replacement, destroy);
   const pauses: [Command, Command][] = [
-    [{ run: "fleet shutdown" }, { run: "fleet power-on" }],
+    [{ run: "orrery shutdown" }, { run: "orrery power-on" }],
     [
-      { run: "fleet maintain", host },
-      { run: "fleet resume", host },
+      { run: "orrery maintain", host },
+      { run: "orrery resume", host },
     ],
   ];
   return weighted(

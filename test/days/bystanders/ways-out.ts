@@ -83,7 +83,7 @@ function otherId({ message, world, property, planned }: Refusal): WayOut[] {
     const to = own?.vmId ?? Math.max(800, ...Object.keys(planned).map((each) => (Number(each) % 1000) + 1));
     const host = `overrides.${node}.host`;
     const edits = [{ set, to }, ...(message.includes(host) ? [{ set: host, to: own?.host }] : [])];
-    return { text: `give ${node} the ID ${to}`, edits, commands: [{ run: "fleet up" }] };
+    return { text: `give ${node} the ID ${to}`, edits, commands: [{ run: "orrery up" }] };
   });
 }
 
@@ -99,7 +99,7 @@ function removal({ message, world, property, planned }: Refusal): WayOut[] {
   const offers = message.split("\n").filter((line) => /(remove|exchange) the node|suffixes without/.test(line));
   return Object.values(planned)
     .filter((node) => !vmOf(world, property, node) && offers.some((line) => names(line, node)))
-    .map((remove) => ({ text: `give up ${remove}`, edits: [{ remove }], commands: [{ run: "fleet up" }] }));
+    .map((remove) => ({ text: `give up ${remove}`, edits: [{ remove }], commands: [{ run: "orrery up" }] }));
 }
 
 /** The foreign disks go first, because one can have the interface of the detached one. */
@@ -153,25 +153,25 @@ function conditions({ message }: Refusal): WayOut[] {
 function upCommand({ message }: Refusal): WayOut[] {
   return [...message.matchAll(/`[^`]*orrery up luna([^`]*)`/g)].map(([line, options = ""]) => ({
     text: `run ${line}`,
-    commands: [{ run: "fleet up", refresh: options.includes("--refresh") }],
+    commands: [{ run: "orrery up", refresh: options.includes("--refresh") }],
   }));
 }
 
 /** A command can also fail because a node is missing. */
 function lostVm({ world, property, planned }: Refusal): WayOut[] {
   const lost = Object.values(planned).filter((node) => !vmOf(world, property, node));
-  const commands: Command[] = [{ run: "fleet up", refresh: true }];
+  const commands: Command[] = [{ run: "orrery up", refresh: true }];
   return lost.length > 0 ? [{ text: `follow docs/lost-nodes.md for ${lost.join(", ")}`, commands }] : [];
 }
 
 /** A refresh during a maintenance stores the hosts to which VMs were migrated. */
 function movedVm({ message, world }: Refusal): WayOut[] {
   const isMoved = world.records.some(({ kind }) => kind === "vm.migrate") && message.includes(".conf' does not exist");
-  return isMoved ? [{ text: "follow docs/hosts.md", commands: [{ run: "fleet up", refresh: true }] }] : [];
+  return isMoved ? [{ text: "follow docs/hosts.md", commands: [{ run: "orrery up", refresh: true }] }] : [];
 }
 
 /** A node that is lost on a host in maintenance cannot return. */
 function abandonment({ command, message }: Refusal): WayOut[] {
-  const isOffered = command.run === "fleet resume" && message.includes("--abandon");
+  const isOffered = command.run === "orrery resume" && message.includes("--abandon");
   return isOffered ? [{ text: "abandon the maintenance", commands: [{ ...command, abandon: true }] }] : [];
 }

@@ -87,7 +87,7 @@ class Player {
   /** After a day, each node must run with all its disks, and a second `up` must change nothing. */
   async settle(): Promise<void> {
     this.log.push("the day ends");
-    await this.insist({ run: "fleet up", refresh: true });
+    await this.insist({ run: "orrery up", refresh: true });
     if (this.isOver) return;
     const { failure, changes } = await this.command({ run: "pulumi up" });
     if (failure !== undefined) this.broken.push(`a second up fails: ${failure}`);
@@ -108,7 +108,7 @@ class Player {
     this.set(name, change.settings);
     for (const edit of change.edits ?? []) this.cluster.edit(edit);
     const taken: Hint[] = [];
-    await this.insist(change.command ?? step.command ?? { run: "fleet up" }, taken);
+    await this.insist(change.command ?? step.command ?? { run: "orrery up" }, taken);
     if (this.broken.length > 0) return;
     // A hint has replaced the size that the user had set.
     const isUndone = step.user === "grows a disk" && taken.some(({ disk }) => disk && disk.name === step.disk);

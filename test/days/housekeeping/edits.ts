@@ -11,7 +11,7 @@ export interface UserEdit {
   /** Interface of a disk. @default scsi1 */
   disk?: string;
   storage?: (typeof storages)[number];
-  /** @default `fleet up` */
+  /** @default `orrery up` */
   command?: Command;
 }
 
@@ -95,7 +95,7 @@ export const userEdits = {
     delete node.disks.scsi0;
     backups.delete(vmId);
     return {
-      command: { run: "fleet replace", node: name },
+      command: { run: "orrery replace", node: name },
       emptied: "scsi0",
       isInEffect: (vm) => vm?.volumes.scsi0 !== undefined,
     };

@@ -75,7 +75,7 @@ function read(message: string, readers: Reader[], ledger: Ledger, world: WorldSt
 /** Returns the refresh that a part of a line asks for. */
 function refreshIn(text: string): Command[] {
   if (/`[^`]*pulumi refresh[^`]*`/.test(text)) return [{ run: "pulumi refresh" }];
-  return /`[^`]*up (luna )?--refresh`/.test(text) ? [{ run: "fleet up", refresh: true }] : [];
+  return /`[^`]*up (luna )?--refresh`/.test(text) ? [{ run: "orrery up", refresh: true }] : [];
 }
 
 /** Returns whether an update has succeeded, and has then read a change that it did not know, such as a rollback. */

@@ -21,9 +21,9 @@ type Steps = fc.Arbitrary<HousekeepingStep[]>;
 
 const disks = ["scsi0", "scsi1", "scsi2"];
 
-const commands = (fleet: Command["run"], pulumi: Command["run"]): Command[] => [
-  { run: fleet },
-  { run: fleet },
+const commands = (orrery: Command["run"], pulumi: Command["run"]): Command[] => [
+  { run: orrery },
+  { run: orrery },
   { run: pulumi },
   { run: pulumi, refresh: true },
 ];
@@ -61,7 +61,7 @@ function withCommand(edits: fc.Arbitrary<UserEdit>, all: Command[]): Steps {
 
 function dayOn(node: string): Steps {
   const isWorker = node.includes("wk");
-  const ups: Command[] = [...commands("fleet up", "pulumi up"), { run: "fleet up", refresh: true }];
+  const ups: Command[] = [...commands("orrery up", "pulumi up"), { run: "orrery up", refresh: true }];
   const up = (...edits: Omit<UserEdit, "node">[]) =>
     withCommand(fc.constantFrom(...edits.map((edit) => ({ ...edit, node }))), ups);
   const edit = weighted(
@@ -88,7 +88,7 @@ function dayOn(node: string): Steps {
   );
   const destroy = withCommand(
     fc.constant({ user: "destroys the cluster", node }),
-    commands("fleet destroy", "pulumi destroy --run-program").filter(({ refresh }) => !refresh),
+    commands("orrery destroy", "pulumi destroy --run-program").filter(({ refresh }) => !refresh),
   );
   const end = weighted([isWorker ? 2 : 0, up({ user: "removes" })], [1, destroy]);
   return all(maybe(edit), work, edit, maybe(all(work, edit)), maybe(all(maybe(work, 3), end), 4));

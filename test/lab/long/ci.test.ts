@@ -11,7 +11,7 @@ import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
 import { projectFolder } from "../../../setup/places.js";
 import { testTool } from "../../../tools/test-tools.js";
 import { startS3 } from "../../support/s3.ts";
-import { fleetProgram, Runner } from "../support/runner.ts";
+import { orreryCommand, Runner } from "../support/runner.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("the workflows for GitHub", function () {
@@ -141,7 +141,7 @@ describe("the workflows for GitHub", function () {
     const nightly = await job("nightly", "drift");
     assert.match(nightly.read("summary"), /^## Orrery: no drift/);
     assert.deepEqual(readdirSync(join(nightly.clone, ".orrery")), []);
-    assert.equal(await nightly.run(`${fleetProgram} status luna`), 0, nightly.log);
+    assert.equal(await nightly.run(`${orreryCommand} status luna`), 0, nightly.log);
     const talosctl = "talosctl --talosconfig .orrery/luna/talosconfig -n fd00:102::21 -e fd00:102::21";
     assert.equal(await nightly.run(`${talosctl} get machineconfig v1alpha1 -o json > running.json`), 0, nightly.log);
     const { spec } = JSON.parse(readFileSync(join(nightly.clone, "running.json"), "utf8"));
@@ -186,7 +186,7 @@ describe("the workflows for GitHub", function () {
     await lockAs("laptop");
     assert.match((await job("deploy", "staging", 1)).log, /is locked by process \d+ of \S+ on laptop/);
     await lockAs("runner-1");
-    assert.equal(await first.run(`${fleetProgram} up luna --only`), 1);
+    assert.equal(await first.run(`${orreryCommand} up luna --only`), 1);
 
     const { log } = await job("deploy", "production");
     assert.deepEqual(vms(), ["lunacp01", "lunawk01", "lunawk02", "lunawk03"]);

@@ -68,7 +68,7 @@ describe("a lock in Pulumi Cloud, through the Pulumi CLI and a stand-in for the 
     await assert.rejects(breakStaleLocks(stack, "runner-1"), /locked by the update that started at 1970-01-01T/);
   });
 
-  it("is kept while its engine runs on this machine, even without the fleet program", async () => {
+  it("is kept while its engine runs on this machine, even without the Orrery CLI", async () => {
     const agent = `orrery/${hostname()}/${2 ** 22 + 1}`;
     start(agent);
     const engine = spawn("sh", ["-c", "read -r line", "--exec-agent", agent]);

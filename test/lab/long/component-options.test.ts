@@ -9,7 +9,7 @@ import { types } from "../../../model/resource-types.ts";
 import { nameOf } from "../../../model/urn.ts";
 import { refused } from "../../../model/verdict.ts";
 import { projectFolder } from "../../../setup/places.js";
-import { fleetRun } from "../../../stacks/fleet-run.ts";
+import { commandRun } from "../../../stacks/command-run.ts";
 import { Cluster, Network, PlatformAddons, program, TalosCluster, TalosImage } from "../../../stacks/public.ts";
 import { withPulumi } from "../support/automation.ts";
 import { ProgramSite } from "../support/program-site.ts";
@@ -146,7 +146,7 @@ describe("the resource options of the four components", () => {
     const check = { findings: [], isComplete: true, objections, changes: { ...changes, hooks: [], unchecked: [] } };
     const chartChecks = { checked: async () => check, clear() {} };
     const up = (main) =>
-      engine(site, "up", () => fleetRun.run({ options: { folder: site.work, chartChecks }, isStarted: false }, main));
+      engine(site, "up", () => commandRun.run({ options: { folder: site.work, chartChecks }, isStarted: false }, main));
     configure({ addons: { cilium: { values: { debug: { enabled: true } } } } });
     const isUpdated = () =>
       site.resources().some(({ inputs }) => JSON.stringify(inputs?.values ?? "").includes("debug"));

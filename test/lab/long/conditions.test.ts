@@ -28,39 +28,39 @@ const examples: Record<Action, { steps: Step[]; needs?: Partial<Record<Column, "
     { steps: [{ set: "addons.minio", to: { settings: { driveGiB: 20 } } }, preview] },
   ],
   "up that changes nodes": [
-    { steps: [label, { run: "fleet up" }], needs: { migrated: "yes" } },
+    { steps: [label, { run: "orrery up" }], needs: { migrated: "yes" } },
     { steps: [cores, preview], needs: { migrated: "no" } },
     { steps: [{ set: "workers.wk", to: { suffixes: [22] } }, preview], needs: { migrated: "no" } },
   ],
-  "up --refresh": [{ steps: [{ run: "fleet drift" }] }],
-  upgrade: [{ steps: [release, { run: "fleet upgrade" }] }, { steps: [release, preview] }],
+  "up --refresh": [{ steps: [{ run: "orrery drift" }] }],
+  upgrade: [{ steps: [release, { run: "orrery upgrade" }] }, { steps: [release, preview] }],
   destroy: [
-    { steps: [{ run: "fleet destroy" }] },
+    { steps: [{ run: "orrery destroy" }] },
     { steps: [{ run: "pulumi destroy --run-program" }], needs: { rotation: "no" } },
   ],
-  replace: [{ steps: [{ run: "fleet replace", node: "lunawk01" }], needs: { migrated: "no" } }],
-  reboot: [{ steps: [{ run: "fleet reboot", node: "lunawk02" }] }],
-  maintain: [{ steps: [{ run: "fleet maintain", host: "pve02" }], needs: { migrated: "no" } }],
-  "update-hosts": [{ steps: [{ run: "fleet update-hosts", host: "pve02" }] }],
-  rotate: [{ steps: [{ run: "fleet rotate" }], needs: { rotation: "yes" } }],
+  replace: [{ steps: [{ run: "orrery replace", node: "lunawk01" }], needs: { migrated: "no" } }],
+  reboot: [{ steps: [{ run: "orrery reboot", node: "lunawk02" }] }],
+  maintain: [{ steps: [{ run: "orrery maintain", host: "pve02" }], needs: { migrated: "no" } }],
+  "update-hosts": [{ steps: [{ run: "orrery update-hosts", host: "pve02" }] }],
+  rotate: [{ steps: [{ run: "orrery rotate" }], needs: { rotation: "yes" } }],
   // The test of two conditions has this row.
   "rotate, to continue": [],
-  backup: [{ steps: [{ run: "fleet backup" }], needs: { shutdown: "no", drained: "yes" } }],
-  defragment: [{ steps: [{ run: "fleet defragment" }], needs: { shutdown: "no", drained: "yes" } }],
-  restore: [{ steps: [{ run: "fleet restore" }], needs: { shutdown: "no", drained: "no" } }],
+  backup: [{ steps: [{ run: "orrery backup" }], needs: { shutdown: "no", drained: "yes" } }],
+  defragment: [{ steps: [{ run: "orrery defragment" }], needs: { shutdown: "no", drained: "yes" } }],
+  restore: [{ steps: [{ run: "orrery restore" }], needs: { shutdown: "no", drained: "no" } }],
   // colleagues.test.ts has this row.
   credentials: [],
-  always: [{ steps: [{ run: "fleet shutdown" }, { run: "fleet power-on" }] }],
+  always: [{ steps: [{ run: "orrery shutdown" }, { run: "orrery power-on" }] }],
 };
 
 const waysOut: Record<Column, Command> = {
-  shutdown: { run: "fleet power-on" },
-  drained: { run: "fleet resume", host: "pve01" },
-  migrated: { run: "fleet resume", host: "pve01" },
-  import: { run: "fleet import" },
-  restore: { run: "fleet restore" },
-  rotation: { run: "fleet rotate" },
-  upgrade: { run: "fleet up" },
+  shutdown: { run: "orrery power-on" },
+  drained: { run: "orrery resume", host: "pve01" },
+  migrated: { run: "orrery resume", host: "pve01" },
+  import: { run: "orrery import" },
+  restore: { run: "orrery restore" },
+  rotation: { run: "orrery rotate" },
+  upgrade: { run: "orrery up" },
 };
 
 describe("conditions of a cluster in the lab", () => {
@@ -138,9 +138,9 @@ describe("conditions of a cluster in the lab", () => {
 
     it("end a rotation after a shutdown", async () => {
       await play(...entrances.rotation);
-      await succeed({ run: "fleet shutdown" });
-      assert.deepEqual(adviceIn((await play({ run: "fleet rotate" })).failure), [waysOut.shutdown]);
-      const advice = adviceIn((await play({ run: "fleet up", refresh: true })).failure);
+      await succeed({ run: "orrery shutdown" });
+      assert.deepEqual(adviceIn((await play({ run: "orrery rotate" })).failure), [waysOut.shutdown]);
+      const advice = adviceIn((await play({ run: "orrery up", refresh: true })).failure);
       assert.deepEqual(advice, [waysOut.shutdown, waysOut.rotation]);
       assert.deepEqual(adviceIn((await play(preview)).failure), advice);
       for (const command of advice) await succeed(command);
@@ -148,24 +148,24 @@ describe("conditions of a cluster in the lab", () => {
     });
 
     it("restore a cluster that loses its other control planes during a maintenance", async () => {
-      await succeed({ run: "fleet maintain", host: "pve02" });
-      const { failure } = await play({ lose: "all control planes but lunacp02" }, { run: "fleet up", refresh: true });
+      await succeed({ run: "orrery maintain", host: "pve02" });
+      const { failure } = await play({ lose: "all control planes but lunacp02" }, { run: "orrery up", refresh: true });
       assert.deepEqual(adviceIn(failure), [], failure);
-      const resume: Command = { run: "fleet resume", host: "pve02" };
-      assert.deepEqual(adviceIn((await play({ run: "fleet restore" })).failure), [resume]);
-      await play(resume, { run: "fleet up", refresh: true });
-      await succeed({ run: "fleet restore" });
+      const resume: Command = { run: "orrery resume", host: "pve02" };
+      assert.deepEqual(adviceIn((await play({ run: "orrery restore" })).failure), [resume]);
+      await play(resume, { run: "orrery up", refresh: true });
+      await succeed({ run: "orrery restore" });
       await succeed(resume);
-      await succeed({ run: "fleet up", refresh: true });
+      await succeed({ run: "orrery up", refresh: true });
       assert.deepEqual(await kinds(), []);
     });
 
     it("give up a host that does not return from its maintenance", async () => {
-      await succeed({ run: "fleet maintain", host: "pve03" });
+      await succeed({ run: "orrery maintain", host: "pve03" });
       const terminal = { options: { display: () => silent, stop: neverStopped }, log() {} };
       const abandon = () => abandonMaintenance({ lab: true, folder: site.folder, host: "pve03" }, terminal);
       site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts: ["pve03"] }));
-      const { failure = "" } = await play({ run: "fleet rotate" });
+      const { failure = "" } = await play({ run: "orrery rotate" });
       assert.match(failure, /if pve03 does not return, see docs\/lost-nodes.md#a-host-is-lost/);
       const { failures } = await driftOf(site, "luna");
       assert.deepEqual(failures, ["luna: cannot be compared while pve03 is off for its maintenance"]);
@@ -180,8 +180,8 @@ describe("conditions of a cluster in the lab", () => {
       cluster.edit({ file: "shared", set: "proxmox.pciMappings", to: null });
       cluster.edit({ file: "shared", set: "sdn.exitNodes", to: ["pve01", "pve02"] });
       assert.deepEqual(await abandon(), { host: "pve03", abandoned: ["lunacp03"], clusters: ["luna"] });
-      assert.equal((await cluster.run({ run: "fleet up", refresh: true }, false)).failure, undefined);
-      await succeed({ run: "fleet reboot", node: "lunacp02" });
+      assert.equal((await cluster.run({ run: "orrery up", refresh: true }, false)).failure, undefined);
+      await succeed({ run: "orrery reboot", node: "lunacp02" });
     });
   });
 });

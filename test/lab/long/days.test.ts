@@ -16,7 +16,7 @@ const seed = 1;
 
 const stormyDay: Step[] = [
   {
-    run: "fleet reboot",
+    run: "orrery reboot",
     node: "lunacp02",
     meanwhile: { during: "a drain", skip: 0, event: "loses its host", node: "lunacp03", seconds: 900 },
   },
@@ -43,7 +43,7 @@ describe("random days of a running cluster in the lab", () => {
     });
   }
 
-  it("are skipped by the fleet program only if the engine finds no change", async () => {
+  it("are skipped by the Orrery CLI only if the engine finds no change", async () => {
     const sequences: Event[][] = [
       ["another cluster is added", "another variable is set"],
       ["a patch is added"],
@@ -52,7 +52,7 @@ describe("random days of a running cluster in the lab", () => {
       ["a variable of a provider is set"],
       ["shared publishes another release", "the preview will leave out shared"],
       ["pulumi is killed while it deploys an edit"],
-      ["the release is edited", "the fleet program deploys luna alone"],
+      ["the release is edited", "the Orrery CLI deploys luna alone"],
       ...fc.sample(eventSequences, { seed, numRuns: Number(process.env.ORRERY_SEQUENCES ?? 2) }),
     ];
     const decisions = new Set<boolean>();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { renderStack } from "../../../cli/render/render-stack.ts";
-import type { FleetOutcome, StackOutcome } from "../../../cli/summary/outcome.ts";
+import type { RunOutcome, StackOutcome } from "../../../cli/summary/outcome.ts";
 import type { KubernetesObject } from "../../../lab/talos/interface.ts";
 import { changed } from "../support/judge.ts";
 import { TestRepository } from "../support/repository.ts";
@@ -167,7 +167,7 @@ describe("Git as the source of delivery engines, in the lab", () => {
 
   let adopted: Record<string, unknown>;
 
-  it("refuses to delete objects that only Git manages when the engine runs without the fleet program", async () => {
+  it("refuses to delete objects that only Git manages when the engine runs without the Orrery CLI", async () => {
     const before = allUids();
     deliver(deliveryAfterwards, enginesWithGit);
     const { previewed, message } = await engineRefusal();
@@ -249,7 +249,7 @@ describe("Git as the source of delivery engines, in the lab", () => {
   });
 });
 
-function stacksOf({ stacks }: FleetOutcome): Record<string, StackOutcome> {
+function stacksOf({ stacks }: RunOutcome): Record<string, StackOutcome> {
   return Object.fromEntries(stacks.map((stack) => [stack.stack, stack]));
 }
 

@@ -21,7 +21,7 @@ describe("commands for a downstream cluster", () => {
       };
     });
   /** Returns all output of a command. */
-  async function fleet(line: string, code = 0): Promise<string> {
+  async function orrery(line: string, code = 0): Promise<string> {
     const { code: status, stdout, stderr } = await runInLab(site.folder, line.split(" "));
     assert.equal(status, code, `${line}\n${stderr}${stdout}`);
     return `${stderr}${stdout}`;
@@ -54,9 +54,9 @@ describe("commands for a downstream cluster", () => {
   after(() => site.remove());
 
   it("saves its snapshots in its own folder, and shows them with its etcd and versions", async () => {
-    assert.match(await fleet("backup media"), /as s3:\/\/backups\/etcd\/sol\/downstream\/media\/media-/);
+    assert.match(await orrery("backup media"), /as s3:\/\/backups\/etcd\/sol\/downstream\/media\/media-/);
     assert.match(
-      await fleet("status media"),
+      await orrery("status media"),
       /^sol: healthy.*media: media-workers-\w+ is ready, Talos v1.*media: etcd: \d.*media: backup: \d+ min old/ms,
     );
   });
@@ -68,36 +68,36 @@ describe("commands for a downstream cluster", () => {
         Object.assign(inside?.workloads["Deployment.apps/kube-system/cilium-operator"] ?? {}, { needsSecrets });
       });
     needSecrets(["gone"]);
-    const text = await fleet("status media --strict", 1);
+    const text = await orrery("status media --strict", 1);
     needSecrets([]);
     await site.pass(60);
     assert.match(text, /problem: downstream cluster media: add-on cilium: .* secret "gone" not found/);
   });
 
   it("drills that snapshot", async () => {
-    const [{ kinds }] = JSON.parse(/^\{.*/ms.exec(await fleet(`drill media --key ${key} --json`))?.[0] ?? "").clusters;
+    const [{ kinds }] = JSON.parse(/^\{.*/ms.exec(await orrery(`drill media --key ${key} --json`))?.[0] ?? "").clusters;
     assert.ok(kinds.namespaces > 0);
   });
 
   it("issues credentials, defragments, and collects logs", async () => {
     assert.match(
-      await fleet("credentials sol/media ann"),
+      await orrery("credentials sol/media ann"),
       /sol\/downstream\/media\/ann\.kubeconfig.*--stack sol\/media/s,
     );
     assert.match(namesOf("ClusterRoleBinding", true).join(), /\bann\b/);
-    assert.match(await fleet("defragment media"), /defragmented media-control-plane-/);
-    await fleet(`support media --to ${join(site.folder, "support.txt")}`);
+    assert.match(await orrery("defragment media"), /defragmented media-control-plane-/);
+    await orrery(`support media --to ${join(site.folder, "support.txt")}`);
     assert.match(site.read("support.txt"), /==> media\/media-control-plane-\w+: logs etcd/);
-    assert.match(await fleet("rotate media --talos", 2), /media is a downstream cluster of sol/);
+    assert.match(await orrery("rotate media --talos", 2), /media is a downstream cluster of sol/);
   });
 
   it("reboots a worker, and ends the pause of an interrupted reboot", async () => {
     const [worker] = vms("media-workers");
     const patch = '{"metadata":{"annotations":{"orrery/paused-by":"reboot"}},"spec":{"paused":true}}';
-    await fleet(
+    await orrery(
       `exec --stack sol kubectl patch clusters.cluster.x-k8s.io media -n media --type merge --patch ${patch}`,
     );
-    assert.match(await fleet(`reboot media ${worker}`), new RegExp(`rebooted ${worker}`));
+    assert.match(await orrery(`reboot media ${worker}`), new RegExp(`rebooted ${worker}`));
     assert.equal(isPaused(), false);
   });
 
@@ -105,10 +105,10 @@ describe("commands for a downstream cluster", () => {
     const restore = `restore media --from latest --key ${key}`;
     // An earlier run has stopped before it changed etcd, whose quorum has returned.
     const paused = '{"metadata":{"annotations":{"orrery/paused-by":"restore"}},"spec":{"paused":true}}';
-    await fleet(
+    await orrery(
       `exec --stack sol kubectl patch clusters.cluster.x-k8s.io media -n media --type merge --patch ${paused}`,
     );
-    assert.match(await fleet(restore, 1), /etcd has a quorum/);
+    assert.match(await orrery(restore, 1), /etcd has a quorum/);
     assert.equal(isPaused(), false);
     define({ workers: 2 });
     await site.succeed("up sol --only");
@@ -116,12 +116,12 @@ describe("commands for a downstream cluster", () => {
     // An interrupted `up` has paused their provider.
     const held = "taloscontrolplanes.controlplane.cluster.x-k8s.io media-control-plane --namespace media";
     const patch = JSON.stringify({ metadata: { annotations: { "cluster.x-k8s.io/paused": "orrery" } } });
-    await fleet(`exec --stack sol kubectl patch ${held} --type merge --patch ${patch}`);
+    await orrery(`exec --stack sol kubectl patch ${held} --type merge --patch ${patch}`);
     await lose(vms("media-control"));
-    const ofSol = /as s3:\S+\/(sol-\S+)/.exec(await fleet("backup sol"))?.[1];
-    assert.match(await fleet(`restore media --from ${ofSol} --key ${key}`, 2), /is neither a file nor in/);
+    const ofSol = /as s3:\S+\/(sol-\S+)/.exec(await orrery("backup sol"))?.[1];
+    assert.match(await orrery(`restore media --from ${ofSol} --key ${key}`, 2), /is neither a file nor in/);
     assert.deepEqual(namesOf("Machine"), machines);
-    assert.match(await fleet(restore), /replacing media-control-plane-.*restored cluster media.* up sol --refresh/s);
+    assert.match(await orrery(restore), /replacing media-control-plane-.*restored cluster media.* up sol --refresh/s);
     await site.pass(1800);
     assert.deepEqual(vms("media-workers"), workers);
     assert.deepEqual(namesOf("Node", true), vms());
@@ -129,19 +129,19 @@ describe("commands for a downstream cluster", () => {
   });
 
   it("is not created again by recover while its VMs are off, and resumes if they match the snapshot", async () => {
-    await fleet("backup sol");
+    await orrery("backup sol");
     const before = vms();
     await lose(["solcp01"]);
     await withLab(site, ({ env }) => stopVms(env, before));
-    assert.match(await fleet(recover, 1), new RegExp(`${before[0]}.*start them`, "s"));
+    assert.match(await orrery(recover, 1), new RegExp(`${before[0]}.*start them`, "s"));
     await withLab(site, ({ env }) => startVms(env, before));
     await site.pass(300);
-    await fleet(recover);
+    await orrery(recover);
     assert.deepEqual([vms(), namesOf("Machine"), isPaused()], [before, before, false]);
   });
 
   it("stays paused after the restore of older machines, until resume has adopted its VMs", async () => {
-    await fleet("backup sol");
+    await orrery("backup sol");
     const old = vms();
     define({ workers: 2, renewal: 1 });
     // The second snapshot of a rollout is that of the management cluster.
@@ -152,23 +152,23 @@ describe("commands for a downstream cluster", () => {
     const mark = site.mark();
     const hint = "resume sol/media";
     assert.match(
-      await fleet(recover, 1),
+      await orrery(recover, 1),
       new RegExp(`without a VM: ${old[0]}.*without a machine: .*${live[0]}.*${hint}`, "s"),
     );
-    assert.match(await fleet(recover, 1), new RegExp(hint));
+    assert.match(await orrery(recover, 1), new RegExp(hint));
     await site.pass(1800);
     assert.deepEqual([namesOf("Machine"), isPaused()], [old, true]);
-    assert.match(await fleet("status sol"), new RegExp(`^sol: degraded.*${hint}`, "ms"));
+    assert.match(await orrery("status sol"), new RegExp(`^sol: degraded.*${hint}`, "ms"));
     assert.match(JSON.stringify(await driftOf(site, "sol")), new RegExp(hint));
     define({ workers: 3, renewal: 1 });
-    assert.match(await fleet("up sol --only --yes", 1), new RegExp(hint));
+    assert.match(await orrery("up sol --only --yes", 1), new RegExp(hint));
     define({ workers: 2, renewal: 1 });
 
     assert.match(
-      await fleet("resume media"),
+      await orrery("resume media"),
       new RegExp(`removed the machine ${old[0]}.*a machine for the VM ${live[0]}`, "s"),
     );
-    await fleet(recover);
+    await orrery(recover);
     await site.succeed("up sol --only --refresh");
     await site.pass(1800);
     assert.deepEqual([vms(), namesOf("Machine"), isPaused()], [live, live, false]);
@@ -185,7 +185,7 @@ describe("commands for a downstream cluster", () => {
 
   it("is not deleted during a pause, which resume ends although the stack file no longer has it", async () => {
     const patch = '{"metadata":{"annotations":{"orrery/paused-by":"reboot"}},"spec":{"paused":true}}';
-    await fleet(
+    await orrery(
       `exec --stack sol kubectl patch clusters.cluster.x-k8s.io media -n media --type merge --patch ${patch}`,
     );
     site.edit("sol", (config) => {
@@ -194,26 +194,29 @@ describe("commands for a downstream cluster", () => {
         allowDataLoss: ["downstream/media"],
       });
     });
-    assert.match(await fleet("up sol --only --yes", 1), /resume sol\/media/);
+    assert.match(await orrery("up sol --only --yes", 1), /resume sol\/media/);
     assert.equal(objectsOf("Cluster")[0]?.metadata.deletionTimestamp, undefined);
-    assert.match(await fleet("resume sol/media"), /manages sol\/media again/);
-    await fleet("up sol --only --yes");
+    assert.match(await orrery("resume sol/media"), /manages sol\/media again/);
+    await orrery("up sol --only --yes");
     assert.deepEqual(vms(), []);
   });
 
   it("is not created beside its VMs if it is newer than the snapshot", async () => {
-    const snapshot = /as s3:\S+\/(sol-\S+)/.exec(await fleet("backup sol"))?.[1];
+    const snapshot = /as s3:\S+\/(sol-\S+)/.exec(await orrery("backup sol"))?.[1];
     site.edit("sol", (config) => Object.assign(config, { allowDataLoss: undefined }));
     define({ workers: 1 });
     await site.succeed("up sol --only");
     const live = vms();
     await lose(["solcp01"]);
-    assert.match(await fleet(`${recover} sol --etcd ${snapshot}`, 1), new RegExp(`does not know its VMs .*${live[0]}`));
+    assert.match(
+      await orrery(`${recover} sol --etcd ${snapshot}`, 1),
+      new RegExp(`does not know its VMs .*${live[0]}`),
+    );
     await site.pass(600);
     assert.deepEqual([vms(), namesOf("Cluster")], [live, []]);
 
     site.edit("sol", (config) => Object.assign(config, { downstream: { ...config.downstream, clusters: {} } }));
-    await fleet(recover);
+    await orrery(recover);
     assert.deepEqual(vms(), live);
     await lose(live);
     define({ workers: 1 });
@@ -222,16 +225,16 @@ describe("commands for a downstream cluster", () => {
   });
 
   it("needs its own restore if all its VMs are lost, and only the management cluster gets its snapshot", async () => {
-    await fleet("backup media");
-    await fleet("backup sol");
+    await orrery("backup media");
+    await orrery("backup sol");
     await lose(["solcp01", ...vms()]);
     assert.match(
-      await expecting(/cluster media: .* API does not answer/, () => fleet(`${recover} sol --etcd latest`, 1)),
+      await expecting(/cluster media: .* API does not answer/, () => orrery(`${recover} sol --etcd latest`, 1)),
       /media has not come back.*restore sol\/media --from latest/,
     );
-    await fleet(`restore sol/media --from latest --key ${key}`);
+    await orrery(`restore sol/media --from latest --key ${key}`);
     await site.pass(900);
-    assert.match(await fleet("status media"), /^sol: healthy/m);
+    assert.match(await orrery("status media"), /^sol: healthy/m);
     assert.deepEqual([vms().length, namesOf("Node", true), isPaused()], [2, vms(), false]);
   });
 });

@@ -55,14 +55,14 @@ describe("a downstream cluster with a local volume", () => {
 
   it("is found by status and exec", () => {
     const main = [join(projectFolder, "cli/main.ts"), "--lab", "--folder", site.folder];
-    const fleet = (line: string): string => {
+    const orrery = (line: string): string => {
       const output = execFileSync(process.execPath, [...main, ...line.split(" ")], { encoding: "utf8" });
       checkOutput(output);
       return output;
     };
-    assert.match(fleet("status media"), new RegExp(`^sol: healthy.*media: ${worker} is ready`, "ms"));
-    assert.match(fleet("exec --stack sol/media kubectl get nodes"), new RegExp(worker));
-    assert.match(fleet("exec --stack media talosctl etcd members"), /media-control-plane-.*10\.10\.40\.17/);
+    assert.match(orrery("status media"), new RegExp(`^sol: healthy.*media: ${worker} is ready`, "ms"));
+    assert.match(orrery("exec --stack sol/media kubectl get nodes"), new RegExp(worker));
+    assert.match(orrery("exec --stack media talosctl etcd members"), /media-control-plane-.*10\.10\.40\.17/);
   });
 
   it("keeps its machines if they are resized", async () => {

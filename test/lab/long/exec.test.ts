@@ -12,7 +12,7 @@ describe("exec in a site that has deployed nothing", function () {
   let home: string;
   let site: string;
 
-  function fleet(line: string, ...words: string[]): string {
+  function orrery(line: string, ...words: string[]): string {
     const { PATH, ORRERY_TOOLS, ORRERY_IN_TESTS, GOGC, GOMEMLIMIT } = process.env;
     const own = { HOME: home, KUBECONFIG: join(home, "kubeconfig"), TALOSCONFIG: join(home, ".talos/config") };
     const env = {
@@ -34,41 +34,41 @@ describe("exec in a site that has deployed nothing", function () {
   before(() => {
     home = mkdtempSync(join(tmpdir(), "orrery-home-"));
     site = join(home, "site");
-    assert.match(fleet("init --backend local"), /^0 /);
+    assert.match(orrery("init --backend local"), /^0 /);
   });
   after(() => rmSync(home, { recursive: true }));
 
   it("keeps the lab away from the site's backend", () => {
-    assert.equal(fleet("exec --stack luna pulumi config set --secret orrery:key value"), "0 ");
-    assert.equal(fleet("exec --lab pulumi stack ls --json"), "0 []\n");
+    assert.equal(orrery("exec --stack luna pulumi config set --secret orrery:key value"), "0 ");
+    assert.equal(orrery("exec --lab pulumi stack ls --json"), "0 []\n");
   });
 
   it("creates a stack in the lab, and keeps what `config set` changes", () => {
     const read = () => readFileSync(join(site, "Pulumi.luna.yaml"), "utf8");
     const before = read();
-    assert.match(fleet("exec --lab pulumi stack init luna"), /^0 /);
+    assert.match(orrery("exec --lab pulumi stack init luna"), /^0 /);
     assert.match(
-      fleet("exec --lab pulumi config set --path orrery:cluster.owner shop"),
+      orrery("exec --lab pulumi config set --path orrery:cluster.owner shop"),
       /^0 note: changed Pulumi.luna/,
     );
-    assert.equal(fleet("exec --lab pulumi config get --path orrery:cluster.owner"), "0 shop\n");
-    assert.match(fleet("exec --lab pulumi config rm --path orrery:cluster.owner"), /^0 /);
-    assert.match(fleet("exec --lab pulumi stack rename mars"), /^2 error: .* does not work in the lab, because/);
-    assert.match(fleet("exec --lab pulumi stack rm luna --yes"), /^0 /);
+    assert.equal(orrery("exec --lab pulumi config get --path orrery:cluster.owner"), "0 shop\n");
+    assert.match(orrery("exec --lab pulumi config rm --path orrery:cluster.owner"), /^0 /);
+    assert.match(orrery("exec --lab pulumi stack rename mars"), /^2 error: .* does not work in the lab, because/);
+    assert.match(orrery("exec --lab pulumi stack rm luna --yes"), /^0 /);
     assert.equal(read(), before);
   });
 
   it("keeps the lab away from the user's credentials", () => {
     const lab = join(site, ".orrery/lab");
     assert.equal(
-      fleet("exec --lab sh -c", "echo $KUBECONFIG $TALOSCONFIG"),
+      orrery("exec --lab sh -c", "echo $KUBECONFIG $TALOSCONFIG"),
       `0 ${lab}/kubeconfig ${lab}/talosconfig\n`,
     );
   });
 
   it("names a stack file with another spelling", () => {
     writeFileSync(join(site, "Pulumi.mars.yml"), "");
-    const text = fleet("exec --stack mars true");
+    const text = orrery("exec --stack mars true");
     rmSync(join(site, "Pulumi.mars.yml"));
     assert.match(text, /^2 error: unknown stack "mars".*; rename Pulumi.mars.yml to Pulumi.mars.yaml\n/);
   });
@@ -76,13 +76,13 @@ describe("exec in a site that has deployed nothing", function () {
   it("says that a cluster is not deployed, and names --lab if the lab has it", () => {
     const line = "exec --stack luna kubectl get nodes";
     assert.match(
-      fleet(line),
+      orrery(line),
       /^1 error: cluster "luna" is not deployed \(searched the backend file:.*, from Pulumi.yaml\); run .* up luna --folder \S+\n$/,
     );
     const stacks = join(site, ".orrery/lab/state/.pulumi/stacks/site");
     mkdirSync(stacks, { recursive: true });
     writeFileSync(join(stacks, "luna.json"), JSON.stringify({ checkpoint: { latest: { resources: [{}] } } }));
-    const text = fleet(line);
+    const text = orrery(line);
     rmSync(join(stacks, "luna.json"));
     assert.equal(text, '1 error: cluster "luna" is only deployed in the lab; put --lab before the word kubectl\n');
   });
@@ -90,9 +90,9 @@ describe("exec in a site that has deployed nothing", function () {
   it("does not let pulumi quote a password that YAML reads as an alias, and skips that file for other clusters", () => {
     const file = join(site, "Pulumi.mars.yaml");
     writeFileSync(file, "config: {}\n");
-    fleet("exec --stack luna kubectl get nodes");
+    orrery("exec --stack luna kubectl get nodes");
     writeFileSync(file, "config:\n  orrery:registryPassword: *Hunter2\n");
-    const texts = [fleet("exec pulumi config -s mars"), fleet("exec --stack luna kubectl get nodes")];
+    const texts = [orrery("exec pulumi config -s mars"), orrery("exec --stack luna kubectl get nodes")];
     rmSync(file);
     assert.match(texts[0], /^2 error: .*Pulumi.mars.yaml:2:28: YAML reads a value that starts with \*/s);
     assert.doesNotMatch(texts[0], /Hunter2/);
@@ -113,14 +113,14 @@ describe("exec in a site that has deployed nothing", function () {
     for (const name of ["kubeconfig", "talosconfig"]) writeFileSync(join(site, ".orrery/luna", name), name);
     mkdirSync(join(site, ".orrery/work"), { recursive: true });
     writeFileSync(copy, "config: {}\n");
-    assert.equal(fleet("exec --stack luna sh -c", 'cat "$KUBECONFIG"'), "0 kubeconfig");
+    assert.equal(orrery("exec --stack luna sh -c", 'cat "$KUBECONFIG"'), "0 kubeconfig");
     assert.equal(readFileSync(copy, "utf8"), "config: {}\n");
   });
 
   it("is only suggested with --lab by a command in the lab", () => {
     const config = { "orrery:cluster": { id: 102, release: "stable" }, "orrery:routerKey": "in plain text" };
     writeFileSync(join(site, "Pulumi.luna.yaml"), JSON.stringify({ config }));
-    assert.match(fleet("machine-config luna lunawk01"), / exec --stack luna --folder \S+ pulumi config set/);
-    assert.match(fleet("start"), / exec --stack luna --lab --folder \S+ pulumi config set/);
+    assert.match(orrery("machine-config luna lunawk01"), / exec --stack luna --folder \S+ pulumi config set/);
+    assert.match(orrery("start"), / exec --stack luna --lab --folder \S+ pulumi config set/);
   });
 });

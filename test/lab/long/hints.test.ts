@@ -12,7 +12,7 @@ describe("hints in the lab", () => {
   const site = new TestSite();
   after(() => site.remove());
 
-  async function fleet(line: string, ...words: string[]): Promise<string> {
+  async function orrery(line: string, ...words: string[]): Promise<string> {
     const args = ["cli/main.ts", "--lab", "--folder", site.folder, ...line.split(" "), ...words];
     const { code, stdout, stderr } = await run(process.execPath, args, { cwd: projectFolder, timeoutSeconds: 300 });
     checkOutput(stdout + stderr);
@@ -21,26 +21,28 @@ describe("hints in the lab", () => {
 
   it("can be followed with exec after the first up has failed", async () => {
     site.edit("luna", (config) => Object.assign(config, { controlPlanes: { count: 1 }, workers: {}, addons: {} }));
-    assert.match(await fleet("exec --stack luna kubectl get nodes"), /^1 error: cluster "luna" is not deployed/);
-    assert.match(await fleet("exec --stack lunar kubectl get nodes"), /^2 error: unknown stack "lunar"/);
+    assert.match(await orrery("exec --stack luna kubectl get nodes"), /^1 error: cluster "luna" is not deployed/);
+    assert.match(await orrery("exec --stack lunar kubectl get nodes"), /^2 error: unknown stack "lunar"/);
     const faults = [{ provider: "kubernetes", operation: "create", kind: "error" } as const];
     assert.equal((await site.run("up luna", undefined, { faults })).ok, false);
-    assert.match(await fleet("exec --stack luna talosctl -n fd00:102::11 etcd members"), /^0 .*lunacp01/s);
-    assert.match(await fleet("exec --stack luna kubectl get nodes"), /^0 .*lunacp01/s);
+    assert.match(await orrery("exec --stack luna talosctl -n fd00:102::11 etcd members"), /^0 .*lunacp01/s);
+    assert.match(await orrery("exec --stack luna kubectl get nodes"), /^0 .*lunacp01/s);
   });
 
   it("leave no credentials when the terminal of exec is closed", async () => {
-    await fleet("exec --stack luna sh -c", 'printf %s "$TALOSCONFIG" > used; kill -HUP $PPID; sleep 1').catch(() => {});
+    await orrery("exec --stack luna sh -c", 'printf %s "$TALOSCONFIG" > used; kill -HUP $PPID; sleep 1').catch(
+      () => {},
+    );
     assert.equal(existsSync(readFileSync(join(site.folder, "used"), "utf8")), false);
   });
 
   it("include the way to run their tools", async () => {
     await site.succeed("up luna --only");
-    const text = await fleet("credentials luna ada");
+    const text = await orrery("credentials luna ada");
     const [, prefix, hint] =
       /To revoke the kubeconfig: .* (exec --stack luna --lab .*) (kubectl .*)/.exec(text) ?? assert.fail(text);
-    assert.match(await fleet(`${prefix} ${hint}`), /^0 /);
-    assert.match(await fleet(`${prefix} pulumi stack --show-name`), /^0 luna\n/);
+    assert.match(await orrery(`${prefix} ${hint}`), /^0 /);
+    assert.match(await orrery(`${prefix} pulumi stack --show-name`), /^0 luna\n/);
   });
 
   it("quote a folder with a space once", async () => {
@@ -58,7 +60,7 @@ describe("hints in the lab", () => {
     const valid = credentialsIn(saved);
     const expired = issueCertificate(valid, { user: "a", group: "b", fromMs: 1e12, untilMs: 1.1e12 });
     writeFileSync(file, withCredentials(saved, { ...valid, ...expired }));
-    assert.ok((await fleet("exec --stack luna sh -c", 'cat "$KUBECONFIG"')).includes(valid.crt));
+    assert.ok((await orrery("exec --stack luna sh -c", 'cat "$KUBECONFIG"')).includes(valid.crt));
   });
 
   it("do not call the boot image of a program's cluster unused", async () => {
@@ -69,6 +71,6 @@ describe("hints in the lab", () => {
     writeFileSync(join(site.folder, "Pulumi.luna.yaml"), "config: {}\n");
     assert.equal(await notices(), "");
     await site.pruneImages();
-    assert.match(await fleet("exec --stack shared pulumi stack output retiredReleases"), /^0 .*stable v/);
+    assert.match(await orrery("exec --stack shared pulumi stack output retiredReleases"), /^0 .*stable v/);
   });
 });

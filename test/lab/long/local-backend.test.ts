@@ -23,7 +23,7 @@ describe("a site with the local backend", function () {
   let home: string;
   let site: string;
 
-  function fleet(line: string, more: NodeJS.ProcessEnv = {}, folder = site) {
+  function orrery(line: string, more: NodeJS.ProcessEnv = {}, folder = site) {
     const { PATH, ORRERY_TOOLS, ORRERY_IN_TESTS, GOGC, GOMEMLIMIT } = process.env;
     // With ORRERY_LAB, the tools of the lab are enough.
     const env = {
@@ -46,42 +46,42 @@ describe("a site with the local backend", function () {
   before(() => {
     home = mkdtempSync(join(tmpdir(), "orrery-home-"));
     site = join(home, "site");
-    assert.match(fleet("init --backend local"), /^0 /);
+    assert.match(orrery("init --backend local"), /^0 /);
   });
   after(() => rmSync(home, { recursive: true }));
 
   it("stores a secret without a login or a stack, always with its own passphrase", () => {
     assert.equal(
-      fleet("exec pulumi config set --secret orrery:key value -s luna", { PULUMI_CONFIG_PASSPHRASE: "other" }),
+      orrery("exec pulumi config set --secret orrery:key value -s luna", { PULUMI_CONFIG_PASSPHRASE: "other" }),
       "0 ",
     );
-    assert.equal(fleet("exec pulumi config get orrery:key -s luna"), "0 value\n");
+    assert.equal(orrery("exec pulumi config get orrery:key -s luna"), "0 value\n");
     assert.equal(statSync(globSync(join(home, ".orrery/sites/*/passphrase"))[0]).mode & 0o777, 0o600);
     assert.equal(existsSync(join(home, ".pulumi/credentials.json")), false, "other sites would use this login");
   });
 
   it("creates the stack for the first plain `pulumi up`", () => {
     // Without --yes, the CLI stops before it runs the program.
-    assert.match(fleet("exec pulumi up -s shared"), /--yes/);
-    assert.match(fleet("exec pulumi -C . stack ls"), /^shared/m);
+    assert.match(orrery("exec pulumi up -s shared"), /--yes/);
+    assert.match(orrery("exec pulumi -C . stack ls"), /^shared/m);
   });
 
   it("does not give its backend to another project", () => {
-    assert.match(fleet("exec pulumi -C ../other stack ls"), /^2 error: pulumi would run in \.\.\/other .* --folder/);
+    assert.match(orrery("exec pulumi -C ../other stack ls"), /^2 error: pulumi would run in \.\.\/other .* --folder/);
   });
 
   it("passes a saved token on, unless the environment has credentials", () => {
     saveToken(site, "PROXMOX_VE_API_TOKEN", "a@pve!b=c");
-    assert.equal(fleet("exec printenv PROXMOX_VE_API_TOKEN"), "0 a@pve!b=c\n");
+    assert.equal(orrery("exec printenv PROXMOX_VE_API_TOKEN"), "0 a@pve!b=c\n");
     assert.equal(
-      fleet("exec printenv PROXMOX_VE_API_TOKEN", { PROXMOX_VE_USERNAME: "a", PROXMOX_VE_PASSWORD: "b" }),
+      orrery("exec printenv PROXMOX_VE_API_TOKEN", { PROXMOX_VE_USERNAME: "a", PROXMOX_VE_PASSWORD: "b" }),
       "1 ",
     );
   });
 
   it("starts no second state", () => {
-    assert.match(fleet("status", { HOME: join(home, "colleague") }), /^1 error: .* this machine does not have it/);
-    assert.match(fleet("status", { PULUMI_BACKEND_URL: `file://${home}` }), /^1 error: .* would get a second state/);
+    assert.match(orrery("status", { HOME: join(home, "colleague") }), /^1 error: .* this machine does not have it/);
+    assert.match(orrery("status", { PULUMI_BACKEND_URL: `file://${home}` }), /^1 error: .* would get a second state/);
   });
 
   it("names a way out if the stacks have another passphrase than the saved one", () => {
@@ -90,7 +90,7 @@ describe("a site with the local backend", function () {
     const hint = passphraseHint({ PULUMI_CONFIG_PASSPHRASE_FILE: file });
     assert.ok(hint.includes(`rename ${file}`), hint);
     renameSync(file, `${file}.unused`);
-    const result = fleet("exec pulumi config get orrery:key -s luna", { PULUMI_CONFIG_PASSPHRASE });
+    const result = orrery("exec pulumi config get orrery:key -s luna", { PULUMI_CONFIG_PASSPHRASE });
     renameSync(`${file}.unused`, file);
     assert.equal(result, "0 value\n");
   });
@@ -98,7 +98,7 @@ describe("a site with the local backend", function () {
   it("names a damaged state before Pulumi runs", () => {
     const [stacks] = globSync(".orrery/sites/*/state/.pulumi/stacks/site", { cwd: home });
     writeFileSync(join(home, stacks, "mars.json"), "");
-    const result = fleet("exec pulumi config -s luna");
+    const result = orrery("exec pulumi config -s luna");
     rmSync(join(home, stacks, "mars.json"));
     assert.match(result, /^1 error: the state of stack mars is damaged: .*\nnext: make room/);
   });
@@ -107,21 +107,21 @@ describe("a site with the local backend", function () {
     const file = join(site, "Pulumi.luna.yaml");
     writeFileSync(file, readFileSync(file, "utf8").replace(/^config:\n/m, "$&  orrery:routerKey: plain\n"));
     assert.match(
-      fleet("status"),
+      orrery("status"),
       /npx orrery exec --stack \S+ --folder \S+ pulumi config set --secret orrery:routerKey/,
     );
   });
 
   it("is not the default of a script or of an existing site, where status names the lab", () => {
     const other = join(home, "other");
-    fleet("init", {}, other);
+    orrery("init", {}, other);
     assert.doesNotMatch(readFileSync(join(other, "Pulumi.yaml"), "utf8"), /backend/);
     const stacks = join(other, ".orrery/lab/state/.pulumi/stacks/other");
     mkdirSync(stacks, { recursive: true });
     writeFileSync(join(stacks, "luna.json"), JSON.stringify({ checkpoint: { latest: { resources: [{}] } } }));
-    assert.match(fleet("status", {}, other), /^1 error: .* in the lab, run .* status --lab --folder \S+\n$/);
+    assert.match(orrery("status", {}, other), /^1 error: .* in the lab, run .* status --lab --folder \S+\n$/);
     rmSync(join(other, "Pulumi.yaml"));
     mkdirSync(join(other, ".orrery/work"));
-    assert.match(fleet("init --backend local", {}, other), /^2 error: --backend local would start an empty state/);
+    assert.match(orrery("init --backend local", {}, other), /^2 error: --backend local would start an empty state/);
   });
 });

@@ -108,7 +108,7 @@ describe("destroying a cluster in the lab", () => {
     await site.succeed("up luna --only");
   });
 
-  it("deletes a cluster whose stack file is invalid with the fleet program, but not the stack shared", async () => {
+  it("deletes a cluster whose stack file is invalid with the Orrery CLI, but not the stack shared", async () => {
     site.edit("luna", (config) => Object.assign(config, { workers: "none" }));
     await assert.rejects(site.run("destroy luna shared --yes"), ConfigError);
     const { luna } = await site.succeed("destroy luna --yes");

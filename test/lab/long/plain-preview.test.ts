@@ -126,9 +126,9 @@ describe("plain Pulumi with a deployed cluster", function () {
       return program({ folder });
     });
     writeFileSync(join(site.folder, "Pulumi.x.yaml"), file + line);
-    const ofFleet = await runInLab(site.folder, ["preview", "x", "--only"]);
-    assert.equal(ofFleet.code, 2);
-    for (const output of [ofFleet.stderr, ofPulumi]) {
+    const ofOrrery = await runInLab(site.folder, ["preview", "x", "--only"]);
+    assert.equal(ofOrrery.code, 2);
+    for (const output of [ofOrrery.stderr, ofPulumi]) {
       assert.match(output, /orrery:cloudflareToken: is a secret in plain text/);
       assert.doesNotMatch(output, /made-up-value/);
     }

@@ -14,7 +14,7 @@ describe("hints in the lab for a Cluster with arguments", () => {
     return `${code} ${stdout}${stderr}`;
   }
 
-  const fleet = (words: string) => shell(`npm run -s fleet -- --lab --folder ${shellWord(site.folder)} ${words}`);
+  const orrery = (words: string) => shell(`npm run -s fleet -- --lab --folder ${shellWord(site.folder)} ${words}`);
   const follow = (hint: string) => shell(`${hint} --non-interactive`);
 
   before(async () => {
@@ -38,7 +38,7 @@ new Cluster("luna", ${JSON.stringify(args)}, { folder: import.meta.dirname });`,
   after(() => site.remove());
 
   it("deploy the cluster, and leave the files of the site alone", async () => {
-    const refusal = await fleet("exec --stack luna kubectl get nodes");
+    const refusal = await orrery("exec --stack luna kubectl get nodes");
     const [, hint] = /is not deployed; run (.*)/.exec(refusal) ?? assert.fail(refusal);
     assert.match(await follow(`${hint} --yes --skip-preview`), /^0 /);
     assert.equal(site.vmCount(), 1);
@@ -48,7 +48,7 @@ new Cluster("luna", ${JSON.stringify(args)}, { folder: import.meta.dirname });`,
   });
 
   it("preview the cluster", async () => {
-    const status = await fleet("status luna");
+    const status = await orrery("status luna");
     const [, hint] = /change your program, then: (.*)/.exec(status) ?? assert.fail(status);
     assert.match(await follow(hint), /^0 .* unchanged/s);
   });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { requestOf } from "../../support/fleet-request.ts";
-import { runFleet } from "../support/checked-runs.ts";
+import { requestOf } from "../../support/run-request.ts";
+import { runRequest } from "../support/checked-runs.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 const coreKey = "CoreProvider.operator.cluster.x-k8s.io/cluster-api-system/cluster-api";
@@ -54,7 +54,7 @@ describe("an upgrade of Cluster API", function () {
       const questions: string[] = [];
       const ask = async (lines: string[]): Promise<boolean> => questions.push(lines.join("\n")) > 0 && answer;
       const request = requestOf(["up", "x", "--only", "--push", "--lab", "--folder", site.folder]);
-      const outcome = await runFleet(request, { display: () => silent, stop: neverStopped, ask });
+      const outcome = await runRequest(request, { display: () => silent, stop: neverStopped, ask });
       assert.match(questions.join("\n"), /^x: .*\n.*\n.*from v1.12.10 to v1.14.2 cannot be undone.*$/);
       assert.deepEqual([outcome?.ok, outcome?.stacks[0].git?.pushed.length], [answer, answer ? 1 : 0]);
     }

@@ -11,13 +11,13 @@ import { toolsFolder } from "../../../setup/places.js";
 import { inTerminal } from "../../proxmox/support/terminal.ts";
 import { git } from "../../support/dated-git.ts";
 import { type GitServers, passphrase, password, recordPusher, startGitServers } from "../../support/git-servers.ts";
-import { fleetProgram } from "../support/runner.ts";
+import { orreryCommand } from "../support/runner.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("`up --push` for a site in its cluster's repository", function () {
   this.timeout(900_000);
   const cwd = process.cwd();
-  const up = `${fleetProgram} up x --push`;
+  const up = `${orreryCommand} up x --push`;
   let [root, bare] = ["", ""];
   let site: TestSite;
   let lab: Lab;

@@ -7,9 +7,9 @@ import { confirm, openTerminal } from "../../../cli/progress/terminal.ts";
 import { rotate } from "../../../cli/rotation/rotate.ts";
 import { waitForHealth } from "../../../cli/run/status/wait-for-health.ts";
 import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
-import { requestOf } from "../../support/fleet-request.ts";
 import { withKeyboard } from "../../support/keyboard.ts";
-import { runFleet, runReplace, runUpgrade } from "../support/checked-runs.ts";
+import { requestOf } from "../../support/run-request.ts";
+import { runReplace, runRequest, runUpgrade } from "../support/checked-runs.ts";
 import { runCommand } from "../support/command-line.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
@@ -17,7 +17,7 @@ describe("a person at a terminal", () => {
   const site = new TestSite().withoutBackups();
   const common = { lab: true, json: false, parallel: 2, folder: site.folder };
   const request = (line: string) => requestOf([...line.split(" "), "--lab", "--folder", site.folder]);
-  const run = (line: string) => (options: RunOptions) => runFleet(request(line), options);
+  const run = (line: string) => (options: RunOptions) => runRequest(request(line), options);
   const set = (stack: string, values: object) => site.edit(stack, (config) => Object.assign(config, values));
   const resize = (cores: number) => set("luna", { controlPlanes: { count: 1, cores } });
   const release = (versions: object) =>

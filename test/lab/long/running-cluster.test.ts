@@ -227,7 +227,7 @@ describe("changes to a running cluster in the lab", () => {
       { provider: "proxmox", operation: "POST /nodes/{node}/qemu/{vmid}/config", kind: "error" as const },
     ];
     assert.equal((await site.run("up luna --only", undefined, { faults })).ok, false);
-    // The provider only reads the actual hardware. The fleet program does that before.
+    // The provider only reads the actual hardware. The Orrery CLI does that before.
     await site.withEngine("luna", async (stack, options, messages) => {
       await assert.rejects(stack.up(options));
       assert.match(

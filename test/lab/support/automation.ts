@@ -14,7 +14,7 @@ export type Operation = (
 ) => Promise<unknown>;
 
 /**
- * Uses a stack with the Automation API alone, without the fleet program. The engine does the same for `pulumi up`.
+ * Uses a stack with the Automation API alone, without the Orrery CLI. The engine does the same for `pulumi up`.
  */
 export async function withPulumi(
   site: TestSite,

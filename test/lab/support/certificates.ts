@@ -19,7 +19,7 @@ export async function ageCertificates(stack: string, work: string, env: Record<s
   await runCli(["stack", "import", "--stack", stack], work, env, JSON.stringify(state));
 }
 
-/** Runs a command of the fleet program, and returns both of its outputs. */
+/** Runs a command of the Orrery CLI, and returns both of its outputs. */
 export async function runCommand(site: TestSite, line: string): Promise<{ code: number; text: string }> {
   const { code, stdout, stderr } = await runInLab(site.folder, line.split(" "));
   return { code, text: stdout + stderr };

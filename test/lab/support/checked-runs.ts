@@ -3,12 +3,12 @@ import { resultLines } from "../../../cli/recover/outcome.ts";
 import * as recovery from "../../../cli/recover/recover.ts";
 import * as images from "../../../cli/run/images/images.ts";
 import * as replace from "../../../cli/run/replace.ts";
-import * as fleet from "../../../cli/run/run.ts";
+import * as stacks from "../../../cli/run/run.ts";
 import * as upgrade from "../../../cli/run/upgrade/upgrade.ts";
-import type { FleetOutcome } from "../../../cli/summary/outcome.ts";
+import type { RunOutcome } from "../../../cli/summary/outcome.ts";
 import { checkOutcome, checkOutput } from "./unexpected-output.ts";
 
-function checked<Run extends (...args: never[]) => Promise<FleetOutcome | undefined>>(run: Run): Run {
+function checked<Run extends (...args: never[]) => Promise<RunOutcome | undefined>>(run: Run): Run {
   return (async (...args) => {
     const outcome = await run(...args);
     checkOutcome(outcome);
@@ -16,7 +16,7 @@ function checked<Run extends (...args: never[]) => Promise<FleetOutcome | undefi
   }) as Run;
 }
 
-export const runFleet = checked(fleet.runFleet);
+export const runRequest = checked(stacks.runRequest);
 export const runImages = checked(images.runImages);
 export const runReplace = checked(replace.runReplace);
 export const runUpgrade = checked(upgrade.runUpgrade);

@@ -6,7 +6,7 @@ import { runInLab } from "./lab-command.ts";
 import type { TestSite } from "./site.ts";
 import { checkOutput } from "./unexpected-output.ts";
 
-/** Runs a command of the fleet program in the lab, asserts its exit code, and returns its JSON. */
+/** Runs a command of the Orrery CLI in the lab, asserts its exit code, and returns its JSON. */
 export async function runCommand({ folder }: TestSite, expected: number, ...words: string[]) {
   const { code, stdout, stderr } = await runInLab(folder, [...words, "--json"]);
   assert.equal(code, expected, stdout + stderr);
@@ -14,7 +14,7 @@ export async function runCommand({ folder }: TestSite, expected: number, ...word
 }
 
 /**
- * Runs the fleet program in the lab, and kills it with its engine as soon as it has reached a step.
+ * Runs the Orrery CLI in the lab, and kills it with its engine as soon as it has reached a step.
  * @returns its exit code; null if it was killed
  */
 export async function runUntil({ folder }: TestSite, words: string[], isReached: (output: string) => boolean) {

@@ -25,7 +25,7 @@ const commands: Record<PulumiCommand, (stack: EngineStack, options: OperationOpt
 };
 
 /**
- * Runs plain `pulumi up`, `preview`, `refresh` or `destroy` for a stack in the lab, without the fleet program. Creates
+ * Runs plain `pulumi up`, `preview`, `refresh` or `destroy` for a stack in the lab, without the Orrery CLI. Creates
  * the stack if it does not exist.
  */
 export async function runPulumi(

@@ -4,7 +4,7 @@ import type { LabSettings } from "../../../cli/lab/enter-lab.ts";
 import { readStackFiles } from "../../../config/load.ts";
 
 /**
- * Opens a stack in the lab like the Pulumi CLI: without the fleet program's checks and repairs, and with the protection of
+ * Opens a stack in the lab like the Pulumi CLI: without the Orrery CLI's checks and repairs, and with the protection of
  * its cluster.
  */
 export function withPlainStack<T>(

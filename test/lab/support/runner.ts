@@ -10,7 +10,7 @@ import { inTests } from "../../../setup/in-tests.js";
 import { projectFolder, toolsFolder } from "../../../setup/places.js";
 import { checkOutput } from "./unexpected-output.ts";
 
-export const fleetProgram = `node '${join(projectFolder, "cli/main.ts")}' --folder .`;
+export const orreryCommand = `node '${join(projectFolder, "cli/main.ts")}' --folder .`;
 
 export class Runner {
   readonly home: string;
@@ -49,7 +49,7 @@ export class Runner {
    * @param github client for the job's script
    */
   async job(workflow: string, name: string, stack = "", github?: object): Promise<number> {
-    const job = parse(githubWorkflows(fleetProgram)[`.github/workflows/orrery-${workflow}.yml`]).jobs[name];
+    const job = parse(githubWorkflows(orreryCommand)[`.github/workflows/orrery-${workflow}.yml`]).jobs[name];
     const context = { ...this.context, "matrix.stack": stack };
     for (const [key, value] of Object.entries<string>(job.env ?? {})) {
       this.env[key] = value.replace(/\$\{\{ (.*?) \}\}/, (_, expression) => context[expression] ?? "");

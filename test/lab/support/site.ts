@@ -6,13 +6,13 @@ import type { EngineStack, OperationOptions } from "../../../cli/engine/engine.t
 import type { Display } from "../../../cli/progress/display.ts";
 import type { RunOptions } from "../../../cli/progress/run-options.ts";
 import { replaceNode } from "../../../cli/run/replace.ts";
-import type { FleetOutcome, StackOutcome } from "../../../cli/summary/outcome.ts";
+import type { RunOutcome, StackOutcome } from "../../../cli/summary/outcome.ts";
 import { clusterStacksIn, readStackFiles } from "../../../config/load.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
 import type { WorldRecord, WorldState } from "../../../lab/world/state.ts";
 import { forUpgrades } from "../../support/fleet.ts";
-import { requestOf } from "../../support/fleet-request.ts";
-import { runFleet, runImages, runReplace, runUpgrade } from "./checked-runs.ts";
+import { requestOf } from "../../support/run-request.ts";
+import { runImages, runReplace, runRequest, runUpgrade } from "./checked-runs.ts";
 import { deployOrCopy } from "./deployed-labs.ts";
 import { withPlainStack } from "./plain-stack.ts";
 
@@ -67,12 +67,8 @@ export class TestSite {
     return site;
   }
 
-  /** Runs the fleet program in the lab: `up luna`. */
-  async run(
-    line: string,
-    display: Display = silent,
-    { replacedNode, ...mishaps }: Mishaps = {},
-  ): Promise<FleetOutcome> {
+  /** Runs the Orrery CLI in the lab: `up luna`. */
+  async run(line: string, display: Display = silent, { replacedNode, ...mishaps }: Mishaps = {}): Promise<RunOutcome> {
     const request = requestOf([...line.split(" "), "--lab", "--folder", this.folder]);
     const options: RunOptions = {
       display: () => display,
@@ -83,7 +79,7 @@ export class TestSite {
       previewFirst: mishaps.faults === undefined,
       ...mishaps,
     };
-    const outcome = await runFleet(
+    const outcome = await runRequest(
       request,
       options,
       replacedNode ? (run) => replaceNode(run, replacedNode) : undefined,
@@ -127,7 +123,7 @@ export class TestSite {
   }
 
   /**
-   * Runs the fleet program, and throws an error with the reasons if a stack fails.
+   * Runs the Orrery CLI, and throws an error with the reasons if a stack fails.
    * @param previewFirst is false for an `up` whose preview would only cost time
    */
   async succeed(
@@ -159,7 +155,7 @@ export class TestSite {
   }
 
   /**
-   * Uses a stack with the engine alone, like the Pulumi CLI, without the fleet program's checks and repairs.
+   * Uses a stack with the engine alone, like the Pulumi CLI, without the Orrery CLI's checks and repairs.
    * @param work receives the stack, options for its operations, and the engine's messages so far
    */
   async withEngine(

@@ -1,7 +1,7 @@
 /** Reads the output of a command as its user does. An exit code of 0 can come with errors that no test asks for. */
 import assert from "node:assert/strict";
 import { stripVTControlCharacters } from "node:util";
-import type { FleetOutcome } from "../../../cli/summary/outcome.ts";
+import type { RunOutcome } from "../../../cli/summary/outcome.ts";
 import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
 import { leavesOf } from "../../../config/leaf-values.ts";
 
@@ -32,13 +32,13 @@ export function checkOutput(output: string): void {
 }
 
 /** Checks the text that the command line prints for a run. */
-export function checkOutcome(outcome: FleetOutcome | undefined): void {
+export function checkOutcome(outcome: RunOutcome | undefined): void {
   if (outcome) checkOutput(renderOutcome(outcome, "/"));
 }
 
 /** Checks the result of `--json`. */
 export function checkJson(text: string): void {
-  let result: FleetOutcome;
+  let result: RunOutcome;
   try {
     result = JSON.parse(text);
   } catch {

@@ -77,8 +77,8 @@ export class DataCenter {
 
   /** Returns the output of `orrery network`. */
   printed(cluster: Cluster, part: string): string {
-    const fleet = join(import.meta.dirname, "../../../cli/main.ts");
-    const args = [fleet, "network", cluster, part, "--folder", this.site.folder];
+    const cliMain = join(import.meta.dirname, "../../../cli/main.ts");
+    const args = [cliMain, "network", cluster, part, "--folder", this.site.folder];
     return execFileSync(process.execPath, args, { encoding: "utf8" });
   }
 

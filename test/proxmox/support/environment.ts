@@ -1,4 +1,4 @@
-/** Connects the fleet program to real hosts with the real provider, and to the lab for Talos and Kubernetes. */
+/** Connects the Orrery CLI to real hosts with the real provider, and to the lab for Talos and Kubernetes. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
-import type { FleetOutcome, StackOutcome } from "../../../cli/summary/outcome.ts";
+import type { RunOutcome, StackOutcome } from "../../../cli/summary/outcome.ts";
 import { requireWithin } from "../../../machines/wait.ts";
 import { nodeFlags } from "../../../tools/node-flags.js";
 import { TestSite } from "../../lab/support/site.ts";
@@ -80,7 +80,7 @@ export class RealSite {
   }
 
   /**
-   * Runs the fleet program with `--json`, and without `--lab`. `ORRERY_TEST_LOGS=fleet` shows its progress.
+   * Runs the Orrery CLI with `--json`, and without `--lab`. `ORRERY_TEST_LOGS=orrery` shows its progress.
    * @param checkout of the release that runs. @default this one
    */
   async run(line: string | string[], env: NodeJS.ProcessEnv = {}, checkout = project): Promise<Run> {
@@ -94,7 +94,7 @@ export class RealSite {
     let stderr = "";
     child.stderr.on("data", (chunk: Buffer) => {
       stderr += chunk;
-      if (process.env.ORRERY_TEST_LOGS?.includes("fleet")) process.stderr.write(chunk);
+      if (process.env.ORRERY_TEST_LOGS?.includes("orrery")) process.stderr.write(chunk);
     });
     const [stdout, [code]] = await Promise.all([text(child.stdout), once(child, "close")]);
     return { code, output: stdout.startsWith("{") ? JSON.parse(stdout) : {}, stderr };
@@ -122,14 +122,14 @@ export class RealSite {
     await run;
   }
 
-  /** Runs the fleet program, which must succeed. Returns the result of its last stack, if it has stacks. */
+  /** Runs the Orrery CLI, which must succeed. Returns the result of its last stack, if it has stacks. */
   async succeed(line: string, checkout?: string): Promise<StackOutcome> {
     const run = await this.run(line, {}, checkout);
     assert.equal(run.code, 0, `${line}: ${reasonsOf(run)}`);
     return run.output.stacks?.at(-1);
   }
 
-  /** Runs the fleet program, which must fail. Returns its reasons. */
+  /** Runs the Orrery CLI, which must fail. Returns its reasons. */
   async fail(line: string): Promise<string> {
     const run = await this.run(line);
     assert.notEqual(run.code, 0, `${line} has succeeded`);
@@ -149,6 +149,6 @@ export class RealSite {
 }
 
 function reasonsOf({ output, stderr }: Run): string {
-  const causes = (output as Partial<FleetOutcome>).stacks?.flatMap((stack) => stack.failure?.causes ?? []) ?? [];
+  const causes = (output as Partial<RunOutcome>).stacks?.flatMap((stack) => stack.failure?.causes ?? []) ?? [];
   return causes.map(({ message }) => message).join("\n") || `${JSON.stringify(output)}\n${stderr.slice(-3000)}`;
 }

@@ -21,7 +21,7 @@ import type { Open } from "./client.ts";
 import { RealSite } from "./site.ts";
 import type { Target } from "./target.ts";
 
-const fleet = join(import.meta.dirname, "../../../cli/main.ts");
+const cliMain = join(import.meta.dirname, "../../../cli/main.ts");
 const values = z.record(z.string(), z.unknown()).default({});
 const settingsSchema = z.strictObject({ release: values, cluster: values, upgradeTo: z.string().default("v1.14.1") });
 
@@ -94,9 +94,9 @@ export class TalosSite {
     return this.pulumi("up --yes --stack luna", outcome);
   }
 
-  /** Runs the fleet program, and returns its output. */
+  /** Runs the Orrery CLI, and returns its output. */
   orrery(line: string, outcome: "succeeds" | "fails" = "succeeds"): Promise<string> {
-    const args = [...nodeFlags, fleet, ...line.split(" "), "--folder", this.folder];
+    const args = [...nodeFlags, cliMain, ...line.split(" "), "--folder", this.folder];
     return this.command(`orrery ${line}`, process.execPath, args, outcome);
   }
 
@@ -140,7 +140,7 @@ export class TalosSite {
     let output = "";
     const log = (text: string) => {
       appendFileSync(join(this.folder, "commands.log"), text);
-      if (process.env.ORRERY_TEST_LOGS?.includes("fleet")) process.stderr.write(text);
+      if (process.env.ORRERY_TEST_LOGS?.includes("orrery")) process.stderr.write(text);
     };
     log(`\n${new Date().toISOString()} ${title}\n`);
     const child = this.start(program, args);

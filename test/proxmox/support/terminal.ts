@@ -18,7 +18,7 @@ export async function inTerminal(
   child.stdout.setEncoding("utf8").on("data", (chunk: string) => {
     const text = stripVTControlCharacters(chunk).replaceAll("\r", "");
     screen += text;
-    if (process.env.ORRERY_TEST_LOGS?.includes("fleet")) process.stderr.write(text);
+    if (process.env.ORRERY_TEST_LOGS?.includes("orrery")) process.stderr.write(text);
     const last = screen.slice(screen.lastIndexOf("\n") + 1);
     const isNew = screen.split("\n").length > answeredLine;
     const question = /^\? (.*[\])]:)( \[input is masked\])?$/.exec(last)?.[1];

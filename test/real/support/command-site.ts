@@ -13,7 +13,7 @@ import { nodeFlags } from "../../../tools/node-flags.js";
 import { install } from "../../bench/installation.ts";
 import { TestSite } from "../../lab/support/site.ts";
 import { localSource } from "../../services/support/controllers.ts";
-import { requestOf } from "../../support/fleet-request.ts";
+import { requestOf } from "../../support/run-request.ts";
 import { Api } from "./api.ts";
 import { Controllers } from "./controllers.ts";
 import { definitionOf } from "./definitions.ts";

@@ -3,7 +3,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 const [installed = "", request = ""] = process.argv.slice(2);
-const { runFleet }: typeof import("../../../cli/run/run.ts") = await import(join(installed, "dist/fleet/run/run.js"));
+const { runFleet }: { runFleet: typeof import("../../../cli/run/run.ts").runRequest } = await import(
+  join(installed, "dist/fleet/run/run.js")
+);
 const { signal } = new AbortController();
 const outcome = await runFleet(JSON.parse(request), {
   display: () => ({ phase() {}, finish() {}, async close() {} }),

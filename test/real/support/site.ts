@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { chartsFolder } from "../../../catalogue/charts/archive.ts";
 import type { Bag } from "../../../catalogue/charts/chart-files.ts";
 import type { Display } from "../../../cli/progress/display.ts";
-import type { FleetOutcome } from "../../../cli/summary/outcome.ts";
+import type { RunOutcome } from "../../../cli/summary/outcome.ts";
 import { newestDefaults } from "../../../config/defaults.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import { staticPods } from "../../../lab/talos/components.ts";
@@ -28,7 +28,7 @@ export class RealSite extends TestSite {
     symlinkSync(cache, charts);
   }
 
-  override run(line: string, display: Display = silent): Promise<FleetOutcome> {
+  override run(line: string, display: Display = silent): Promise<RunOutcome> {
     return super.run(line, display, { kubeconfig: this.api.kubeconfig });
   }
 

@@ -72,16 +72,16 @@ export class RealCluster {
     this.edit((config) => Object.assign(config, { rollout: { healthTimeoutSeconds: seconds * this.driver.slowdown } }));
   }
 
-  /** Runs the fleet program, which must succeed. */
+  /** Runs the Orrery CLI, which must succeed. */
   async succeed(line: string): Promise<StackOutcome> {
-    const outcome = await this.dataCenter.fleet(line);
+    const outcome = await this.dataCenter.orrery(line);
     assert.equal(outcome.failure ?? outcome.skipped, undefined, JSON.stringify(outcome.failure ?? outcome.skipped));
     return outcome;
   }
 
-  /** Runs the fleet program, which must fail. Returns its reasons. */
+  /** Runs the Orrery CLI, which must fail. Returns its reasons. */
   async fail(line: string): Promise<string> {
-    const { failure } = await this.dataCenter.fleet(line);
+    const { failure } = await this.dataCenter.orrery(line);
     assert.ok(failure, `${line} has succeeded`);
     return failure.causes.map(({ message }) => message).join("\n");
   }

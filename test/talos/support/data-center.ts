@@ -6,7 +6,7 @@ import { text } from "node:stream/consumers";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { foldersOf } from "../../../cli/project/folders.ts";
-import type { FleetOutcome, StackOutcome } from "../../../cli/summary/outcome.ts";
+import type { RunOutcome, StackOutcome } from "../../../cli/summary/outcome.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import { openCommand } from "../../../lab/command/index.ts";
 import { openLab, siteOf } from "../../../lab/lab.ts";
@@ -19,12 +19,12 @@ import { Power } from "./power.ts";
 import { talosForRealNodes, withoutAddons } from "./providers.ts";
 import { linkTools, pathWithoutAddons } from "./tools.ts";
 
-const fleet = join(import.meta.dirname, "../../../cli/main.ts");
+const cliMain = join(import.meta.dirname, "../../../cli/main.ts");
 
 export type DataCenter = Awaited<ReturnType<typeof openDataCenter>>;
 
 /**
- * Opens the lab's Proxmox VE with a real node for each VM. The fleet program runs as it does on real hosts: without
+ * Opens the lab's Proxmox VE with a real node for each VM. The Orrery CLI runs as it does on real hosts: without
  * `--lab`, in real time, and with the real `talosctl` and `kubectl`.
  * @param folder with the stack files
  * @param extras of the nodes. With `cilium` or `addons`, the real Kubernetes provider installs the add-ons from their real charts
@@ -67,9 +67,9 @@ export async function openDataCenter(folder: string, talos: string, extras: read
   env.PULUMI_DEBUG_PROVIDERS = attachments.join(",");
   const power = new Power(lab.world, extras);
   let isClosed = false;
-  /** Runs the fleet program, and returns its JSON. Its progress goes to the terminal. */
+  /** Runs the Orrery CLI, and returns its JSON. Its progress goes to the terminal. */
   async function runCommand(line: string) {
-    const args = [...nodeFlags, fleet, ...line.split(" "), "--json", "--folder", folder];
+    const args = [...nodeFlags, cliMain, ...line.split(" "), "--json", "--folder", folder];
     const child = spawn(process.execPath, args, {
       env: { ...process.env, ...env },
       stdio: ["ignore", "pipe", "inherit"],
@@ -81,9 +81,9 @@ export async function openDataCenter(folder: string, talos: string, extras: read
     env,
     command: runCommand,
     nodes: () => [...power.nodes.values()],
-    /** Runs the fleet program, and returns the result of its last stack. */
-    async fleet(line: string): Promise<StackOutcome> {
-      const output: FleetOutcome = await runCommand(line);
+    /** Runs the Orrery CLI, and returns the result of its last stack. */
+    async orrery(line: string): Promise<StackOutcome> {
+      const output: RunOutcome = await runCommand(line);
       const outcome = output.stacks?.at(-1);
       if (!outcome) throw new Error(`${line} ended without a result: ${JSON.stringify(output)}`);
       return outcome;

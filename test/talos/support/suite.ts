@@ -34,7 +34,7 @@ export async function realCluster(settings: object = {}, talos?: string, extras:
 /**
  * Creates the cluster before the tests of the current suite, and deletes it after them unless one has failed.
  * @param otherNodes that the tests start without a VM
- * @param create deploys the stacks. @default with the fleet program
+ * @param create deploys the stacks. @default with the Orrery CLI
  */
 export function deployForSuite(
   cluster: RealCluster,

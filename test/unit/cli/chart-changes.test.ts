@@ -109,7 +109,7 @@ describe("changes of charts", () => {
     assert.equal(lines.join().replaceAll(" ", ""), "data.file:,b,-c,+X,d,...,h,+i");
   });
 
-  it("reach the fleet program", () => {
+  it("reach the Orrery CLI", () => {
     const tracker = new Tracker();
     tracker.take({ diagnosticEvent: { severity: "debug", message: encodeReport({ kind: "chart", release: shop }) } });
     assert.deepEqual(tracker.charts, [shop]);

@@ -17,34 +17,34 @@ import { aboutStack, aboutThisStack, type Invocation, setInvocation } from "../.
 import { describe as describeProblem } from "../../../config/problems.ts";
 import { calledWith } from "../../support/hints.ts";
 
-const fleet = "npx orrery";
+const program = "npx orrery";
 
 describe("a hint", () => {
   const [real, lab] = [{ lab: false }, { lab: true, folder: "site" }];
   const cases: [Invocation | undefined, () => string, string][] = [
-    [lab, () => orrery("up luna --only"), `${fleet} up luna --only --lab --folder site`],
-    [real, () => orrery("status", { lab: true }), `${fleet} status --lab`],
-    [lab, () => orrery("up own --only"), `${fleet} exec --lab --folder site pulumi up -s own`],
+    [lab, () => orrery("up luna --only"), `${program} up luna --only --lab --folder site`],
+    [real, () => orrery("status", { lab: true }), `${program} status --lab`],
+    [lab, () => orrery("up own --only"), `${program} exec --lab --folder site pulumi up -s own`],
     [
       real,
       () => orrery("up a own b --refresh"),
-      `${fleet} up a b --refresh && pulumi refresh -s own --target '**$proxmoxve:**' && pulumi up -s own`,
+      `${program} up a b --refresh && pulumi refresh -s own --target '**$proxmoxve:**' && pulumi up -s own`,
     ],
     [real, () => orrery("up own --refresh", { isRunning: true }), "pulumi refresh -s own && pulumi up -s own"],
     [real, () => orrery("preview own --refresh"), "pulumi preview -s own --refresh"],
     [real, () => orrery("destroy own"), "pulumi destroy -s own --run-program"],
-    [real, () => orrery("backup own"), `${fleet} backup own`],
-    [real, () => correctionHint("luna"), `run \`${fleet} up luna\`, which corrects the state`],
+    [real, () => orrery("backup own"), `${program} backup own`],
+    [real, () => correctionHint("luna"), `run \`${program} up luna\`, which corrects the state`],
     [
       real,
       () => correctionHint("own"),
-      `run \`${fleet} up own\` (first move the arguments of Cluster to the stack file: docs/pulumi.md#commands-for-a-cluster-defined-in-code), which corrects the state`,
+      `run \`${program} up own\` (first move the arguments of Cluster to the stack file: docs/pulumi.md#commands-for-a-cluster-defined-in-code), which corrects the state`,
     ],
     [undefined, () => deployCommand("shared"), "pulumi up -s shared"],
-    [lab, () => deployCommand("shared"), `${fleet} up shared --lab --folder site`],
+    [lab, () => deployCommand("shared"), `${program} up shared --lab --folder site`],
     [undefined, () => cli("kubectl"), "kubectl"],
-    [lab, () => cli("kubectl", "sol"), `${fleet} exec --stack sol --lab --folder site kubectl`],
-    [{ ...real, execTools: ["pulumi"] }, () => cliWithoutStack("pulumi"), `${fleet} exec pulumi`],
+    [lab, () => cli("kubectl", "sol"), `${program} exec --stack sol --lab --folder site kubectl`],
+    [{ ...real, execTools: ["pulumi"] }, () => cliWithoutStack("pulumi"), `${program} exec pulumi`],
   ];
   for (const [invocation, build, expected] of cases) {
     it(`can be: ${expected}`, () => assert.equal(calledWith(invocation, build, ["own"]), expected));
@@ -56,7 +56,7 @@ describe("a hint", () => {
       const flags = `${options.lab && name !== "start" ? " --lab" : ""}${options.folder ? " --folder site" : ""}`;
       assert.equal(
         calledWith(lab, () => orrery(name)),
-        `${fleet} ${name}${flags}`,
+        `${program} ${name}${flags}`,
       );
     }
   });
@@ -79,7 +79,7 @@ describe("a hint", () => {
     );
     assert.deepEqual(await Promise.all(hooks.map((each) => each())), [
       "arguments of Cluster: id: is taken; change your program, then run pulumi up -s own",
-      `Pulumi.own.yaml: orrery:cluster.id: is taken; change the stack file, then run ${fleet} up`,
+      `Pulumi.own.yaml: orrery:cluster.id: is taken; change the stack file, then run ${program} up`,
     ]);
   });
 });
@@ -98,7 +98,7 @@ describe("the hints of a command line", () => {
     useInHints({ folder });
     assert.equal(
       orrery("up sol own"),
-      `${fleet} up sol --folder '${folder}' && ${fleet} exec --folder '${folder}' pulumi up -s own`,
+      `${program} up sol --folder '${folder}' && ${program} exec --folder '${folder}' pulumi up -s own`,
     );
   });
 

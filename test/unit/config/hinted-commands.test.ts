@@ -78,7 +78,7 @@ const builders: Record<string, (value: string, rest: string) => string> = {
 
 /** Gives a command to the parser, and checks that it still has the lab and the folder. */
 async function parse(line: string, lab: boolean): Promise<{ name: string; names: string[] }> {
-  assert.ok(line.startsWith(`${commandName()} `), "does not use the fleet program");
+  assert.ok(line.startsWith(`${commandName()} `), "does not use the Orrery CLI");
   const words = line.slice(commandName().length).match(/(?:'[^']*'|<[^>]*>|\S)+/g) ?? [];
   const { name = "", rest } = splitCommand(words.map((word) => placeholders[word] ?? word.replaceAll("'", "")));
   const command = await commandTable.get(name)?.load();

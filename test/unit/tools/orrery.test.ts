@@ -45,7 +45,7 @@ describe("npx orrery", () => {
     write("clone/cli/main.ts", "");
     for (const [folder, name] of Object.entries({ clone: "sources", "clone/dist": "dist" })) {
       const launch = `(_, args) => console.log("${name}", ...args, process.env.ORRERY_COMMAND)`;
-      write(`${folder}/tools/launch.js`, `export const fleetEntry = "", launch = ${launch};`);
+      write(`${folder}/tools/launch.js`, `export const cliEntry = "", launch = ${launch};`);
     }
   });
   afterEach(() => {

@@ -35,7 +35,7 @@ describe("tools while tests run", () => {
   afterEach(() => rmSync(home, { recursive: true }));
 
   const node = (...args: string[]) => spawnSync(process.execPath, args, { cwd: projectFolder, env, encoding: "utf8" });
-  const fleet = (line: string) => node("cli/main.ts", ...line.split(" "), "--folder", home);
+  const orrery = (line: string) => node("cli/main.ts", ...line.split(" "), "--folder", home);
   const addStackFile = () =>
     writeFileSync(join(home, "Pulumi.shared.yaml"), readFileSync(join(exampleFolder, "Pulumi.shared.yaml")));
 
@@ -80,7 +80,7 @@ describe("tools while tests run", () => {
   });
 
   it("are not installed by a command, a task or a test", async () => {
-    const { status, stderr } = fleet("start");
+    const { status, stderr } = orrery("start");
     assert.equal(status, 1);
     assert.match(stderr, /^set-up: Pulumi CLI \S+ is not installed, and a test must not install it; .*\n$/);
     const [task] = planTalosctl(env, [exampleFolder]);
@@ -96,14 +96,14 @@ describe("tools while tests run", () => {
   });
 
   it("are not needed for the errors of a user who is not logged in", () => {
-    assert.equal(fleet("up").status, 2);
+    assert.equal(orrery("up").status, 2);
     addStackFile();
     for (const line of ["status", "import luna"]) {
-      const { status, stdout, stderr } = fleet(line);
+      const { status, stdout, stderr } = orrery(line);
       assert.equal(status, 1);
       assert.match(stdout + stderr, /not logged in to a backend of Pulumi.*\n(.*\n)? *next: +log in to a backend/);
     }
-    assert.match(fleet("setup").stderr, /Pulumi CLI \S+ is not installed/);
+    assert.match(orrery("setup").stderr, /Pulumi CLI \S+ is not installed/);
     assert.equal(existsSync(join(home, ".pulumi")), false);
   });
 
@@ -119,8 +119,8 @@ describe("tools while tests run", () => {
         },
       );
     pulumi("echo 'error: access denied' >&2; exit 1");
-    assert.match(fleet("import luna").stderr, /^error: pulumi stack export failed: error: access denied\n$/);
+    assert.match(orrery("import luna").stderr, /^error: pulumi stack export failed: error: access denied\n$/);
     pulumi("echo kim");
-    assert.match(fleet("import luna").stderr, /^set-up: talosctl v\S+ is not installed/);
+    assert.match(orrery("import luna").stderr, /^set-up: talosctl v\S+ is not installed/);
   });
 });

@@ -7,8 +7,8 @@ import { select } from "../../../../cli/cluster-state/stack-selection.ts";
 import { UsageError } from "../../../../cli/command-line/arguments.ts";
 import { referenceTo } from "../../../../config/secret-text.ts";
 import { fleet } from "../../../support/fleet.ts";
-import { requestOf } from "../../../support/fleet-request.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
+import { requestOf } from "../../../support/run-request.ts";
 import { sharedValue } from "../../../support/site.ts";
 
 const stacksOf = (line: string) => select(fleet, requestOf(`${line} --lab`.split(" "))).stacks;

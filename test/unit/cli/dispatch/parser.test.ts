@@ -8,7 +8,7 @@ import { commandTable, loadCommands } from "../../../../cli/dispatch/command-tab
 import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "../../../../cli/dispatch/parser.ts";
 import { projectFolder } from "../../../../cli/project/folders.ts";
 import { exampleFolder, projectFolder as repository } from "../../../../setup/places.js";
-import { requestOf } from "../../../support/fleet-request.ts";
+import { requestOf } from "../../../support/run-request.ts";
 
 async function parse(line: string) {
   const { name = "", rest } = splitCommand(line.split(" ").filter(Boolean));

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { join } from "node:path";
 import { type Stop, stopOn } from "../../../../cli/progress/stop.ts";
-import { type FleetRun, StackRun } from "../../../../cli/run/stack-run.ts";
+import { type RunContext, StackRun } from "../../../../cli/run/stack-run.ts";
 import { projectFolder } from "../../../../setup/places.js";
 import { nodeFlags } from "../../../../tools/node-flags.js";
 
@@ -32,7 +32,7 @@ describe("cli/stop", () => {
   it("starts no operation of the engine after a stop was requested", () => {
     const signals = new EventEmitter();
     const stop: Stop = stopOn(signals, false, assert.fail);
-    const run = new StackRun("luna", { options: { stop }, display: { phase() {} } } as unknown as FleetRun);
+    const run = new StackRun("luna", { options: { stop }, display: { phase() {} } } as unknown as RunContext);
     assert.equal(run.begin("planning").signal, stop.engine);
     signals.emit("SIGTERM");
     assert.throws(() => run.begin("deploying"), /^Error: stop requested$/);

@@ -72,7 +72,7 @@ describe("the deletion of a cluster for new keys", () => {
     };
     const running = isRunning ? { plan: check({}).plan, data: { items } } : undefined;
     return takeDown(session, "x", { newKeys, running }, step("shared"), {
-      runFleet: step("preview", () => ({ ok, stacks: [] })),
+      runRequest: step("preview", () => ({ ok, stacks: [] })),
       withStoredCluster: (_name, _request, _terminal, work) => work(found),
       verifyBackups: step("backups"),
       requireDeletableVms: step("vms"),

@@ -14,7 +14,7 @@ import { fleet, forUpgrades } from "../../../support/fleet.ts";
 
 const machineLoop = ["ServiceAccount", "Role", "RoleBinding", "Deployment"].map((kind) => `${kind} media-machines`);
 
-describe("fleet render", () => {
+describe("orrery render", () => {
   let folder: string;
   let repository: string;
 

@@ -42,15 +42,15 @@ describe("cli/last-up", () => {
       setTag: async (key: string, value?: string) => tags.set(key, value),
     } as unknown as EngineStack;
     const outputs = {};
-    const fleet = {
+    const context = {
       options: { skipUpToDate: true },
       request: {},
       engine: { folders: { project: folder, work: folder }, sharedOutputs: async () => outputs },
       selection: { files: { shared, clusters: { luna: cluster } }, texts: {}, plans: { luna: {} } },
     };
-    const run = { stack: name, fleet } as unknown as StackRun;
+    const run = { stack: name, context } as unknown as StackRun;
     await record(run, stack);
-    return { run, stack, outputs, ...fleet };
+    return { run, stack, outputs, ...context };
   }
 
   const { assign } = Object;
@@ -73,7 +73,7 @@ describe("cli/last-up", () => {
     ],
     [false, "an unfinished upgrade", ({ stack }) => assign(stack.deployed, { upgradingTo: {} })],
     [false, "new outputs of shared", ({ outputs }) => assign(outputs, { releases: {} })],
-    [false, "planned changes of shared", ({ run }) => assign(run.fleet, { hasSharedChanges: true })],
+    [false, "planned changes of shared", ({ run }) => assign(run.context, { hasSharedChanges: true })],
     [false, "a new secret", ({ selection }) => assign(selection.texts, { luna: "secure: v1:next" })],
     [false, "another plan", ({ selection }) => assign(selection.plans.luna, { addons: [] })],
     [false, "a change of the project file", () => write("Pulumi.yaml")],

@@ -4,8 +4,8 @@ import { healthOf } from "../../../../cli/summary/health.ts";
 import { nodeTable } from "../../../../cli/summary/node-table.ts";
 import { emptyOutcome, type StackOutcome } from "../../../../cli/summary/outcome.ts";
 import type { ClusterSummary } from "../../../../cli/summary/stack-summary.ts";
-import { requestOf } from "../../../support/fleet-request.ts";
 import { clusterIn, statusOf } from "../../../support/fleet-status.ts";
+import { requestOf } from "../../../support/run-request.ts";
 
 function luna(change: (summary: Required<ClusterSummary>) => unknown = () => {}): ClusterSummary {
   const { summary } = clusterIn(statusOf(1), "luna");

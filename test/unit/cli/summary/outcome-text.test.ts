@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { emptyOutcome, type FleetOutcome, type StackOutcome } from "../../../../cli/summary/outcome.ts";
+import { emptyOutcome, type RunOutcome, type StackOutcome } from "../../../../cli/summary/outcome.ts";
 import { renderOutcome } from "../../../../cli/summary/outcome-text.ts";
 import { clusterSummary, sharedSummary } from "../../../../cli/summary/stack-summary.ts";
 import { parseMachines } from "../../../../operations/downstream/machines.ts";
@@ -21,7 +21,7 @@ const outputs = {
 };
 const files = { kubeconfig: "/p/.orrery/lab/luna/kubeconfig", talosconfig: "/p/.orrery/lab/luna/talosconfig" };
 
-function outcomeOf(stack: StackOutcome, extra: Partial<FleetOutcome> = {}): FleetOutcome {
+function outcomeOf(stack: StackOutcome, extra: Partial<RunOutcome> = {}): RunOutcome {
   return { verb: "up", lab: true, ok: true, seconds: 12, stacks: [stack], ...extra };
 }
 
@@ -133,7 +133,7 @@ describe("cli/summary", () => {
   });
 
   it("suggests commands with --only after such a run, if the command supports it", () => {
-    const next = (extra: Partial<FleetOutcome>, stack: Partial<StackOutcome>) => {
+    const next = (extra: Partial<RunOutcome>, stack: Partial<StackOutcome>) => {
       const outcome = outcomeOf({ ...emptyOutcome("luna"), ...stack }, { only: true, ...extra });
       const text = calledWith({ lab: true }, () => renderOutcome(outcome, "/p"));
       return text.match(/npx orrery .*/g);

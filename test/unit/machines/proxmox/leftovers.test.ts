@@ -113,7 +113,7 @@ describe("Leftovers", () => {
     },
   ];
   for (const { type, inputs, own, foreign, path } of cases) {
-    it(`deletes a ${type} only if the fleet program would adopt it`, async () => {
+    it(`deletes a ${type} only if the Orrery CLI would adopt it`, async () => {
       const deletions = async (reply: unknown) =>
         (await requestsBefore(type, inputs, reply)).filter((request) => request.startsWith("DELETE"));
       assert.deepEqual(await deletions(own), [`DELETE ${path}`]);

@@ -86,7 +86,7 @@ describe("capacity of the hosts", () => {
     assert.deepEqual(checkCluster("luna", files, { deployed, guests }).problems, []);
     const sol = { id: 101, controlPlanes: { hosts: ["pve09"], count: 1 }, workers: {} };
     assert.deepEqual(complaintsOf(siteOf({ ...others, sol }, { pve09: { memoryMiB: 4096 } }), "sol", guests), []);
-    // The fleet program checks all files before it reads the states.
+    // The Orrery CLI checks all files before it reads the states.
     assert.deepEqual(checkCluster("luna", files).problems, []);
   });
 

@@ -11,7 +11,7 @@ describe("boot images of former releases", () => {
   it("are only reported on a site with hosts, because no other site stores them", async () => {
     const noticesWith = (hosts: object) => {
       const engine = { folders: { project: import.meta.dirname } };
-      const run = { fleet: { engine, selection: { files: { shared: { proxmox: { hosts } } } } } };
+      const run = { context: { engine, selection: { files: { shared: { proxmox: { hosts } } } } } };
       return unusedImageNotices(run, { retiredReleases: { "old v1.11.4-0123456789ab": {} } }, "prune");
     };
     assert.deepEqual(await noticesWith({ pve01: {} }), [

@@ -40,7 +40,7 @@ describe("settings that only Pulumi has", () => {
   });
 });
 
-describe("credentials of a stack in the fleet program", () => {
+describe("credentials of a stack in the Orrery CLI", () => {
   const withEsc = "environment: [proxmox]\nconfig: {}\n";
   const withSecret = "config:\n  proxmoxve:apiToken: { secure: v1 }\n";
 

@@ -235,12 +235,12 @@ describe("cli/init", function () {
 
   it("installs no tools for init, help and wrong arguments, and overwrites nothing", () => {
     const env = { ...offline, ORRERY_TOOLS: join(folder, "tools"), INIT_CWD: folder, PATH: "" };
-    const fleet = (...args: string[]) =>
+    const orrery = (...args: string[]) =>
       spawnSync(process.execPath, [join(projectFolder, "tools/run.js"), "cli/main.ts", ...args], { env }).status;
     writeFileSync(join(folder, "Pulumi.yaml"), "name: mine\n");
-    assert.deepEqual([fleet("--help"), fleet("up", "--labs"), fleet("init", "--id", "0")], [0, 2, 2]);
+    assert.deepEqual([orrery("--help"), orrery("up", "--labs"), orrery("init", "--id", "0")], [0, 2, 2]);
     assert.deepEqual(readdirSync(folder), ["Pulumi.yaml"]);
-    assert.equal(fleet("init", "--cluster", "home"), 0);
+    assert.equal(orrery("init", "--cluster", "home"), 0);
     assert.deepEqual(Object.keys(readStackFiles(folder).clusters), ["home"]);
     assert.equal(readFileSync(join(folder, "Pulumi.yaml"), "utf8"), "name: mine\n");
     assert.equal(existsSync(env.ORRERY_TOOLS), false);

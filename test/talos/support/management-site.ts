@@ -1,5 +1,5 @@
 /**
- * Runs the fleet program for a management cluster whose machines are in the lab, and whose API server is real. It uses the
+ * Runs the Orrery CLI for a management cluster whose machines are in the lab, and whose API server is real. It uses the
  * real Kubernetes provider and `kubectl`. Requests for downstream nodes go to the real `talosctl`.
  */
 import assert from "node:assert/strict";
@@ -21,15 +21,15 @@ import { shellWords } from "./plugins.ts";
 
 const program = join(import.meta.dirname, "../../../cli/main.ts");
 
-export class ManagementFleet {
+export class ManagementSite {
   readonly lab: Lab;
   private readonly folder: string;
   private readonly env: NodeJS.ProcessEnv;
 
-  static async open(folder: string): Promise<ManagementFleet> {
+  static async open(folder: string): Promise<ManagementSite> {
     const kubeconfig = readFileSync(join(folder, "kubeconfig"), "utf8");
     const site = siteOf(readStackFiles(folder));
-    return new ManagementFleet(folder, await openLab({ folder: join(folder, "data-center"), site, kubeconfig }));
+    return new ManagementSite(folder, await openLab({ folder: join(folder, "data-center"), site, kubeconfig }));
   }
 
   private constructor(folder: string, lab: Lab) {

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { globSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import type { FleetOutcome } from "../../cli/summary/outcome.ts";
+import type { RunOutcome } from "../../cli/summary/outcome.ts";
 import { passphraseEnv, requireDefaultCosts } from "./default-site.ts";
 import { cpuTimeIn, TreeMemory } from "./processes.ts";
 import type { Scenario } from "./scenario.ts";
@@ -14,22 +14,22 @@ export interface CommandTime {
   cpuMs: number;
 }
 
-export interface FleetRun extends CommandTime {
-  /** Peak memory of all processes: fleet program, lab, Pulumi CLI and tools. */
+export interface MeasuredRun extends CommandTime {
+  /** Peak memory of all processes: Orrery CLI, lab, Pulumi CLI and tools. */
   peakMiB: number;
-  outcome: FleetOutcome;
+  outcome: RunOutcome;
 }
 
 /**
  * Runs `orrery <command> --lab --json` in the scenario's folder.
  * @throws Error with the program's output if it fails
  */
-export async function runFleet(
+export async function measureRun(
   scenario: Scenario,
   verb: string,
   stacks: string[],
   env: Record<string, string> = {},
-): Promise<FleetRun> {
+): Promise<MeasuredRun> {
   const { output, ...cost } = await runCommand(scenario, [verb, ...stacks, "--lab", "--json"], env);
   if (verb === "up") requireDefaultCosts(scenario.folder);
   return { ...cost, outcome: JSON.parse(output) };
@@ -48,7 +48,7 @@ export async function runCommand(
     stdio: ["ignore", "pipe", "pipe"],
     env: { ...process.env, ...passphraseEnv, ...env },
   });
-  // Stops the fleet program if the benchmark is stopped.
+  // Stops the Orrery CLI if the benchmark is stopped.
   const stop = () => child.kill();
   process.once("exit", stop);
   const memory = new TreeMemory(child.pid ?? process.pid);

@@ -5,4 +5,4 @@ import type { ProgramOptions } from "./options.ts";
  * Passes the options of the command `orrery` through a project's `index.ts` to Orrery's program. `cli/engine/entry.ts`
  * sets it. It is empty under the Pulumi CLI.
  */
-export const fleetRun = new AsyncLocalStorage<{ options: ProgramOptions; isStarted: boolean }>();
+export const commandRun = new AsyncLocalStorage<{ options: ProgramOptions; isStarted: boolean }>();
