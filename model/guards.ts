@@ -73,7 +73,7 @@ export const guardGroups = {
     "harmful-settings": fails(strict, "a harmful value, unless the cluster already uses it"),
     "downstream-settings": fails(strict, "a change that cannot be applied to downstream machines"),
   },
-  /** They compare the plan with the running systems. Most run in stacks/cluster/plan-checks.ts and stacks/shared/plan-checks.ts. */
+  /** They compare the plan with the running systems. Most run in stacks/guards/cluster-guards.ts and stacks/guards/shared-guards.ts. */
   plan: {
     "older-commit": warns(strict, "a [checkout that is behind](ci.md#work-in-a-team) the deployed changes"),
     "older-orrery": warns(strict, "an older Orrery version than the one that deployed the stack"),

@@ -4,7 +4,7 @@ import type { StackPlan } from "../components/stack-plan.ts";
 import type { TalosCluster } from "../components/talos-cluster.ts";
 import type { ResourceTransform } from "../components/transforms.ts";
 import type { StackFiles } from "../config/load.ts";
-import type { CheckMemory } from "./charts/check-memory.ts";
+import type { CheckMemory } from "./guards/charts/check-memory.ts";
 import type { GitHistory } from "./read/git-history.ts";
 
 export type Outputs = Record<string, pulumi.Input<unknown>>;

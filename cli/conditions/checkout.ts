@@ -2,7 +2,7 @@
 import { storedCheckout } from "../../model/checkout.ts";
 import { reasonsIn } from "../../model/guards.ts";
 import type { Verdict } from "../../model/verdict.ts";
-import { type CheckoutComparison, compareCheckout } from "../../stacks/checks/checkout/older-checkout.ts";
+import { type CheckoutComparison, compareCheckout } from "../../stacks/guards/checkout/older-checkout.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { resourcesOf } from "../state/format.ts";
 import { RefusedError } from "./condition-reader.ts";

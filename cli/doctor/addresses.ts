@@ -4,7 +4,7 @@ import { run } from "../../machines/tools/run-tool.ts";
 import type { NodePlan } from "../../model/facts.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { failedWith } from "../../operations/clients/errors.ts";
-import type { Guest } from "../../stacks/checks/proxmox/vm-id-conflicts.ts";
+import type { Guest } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { type Diagnosis, error, warning } from "./findings.ts";
 import { inStep } from "./steps.ts";

@@ -4,9 +4,9 @@ import { orrery } from "../../config/command-name.ts";
 import { clusterKey, locate, type Problem, sharedKey, stackFileName } from "../../config/index.ts";
 import { emptyPatches } from "../../config/patch-sources.ts";
 import { messageOf } from "../../model/message.ts";
+import { extensionHazards, repeatedDevices } from "../../stacks/guards/shared/repeated-entries.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
-import { extensionHazards, repeatedDevices } from "../../stacks/shared/repeated-entries.ts";
 import {
   type CheckResult,
   type Diagnosis,

@@ -1,7 +1,7 @@
 /** Runs the checks that need the API of Proxmox VE. None of them changes anything. */
 import { messageOf } from "../../model/message.ts";
 import { hasStatus } from "../../model/request-error.ts";
-import type { Guest } from "../../stacks/checks/proxmox/vm-id-conflicts.ts";
+import type { Guest } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import {
   type CheckResult,
   type Diagnosis,

@@ -4,7 +4,7 @@ import { orrery } from "../../config/command-name.ts";
 import { imageStorageOf } from "../../config/shared.ts";
 import { bridgeOf } from "../../model/addressing.ts";
 import { shellWord } from "../../model/shell-word.ts";
-import type { Guest } from "../../stacks/checks/proxmox/vm-id-conflicts.ts";
+import type { Guest } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { error, type Get, type Planned, plannedVms } from "./findings.ts";
 import { type Need, Permissions } from "./missing-privileges.ts";
 import { pathOfPool, placeOf, volumeStorages } from "./pod-tokens.ts";

@@ -1,7 +1,7 @@
 /** Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources` omits guests without `VM.Audit`, `nextid`). */
 import { clusterKey, describe, locate, stackFileName } from "../../config/index.ts";
 import { hasStatus } from "../../model/request-error.ts";
-import { type Guest, takenVmProblems } from "../../stacks/checks/proxmox/vm-id-conflicts.ts";
+import { type Guest, takenVmProblems } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { type Diagnosis, error, type Get, type Planned, plannedVms } from "./findings.ts";
 
 /**

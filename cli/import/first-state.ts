@@ -9,7 +9,7 @@ import { types } from "../../model/resource-types.ts";
 import { providerReference, type StackName, urnOf } from "../../model/urn.ts";
 import { recordedImage } from "../../operations/import/installed-image.ts";
 import type { Survey } from "../../operations/import/survey.ts";
-import { fixedImageProblems } from "../../stacks/checks/upgrades/image-changes.ts";
+import { fixedImageProblems } from "../../stacks/plan/guards/upgrades/image-changes.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { DeploymentResource } from "../state/format.ts";
 import { defaultProvider, withSchemaVersion } from "../state/private-fields.ts";

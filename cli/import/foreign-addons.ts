@@ -1,4 +1,3 @@
-import { findForeign } from "../../catalogue/ownership/findings.ts";
 import { releaseId } from "../../catalogue/ownership/footprints.ts";
 import { downstreamData } from "../../catalogue/plan/lost-volumes.ts";
 import { describe } from "../../config/index.ts";
@@ -7,7 +6,8 @@ import { isOfFamily } from "../../model/resource-types.ts";
 import { placeOf } from "../../operations/observed/gitops-objects.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import type { InventoryReader } from "../../operations/observed/owner-inventory.ts";
-import { ownershipQuestion } from "../../stacks/checks/addons/ownership.ts";
+import { findForeign } from "../../stacks/guards/owners/findings.ts";
+import { ownershipQuestion } from "../../stacks/guards/owners/ownership.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import type { DeploymentResource } from "../state/format.ts";
 

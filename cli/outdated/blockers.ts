@@ -7,7 +7,7 @@ import { entryOf, refusedStep } from "../../catalogue/versions/upgrade-rules.ts"
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import { defaultsOf, includesDefaults } from "../../model/defaults/defaults.ts";
 import type { Deployed } from "../../model/facts.ts";
-import { stepProblem } from "../../stacks/checks/upgrades/version-changes.ts";
+import { stepProblem } from "../../stacks/plan/guards/upgrades/version-changes.ts";
 import { firstRelease } from "../init/templates.ts";
 import { runningVersion } from "./running.ts";
 import type { VersionSources } from "./sources.ts";

@@ -3,7 +3,7 @@ import { refusedStep } from "../../catalogue/versions/upgrade-rules.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { chartKey, oneOfEachGroup, plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { changedCharts, storedCharts, type VersionOf } from "../../stacks/charts/stored-charts.ts";
-import { announcedSteps } from "../../stacks/checks/upgrades/upgrade-notes.ts";
+import { announcedSteps } from "../../stacks/guards/upgrades/upgrade-notes.ts";
 import { deliveredIn } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 

@@ -11,7 +11,7 @@ import { nameGroups, storedGroups } from "../../machines/proxmox/stored-groups.t
 import { decided, reasonsIn } from "../../model/guards.ts";
 import { allowed, enforce, refused, refusedIf, type Verdict } from "../../model/verdict.ts";
 import { noEtcdText } from "../../operations/backup/rehearsal.ts";
-import { rehearsalProblem } from "../../stacks/checks/backups/rehearsal-isolation.ts";
+import { rehearsalProblem } from "../../stacks/guards/backups/rehearsal-isolation.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { enterRehearsal, isRehearsalClone } from "../backend/rehearsal-backend.ts";
 import { noSnapshot } from "../backup/commands.ts";

@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from "node:util";
 import { stopsRun } from "../../model/verdict.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { keyOf, type PlannedRelease, plannedReleases } from "../../stacks/charts/changed-releases.ts";
-import { checkOffline } from "../../stacks/charts/offline-check.ts";
-import { requestedIn } from "../../stacks/charts/requested-charts.ts";
+import { checkOffline } from "../../stacks/guards/charts/offline-check.ts";
+import { requestedIn } from "../../stacks/guards/charts/requested-charts.ts";
 import type { Commit } from "./guards.ts";
 import { objectsIn } from "./removed-files.ts";
 

@@ -20,10 +20,10 @@ import { checksumsFile, imagesFolder } from "../../machines/tools/checksums.ts";
 import { annotated } from "../../model/annotated.ts";
 import type { ClusterFacts } from "../../model/facts.ts";
 import { idOfObject, isPruneDisabled, placeOf, unpruned } from "../../operations/observed/gitops-objects.ts";
-import { stepProblem } from "../../stacks/checks/upgrades/version-changes.ts";
 import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";
 import { keepsNodes } from "../../stacks/plan/downstream/fixed-addresses.ts";
 import { firstLine } from "../../stacks/plan/git-repository.ts";
+import { stepProblem } from "../../stacks/plan/guards/upgrades/version-changes.ts";
 
 type Files = Readonly<Record<string, string>>;
 

@@ -15,7 +15,7 @@ import { generatedChartsIn } from "../../stacks/charts/earlier-images.compat.ts"
 import type { KeptDefaults } from "../../stacks/charts/kept-defaults.ts";
 import { plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
-import { disabledAddonWarnings } from "../../stacks/checks/downstream/disabled-addons.ts";
+import { disabledAddonWarnings } from "../../stacks/guards/downstream/disabled-addons.ts";
 import { addedForBarman, pluginAddon } from "../../stacks/plan/backups/barman-plugin.ts";
 import type { Delivered } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
 import { formsIn } from "../../stacks/plan/downstream/talos-form.compat.ts";

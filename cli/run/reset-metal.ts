@@ -7,7 +7,7 @@ import { fullTypeOf } from "../../model/urn.ts";
 import { enforce } from "../../model/verdict.ts";
 import { MetalReplacement } from "../../operations/nodes/metal-replacement.ts";
 import { gateNodesOf } from "../../operations/nodes/running-cluster.ts";
-import { checkJoiningControlPlanes } from "../../stacks/checks/nodes/joining-control-planes.ts";
+import { checkJoiningControlPlanes } from "../../stacks/guards/nodes/joining-control-planes.ts";
 import { machineOf } from "../../stacks/plan/images/variants.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";

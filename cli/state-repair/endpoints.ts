@@ -10,7 +10,7 @@ import { hostOf, nameGroups, storedGroups } from "../../machines/proxmox/stored-
 import { enforceGuard } from "../../model/guards.ts";
 import { types } from "../../model/resource-types.ts";
 import { isPartOf, nameOf, providerNameOf } from "../../model/urn.ts";
-import { misreadNodes } from "../../stacks/checks/proxmox/stale-endpoint-refresh.ts";
+import { misreadNodes } from "../../stacks/guards/proxmox/stale-endpoint-refresh.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { proxmoxOf } from "../engine/proxmox.ts";
 import { deployedOf } from "../state/deployed.ts";

@@ -5,10 +5,10 @@ import { vmIdRange } from "../../machines/proxmox/cluster-api.ts";
 import type { AddressPlan, Deployed } from "../../model/facts.ts";
 import type { StoredCluster } from "../../operations/observed/stored-state.ts";
 import { waitingCharts } from "../../stacks/charts/staged-charts.ts";
-import { isSameRelease } from "../../stacks/checks/staging/release-record.ts";
-import { waitingFor } from "../../stacks/checks/staging/soak-time.ts";
 import { planDownstreamAddresses } from "../../stacks/plan/network/downstream.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { isSameRelease } from "../../stacks/staging/release-record.ts";
+import { waitingFor } from "../../stacks/staging/soak-time.ts";
 import { pendingChanges } from "./pending-changes.ts";
 import type { ClusterSummary } from "./stack-summary.ts";
 

@@ -5,8 +5,8 @@ import { addedAndRemoved, changed, sizeChanges } from "../../operations/observed
 import type { StoredCluster } from "../../operations/observed/stored-state.ts";
 import { chartKey, plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { changedCharts, storedCharts } from "../../stacks/charts/stored-charts.ts";
-import { isSameRelease } from "../../stacks/checks/staging/release-record.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { isSameRelease } from "../../stacks/staging/release-record.ts";
 import type { ClusterSummary } from "./stack-summary.ts";
 
 interface Baseline {

@@ -9,10 +9,10 @@ import type { Deployed } from "../../model/facts.ts";
 import { clusterInState, healthProblem } from "../../operations/observed/deployed-nodes.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { inventoryOf } from "../../operations/observed/owner-inventory.ts";
-import { isSameRelease } from "../checks/staging/release-record.ts";
-import { describeWait, soakWait, type Wait, waitingFor } from "../checks/staging/soak-time.ts";
-import { readStaging } from "../checks/staging/staging-health.ts";
 import { sharedStack } from "../names.ts";
+import { isSameRelease } from "../staging/release-record.ts";
+import { describeWait, soakWait, type Wait, waitingFor } from "../staging/soak-time.ts";
+import { readStaging } from "../staging/staging-health.ts";
 import { type ChartId, type ChartsPlan, chartKey, oneOfEachGroup, plannedCharts } from "./planned-charts.ts";
 import { runningCharts } from "./running-charts.ts";
 import {

@@ -1,10 +1,11 @@
 /** Keeps a cluster from getting the Barman Cloud plugin if its stack file does not name it, and it could do harm. */
-import { findForeign } from "../../catalogue/ownership/findings.ts";
+
 import type { Deployed } from "../../model/facts.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { type InventoryReader, inventoryOf } from "../../operations/observed/owner-inventory.ts";
-import { ownershipQuestion } from "../checks/addons/ownership.ts";
+import { findForeign } from "../guards/owners/findings.ts";
+import { ownershipQuestion } from "../guards/owners/ownership.ts";
 import { addedForBarman, hasKeptBuiltIn, pluginAddon } from "../plan/backups/barman-plugin.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";

@@ -19,10 +19,11 @@ import { earlierVersionsOfStaging } from "../charts/earlier-versions.compat.ts";
 import { keptDefaults } from "../charts/kept-defaults.ts";
 import { holdCharts, stagedChanges } from "../charts/staged-charts.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
-import { checkRetiredKeys } from "../checks/backups/retired-keys.ts";
-import { withConfirmedSecureBoot } from "../checks/nodes/secure-boot.ts";
-import { type PlannedCanaries, pauseAtCanaries } from "../checks/staging/canaries.ts";
-import { holdRelease } from "../checks/staging/hold-release.ts";
+import { checkRetiredKeys } from "../guards/backups/retired-keys.ts";
+import { type ComposedCheck, checkPlan, type RunKind } from "../guards/cluster-guards.ts";
+import { withConfirmedSecureBoot } from "../guards/nodes/secure-boot.ts";
+import { guardLostVms, withVmRecords } from "../guards/proxmox/vm-ownership.ts";
+import { type PlannedCanaries, pauseAtCanaries } from "../guards/upgrades/canaries.ts";
 import { bucketOf } from "../plan/backups/settings.ts";
 import { type ClusterPlan, checkCluster, type Existing, planCluster } from "../plan/plan.ts";
 import { expectedSecrets, inheritedKeys } from "../plan/secrets.ts";
@@ -33,14 +34,13 @@ import { readSecrets } from "../read/read-secrets.ts";
 import { readStateOf } from "../read/read-state.ts";
 import { readSharedSecrets } from "../read/shared-facts.ts";
 import { writtenConfig } from "../read/stack-config.ts";
+import { holdRelease } from "../staging/hold-release.ts";
 import { whyNoPlugin } from "./built-in-barman.ts";
 import { withKeptNamespaces } from "./kept-namespaces.ts";
 import { withParkedClusters } from "./parked-clusters.ts";
-import { type ComposedCheck, checkPlan, type RunKind } from "./plan-checks.ts";
 import { plannedReleases } from "./planned-releases.ts";
 import type { ClusterRun } from "./run.ts";
 import type { StackInputs } from "./stack-inputs.ts";
-import { guardLostVms, withVmRecords } from "./vm-ownership.ts";
 
 /** Everything that the components are built from. */
 export interface CheckedPlan extends ClusterPlan, ClusterRun {

@@ -11,7 +11,7 @@ import type { Given, GivenOptions, Wired, Wiring } from "../../components/wiring
 import type { SharedFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import type { HeldResources } from "../../operations/guards/held-resources.ts";
-import { guardEmptyData } from "../guards/empty-data.ts";
+import { guardEmptyData } from "../guards/backups/empty-data.ts";
 import { withRevertedImages } from "../plan/images/reverted.ts";
 import { backupStoreOf } from "./backup-store.ts";
 import { platformBeforeRestore } from "./before-restore.ts";

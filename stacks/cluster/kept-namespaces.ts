@@ -1,14 +1,14 @@
 /** Finds the namespaces that add-ons use without owning them. */
 import { keptNamespaceResource } from "../../catalogue/delivery/object-names.ts";
-import { existingNamespaces } from "../../catalogue/ownership/findings.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { nameOf } from "../../model/urn.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { inventoryOf } from "../../operations/observed/owner-inventory.ts";
-import { ownershipQuestion } from "../checks/addons/ownership.ts";
+import type { RunKind } from "../guards/cluster-guards.ts";
+import { existingNamespaces } from "../guards/owners/findings.ts";
+import { ownershipQuestion } from "../guards/owners/ownership.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
-import type { RunKind } from "./plan-checks.ts";
 
 /** Marks the add-ons whose namespace existed before them. The state keeps the answer for later runs. */
 export async function withKeptNamespaces(plan: ClusterPlan, deployed: Deployed, kind: RunKind): Promise<ClusterPlan> {

@@ -8,7 +8,7 @@ import type { WarningLog } from "../../model/effects.ts";
 import type { Deployed, KubernetesObject } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import type { ObjectCondition } from "../../operations/clients/objects.ts";
-import type { Guest } from "../checks/proxmox/vm-id-conflicts.ts";
+import type { Guest } from "../plan/guards/proxmox/vm-id-conflicts.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { storedObjects } from "../read/stored-objects.ts";
 

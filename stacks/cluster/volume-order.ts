@@ -12,7 +12,7 @@ import { hookLog, resourceHook, whenRegistered } from "../../operations/hooks/ho
 import { runningCluster } from "../../operations/nodes/running-cluster.ts";
 import { describeVolumeCause, readVolumeCauses } from "../../operations/observed/platform/volume-causes.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
-import { volumeNeeds } from "../checks/storage/user-volumes.ts";
+import { volumeNeeds } from "../guards/storage/user-volumes.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
 /**

@@ -17,30 +17,35 @@ import { advisoryWarnings } from "../charts/advisory-warnings.ts";
 import { limitWarnings, untestedWarnings } from "../charts/chart-warnings.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
 import { storedCharts, type VersionOf } from "../charts/stored-charts.ts";
-import { receiverWarnings } from "../checks/addons/alert-receivers.ts";
-import { openbaoSetUpWarnings } from "../checks/addons/openbao-set-up.ts";
-import { partialLabelWarnings } from "../checks/addons/partial-labels.ts";
-import { fitWarnings } from "../checks/addons/resource-requests.ts";
-import { bucketEndpointWarnings } from "../checks/backups/bucket-endpoint.ts";
-import { bucketRegionWarnings } from "../checks/backups/bucket-region.ts";
-import { disabledAddonWarnings } from "../checks/downstream/disabled-addons.ts";
-import { downstreamDatapathWarnings, downstreamDataWarnings } from "../checks/downstream/fixed-settings.ts";
-import { addressChangeWarnings } from "../checks/network/address-changes.ts";
-import { datapathWarnings } from "../checks/network/cilium-datapath.ts";
-import { networkPluginWarnings } from "../checks/network/cni-change.ts";
-import { leavingPolicyWarnings } from "../checks/network/removed-policies.ts";
-import { onlyKeptWarnings } from "../checks/nodes/joining-control-planes.ts";
-import { postponedWarnings } from "../checks/proxmox/unavailable-hosts.ts";
-import { type Guest, lostVmWarnings, movedVmWarnings, templateWarnings } from "../checks/proxmox/vm-id-conflicts.ts";
-import { schedulingWarnings } from "../checks/settings/immutable-settings.ts";
-import { unstagedWarnings } from "../checks/staging/unstaged-downstream.ts";
-import { volumeOwnerWarnings } from "../checks/storage/csi-vm-id.ts";
-import { addonWarnings, releaseWarnings } from "../checks/upgrades/version-changes.ts";
+import { openbaoSetUpWarnings } from "../guards/addons/openbao-set-up.ts";
+import { partialLabelWarnings } from "../guards/addons/partial-labels.ts";
+import { fitWarnings } from "../guards/addons/resource-requests.ts";
+import { bucketEndpointWarnings } from "../guards/backups/bucket-endpoint.ts";
+import { bucketRegionWarnings } from "../guards/backups/bucket-region.ts";
+import { disabledAddonWarnings } from "../guards/downstream/disabled-addons.ts";
+import { leavingPolicyWarnings } from "../guards/network/removed-policies.ts";
+import { onlyKeptWarnings } from "../guards/nodes/joining-control-planes.ts";
+import { postponedWarnings } from "../guards/proxmox/unavailable-hosts.ts";
 import { nameServerWarnings } from "../plan/dns/server-addresses.ts";
 import { machinePlacement } from "../plan/downstream/placement.ts";
+import { receiverWarnings } from "../plan/guards/addons/alert-receivers.ts";
+import { downstreamDatapathWarnings, downstreamDataWarnings } from "../plan/guards/downstream/fixed-settings.ts";
+import { addressChangeWarnings } from "../plan/guards/network/address-changes.ts";
+import { datapathWarnings } from "../plan/guards/network/cilium-datapath.ts";
+import { networkPluginWarnings } from "../plan/guards/network/cni-change.ts";
+import {
+  type Guest,
+  lostVmWarnings,
+  movedVmWarnings,
+  templateWarnings,
+} from "../plan/guards/proxmox/vm-id-conflicts.ts";
+import { schedulingWarnings } from "../plan/guards/settings/immutable-settings.ts";
+import { volumeOwnerWarnings } from "../plan/guards/storage/csi-vm-id.ts";
+import { addonWarnings, releaseWarnings } from "../plan/guards/upgrades/version-changes.ts";
 import { networkWarnings } from "../plan/network/warnings.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { storedObjects } from "../read/stored-objects.ts";
+import { unstagedWarnings } from "../staging/unstaged-downstream.ts";
 
 interface Found {
   published: SharedFacts;

@@ -9,10 +9,10 @@ import type { ClusterFacts } from "../../model/facts.ts";
 import { podsOnControlPlanes } from "../../model/scheduling.ts";
 import { keptDefaults } from "../charts/kept-defaults.ts";
 import { newlyNamedCharts } from "../charts/stored-charts.ts";
-import { addressChangeProblems } from "../checks/network/address-changes.ts";
-import { interfaceProblems, replacementProblems } from "../checks/upgrades/version-changes.ts";
 import { planDnsDomain } from "./dns-domain.ts";
 import type { Draft } from "./draft.ts";
+import { addressChangeProblems } from "./guards/network/address-changes.ts";
+import { interfaceProblems, replacementProblems } from "./guards/upgrades/version-changes.ts";
 import type { Machines } from "./machines.ts";
 
 type Release = ClusterFacts["release"];

@@ -12,10 +12,10 @@ import {
 import { hasOtherCni } from "../../config/network-plugin.ts";
 import type { AddressPlan } from "../../model/facts.ts";
 import { contains, overlap, parseRange } from "../../model/ranges.ts";
-import { nodesWithVms } from "../checks/proxmox/vm-id-conflicts.ts";
 import { additionalRangeProblems, deviceProblems, sameMachineProblems } from "./device-collisions.ts";
 import { hiddenNameServers } from "./dns/server-addresses.ts";
 import { downstreamHostProblems, downstreamPairProblems, downstreamProblems } from "./downstream/collisions.ts";
+import { nodesWithVms } from "./guards/proxmox/vm-id-conflicts.ts";
 import { reservedIdProblems } from "./identifier-collisions.ts";
 import { nameProblems } from "./name-collisions.ts";
 import { asnRanges } from "./network/bgp.ts";

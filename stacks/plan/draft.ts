@@ -9,10 +9,10 @@ import type { MaybeObserved } from "../../model/observed.ts";
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf } from "../../model/urn.ts";
 import type { KeptDefaults } from "../charts/kept-defaults.ts";
-import type { Guest } from "../checks/proxmox/vm-id-conflicts.ts";
-import { SettingsGuards } from "../checks/settings/settings-verdict.ts";
 import { withBackupAddons } from "./backups/settings.ts";
 import { type Delivered, deliveredIn } from "./dns/annotation-prefix.compat.ts";
+import type { Guest } from "./guards/proxmox/vm-id-conflicts.ts";
+import { SettingsGuards } from "./guards/settings/settings-verdict.ts";
 import type { Site } from "./site.ts";
 
 /** Facts that a plan is compared with, in addition to the stack files. Missing ones are not compared. */

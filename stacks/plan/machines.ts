@@ -5,21 +5,21 @@ import { type Problem, problemIf } from "../../config/problems.ts";
 import { planNodes } from "../../machines/nodes/node-plan.ts";
 import type { AddressPlan, NodePlan } from "../../model/facts.ts";
 import { contains, parseRange } from "../../model/ranges.ts";
-import { networkPluginProblems } from "../checks/network/cni-change.ts";
-import { importedDeviceProblems } from "../checks/proxmox/imported-devices.ts";
-import { heldDeviceProblems } from "../checks/proxmox/pci-devices-in-use.ts";
-import { moveProblems } from "../checks/proxmox/standalone-hosts.ts";
-import { takenVmProblems } from "../checks/proxmox/vm-id-conflicts.ts";
+import { addonStorageProblems } from "./addon-storages.ts";
+import { collisionProblems } from "./collisions.ts";
+import type { Draft } from "./draft.ts";
+import { networkPluginProblems } from "./guards/network/cni-change.ts";
+import { importedDeviceProblems } from "./guards/proxmox/imported-devices.ts";
+import { heldDeviceProblems } from "./guards/proxmox/pci-devices-in-use.ts";
+import { moveProblems } from "./guards/proxmox/standalone-hosts.ts";
+import { takenVmProblems } from "./guards/proxmox/vm-id-conflicts.ts";
 import {
   fixedSettingProblems,
   removedClusterProblems,
   removedRouterProblems,
-} from "../checks/settings/immutable-settings.ts";
-import { fixedDiskProblems, takenDiskProblems } from "../checks/storage/disk-changes.ts";
-import { versionProblems } from "../checks/upgrades/version-changes.ts";
-import { addonStorageProblems } from "./addon-storages.ts";
-import { collisionProblems } from "./collisions.ts";
-import type { Draft } from "./draft.ts";
+} from "./guards/settings/immutable-settings.ts";
+import { fixedDiskProblems, takenDiskProblems } from "./guards/storage/disk-changes.ts";
+import { versionProblems } from "./guards/upgrades/version-changes.ts";
 import { memoryProblems } from "./host-capacity.ts";
 import { planAddresses } from "./network/addresses.ts";
 import { routerProblems } from "./network/router-access.ts";

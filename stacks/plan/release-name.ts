@@ -2,8 +2,8 @@
 import { deployCommand } from "../../config/command-name.ts";
 import { type SharedConfig, unknownName } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
-import { previewHint } from "../checks/upgrades/version-changes.ts";
 import { sharedStack } from "../names.ts";
+import { previewHint } from "./guards/upgrades/version-changes.ts";
 
 type Releases = SharedConfig["releases"];
 

@@ -3,7 +3,7 @@
 import { type ClusterConfig, pathOf, type SharedConfig, type StackFiles } from "../../config/index.ts";
 import type { AddressPlan } from "../../model/facts.ts";
 import { parseRange, type Range } from "../../model/ranges.ts";
-import type { Guest } from "../checks/proxmox/vm-id-conflicts.ts";
+import type { Guest } from "./guards/proxmox/vm-id-conflicts.ts";
 import { planAddresses } from "./network/addresses.ts";
 
 export interface Site extends StackFiles {

@@ -8,7 +8,7 @@ import { ownVm } from "../../machines/proxmox/vms/identify-vms.ts";
 import type { IdentifiedVms, VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
-import { type Guest, vmsOf } from "../checks/proxmox/vm-id-conflicts.ts";
+import { type Guest, vmsOf } from "../plan/guards/proxmox/vm-id-conflicts.ts";
 import type { ConnectedGroup } from "../proxmox-groups.ts";
 
 /**

@@ -16,7 +16,7 @@ import { foreignGuestIn, ownershipOf } from "../../machines/proxmox/vms/vm-owner
 import type { Deployed } from "../../model/facts.ts";
 import type { MaybeObserved, Observed, ObservedNode } from "../../model/observed.ts";
 import { nodeClaims } from "../../operations/observed/vm-claims.ts";
-import { type Guest, vmsOf } from "../checks/proxmox/vm-id-conflicts.ts";
+import { type Guest, vmsOf } from "../plan/guards/proxmox/vm-id-conflicts.ts";
 
 /**
  * @param guests as the provider lists them, which leaves out those of offline hosts. They suffice for a new cluster, and

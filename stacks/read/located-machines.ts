@@ -3,7 +3,7 @@ import type { Located, Observed } from "../../model/observed.ts";
 import { runsAt } from "../../operations/observed/addresses.ts";
 import { withTalosctl } from "../../operations/observed/deployed-nodes.ts";
 import { answerOf } from "../../operations/observed/liveness/talos-probe.ts";
-import { subnetWith } from "../checks/network/address-changes.ts";
+import { subnetWith } from "../plan/guards/network/address-changes.ts";
 import { planAddresses } from "../plan/network/addresses.ts";
 
 /** Asks bare-metal machines where they run, if they are outside the planned subnets or their move was interrupted. */

@@ -2,7 +2,7 @@ import type { StackFiles } from "../../config/index.ts";
 import { keysIn } from "../../config/public-keys.ts";
 import { types } from "../../model/resource-types.ts";
 import { historyIn } from "../../operations/backup/retired-keys.ts";
-import { checkRetiredKeys } from "../checks/backups/retired-keys.ts";
+import { checkRetiredKeys } from "../guards/backups/retired-keys.ts";
 import { sharedStack } from "../names.ts";
 import type { Outputs } from "../options.ts";
 import type { State } from "../read/deployed.ts";

@@ -7,7 +7,7 @@ import { describe } from "../../config/problems.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import { withRunningVersions } from "../../operations/observed/running-release.ts";
-import { versionProblems } from "../checks/upgrades/version-changes.ts";
+import { versionProblems } from "../plan/guards/upgrades/version-changes.ts";
 import { deployedIn, type State } from "../read/deployed.ts";
 import { readStateOf } from "../read/read-state.ts";
 

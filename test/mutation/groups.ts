@@ -79,14 +79,14 @@ export const groups: Group[] = [
       "operations/observed/deleted-disks.ts",
       "operations/observed/vm-deletions.ts",
       "operations/nodes/vms/detached-disks.ts",
-      "stacks/checks/storage/disks-deleted-with-vm.ts",
+      "stacks/guards/storage/disks-deleted-with-vm.ts",
     ],
     tests: [
       "test/unit/machines/proxmox/vms/disk-ownership.test.ts",
       "test/unit/operations/observed/vm-deletions.test.ts",
       "test/unit/operations/nodes/vms/detached-disks.test.ts",
       "test/unit/operations/nodes/vms/update-blockers.test.ts",
-      "test/unit/stacks/checks/storage/disks-deleted-with-vm.test.ts",
+      "test/unit/stacks/guards/storage/disks-deleted-with-vm.test.ts",
       "test/unit/guards/own-vms.test.ts",
     ],
   },
@@ -102,12 +102,12 @@ export const groups: Group[] = [
       "test/unit/components/network/rule-lists/ownership.test.ts",
       "test/unit/components/network/sdn-users.test.ts",
       "test/lab/parts/proxmox/rule-lists.test.ts",
-      "test/unit/stacks/shared/dependent-clusters.test.ts",
+      "test/unit/stacks/guards/shared/dependent-clusters.test.ts",
     ],
   },
   {
     name: "whose router lines they are",
-    sources: ["components/network/router-record.ts", "stacks/checks/network/router-lines.ts"],
+    sources: ["components/network/router-record.ts", "stacks/guards/network/router-lines.ts"],
     tests: ["test/unit/components/network/router-record.test.ts", "test/lab/parts/vyos/guards.test.ts"],
   },
   {
@@ -118,14 +118,14 @@ export const groups: Group[] = [
   {
     name: "the removal of a data disk",
     sources: [
-      "stacks/checks/storage/removed-disks.ts",
+      "stacks/plan/guards/storage/removed-disks.ts",
       "operations/nodes/vms/disk-use.ts",
       "operations/observed/storage/osd-disks.ts",
       "operations/observed/storage/replica-disks.ts",
     ],
     tests: [
       "test/unit/operations/observed/disk-users.test.ts",
-      "test/unit/stacks/checks/storage/disk-changes.test.ts",
+      "test/unit/stacks/plan/guards/storage/disk-changes.test.ts",
       "test/unit/operations/nodes/vms/disk-use.test.ts",
     ],
   },

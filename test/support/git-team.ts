@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { Checkout } from "../../model/checkout.ts";
-import { compareCheckout } from "../../stacks/checks/checkout/older-checkout.ts";
+import { compareCheckout } from "../../stacks/guards/checkout/older-checkout.ts";
 import { git } from "./dated-git.ts";
 
 /** Each pool has its own lines, so that Git merges the changes of different pools. */

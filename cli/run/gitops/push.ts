@@ -6,7 +6,7 @@ import type { Deployed } from "../../../model/facts.ts";
 import { enforceGuard, needsAnswerBeforePush, reasonsIn, waitsForGit } from "../../../model/guards.ts";
 import { messageOf } from "../../../model/message.ts";
 import { enforce } from "../../../model/verdict.ts";
-import { decisionsProblem } from "../../../stacks/checks/open-decisions.ts";
+import { decisionsProblem } from "../../../stacks/plan/guards/open-decisions.ts";
 import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { verdictsIn } from "../../../stacks/summary/reports.ts";
 import type { EngineStack } from "../../engine/engine.ts";

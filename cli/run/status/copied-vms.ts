@@ -7,8 +7,8 @@ import { ownershipOf } from "../../../machines/proxmox/vms/vm-ownership.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { stackClaims, wantedVms } from "../../../operations/observed/vm-claims.ts";
-import { earlierClusterProblem } from "../../../stacks/checks/outdated-state.ts";
-import { copyWarnings, decideVm } from "../../../stacks/checks/proxmox/reused-vms.ts";
+import { earlierClusterProblem } from "../../../stacks/guards/outdated-state.ts";
+import { copyWarnings, decideVm } from "../../../stacks/guards/proxmox/reused-vms.ts";
 import { proxmoxOf } from "../../engine/proxmox.ts";
 import type { StackRun } from "../stack-run.ts";
 

@@ -1,7 +1,7 @@
 /** The steps of `up` before the engine runs. */
 import { reasonsIn } from "../../../model/guards.ts";
 import { stopsRun } from "../../../model/verdict.ts";
-import { CheckMemory } from "../../../stacks/charts/check-memory.ts";
+import { CheckMemory } from "../../../stacks/guards/charts/check-memory.ts";
 import type { RecoveryRun } from "../../../stacks/options.ts";
 import { compareWithState } from "../../conditions/checkout.ts";
 import { requireAllowed } from "../../conditions/condition-reader.ts";

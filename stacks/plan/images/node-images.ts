@@ -12,7 +12,7 @@ import { isGuest, needsOf, qemuGuest, speakerService } from "../../../machines/n
 import { releaseExtensions, requestedExtensions } from "../../../machines/nodes/node-extensions.ts";
 import type { Deployed, NodePlan } from "../../../model/facts.ts";
 import { joinTruncated } from "../../../model/truncate-list.ts";
-import { fixedImageProblems } from "../../checks/upgrades/image-changes.ts";
+import { fixedImageProblems } from "../guards/upgrades/image-changes.ts";
 import { type Blocked, blockedExtensions, blockedProblems, type ImageContext } from "./extensions.ts";
 import { kernelArgumentsOf } from "./kernel-arguments.ts";
 import { ownInstallerOf, ownInstallerProblems, unusedSettings } from "./own-installer.ts";

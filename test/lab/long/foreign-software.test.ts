@@ -8,7 +8,7 @@ import { readStackFiles } from "../../../config/load.ts";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { World } from "../../../lab/world/world.ts";
 import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
-import { ownershipQuestion } from "../../../stacks/checks/addons/ownership.ts";
+import { ownershipQuestion } from "../../../stacks/guards/owners/ownership.ts";
 import { planCluster } from "../../../stacks/plan/plan.ts";
 import { configOf, factsOf } from "../../unit/catalogue/facts.ts";
 import { startForeignMetal } from "../support/foreign-metal.ts";

@@ -7,7 +7,7 @@ import { copyStackFiles, withChangedStackFiles } from "../../../cli/engine/work-
 import { stackText } from "../../../cli/import/stack-text.ts";
 import { foldersOf } from "../../../cli/project/folders.ts";
 import { readYaml } from "../../../config/yaml-text.ts";
-import { ignoredSettings } from "../../../stacks/checks/settings/ignored-settings.ts";
+import { ignoredSettings } from "../../../stacks/guards/settings/ignored-settings.ts";
 import { writtenConfig } from "../../../stacks/read/stack-config.ts";
 
 const quoted = `config:

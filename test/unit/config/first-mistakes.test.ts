@@ -3,7 +3,7 @@ import { ageKey, exampleKey } from "../../../config/backup.ts";
 import { checkCluster } from "../../../config/check-value.ts";
 import { clusterSchema } from "../../../config/cluster.ts";
 import { addressRange, cidr, globalCidr } from "../../../config/values.ts";
-import { bucketEndpointWarnings } from "../../../stacks/checks/backups/bucket-endpoint.ts";
+import { bucketEndpointWarnings } from "../../../stacks/guards/backups/bucket-endpoint.ts";
 
 describe("the message for a common first mistake", () => {
   const base = { id: 50, release: "stable" };

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { decided } from "../../../model/guards.ts";
 import { refusedIf } from "../../../model/verdict.ts";
-import { installProblem } from "../../../stacks/checks/nodes/install-disks.ts";
-import { volumeVerdict } from "../../../stacks/checks/storage/user-volumes.ts";
+import { installProblem } from "../../../stacks/guards/nodes/install-disks.ts";
+import { volumeVerdict } from "../../../stacks/guards/storage/user-volumes.ts";
 import { testGuard, toolReplies } from "../../support/guards.ts";
 import { document, planned } from "../machines/config/planned.ts";
 

@@ -23,7 +23,7 @@ import { ConfigurationPreview } from "../../../operations/nodes/configuration-pr
 import { addNodeGuards } from "../../../operations/nodes/node-preflight.ts";
 import { Removal } from "../../../operations/nodes/removal.ts";
 import { vmHooks } from "../../../operations/nodes/vms/update-hooks.ts";
-import { guardEmptyData } from "../../../stacks/guards/empty-data.ts";
+import { guardEmptyData } from "../../../stacks/guards/backups/empty-data.ts";
 import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { renderStack } from "../../../cli/render/render-stack.ts";
 import { types } from "../../../model/resource-types.ts";
-import { chartStepRefusal } from "../../../stacks/charts/chart-steps.ts";
-import { irreversibleSteps } from "../../../stacks/checks/upgrades/irreversible-steps.ts";
+import { chartStepRefusal } from "../../../stacks/guards/charts/chart-steps.ts";
+import { irreversibleSteps } from "../../../stacks/guards/upgrades/irreversible-steps.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { defaultsSite } from "../../support/defaults-site.ts";
 

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { compareVersions } from "../../../config/compatibility.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import { types } from "../../../model/resource-types.ts";
-import { chartStepRefusal } from "../../../stacks/charts/chart-steps.ts";
 import { earlierVersionsOfStaging } from "../../../stacks/charts/earlier-versions.compat.ts";
 import { keptDefaults, siteDefaults } from "../../../stacks/charts/kept-defaults.ts";
 import { startedDefaults } from "../../../stacks/charts/started-defaults.ts";
-import { holdRelease } from "../../../stacks/checks/staging/hold-release.ts";
+import { chartStepRefusal } from "../../../stacks/guards/charts/chart-steps.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { holdRelease } from "../../../stacks/staging/hold-release.ts";
 import { defaultsSite } from "../../support/defaults-site.ts";
 
 describe("the defaults of a cluster", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { aboutStack } from "../../../config/hint-context.ts";
 import { readStackFiles } from "../../../config/load.ts";
-import { releaseWarnings } from "../../../stacks/checks/upgrades/version-changes.ts";
+import { releaseWarnings } from "../../../stacks/plan/guards/upgrades/version-changes.ts";
 import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { viewOf } from "../../../stacks/summary/comparison.ts";
 import { planLines } from "../../../stacks/summary/plan-text.ts";

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import { types } from "../../../model/resource-types.ts";
 import { urnOf } from "../../../model/urn.ts";
-import type { Guest } from "../../../stacks/checks/proxmox/vm-id-conflicts.ts";
 import { backupArgs } from "../../../stacks/cluster/backup-args.ts";
 import { withParkedClusters } from "../../../stacks/cluster/parked-clusters.ts";
+import type { Guest } from "../../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { type ClusterPlan, checkCluster } from "../../../stacks/plan/plan.ts";
 import { managementSite } from "../guards/management-site.ts";
 

@@ -54,8 +54,8 @@ const notPinned = [
   "components/downstream-clusters/crossplane/placeholders.ts v0.990802.0",
   "config/compatibility.ts 0.0.0",
   "operations/sdk-patches/supported-sdk.ts 3.279.0",
-  "stacks/checks/references/reassigned-addresses.ts 1.18.2",
-  "stacks/checks/references/reassigned-addresses.ts 1.20.0",
+  "stacks/guards/references/reassigned-addresses.ts 1.18.2",
+  "stacks/guards/references/reassigned-addresses.ts 1.20.0",
   ...Object.values(earlierProviders).map((version) => `stacks/charts/providers.compat.ts ${version}`),
 ];
 

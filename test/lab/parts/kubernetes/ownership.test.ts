@@ -2,12 +2,6 @@ import assert from "node:assert/strict";
 import type { AddonPlan, KubernetesObject } from "../../../../catalogue/addon.ts";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { engineObjectsOf } from "../../../../catalogue/delivery/engine-objects.ts";
-import {
-  existingNamespaces,
-  type Findings,
-  findForeign,
-  type Question,
-} from "../../../../catalogue/ownership/findings.ts";
 import { newFootprints, objectOf } from "../../../../catalogue/ownership/footprints.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { levelLabel } from "../../../../catalogue/plan/namespaces.ts";
@@ -22,6 +16,12 @@ import { types } from "../../../../model/resource-types.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 import { readInventory } from "../../../../operations/observed/owner-inventory.ts";
 import { whyNoPlugin } from "../../../../stacks/cluster/built-in-barman.ts";
+import {
+  existingNamespaces,
+  type Findings,
+  findForeign,
+  type Question,
+} from "../../../../stacks/guards/owners/findings.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";

@@ -8,7 +8,7 @@ import {
   checkRemovedRouters,
   checkRouterLines,
   destroyedRoutersCheck,
-} from "../../../../stacks/checks/network/router-lines.ts";
+} from "../../../../stacks/guards/network/router-lines.ts";
 import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
 import { testGuard, withHooks } from "../../../support/guards.ts";
 import { logged } from "../../../support/logged.ts";

@@ -3,7 +3,7 @@ import { vyosPlan } from "../../../../components/network/router.ts";
 import { changedLines, nextScript } from "../../../../components/network/router-record.ts";
 import { routerScript } from "../../../../components/network/router-script.ts";
 import { downstreamSchema } from "../../../../config/downstream.ts";
-import { destroyedRoutersCheck } from "../../../../stacks/checks/network/router-lines.ts";
+import { destroyedRoutersCheck } from "../../../../stacks/guards/network/router-lines.ts";
 import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
 import { planDownstreamAddresses } from "../../../../stacks/plan/network/downstream.ts";
 import { downstreamVyosPlan } from "../../../../stacks/plan/network/router-downstream.ts";

@@ -6,7 +6,7 @@ import { dataProblems } from "../../../../catalogue/plan/fixed-settings.ts";
 import { namespacesOf } from "../../../../catalogue/plan/namespaces.ts";
 import { movedAddonProblem } from "../../../../cli/render/removed-files.ts";
 import { leavesOf } from "../../../../config/leaf-values.ts";
-import { addonWarnings } from "../../../../stacks/checks/upgrades/version-changes.ts";
+import { addonWarnings } from "../../../../stacks/plan/guards/upgrades/version-changes.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { variations } from "../../../../tools/charts/variations.ts";
 import { planned, refused, storage } from "../addons/planned.ts";

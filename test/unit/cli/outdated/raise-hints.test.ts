@@ -4,10 +4,10 @@ import { compare } from "../../../../cli/outdated/outdated.ts";
 import { outdatedText } from "../../../../cli/outdated/text.ts";
 import { newestDefaults } from "../../../../config/defaults.ts";
 import { readStackFiles } from "../../../../config/load.ts";
-import { chartStepProblems } from "../../../../stacks/charts/chart-steps.ts";
 import { untestedWarnings } from "../../../../stacks/charts/chart-warnings.ts";
 import { plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
 import { storedCharts } from "../../../../stacks/charts/stored-charts.ts";
+import { chartStepProblems } from "../../../../stacks/guards/charts/chart-steps.ts";
 import { defaultsSite } from "../../../support/defaults-site.ts";
 import { followEdit } from "../../../support/follow-edit.ts";
 

@@ -14,7 +14,7 @@ import {
   requireBegunDeletion,
   requireDeletableVms,
 } from "../../../../operations/nodes/delete-machines.ts";
-import { rehearsalProblem } from "../../../../stacks/checks/backups/rehearsal-isolation.ts";
+import { rehearsalProblem } from "../../../../stacks/guards/backups/rehearsal-isolation.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
 import { apiWith, testGuard, toolReplies } from "../../../support/guards.ts";

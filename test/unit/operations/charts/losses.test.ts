@@ -4,8 +4,8 @@ import { isKeptBy, keepClaims } from "../../../../operations/charts/kept-claims.
 import { lossesOf } from "../../../../operations/charts/losses.ts";
 import { unusedClaims } from "../../../../operations/charts/unused-claims.ts";
 import { releaseOf } from "../../../../operations/clients/persistent-volumes.ts";
-import { verdictOf } from "../../../../stacks/charts/release-guard.ts";
-import { lossFinding } from "../../../../stacks/charts/release-refusals.ts";
+import { verdictOf } from "../../../../stacks/guards/charts/release-guard.ts";
+import { lossFinding } from "../../../../stacks/guards/charts/release-refusals.ts";
 import { testGuard, toolReplies } from "../../../support/guards.ts";
 
 describe("the data that an upgrade deletes", () => {

@@ -3,7 +3,7 @@ import { canUse } from "../../../../operations/observed/storage/volume-affinity.
 import { readVolumeCopies } from "../../../../operations/observed/storage/volume-copies.ts";
 import type { ClusterView } from "../../../../operations/pending-settings/cluster-view.ts";
 import { strandedFindings } from "../../../../operations/pending-settings/stranded-claims.ts";
-import { checkStorageFit } from "../../../../stacks/checks/storage/node-requirements.ts";
+import { checkStorageFit } from "../../../../stacks/guards/storage/node-requirements.ts";
 import { check, deploy } from "../../stacks/plan/images/site.ts";
 
 type Values = Record<string, unknown>;

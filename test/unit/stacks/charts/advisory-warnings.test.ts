@@ -5,8 +5,8 @@ import { advisories, faultsOf, fixOf } from "../../../../catalogue/versions/advi
 import { knownFaults } from "../../../../cli/cluster-state/vulnerabilities.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import { advisoryWarnings } from "../../../../stacks/charts/advisory-warnings.ts";
-import { chartStepProblems } from "../../../../stacks/charts/chart-steps.ts";
 import { storedCharts } from "../../../../stacks/charts/stored-charts.ts";
+import { chartStepProblems } from "../../../../stacks/guards/charts/chart-steps.ts";
 import { defaultsSite } from "../../../support/defaults-site.ts";
 import { followEdit } from "../../../support/follow-edit.ts";
 

@@ -21,7 +21,6 @@ import { writeAtomically } from "../../../../machines/tools/write-atomically.ts"
 import type { Deployed, KubernetesObject } from "../../../../model/facts.ts";
 import { types } from "../../../../model/resource-types.ts";
 import type { Inventory } from "../../../../operations/observed/owner-inventory.ts";
-import { chartStepProblems, chartStepRefusal } from "../../../../stacks/charts/chart-steps.ts";
 import {
   limitWarnings,
   lostValueWarnings,
@@ -32,13 +31,14 @@ import { chartKey, plannedCharts } from "../../../../stacks/charts/planned-chart
 import { runningCharts } from "../../../../stacks/charts/running-charts.ts";
 import { holdCharts, stagedChanges, waitingCharts } from "../../../../stacks/charts/staged-charts.ts";
 import { chartChanges, versionsIn } from "../../../../stacks/charts/stored-charts.ts";
-import { isSameRelease } from "../../../../stacks/checks/staging/release-record.ts";
-import { versionProblems } from "../../../../stacks/checks/upgrades/version-changes.ts";
+import { chartStepProblems, chartStepRefusal } from "../../../../stacks/guards/charts/chart-steps.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
+import { versionProblems } from "../../../../stacks/plan/guards/upgrades/version-changes.ts";
 import { keptWarningsOf } from "../../../../stacks/plan/kept/warnings.ts";
 import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../../../stacks/plan/release-charts.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
+import { isSameRelease } from "../../../../stacks/staging/release-record.ts";
 import { platformAddons, platformConfig } from "../../../support/platform.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
 import { testCluster, testShared } from "../../../support/site.ts";

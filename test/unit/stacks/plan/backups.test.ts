@@ -6,8 +6,8 @@ import { clusterSchema, describe as line, readStackFiles } from "../../../../con
 import { leavesOf } from "../../../../config/leaf-values.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
 import { itemId } from "../../../../operations/backup/data/record.ts";
-import { receiverWarnings } from "../../../../stacks/checks/addons/alert-receivers.ts";
 import { bucketOf } from "../../../../stacks/plan/backups/settings.ts";
+import { receiverWarnings } from "../../../../stacks/plan/guards/addons/alert-receivers.ts";
 import { type ClusterPlan, checkCluster, planCluster } from "../../../../stacks/plan/plan.ts";
 import { expectedSecrets, inheritedKeys, missingSecrets } from "../../../../stacks/plan/secrets.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";

@@ -3,7 +3,7 @@ import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import type { Guest } from "../../../../stacks/checks/proxmox/vm-id-conflicts.ts";
+import type { Guest } from "../../../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { planCluster, readSite } from "../../../../stacks/plan/plan.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
 import { sharedValue, testCluster, testShared } from "../../../support/site.ts";

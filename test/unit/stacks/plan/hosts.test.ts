@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Guest, hasVms, vmsOf } from "../../../../stacks/checks/proxmox/vm-id-conflicts.ts";
+import { type Guest, hasVms, vmsOf } from "../../../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { checkCluster, planCluster } from "../../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { problemLines } from "../../../support/problem-lines.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe as describeProblem } from "../../../../config/index.ts";
-import type { Guest } from "../../../../stacks/checks/proxmox/vm-id-conflicts.ts";
+import type { Guest } from "../../../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { checkCluster } from "../../../../stacks/plan/plan.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
 import { check, clusterWith, deploy, machine, sharedWith } from "./images/site.ts";

@@ -6,9 +6,9 @@ import {
   lostVmWarnings,
   movedVmWarnings,
   templateWarnings,
-} from "../../../../stacks/checks/proxmox/vm-id-conflicts.ts";
-import { schedulingWarnings } from "../../../../stacks/checks/settings/immutable-settings.ts";
-import { releaseWarnings } from "../../../../stacks/checks/upgrades/version-changes.ts";
+} from "../../../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
+import { schedulingWarnings } from "../../../../stacks/plan/guards/settings/immutable-settings.ts";
+import { releaseWarnings } from "../../../../stacks/plan/guards/upgrades/version-changes.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { hiddenVms } from "../../../../stacks/read/guests.ts";

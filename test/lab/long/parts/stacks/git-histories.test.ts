@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { cpSync, renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { pinCheckout } from "../../../../../stacks/checks/checkout/compare-site.ts";
-import { compareCheckout } from "../../../../../stacks/checks/checkout/older-checkout.ts";
+import { pinCheckout } from "../../../../../stacks/guards/checkout/compare-site.ts";
+import { compareCheckout } from "../../../../../stacks/guards/checkout/older-checkout.ts";
 import type { GitHistory } from "../../../../../stacks/read/git-history.ts";
 import { GitTeam } from "../../../../support/git-team.ts";
 

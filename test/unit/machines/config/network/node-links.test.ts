@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { securityGroup } from "../../../../../components/network/firewall.ts";
-import { fixedSettingProblems } from "../../../../../stacks/checks/settings/immutable-settings.ts";
+import { fixedSettingProblems } from "../../../../../stacks/plan/guards/settings/immutable-settings.ts";
 import { networkWarnings } from "../../../../../stacks/plan/network/warnings.ts";
 import { externalNetwork } from "../../../../support/site.ts";
 import { document, generated, planned } from "../planned.ts";

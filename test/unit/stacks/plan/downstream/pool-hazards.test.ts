@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { stringify } from "yaml";
 import { replacedMachines } from "../../../../../components/downstream-clusters/new-machines.ts";
 import { readStackFiles } from "../../../../../config/load.ts";
-import { transitionProblems } from "../../../../../stacks/checks/downstream/free-addresses.ts";
+import { transitionProblems } from "../../../../../stacks/plan/guards/downstream/free-addresses.ts";
 import { planCluster } from "../../../../../stacks/plan/plan.ts";
 import { homeCluster, homeShared, lan, ownRanges } from "../../../../support/home-site.ts";
 

@@ -10,8 +10,8 @@ import { repositoryObjects } from "../../../../../components/downstream-clusters
 import { deployedDownstream } from "../../../../../components/downstream-clusters/deployed.ts";
 import { readStackFiles } from "../../../../../config/load.ts";
 import { types } from "../../../../../model/resource-types.ts";
-import { chartStepProblems } from "../../../../../stacks/charts/chart-steps.ts";
 import { holdCharts, stagedChanges } from "../../../../../stacks/charts/staged-charts.ts";
+import { chartStepProblems } from "../../../../../stacks/guards/charts/chart-steps.ts";
 import { planCluster } from "../../../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../../../stacks/read/deployed.ts";
 import { homeCluster, homeShared } from "../../../../support/home-site.ts";

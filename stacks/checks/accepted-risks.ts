@@ -1,8 +1,0 @@
-/** Decisions about risks that have no setting of their own, and that `acceptRisks` accepts by name. Pure functions. */
-import type { ClusterConfig } from "../../config/index.ts";
-import type { Decision } from "../../model/decisions.ts";
-
-/** @param fix how to get rid of the risk. @returns nothing if the stack file accepts it */
-export function unlessAccepted({ acceptRisks }: ClusterConfig, name: string, risk: string, fix: string): Decision[] {
-  return acceptRisks?.[name] ? [] : [{ risk, fix, accept: { set: { [`acceptRisks.${name}`]: true } } }];
-}

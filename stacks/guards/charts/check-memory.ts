@@ -1,0 +1,33 @@
+/** Passes the checks of charts from the preview of `orrery up` to its update. They stay in memory, because of their secrets. */
+import { isDeepStrictEqual } from "node:util";
+import type { ChangedRelease } from "../../charts/changed-releases.ts";
+import type { ReleaseCheck, ReleaseContext } from "./release-check.ts";
+
+/** Limits how old the answers of the dry run can be, for example after a question. */
+const longestAgeMs = 5 * 60_000;
+
+export class CheckMemory {
+  private readonly entries = new Map<string, { inputs: unknown; timeMs: number; renew: ReleaseCheck["renew"] }>();
+
+  /** Renews an earlier check that had the same inputs and found no obstacle, or else calls `check`. */
+  async checked(
+    release: ChangedRelease,
+    context: ReleaseContext,
+    check: (release: ChangedRelease, context: ReleaseContext) => Promise<ReleaseCheck>,
+  ): Promise<ReleaseCheck> {
+    const [key, inputs] = [`${release.cluster}/${release.name}`, [release, context.secrets, context.allowDataLoss]];
+    const earlier = this.entries.get(key);
+    if (earlier && Date.now() - earlier.timeMs < longestAgeMs && isDeepStrictEqual(earlier.inputs, inputs)) {
+      // The full check reports why the cluster does not answer.
+      const renewed = await earlier.renew?.(context).catch(() => undefined);
+      if (renewed) return renewed;
+    }
+    const { renew, ...result } = await check(release, context);
+    this.entries.set(key, { inputs, timeMs: Date.now(), renew });
+    return result;
+  }
+
+  clear(): void {
+    this.entries.clear();
+  }
+}

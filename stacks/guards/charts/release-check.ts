@@ -1,0 +1,55 @@
+/** The inputs and the result of the check of a release. */
+import type { ChartObject, ReleaseChanges } from "../../../model/chart-changes.ts";
+import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import type { Refused, ReportedVerdict } from "../../../model/verdict.ts";
+import type { ChangedRelease } from "../../charts/changed-releases.ts";
+
+export interface ReleaseCluster {
+  kubeconfig: KubeconfigText;
+  apis: () => Promise<string[]>;
+  /** Returns the source of an Application that deploys to this cluster. */
+  appliedSource: (application: string) => Promise<unknown>;
+}
+
+export interface ReleaseContext {
+  stack: string;
+  /** Folder of the project. */
+  folder: string;
+  /** Secrets of the stack, by their keys. */
+  secrets: Readonly<Record<string, string>>;
+  allowDataLoss: readonly string[];
+  /** Whether Talos applies manifests of the user, which can define any kind. @default false */
+  hasTalosManifests?: boolean;
+  /** Returns undefined for a cluster that does not exist yet. @throws Error if it does not answer */
+  reach: (cluster: string | undefined) => Promise<ReleaseCluster | undefined>;
+}
+
+export interface ReleaseCheck {
+  /** Absent if the chart is only a placeholder of the lab, or if it is refused because Helm cannot render it. */
+  changes?: ReleaseChanges;
+  findings: ReportedVerdict[];
+  /** Whether it is known which data the release loses. */
+  isComplete: boolean;
+  /** Errors that the rest of the run may resolve. @default none */
+  objections?: Objection[];
+  /** Hooks that can change the cluster before Helm applies the chart. @default none */
+  firstHooks?: ChartObject[];
+  /**
+   * Checks the data again, and keeps the rendering and the dry run. Returns undefined if they are outdated.
+   * @default the whole check must be repeated
+   */
+  renew?: (context: ReleaseContext) => Promise<ReleaseCheck | undefined>;
+}
+
+export type CheckedRelease = ReleaseCheck & { release: ChangedRelease };
+
+/** An error with which the cluster has answered. */
+export interface Objection {
+  refusal: Refused;
+  /** The entry of `unchecked` that the refusal replaces. */
+  doubt: string;
+  /** The answer depends on the installed kinds, what a template looks up, the rules of admission, or any object. */
+  reads: "kinds" | "lookup" | "rules" | "anything";
+  /** @default the error is about the whole chart */
+  object?: ChartObject;
+}

@@ -1,0 +1,91 @@
+/** Messages that say why a Helm release is refused, and how the user can proceed. */
+import { engineNamespace } from "../../../catalogue/delivery/argocd.ts";
+import { pauseStep } from "../../../catalogue/delivery/release-inputs.ts";
+import { chartData, claimDeletionSteps, describeLoss, describeObjects } from "../../../catalogue/plan/lost-volumes.ts";
+import { cli } from "../../../config/command-name.ts";
+import { groupOf, type KubernetesObject } from "../../../model/facts.ts";
+import { shellWord } from "../../../model/shell-word.ts";
+import { type Refused, type ReportedVerdict, refused } from "../../../model/verdict.ts";
+import type { Denial, Rejection } from "../../../operations/charts/compare.ts";
+import type { Loss } from "../../../operations/charts/losses.ts";
+import { hookEvents, isBuiltIn, titleOf } from "../../../operations/charts/manifest.ts";
+import type { UnusedClaim } from "../../../operations/charts/unused-claims.ts";
+import { keyOf, type PlannedRelease } from "../../charts/changed-releases.ts";
+import { refusalOf } from "../../charts/render-release.ts";
+
+/** @param loss without volumes and instances if the cluster was not asked */
+export function lossFinding(
+  release: PlannedRelease,
+  { object, isDeleted, volumes, instances }: Loss,
+  { stack, allowDataLoss }: { stack: string; allowDataLoss: readonly string[] },
+): ReportedVerdict {
+  const entry = chartData(release.name, object, release.cluster);
+  const lost = instances.length > 0 ? describeObjects(object.metadata.name, instances) : describeLoss(volumes);
+  const effect = volumes.length + instances.length > 0 ? `: ${lost}` : ", which can have data";
+  const change = `the upgrade of add-on ${keyOf(release)} ${isDeleted ? "deletes" : "scales down"} ${titleOf(object)}${effect}`;
+  if (allowDataLoss.includes(entry))
+    return { kind: "overridden", setting: "allowDataLoss", text: change, losesData: true };
+  const keep = keepingStep(release, { object, isDeleted, volumes, instances });
+  const hint = `to keep the data, ${keep}revert the change; or permanently delete the data with \`allowDataLoss: [${entry}]\``;
+  return refused(refusalOf(stack, release.path, change, hint));
+}
+
+/** Refuses an upgrade after which an application would start without its data. */
+export function unusedClaimFinding(
+  release: PlannedRelease,
+  { namespace, name, user }: UnusedClaim,
+  { stack, allowDataLoss }: { stack: string; allowDataLoss: readonly string[] },
+): ReportedVerdict {
+  const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name } };
+  const entry = chartData(release.name, claim, release.cluster);
+  const change = `after the upgrade of add-on ${keyOf(release)}, no pod uses the PVC ${namespace}/${name}, which has the data of ${user.kind} ${user.metadata.name}`;
+  if (allowDataLoss.includes(entry)) return { kind: "overridden", setting: "allowDataLoss", text: change };
+  const hint = `keep the earlier names and volumes in the values, or name the PVC there, often as \`existingClaim\`; or start without this data with \`allowDataLoss: [${entry}]\``;
+  return refused(refusalOf(stack, release.path, change, hint));
+}
+
+function keepingStep(
+  { application, cluster }: PlannedRelease,
+  { object, isDeleted, volumes, instances }: Loss,
+): string {
+  if (!isDeleted) return "set its `persistentVolumeClaimRetentionPolicy.whenScaled` to `Retain` in the values, or ";
+  // An annotation does not protect a hook, and a check without the cluster would not see it.
+  if (hookEvents(object).length > 0 || volumes.length + instances.length === 0) return "";
+  const annotation = application ? "argocd.argoproj.io/sync-options=Prune=false" : "helm.sh/resource-policy=keep";
+  return `first run \`${commandFor("annotate", object)} ${annotation}\`${cluster ? ` in cluster ${cluster}` : ""}, or `;
+}
+
+function commandFor(verb: string, object: KubernetesObject): string {
+  const { name, namespace } = object.metadata;
+  const type = `${object.kind.toLowerCase()}${isBuiltIn(object) ? "" : `.${groupOf(object.apiVersion)}`}`;
+  return `${cli("kubectl")} ${verb} ${type} ${shellWord(name)}${namespace ? ` --namespace ${namespace}` : ""}`;
+}
+
+export function rejectionRefusal(stack: string, release: PlannedRelease, rejection: Rejection | Denial): Refused {
+  const { object, reason, isImmutable } = rejection;
+  const subject = `${titleOf({ ...object, metadata: object })} of add-on ${keyOf(release)}`;
+  const message = `Kubernetes ${isImmutable ? "cannot change" : "rejects"} ${subject}: ${reason}`;
+  const hint = isImmutable
+    ? `revert the change, or ${replacementSteps(release, rejection)}`
+    : `correct the values or the chart${"reads" in rejection ? ", or first remove the cause in the cluster" : ""}`;
+  return refused(refusalOf(stack, release.path, message, hint));
+}
+
+function replacementSteps({ cluster, application, source }: PlannedRelease, { object }: Rejection): string {
+  const { kind } = object;
+  if (kind.startsWith("PersistentVolume")) return claimDeletionSteps;
+  const isCustom = !isBuiltIn({ ...object, metadata: object });
+  const command = [
+    commandFor("delete", { ...object, metadata: object }),
+    // Otherwise, its retention policy can delete its claims.
+    ...(kind === "StatefulSet" ? ["--cascade=orphan"] : []),
+  ].join(" ");
+  const metadata = { name: application, namespace: engineNamespace };
+  const steps = [
+    isCustom || kind === "CustomResourceDefinition" ? "back up the data that is deleted with it, " : "",
+    application ? (source === "git" ? "pause Argo CD, " : pauseStep({ kind: "Application", metadata })) : "",
+    `run \`${command}\`${cluster ? ` in cluster ${cluster}` : ""}, `,
+    kind === "StatefulSet" ? "enlarge its claims if their size changes, delete its pods if its selector changes, " : "",
+  ];
+  return `${steps.join("")}then run \`up\` again`;
+}

@@ -1,0 +1,48 @@
+/** Decides whether a chart can run next to an installation with another name or namespace. Pure functions. */
+
+import { catalogue } from "../../../catalogue/addons/index.ts";
+import { type PlannedRelease, releaseId } from "../../../catalogue/ownership/footprints.ts";
+import { applicationOf, releaseIdOf } from "../../../catalogue/ownership/owners.ts";
+import type { Inventory, LiveObject } from "../../../operations/observed/owner-inventory.ts";
+
+/** Charts of the catalogue that serve the whole cluster, although they have no definitions and no driver. */
+const clusterCharts = `argocd-agent-agent argocd-agent-principal coredns ingress-nginx istiod kubelet-csr-approver
+  metrics-server nvidia-device-plugin openbao reloader spegel ztunnel`.split(/\s+/);
+
+/** Returns whether the plan alone shows that a cluster can only have one installation. */
+function runsOnce({ chart = "", provides }: PlannedRelease): boolean {
+  // It runs once for each DNS provider, and Helm leaves its existing definition unchanged.
+  if (chart === "external-dns") return false;
+  return (
+    clusterCharts.includes(chart) ||
+    /(^|-)(operator|cni|csi)(-|$)/.test(chart) ||
+    provides.some((each) => each === "cni" || each.startsWith("crd:")) ||
+    catalogue().some((each) => each.chart?.name === chart && (each.definitions ?? each.volumeDrivers))
+  );
+}
+
+/**
+ * Returns whether another installation of the chart has objects that the planned one would take over, or compete for.
+ * @param other its Helm release; for plain manifests, its workload
+ */
+export function collides(
+  planned: PlannedRelease,
+  other: { name: string; namespace?: string },
+  { clusterWide, workloads, releases }: Inventory,
+): boolean {
+  const isOfOther = (object: LiveObject): boolean => {
+    const [release, { name, labels = {} }] = [releaseIdOf(object), object.metadata];
+    if (release !== undefined) return release === releaseId(other);
+    return [name, applicationOf(object), labels["app.kubernetes.io/instance"]].includes(other.name);
+  };
+  // Charts that can be installed twice name their objects after the release.
+  const getsSameName = ({ metadata }: LiveObject): boolean =>
+    other.name === planned.name || !metadata.name.includes(other.name);
+  const isKnown = catalogue().some(({ chart, definitions }) => definitions && chart?.name === planned.chart);
+  return (
+    runsOnce(planned) ||
+    (!isKnown && releases.some((each) => releaseId(each) === releaseId(other) && each.hasDefinitions)) ||
+    clusterWide.filter(isOfOther).some((each) => !/(Role|Class)$/.test(each.kind) || getsSameName(each)) ||
+    workloads.filter(isOfOther).some((each) => each.metadata.namespace === planned.namespace && getsSameName(each))
+  );
+}

@@ -1,0 +1,56 @@
+/** Finds what would make Proxmox VE refuse new objects after `up` has created others. It reports unreadable hosts itself. */
+import { settingsPlace } from "../../../config/command-name.ts";
+import type { SharedConfig } from "../../../config/index.ts";
+import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { haHost, isManaged } from "../../../machines/proxmox/ha/anti-affinity.ts";
+import { freeingHint, isDriveOf, volumesOn } from "../../../machines/proxmox/leftover-volumes.ts";
+import type { Deployed, NodePlan } from "../../../model/facts.ts";
+import { observe } from "../../../operations/observed/observation.ts";
+import type { Guest } from "../../plan/guards/proxmox/vm-id-conflicts.ts";
+
+/**
+ * Returns why the hosts cannot run the planned VMs; undefined if they can.
+ * Only new VMs and new members of high availability cause requests.
+ */
+export async function unfitHostProblem(
+  api: ProxmoxApi,
+  { proxmox }: SharedConfig,
+  planned: readonly NodePlan[],
+  { nodes }: Pick<Deployed, "nodes">,
+  guests: readonly Guest[],
+): Promise<string | undefined> {
+  const joining = planned.filter((node) => isManaged(node) && !nodes.get(node.name)?.haSettings);
+  const created = planned.flatMap(({ name, vm }) => {
+    if (!vm || nodes.get(name)?.vmId !== undefined || guests.some(({ vmId }) => vmId === vm.vmId)) return [];
+    return { name, vmId: vm.vmId, host: vm.host, storage: vm.disks[0]?.storage ?? "" };
+  });
+  const places = Map.groupBy(created, ({ host, storage }) =>
+    [proxmox.storages[storage]?.shared ? api.of(host).hosts[0] : host, storage].join("/"),
+  );
+  const found = [haProblems(api, joining), ...[...places.values()].map((vms) => leftoverProblems(api, vms))];
+  return (await Promise.all(found)).flat().join("\n") || undefined;
+}
+
+/** Rules and the option `failback` came with pve-ha-manager 5. Source: github.com/proxmox/pve-ha-manager, debian/changelog. */
+async function haProblems(api: ProxmoxApi, joining: NodePlan[]): Promise<string[]> {
+  if (joining.length === 0) return [];
+  const found = await observe(() => api.of(haHost(joining)).call<{ release: string }>("GET", "/version"));
+  if (!found.isKnown || Number.parseFloat(found.value.release) >= 9) return [];
+  const names = joining.map(({ name }) => name).join(", ");
+  return [
+    `cannot enable \`ha\` for ${names}, because it needs Proxmox VE 9, and the endpoint runs ${found.value.release}; remove \`ha\` from ${settingsPlace()}, or upgrade all hosts`,
+  ];
+}
+
+/** @param vms on the same storage */
+async function leftoverProblems(
+  api: ProxmoxApi,
+  vms: { name: string; vmId: number; host: string; storage: string }[],
+): Promise<string[]> {
+  const { host = "", storage = "" } = vms[0] ?? {};
+  const volumes = await observe(() => volumesOn(api, host, storage));
+  return vms.flatMap(({ name, vmId }) => {
+    const left = volumes.isKnown ? volumes.value.filter((volume) => isDriveOf(vmId, volume)) : [];
+    return left.length > 0 ? `a leftover volume blocks the VM of ${name}; ${freeingHint(left, host)}` : [];
+  });
+}

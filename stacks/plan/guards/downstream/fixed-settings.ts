@@ -1,0 +1,94 @@
+/** Refuses the edits of add-ons that would break the volumes or the pod network of a deployed downstream cluster. */
+import type { AddonPlan } from "../../../../catalogue/addon.ts";
+import { catalogue } from "../../../../catalogue/addons/index.ts";
+import {
+  type DeployedAddon,
+  fixedSettingProblems,
+  unprovenSettingWarnings,
+} from "../../../../catalogue/plan/fixed-settings.ts";
+import { entryOf } from "../../../../catalogue/versions/upgrade-rules.ts";
+import type { ClusterConfig, Problem } from "../../../../config/index.ts";
+import type { AddonRecords } from "../../../../model/addon-records.ts";
+import type { Deployed } from "../../../../model/facts.ts";
+import { types } from "../../../../model/resource-types.ts";
+import { downstreamChart, type Objects } from "../../../charts/delivered-addons.ts";
+import { chartKey } from "../../../charts/planned-charts.ts";
+import { storedObjects } from "../../../read/stored-objects.ts";
+import { addonPaths } from "../../downstream/addons.ts";
+import type { Downstream } from "../../downstream/downstream.ts";
+import { type DeployedValues, datapathProblems, datapathWarnings } from "../network/cilium-datapath.ts";
+
+type Stored = Pick<Deployed, "resources" | "records">;
+type Planned = Pick<Downstream, "addons">;
+
+interface Comparison extends Required<DeployedValues> {
+  cluster: string;
+  addons: readonly AddonPlan[];
+  /** Returns a result for each add-on with `fixedSettings`. */
+  eachFixed<T>(check: (addon: AddonPlan, deployed: DeployedAddon) => T[]): T[];
+}
+
+export function downstreamDataProblems(deployed: Stored, config: ClusterConfig, planned: Planned): Problem[] {
+  return problemsOf(comparisons(deployed, planned), config, ({ eachFixed }) => eachFixed(fixedSettingProblems));
+}
+
+/** Like {@link downstreamDataProblems}, for the objects that Git already has. */
+export function renderedDataProblems(objects: Objects, config: ClusterConfig, planned: Planned): Problem[] {
+  return problemsOf(comparedWith(objects, planned), config, ({ eachFixed }) => eachFixed(fixedSettingProblems));
+}
+
+export function downstreamDataWarnings(deployed: Stored, planned: Planned): string[] {
+  return comparisons(deployed, planned).flatMap(({ cluster, eachFixed }) =>
+    eachFixed(unprovenSettingWarnings).map((text) => `cluster ${cluster}: ${text}`),
+  );
+}
+
+export function downstreamDatapathProblems(deployed: Stored, config: ClusterConfig, planned: Planned): Problem[] {
+  return problemsOf(comparisons(deployed, planned), config, (each) => datapathProblems(each, config, each.addons));
+}
+
+export function downstreamDatapathWarnings(deployed: Stored, config: ClusterConfig, planned: Planned): string[] {
+  return comparisons(deployed, planned).flatMap((each) =>
+    datapathWarnings(each, config, each.addons).map((text) => `cluster ${each.cluster}: ${text}`),
+  );
+}
+
+function comparisons(deployed: Stored, planned: Planned): Comparison[] {
+  return comparedWith(storedObjects(deployed, types.downstreamClusters).outputs, planned, deployed.records?.());
+}
+
+function comparedWith(objects: Objects, planned: Planned, records?: AddonRecords): Comparison[] {
+  return Object.entries(planned.addons).map(([cluster, addons]): Comparison => {
+    const keyOf = (addon: string): string => chartKey({ addon, cluster });
+    const chartOf = (addon: string): DeployedAddon["chart"] => {
+      const chart = downstreamChart(objects, cluster, addon);
+      // A refresh can have dropped the object with the values.
+      return chart && { ...chart, values: chart.values ?? records?.values[keyOf(addon)] };
+    };
+    const fixed = addons.filter(({ name }) => entryOf(name)?.fixedSettings);
+    return {
+      cluster,
+      addons,
+      chartOf,
+      eachFixed: (check) =>
+        fixed.flatMap((addon) =>
+          check(addon, { record: records?.addons[keyOf(addon.name)], chart: chartOf(addon.name) }),
+        ),
+    };
+  });
+}
+
+/** Returns one problem for a setting in `downstream.addons`, with all the clusters that it would break. */
+function problemsOf(all: Comparison[], config: ClusterConfig, check: (each: Comparison) => Problem[]): Problem[] {
+  if (!config.downstream) return [];
+  const pathsOf = addonPaths(config.downstream, catalogue());
+  const found = all.flatMap((each) =>
+    check(each).map((problem) => ({ cluster: each.cluster, problem: pathsOf(each.cluster).relocate(problem) })),
+  );
+  return [...Map.groupBy(found, ({ problem }) => JSON.stringify(problem)).values()].flatMap((group) =>
+    group.slice(0, 1).map(({ problem }) => ({
+      ...problem,
+      message: `${problem.message} (in ${group.map(({ cluster }) => cluster).join(", ")})`,
+    })),
+  );
+}

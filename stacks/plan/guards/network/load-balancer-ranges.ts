@@ -1,0 +1,48 @@
+/** Finds load-balancer ranges from which a service can get the network or the broadcast address of the nodes' subnet. */
+
+import type { Problem } from "../../../../config/problems.ts";
+import { valueAt } from "../../../../config/schema-tree.ts";
+import type { ClusterFacts, Deployed } from "../../../../model/facts.ts";
+import { contains, nthAddress, parseRange } from "../../../../model/ranges.ts";
+
+/**
+ * Finds load balancer ranges that include the network or broadcast address of a node subnet.
+ * Cilium leaves out both ends of a prefix with more than two addresses, but not those of a span.
+ */
+export function balancerEdgeHazards(
+  { addresses }: Pick<ClusterFacts, "addresses">,
+  deployed: Deployed | undefined,
+): { problem: Problem; isNew: boolean }[] {
+  const subnets = addresses.nodeSubnets.map(({ cidr }) => parseRange(cidr));
+  const edges = subnets
+    .filter(({ family, prefixLength }) => family === "ipv4" && prefixLength < 31)
+    .flatMap((subnet) => [
+      { address: nthAddress(subnet, 0), is: `the network address of ${subnet.cidr}` },
+      {
+        address: nthAddress(subnet, Number(subnet.last - subnet.first)),
+        is: `the broadcast address of ${subnet.cidr}`,
+      },
+    ]);
+  return addresses.loadBalancerRanges.flatMap((value, index) => {
+    const range = parseRange(value);
+    if (!value.includes("-") && range.prefixLength < 31) return [];
+    return edges
+      .filter(({ address }) => contains(range, parseRange(address)))
+      .map(({ address, is }) => ({
+        problem: {
+          path: `network.loadBalancerRanges[${index}]`,
+          value,
+          message: `contains ${address}, ${is}, at which no client would reach a service`,
+          hint: "leave that address out of the range",
+        },
+        isNew: deployed !== undefined && !canHave(deployed, address),
+      }));
+  });
+}
+
+/** The state does not have a pool that Git delivers. */
+function canHave({ nodes, resources }: Deployed, address: string): boolean {
+  const pool = resources?.().find(({ outputs }) => outputs.kind === "CiliumLoadBalancerIPPool");
+  if (!pool) return nodes.size > 0;
+  return new RegExp(`"${address}["/]`).test(JSON.stringify(valueAt(pool.outputs, ["spec", "blocks"]) ?? []));
+}

@@ -1,0 +1,68 @@
+/** Finds the risks for which a stack file must choose between the fix and accepting them. Pure functions. */
+import { hasArguments } from "../../../config/hint-context.ts";
+import type { StackFiles } from "../../../config/index.ts";
+import { type Decision, describeDecisions } from "../../../model/decisions.ts";
+import type { MaybeObserved } from "../../../model/observed.ts";
+import type { ClusterPlan } from "../cluster-plan.ts";
+import { readerDecisions } from "./addons/login-readers.ts";
+import {
+  backupKeyDecisions,
+  certificateDecisions,
+  firewallDecisions,
+  poolDecisions,
+} from "./downstream/access-decisions.ts";
+import { volumeDecisions } from "./downstream/shared-disks.ts";
+import { hazardDecisions } from "./hazards.ts";
+import type { Guest } from "./proxmox/vm-id-conflicts.ts";
+import { cephSelectorDecisions } from "./storage/ceph-selectors.ts";
+import { volumeOwnerDecisions } from "./storage/csi-vm-id.ts";
+import { leakDecisions } from "./upgrades/known-leaks.ts";
+
+type Clusters = StackFiles["clusters"];
+
+/**
+ * Returns nothing if the stack file has either answer, or if the cluster is not affected. While a decision is open, the
+ * plan must keep what is deployed, because a recovery deploys it.
+ * @param deployed without nodes for a new cluster; undefined if the state is unknown
+ * @param clusters of the site, by stack
+ */
+type Finder = (
+  plan: ClusterPlan,
+  deployed: MaybeObserved | undefined,
+  guests: readonly Guest[],
+  clusters: Clusters,
+) => Decision[];
+
+const finders: Finder[] = [
+  firewallDecisions,
+  poolDecisions,
+  certificateDecisions,
+  volumeDecisions,
+  backupKeyDecisions,
+  addonDecisions,
+  leakDecisions,
+  hazardDecisions,
+  readerDecisions,
+  volumeOwnerDecisions,
+  cephSelectorDecisions,
+];
+
+export function openDecisions(
+  plan: ClusterPlan,
+  deployed: MaybeObserved | undefined,
+  guests: readonly Guest[] = [],
+  clusters: Clusters = {},
+): Decision[] {
+  return finders.flatMap((find) => find(plan, deployed, guests, clusters));
+}
+
+/** Downstream clusters that share an add-on's settings also share its decisions. */
+function addonDecisions({ addons, downstream }: ClusterPlan): Decision[] {
+  const all = [addons, ...Object.values(downstream?.addons ?? {})].flat().flatMap(({ decisions = [] }) => decisions);
+  return [...new Map(all.map((decision) => [JSON.stringify(decision), decision])).values()];
+}
+
+/** Returns why `up` must not start; empty if nothing is open. */
+export function decisionsProblem(stack: string, { decisions = [] }: Pick<ClusterPlan, "decisions"> = {}): string {
+  return describeDecisions(stack, decisions, hasArguments(stack) ? "your program" : undefined);
+}

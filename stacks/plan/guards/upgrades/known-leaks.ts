@@ -1,0 +1,16 @@
+/** Refuses chart and image versions that are known to expose data or access. Pure functions. */
+import { isDeepStrictEqual } from "node:util";
+import type { Release } from "../../../../config/index.ts";
+import type { Decision } from "../../../../model/decisions.ts";
+import { knownLeaks } from "../../../charts/advisory-warnings.ts";
+import type { ClusterPlan } from "../../cluster-plan.ts";
+import { unlessAccepted } from "../accepted-risks.ts";
+
+export function leakDecisions(plan: ClusterPlan, deployed: object | undefined): Decision[] {
+  const { config, facts, shared } = plan;
+  const pinsOf = ({ defaults, charts = {}, imageTags = {} }: Partial<Release> = {}) => [defaults, charts, imageTags];
+  // The fix can be in a release that the cluster still waits for.
+  const isWaiting = config.after && !isDeepStrictEqual(pinsOf(facts.release), pinsOf(shared.releases[config.release]));
+  if (!deployed || isWaiting) return [];
+  return knownLeaks(plan).flatMap(({ id, risk, fix }) => unlessAccepted(config, id, risk, fix));
+}

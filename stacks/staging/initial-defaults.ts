@@ -1,0 +1,27 @@
+/** Keeps a new or rebuilt cluster from getting newer defaults than the cluster in its setting `after` has. */
+import { type Defaults, oldestDefaults } from "../../config/defaults.ts";
+import type { ClusterConfig } from "../../config/index.ts";
+import { includesDefaults } from "../../model/defaults/defaults.ts";
+import type { Deployed, SharedFacts } from "../../model/facts.ts";
+import { observe } from "../../operations/observed/observation.ts";
+import { deployedDefaults, initialDefaults } from "../charts/kept-defaults.ts";
+
+/** Returns the older defaults that it gets for now, and why; undefined if it gets those of its release. */
+export async function firstDefaults(
+  { after, release }: ClusterConfig,
+  { releases, defaults: ofSite = oldestDefaults }: SharedFacts,
+  deployed: Deployed,
+  readCluster: (stack: string) => Promise<Deployed>,
+): Promise<{ defaults: Defaults; cause: string } | undefined> {
+  const wanted = releases[release]?.defaults ?? deployedDefaults(deployed) ?? initialDefaults(deployed, ofSite);
+  const least = deployedDefaults(deployed) ?? ofSite;
+  if (after === undefined || deployed.release?.published || includesDefaults(least, wanted)) return undefined;
+  // An installation does not wait for the other cluster, which need not even exist.
+  const staging = await observe(() => readCluster(after));
+  if (!staging.isKnown)
+    return { defaults: least, cause: `the state of cluster ${after} cannot be read: ${staging.reason}` };
+  const tried = deployedDefaults(staging.value);
+  if (!tried || includesDefaults(tried, wanted)) return undefined;
+  const cause = `cluster ${after} does not run the defaults ${wanted} yet`;
+  return { defaults: includesDefaults(tried, least) ? tried : least, cause };
+}

@@ -1,0 +1,55 @@
+/** Reads the record of its release that each cluster has in its stack outputs. */
+import { isDeepStrictEqual } from "node:util";
+import { plainVersion } from "../../config/addons.ts";
+import { oldestDefaults } from "../../config/defaults.ts";
+import { type Release, releaseSchema } from "../../config/index.ts";
+import type { Deployed, PublishedImage, SharedFacts } from "../../model/facts.ts";
+
+/** A release, with its name, its boot image (`published`), and the time since which the cluster runs it. */
+export type ReleaseRecord = NonNullable<Deployed["release"]>;
+
+/** Compares the content, so a renamed release is the same. */
+export function isSameRelease(record: ReleaseRecord | undefined, release: Release): boolean {
+  return record !== undefined && isDeepStrictEqual(comparable(record), comparable(release));
+}
+
+/**
+ * Returns the facts of the stack `shared` as if the release with this name were still the recorded one. A plan from them
+ * upgrades nothing. Returns undefined if the record is incomplete.
+ */
+export function withCurrentRelease(
+  published: SharedFacts,
+  name: string,
+  record: ReleaseRecord,
+): SharedFacts | undefined {
+  const release = releaseSchema.safeParse(releaseIn(record));
+  if (!release.success || !record.published) return undefined;
+  return {
+    ...published,
+    releases: { ...published.releases, [name]: release.data },
+    images: { ...published.images, [name]: relocated(record.published, published.images[name]) },
+  };
+}
+
+/** Returns the release without what one cluster adds to it, such as its own version of Cilium. */
+function releaseIn(record: Partial<ReleaseRecord>): Partial<Release> {
+  const { name: _name, since: _since, published: _published, ciliumOfRelease, ...release } = record;
+  return { ...release, cilium: ciliumOfRelease ?? release.cilium };
+}
+
+/** Removes differences without a meaning: the `v` of a chart's version, and keys that are undefined or left out. */
+function comparable(record: Partial<ReleaseRecord>): unknown {
+  const { charts = {}, defaults = oldestDefaults, ...rest } = releaseIn(record);
+  const versions = Object.entries(charts).map(([addon, version]) => [addon, plainVersion(version)]);
+  return JSON.parse(JSON.stringify({ ...rest, defaults, charts: Object.fromEntries(versions) }));
+}
+
+/**
+ * Hosts and storages may have changed since the record. The stack `shared` keeps former images next to the newest one,
+ * so this combines its locations with the recorded file name. A file ID looks like `local:import/talos.qcow2`.
+ */
+function relocated(recorded: PublishedImage, newest: PublishedImage = recorded): PublishedImage {
+  const [fileName = ""] = Object.values(recorded.fileIds).map((id) => id.split("/").at(-1));
+  const fileIds = Object.entries(newest.fileIds).map(([host, id]) => [host, id.replace(/[^/]+$/, fileName)]);
+  return { ...recorded, fileIds: Object.fromEntries(fileIds) };
+}

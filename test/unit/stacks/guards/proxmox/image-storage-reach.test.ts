@@ -1,0 +1,61 @@
+import assert from "node:assert/strict";
+import { imageStorageDecisions } from "../../../../../stacks/guards/proxmox/image-storage-reach.ts";
+
+describe("the image storage that Cluster API's token needs", () => {
+  async function check(
+    content: Record<string, string>,
+    { hosts = {}, access = {}, templates = [{}], shared = false } = {},
+  ) {
+    const warnings: string[] = [];
+    const call = async (_method: string, path: string) => {
+      if (path.includes("down")) throw new Error("no route to host");
+      return Object.entries(content).map(([storage, types]) => ({ storage, content: types }));
+    };
+    const plan = {
+      config: { downstream: { proxmox: { tokenId: "capmox@pve!capi", ...access } } },
+      shared: {
+        proxmox: { hosts: { down: {}, pve1: {}, ...hosts }, storages: { local: { shared } }, imageStorage: "local" },
+      },
+      downstream: { templates },
+    };
+    const decisions = await imageStorageDecisions({ call } as never, plan as never, (text) => warnings.push(text));
+    return { decisions, warnings };
+  }
+  const stock = { local: "iso,vztmpl,backup" };
+  const nothing = { decisions: [], warnings: [] };
+
+  it("needs a decision if it can hold backups or disks, although the first host is down", async () => {
+    for (const [type, what] of Object.entries({ backup: "backups", images: "VM disks", rootdir: "container disks" })) {
+      const { decisions } = await check({ local: `iso,${type}` });
+      assert.match(decisions[0]?.risk ?? "", new RegExp(`can read and delete the ${what} on local,`));
+    }
+  });
+
+  it("passes with only images and templates, if the risk is accepted, and without machines on Proxmox VE", async () => {
+    assert.deepEqual(await check({ local: "iso,vztmpl,snippets", nas: "backup" }), nothing);
+    assert.deepEqual(await check(stock, { access: { allowMixedImageStorage: true } }), nothing);
+    assert.deepEqual(await check(stock, { templates: [] }), nothing);
+  });
+
+  it("is replaced by one of the same kind, wherever the stack file names it", async () => {
+    const { decisions } = await check(
+      { local: "iso", nas: "iso,backup" },
+      { hosts: { pve2: { imageStorage: "nas" } } },
+    );
+    assert.deepEqual(decisions[0]?.fix.set, {
+      "proxmox.storages.orrery-iso": { shared: false, content: ["iso"] },
+      "proxmox.hosts.pve2.imageStorage": "orrery-iso",
+    });
+    assert.deepEqual((await check(stock, { shared: true })).decisions[0]?.fix.set, {
+      "proxmox.storages.orrery-iso": { shared: true, content: ["iso"] },
+      "proxmox.imageStorage": "orrery-iso",
+    });
+  });
+
+  it("is reported as unknown if no host answers", async () => {
+    assert.deepEqual(await check(stock, { access: { hosts: ["down"] } }), {
+      decisions: [],
+      warnings: ["cannot check whether the image storage local also holds backups or disks: no route to host"],
+    });
+  });
+});

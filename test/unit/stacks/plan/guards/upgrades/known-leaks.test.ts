@@ -1,0 +1,62 @@
+import assert from "node:assert/strict";
+import { newestDefaults } from "../../../../../../config/defaults.ts";
+import { overridesIn } from "../../../../../../config/overrides.ts";
+import { decisionsProblem } from "../../../../../../stacks/plan/guards/open-decisions.ts";
+import { deployedIn } from "../../../../../../stacks/read/deployed.ts";
+import { answerDecisions } from "../../../../../support/decisions.ts";
+import { defaultsSite } from "../../../../../support/defaults-site.ts";
+
+describe("a version with a known leak", () => {
+  const site = defaultsSite();
+  const storage = { openebs: { settings: { defaultClass: true } } };
+  const addons = { ...storage, seaweedfs: true };
+  const asked = (more = {}) =>
+    decisionsProblem("a", site.plan("a", { deployed: site.deployed.get("a") ?? deployedIn({}), ...more }));
+  beforeEach(() => {
+    site.release({ defaults: "v1.4" });
+    site.cluster("a", { addons });
+  });
+
+  it("is refused in a new and in a deployed cluster, with the pin that fixes it", () => {
+    const refusal = [
+      "a needs a decision before its next `up`:",
+      "  1. image seaweedfs: version 4.18 allows the user of one bucket to read the other buckets",
+      '    to fix it, set releases.stable.imageTags.seaweedfs to "4.55" in Pulumi.shared.yaml',
+      "    to accept the risk, set in Pulumi.a.yaml:",
+      "      acceptRisks.CVE-2026-54917: true",
+    ].join("\n");
+    assert.equal(asked(), refusal);
+    site.up("a");
+    assert.equal(asked(), refusal);
+    site.release({ defaults: "v1.4", imageTags: { seaweedfs: "4.55" } });
+    assert.equal(asked(), "");
+  });
+
+  it("can be accepted, as an override", () => {
+    answerDecisions(site.folder, asked(), "accept");
+    assert.equal(asked(), "");
+    assert.equal(overridesIn(site.plan("a").config)[0]?.setting, "acceptRisks.CVE-2026-54917");
+  });
+
+  it("does not stop a cluster that waits for its fix", () => {
+    site.cluster("b", {});
+    site.cluster("a", { addons, after: "b" });
+    const published = { releases: site.plan("a").shared.releases, images: {} };
+    assert.notEqual(asked({ published }), "");
+    site.release({ defaults: "v1.4", imageTags: { seaweedfs: "4.55" } });
+    assert.equal(asked({ published, isHeld: true }), "");
+  });
+
+  it("is not among the newest defaults, and a version without support only warns", () => {
+    const others = { "istio-base": true, "cloudnative-pg": true, "cert-manager": true, zitadel: true };
+    site.cluster("a", { addons: { ...addons, ...others }, domain: "a.example.net" });
+    assert.deepEqual(
+      asked()
+        .match(/(?<=acceptRisks\.)[\w-]+/g)
+        ?.sort(),
+      ["CVE-2026-54917", "CVE-2026-85056"],
+    );
+    site.release({ defaults: newestDefaults });
+    assert.equal(asked(), "");
+  });
+});
