@@ -40,6 +40,15 @@ describe("imports", () => {
     });
   }
 
+  it("of stacks/guards are not in the folders that make the plan, which the guards examine", () => {
+    const wrong = globSync("stacks/{plan,read,charts,staging}/**/*.ts", { cwd: root }).flatMap((file) =>
+      importsOf(file)
+        .filter((other) => other.startsWith(join("stacks", "guards") + sep))
+        .map((other) => `${file} imports ${other}`),
+    );
+    assert.deepEqual(wrong, []);
+  });
+
   it("of the clients for kubectl and talosctl are only in operations, which acts on running clusters", () => {
     const clients =
       /from "[./]+\/operations\/clients\/(kubectl|talosctl|cluster-tools|kubernetes-nodes)\.ts"|\bquickKubectl\b|(?<!\bcli|\bimageOf)\("kubectl",/;

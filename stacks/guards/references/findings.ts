@@ -1,16 +1,12 @@
 /** Decides whether the users of something refuse its removal, and words the result. Pure functions. */
 import { chartData } from "../../../catalogue/plan/lost-volumes.ts";
 import { settingsPlace } from "../../../config/command-name.ts";
+import type { Finding } from "../../../model/findings.ts";
 import { joinTruncated } from "../../../model/truncate-list.ts";
 import { placeOf } from "../../../operations/observed/gitops-objects.ts";
 import type { Observation } from "../../../operations/observed/observation.ts";
 import type { User } from "./users.ts";
 import type { Withdrawal } from "./withdrawals.ts";
-
-export interface Finding {
-  kind: "refusal" | "warning" | "unknown";
-  text: string;
-}
 
 interface Context {
   /** Name of a downstream cluster; undefined for the stack's own. */

@@ -4,15 +4,17 @@
  * Source: github.com/cilium/cilium: operator/pkg/lbipam/lbipam.go (`revalidateAllServices`) in v1.19.11 and v1.20.5;
  * issues 40358, 41458 and 43131.
  */
+
 import { isDeepStrictEqual } from "node:util";
 import { compareVersions } from "../../../config/compatibility.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
+import type { Finding } from "../../../model/findings.ts";
 import { joinTruncated } from "../../../model/truncate-list.ts";
 import { placeOf } from "../../../operations/observed/gitops-objects.ts";
 import { addressAnnotation, poolRule, requestedAddresses } from "../../../operations/references/addresses.ts";
 import type { Delivered, PlatformChange } from "./deliveries.ts";
-import { type Finding, shownUsers } from "./findings.ts";
+import { shownUsers } from "./findings.ts";
 
 interface EditedPool {
   /** The deployed pool, with only the blocks that the change edits or removes. */

@@ -4,8 +4,10 @@
  * Source: github.com/cilium/cilium, v1.20.5: operator/pkg/lbipam/lbipam.go (`stripInvalidAllocations`,
  * `satisfySpecificIPRequests`).
  */
+
 import { isIP } from "node:net";
 import type { KubernetesObject } from "../../../model/facts.ts";
+import type { Finding } from "../../../model/findings.ts";
 import { canonicalAddress } from "../../../model/ranges.ts";
 import type { ServiceObject } from "../../../operations/clients/objects.ts";
 import { idOfObject, placeOf } from "../../../operations/observed/gitops-objects.ts";
@@ -15,7 +17,6 @@ import { gatewayOf, serviceAnnotationsOf } from "../../../operations/references/
 import type { Live } from "../../../operations/references/read.ts";
 import { gatewayGroup } from "../../../operations/references/routes.ts";
 import type { Delivered, PlatformChange } from "./deliveries.ts";
-import type { Finding } from "./findings.ts";
 import { fates, type User } from "./users.ts";
 
 /** An address that a Gateway or a Service of an add-on asks for. */

@@ -2,7 +2,9 @@
  * The guard for everything that users' objects refer to.
  * It only asks a cluster if a change takes something from it, edits a range or requests an address.
  */
+
 import type { Deployed } from "../../../model/facts.ts";
+import type { Finding } from "../../../model/findings.ts";
 import { allowed, refused, unknown, type Verdict } from "../../../model/verdict.ts";
 import type { Narrow } from "../../../operations/guards/plan-verdicts.ts";
 import { gateNodesOf } from "../../../operations/nodes/running-cluster.ts";
@@ -15,7 +17,7 @@ import { withdrawnPools } from "./ceph-pools.ts";
 import { type ChartReader, withChartProviders } from "./chart-providers.ts";
 import { type InGit, ownChange, type PlatformChange } from "./deliveries.ts";
 import { downstreamChanges } from "./downstream-deliveries.ts";
-import { type Finding, judge } from "./findings.ts";
+import { judge } from "./findings.ts";
 import { editedPools, judgeReassignment } from "./reassigned-addresses.ts";
 import { holdersOf, judgeRequest, newRequests } from "./taken-addresses.ts";
 import { releasesOwning, typesFor, usersOf } from "./users.ts";
