@@ -3,25 +3,29 @@ import { inTests } from "../setup/in-tests.js";
 import { exampleFolder, projectFolder } from "../setup/places.js";
 /**
  * `node tools/run.js <file> [arguments]`: installs missing tools, then runs a file of this project with the supported
- * Node.js. Without a file, it only installs.
+ * Node.js. Without a file, it only installs. `mocha` stands for the file of Mocha.
  */
 import { cliEntry, launch } from "./launch.js";
 import { basicTools, helmForTests, installTestTools, needsOf, olderTalosFolders } from "./test-tools.js";
 
 const [file = cliEntry, ...args] = process.argv.length > 2 ? process.argv.slice(2) : [cliEntry, "setup"];
-// The workflows that `init` generates in a clone call the command by this name.
-const entry = file === "fleet/main.ts" ? cliEntry : file;
+const aliases = new Map([
+  // The workflows that `init` generates in a clone call the command by this name.
+  ["fleet/main.ts", cliEntry],
+  ["mocha", "node_modules/mocha/bin/mocha.js"],
+]);
+const entry = aliases.get(file) ?? file;
 
 if (entry === cliEntry) {
   // npm changes to the project folder, but paths on the command line refer to the user's.
   if (process.env.INIT_CWD) process.chdir(process.env.INIT_CWD);
   await launch(entry, args);
-} else if (entry === "test/host/main.ts") {
+} else if (entry === "test/real/spare-host/main.ts") {
   // Its site installs the tools that it needs, after the user has agreed.
   await launch(entry, args);
 } else {
-  const [isMocha, isOnTalos] = [entry.includes("mocha"), entry === "test/talos/main.ts"];
-  const needs = needsOf(isOnTalos ? ["test/talos"] : isMocha ? args : []);
+  const [isMocha, isOnTalos] = [entry.includes("mocha"), entry === "test/real/talos/main.ts"];
+  const needs = needsOf(isOnTalos ? ["test/real/talos"] : isMocha ? args : []);
   for (const problem of installTestTools(needs)) console.error(`set-up: ${problem}; the tests that need it will fail`);
   const forLab = !isOnTalos && !needs.includes("talosctl for real nodes");
   const needsOlder = isMocha && needs.includes("older talosctl");

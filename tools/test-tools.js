@@ -27,9 +27,10 @@ const environments = {
 };
 
 /** Folders with the tests that `npm test` does not run. */
-const otherTests = ["lab/long", "netboot", "packets", "proxmox", "pulumi", "real", "services", "talos"].map(
-  (name) => `test/${name}`,
-);
+const otherTests = [
+  "test/lab/long",
+  ...["kubernetes", "netboot", "packets", "proxmox", "pulumi", "servers", "talos"].map((name) => `test/real/${name}`),
+];
 
 /** Stack files with the older Talos versions whose `talosctl` those tests get. Without it, the lab uses another version. */
 export const olderTalosFolders = [frrFolder, path.join(projectFolder, "test", "lab", "cases", "ha")];
@@ -37,9 +38,9 @@ export const olderTalosFolders = [frrFolder, path.join(projectFolder, "test", "l
 /** Files and folders with the tests that need a tool which `npm start` does not install. */
 const users = {
   age: ["test/lab/long/offboarding.test.ts", "test/lab/long/key-service.test.ts"],
-  conda: ["test/lab/long", "test/services", "test/talos"],
-  etcd: ["test/lab/long", "test/talos"],
-  helm: ["test/lab/long", "test/services", "test/talos"],
+  conda: ["test/lab/long", "test/real/servers", "test/real/talos"],
+  etcd: ["test/lab/long", "test/real/talos"],
+  helm: ["test/lab/long", "test/real/servers", "test/real/talos"],
   rclone: [
     "test/lab/long/snapshot-retention.test.ts",
     "test/lab/long/parts/s3/access-policy.test.ts",
@@ -48,8 +49,8 @@ const users = {
   ],
   restic: ["test/lab/long/single-file.test.ts"],
   ssh: ["test/lab/long/parts/cli/git-servers.test.ts", "test/lab/long/push-servers.test.ts"],
-  chromium: ["test/lab/long/report.test.ts", "test/website"],
-  "Crossplane's functions": ["test/lab/long", "test/services"],
+  chromium: ["test/lab/long/report.test.ts", "test/real/website"],
+  "Crossplane's functions": ["test/lab/long", "test/real/servers"],
   "older talosctl": otherTests,
   "talosctl for real nodes": ["test/lab/long/built-talosctl.test.ts", "test/lab/long/talosctl-errors.test.ts"],
 };

@@ -33,7 +33,7 @@ jobs:
           node-version-file: .nvmrc
           cache: npm
       # Without the cache of tools, so that set-up downloads the official release, which has the language host.
-      - run: npm run test:pulumi
+      - run: npm run test:real -- pulumi
 
   # Uses the package as a new user does. Node.js 20 makes the set-up install its own Node.js.
   macos:

@@ -41,7 +41,7 @@ jobs:
       - run: npm ci --ignore-scripts --no-audit --no-fund
       - run: npm install --no-save --ignore-scripts --no-audit --no-fund @pulumi/pulumi@latest
       - run: npm test
-      - run: npm run test:pulumi
+      - run: npm run test:real -- pulumi
 
   mutation:
     runs-on: ubuntu-24.04
@@ -67,7 +67,7 @@ jobs:
           cache: npm
       # For etcd, which the test of a restore needs.
       - uses: mamba-org/setup-micromamba@v3
-      - run: npm run test:talos
+      - run: npm run test:real:talos
       - name: Show the consoles of the nodes
         if: failure()
         run: docker ps --all --quiet --filter network=orrery-talos | xargs --no-run-if-empty -n 1 docker logs --tail 200
@@ -86,9 +86,9 @@ jobs:
       - name: List the test files, and those that cannot run here
         id: list
         run: |
-          jobs=$(node test/nightly/main.ts --json)
+          jobs=$(node test/tools/suites/main.ts --json)
           echo "jobs=$jobs" >>"$GITHUB_OUTPUT"
-          node test/nightly/main.ts >>"$GITHUB_STEP_SUMMARY"
+          node test/tools/suites/main.ts >>"$GITHUB_STEP_SUMMARY"
 
   real:
     name: ${{ matrix.name }}

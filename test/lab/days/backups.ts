@@ -1,13 +1,13 @@
 /** `orrery backup` and `orrery restore` in random days. */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { backUp, openSnapshot, restore } from "../../cli/backup/commands.ts";
-import { withStoredCluster } from "../../cli/context/with-cluster.ts";
-import type { WorldState } from "../../lab/world/state.ts";
-import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
-import { messageOf } from "../../model/message.ts";
-import { hasPublicPassword } from "../../operations/backup/snapshot-file.ts";
-import { type Mishaps, neverStopped, silent, type TestSite } from "../lab/support/site.ts";
+import { backUp, openSnapshot, restore } from "../../../cli/backup/commands.ts";
+import { withStoredCluster } from "../../../cli/context/with-cluster.ts";
+import type { WorldState } from "../../../lab/world/state.ts";
+import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
+import { messageOf } from "../../../model/message.ts";
+import { hasPublicPassword } from "../../../operations/backup/snapshot-file.ts";
+import { type Mishaps, neverStopped, silent, type TestSite } from "../support/site.ts";
 import { boundClaims } from "./invariants.ts";
 
 export interface Snapshot {

@@ -2,25 +2,25 @@
 import { cpSync, existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { extract } from "tar";
-import { withCluster } from "../../cli/context/with-cluster.ts";
-import { rebootNodes } from "../../cli/hosts/reboot.ts";
-import type { StackOutcome } from "../../cli/summary/outcome.ts";
-import { readStackFiles } from "../../config/load.ts";
-import { ConfigError } from "../../config/problems.ts";
-import type { WorldState } from "../../lab/world/state.ts";
-import type { NodePlan } from "../../model/facts.ts";
-import type { Condition } from "../../operations/conditions/conditions.ts";
-import { Defragment } from "../../operations/nodes/etcd/defragment.ts";
-import type { Remaining } from "../../operations/pending-settings/finding.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
-import { withPulumi } from "../lab/support/automation.ts";
-import { importOf } from "../lab/support/import.ts";
-import { hooksEnded } from "../lab/support/kill-engine.ts";
-import { type PulumiCommand, runPulumi } from "../lab/support/plain-pulumi.ts";
-import { withPlainStack } from "../lab/support/plain-stack.ts";
-import { rotateLuna } from "../lab/support/rotation.ts";
-import { setClock } from "../lab/support/set-clock.ts";
-import { type Mishaps, neverStopped, silent, TestSite } from "../lab/support/site.ts";
+import { withCluster } from "../../../cli/context/with-cluster.ts";
+import { rebootNodes } from "../../../cli/hosts/reboot.ts";
+import type { StackOutcome } from "../../../cli/summary/outcome.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import { ConfigError } from "../../../config/problems.ts";
+import type { WorldState } from "../../../lab/world/state.ts";
+import type { NodePlan } from "../../../model/facts.ts";
+import type { Condition } from "../../../operations/conditions/conditions.ts";
+import { Defragment } from "../../../operations/nodes/etcd/defragment.ts";
+import type { Remaining } from "../../../operations/pending-settings/finding.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
+import { withPulumi } from "../support/automation.ts";
+import { importOf } from "../support/import.ts";
+import { hooksEnded } from "../support/kill-engine.ts";
+import { type PulumiCommand, runPulumi } from "../support/plain-pulumi.ts";
+import { withPlainStack } from "../support/plain-stack.ts";
+import { rotateLuna } from "../support/rotation.ts";
+import { setClock } from "../support/set-clock.ts";
+import { type Mishaps, neverStopped, silent, TestSite } from "../support/site.ts";
 import { hasLostEtcd, restoreSnapshot, type Snapshot, takeSnapshot, writtenSnapshots } from "./backups.ts";
 import { driftOf, runOnHosts } from "./conditions.ts";
 import { ruleOf } from "./meanwhile.ts";
@@ -101,7 +101,7 @@ export class DaysCluster {
 
   /** Takes the cluster from an archive in test/lab/stored. It has no snapshot. */
   open(archive: string): void {
-    extract({ sync: true, file: join(import.meta.dirname, "../lab/stored", `${archive}.tgz`), cwd: this.site.folder });
+    extract({ sync: true, file: join(import.meta.dirname, "../stored", `${archive}.tgz`), cwd: this.site.folder });
     this.copy(this.site.folder, this.beginning);
   }
 

@@ -1,10 +1,10 @@
 /** The commands that enter and end conditions in random days, and the advice of their refusals. */
-import { findDrift } from "../../cli/drift/find-drift.ts";
-import { abandonMaintenance } from "../../cli/hosts/abandon-maintenance.ts";
-import { maintainHost, resumeHost } from "../../cli/hosts/maintenance.ts";
-import { powerOn, shutDown } from "../../cli/hosts/power.ts";
-import { updateHosts } from "../../cli/hosts/update-hosts.ts";
-import { type Mishaps, neverStopped, silent, type TestSite } from "../lab/support/site.ts";
+import { findDrift } from "../../../cli/drift/find-drift.ts";
+import { abandonMaintenance } from "../../../cli/hosts/abandon-maintenance.ts";
+import { maintainHost, resumeHost } from "../../../cli/hosts/maintenance.ts";
+import { powerOn, shutDown } from "../../../cli/hosts/power.ts";
+import { updateHosts } from "../../../cli/hosts/update-hosts.ts";
+import { type Mishaps, neverStopped, silent, type TestSite } from "../support/site.ts";
 import type { Command } from "./steps.ts";
 
 /** Runs a command for hosts. @throws Error if it fails */

@@ -1,7 +1,7 @@
 import { parse, stringify } from "yaml";
-import { stopsRun } from "../../model/verdict.ts";
-import { byHand } from "../lab/support/by-hand.ts";
-import { differencesFromNew, unnamed } from "../lab/support/new-nodes.ts";
+import { stopsRun } from "../../../model/verdict.ts";
+import { byHand } from "../support/by-hand.ts";
+import { differencesFromNew, unnamed } from "../support/new-nodes.ts";
 import { hasLostEtcd, type Snapshot, snapshotProblems } from "./backups.ts";
 import type { DaysCluster, Result } from "./cluster.ts";
 import { adviceIn, commandOf } from "./conditions.ts";

@@ -13,13 +13,13 @@
  * After every third day comes an additional one, on which an administrator works in Proxmox VE and on the router (bystanders).
  * After the next one comes a day with an administrator's housekeeping on the VMs of the nodes (housekeeping).
  */
-import "../support/engine.ts";
+import "../../support/engine.ts";
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { expecting } from "../lab/support/unexpected-output.ts";
-import { mochaGlobalSetup, mochaGlobalTeardown } from "../support/run-folder.ts";
+import { mochaGlobalSetup, mochaGlobalTeardown } from "../../support/run-folder.ts";
+import { expecting } from "../support/unexpected-output.ts";
 import { BystanderDays } from "./bystanders/day.ts";
 import { type BystanderDay, bystanderDayOf } from "./bystanders/steps.ts";
 import { DaysCluster } from "./cluster.ts";

@@ -1,9 +1,9 @@
 /** Events in the middle of a step: outages, and a second command. */
-import { outage } from "../../lab/talos/outages.ts";
-import type { FaultRule } from "../../lab/world/faults.ts";
-import type { WorldState } from "../../lab/world/state.ts";
-import { rebootMeanwhile } from "../lab/support/second-command.ts";
-import type { TestSite } from "../lab/support/site.ts";
+import { outage } from "../../../lab/talos/outages.ts";
+import type { FaultRule } from "../../../lab/world/faults.ts";
+import type { WorldState } from "../../../lab/world/state.ts";
+import { rebootMeanwhile } from "../support/second-command.ts";
+import type { TestSite } from "../support/site.ts";
 
 /** Calls after which an event can happen. */
 export const moments = {

@@ -1,13 +1,13 @@
 /** What users and other tools do to a cluster between two commands, and what Orrery must keep of it. */
 import { isDeepStrictEqual } from "node:util";
-import type { AddonPlan } from "../../catalogue/addon.ts";
-import type { ClusterApi } from "../../lab/kubernetes/api.ts";
-import { chartSources } from "../../lab/kubernetes/charts.ts";
-import { readRecord, recordType } from "../../lab/kubernetes/helm-record.ts";
-import type { Machine } from "../../lab/talos/state.ts";
-import type { WorldState } from "../../lab/world/state.ts";
-import { type Hands, realCopies } from "../lab/support/by-hand.ts";
-import { installByHand } from "../lab/support/other-tools.ts";
+import type { AddonPlan } from "../../../catalogue/addon.ts";
+import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
+import { chartSources } from "../../../lab/kubernetes/charts.ts";
+import { readRecord, recordType } from "../../../lab/kubernetes/helm-record.ts";
+import type { Machine } from "../../../lab/talos/state.ts";
+import type { WorldState } from "../../../lab/world/state.ts";
+import { type Hands, realCopies } from "../support/by-hand.ts";
+import { installByHand } from "../support/other-tools.ts";
 
 /** Version of all foreign charts, and size of all foreign disks, by which the invariants find them. */
 const foreign = { version: "0.0.1", sizeGiB: 7 };

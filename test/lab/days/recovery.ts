@@ -4,12 +4,12 @@
  */
 import { cpSync, rmSync } from "node:fs";
 import fc from "fast-check";
-import { realCopies } from "../lab/support/by-hand.ts";
-import { runUntil } from "../lab/support/command-line.ts";
-import { runInLab } from "../lab/support/lab-command.ts";
-import { loseEverything } from "../lab/support/recovery-site.ts";
-import { deployShop, readShop, shopAddon, writeShop } from "../lab/support/shop-site.ts";
-import { TestSite } from "../lab/support/site.ts";
+import { realCopies } from "../support/by-hand.ts";
+import { runUntil } from "../support/command-line.ts";
+import { runInLab } from "../support/lab-command.ts";
+import { loseEverything } from "../support/recovery-site.ts";
+import { deployShop, readShop, shopAddon, writeShop } from "../support/shop-site.ts";
+import { TestSite } from "../support/site.ts";
 import { hasLostEtcd } from "./backups.ts";
 import type { Day } from "./day.ts";
 

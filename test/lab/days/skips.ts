@@ -3,9 +3,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import { parse, stringify } from "yaml";
-import type { Display } from "../../cli/progress/display.ts";
-import { stackEncrypter } from "../../lab/vault/transit.ts";
-import { silent, type TestSite } from "../lab/support/site.ts";
+import type { Display } from "../../../cli/progress/display.ts";
+import { stackEncrypter } from "../../../lab/vault/transit.ts";
+import { silent, type TestSite } from "../support/site.ts";
 import type { DaysCluster } from "./cluster.ts";
 
 const skipping = { skipUpToDate: true };

@@ -1,8 +1,8 @@
 /** Steps of random days: edits, commands, and faults. */
 
 import fc from "fast-check";
-import type { FaultRule } from "../../lab/world/faults.ts";
-import type { Column } from "../../operations/conditions/table.ts";
+import type { FaultRule } from "../../../lab/world/faults.ts";
+import type { Column } from "../../../operations/conditions/table.ts";
 import { type Meanwhile, moments, textOfEvent } from "./meanwhile.ts";
 import { type Deed, deeds } from "./others.ts";
 

@@ -1,7 +1,7 @@
 /** Plays a few days on which an administrator puts other objects in Orrery's way. `npm run days -- --bystanders` plays more. */
 import assert from "node:assert/strict";
-import { BystanderDays } from "../../days/bystanders/day.ts";
-import { bystanderDayOf, textOfStep } from "../../days/bystanders/steps.ts";
+import { BystanderDays } from "../days/bystanders/day.ts";
+import { bystanderDayOf, textOfStep } from "../days/bystanders/steps.ts";
 
 /** Days of the seed 1, with a step that shows that a change of the generator has kept their subject. */
 const runs: [run: number, subject: RegExp][] = [

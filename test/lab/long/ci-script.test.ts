@@ -144,7 +144,7 @@ describe(".ci/run", () => {
   it("runs the other suites with `all`, repeats their failed and skipped files, and continues", async () => {
     const report = ["FAILED   website/browser", "3 of 9 files of the other suites were skipped"];
     const suites = `printf '%s\\n' "${report.join('" "')}" "  5 passing" "  1 failing"; exit 1`;
-    program("npm", `[ "$3" != test:suites ] || { ${suites}; }; echo "  2 passing (1s)"`);
+    program("npm", `[ "$3" != test:real ] || { ${suites}; }; echo "  2 passing (1s)"`);
     const { output, result } = await run(["all"]);
     assert.equal(result, "1: 9 passed, 1 failed");
     assert.ok(output.split("== result")[1].includes(report.join("\n")), output);

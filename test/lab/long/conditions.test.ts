@@ -5,9 +5,9 @@ import { viewOf } from "../../../cli/report/fleet-view.ts";
 import { findingsOf } from "../../../cli/report/overview.ts";
 import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
 import { type Action, type Column, columns, table } from "../../../operations/conditions/table.ts";
-import { DaysCluster, type Result } from "../../days/cluster.ts";
-import { adviceIn, driftOf } from "../../days/conditions.ts";
-import { type Command, entrances, type Step, textOf } from "../../days/steps.ts";
+import { DaysCluster, type Result } from "../days/cluster.ts";
+import { adviceIn, driftOf } from "../days/conditions.ts";
+import { type Command, entrances, type Step, textOf } from "../days/steps.ts";
 import { events } from "../support/import.ts";
 import { neverStopped, silent } from "../support/site.ts";
 

@@ -1,15 +1,15 @@
 /**
- * Plays a few random days, and random events from test/days/skips.ts. `ORRERY_SEQUENCES=100` plays more of those
+ * Plays a few random days, and random events from test/lab/days/skips.ts. `ORRERY_SEQUENCES=100` plays more of those
  * events.
  */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { DaysCluster } from "../../days/cluster.ts";
-import { playDay } from "../../days/day.ts";
-import { found, lastReplicaDay, refusedDay } from "../../days/found.ts";
-import { dayOf } from "../../days/search.ts";
-import { type Event, eventSequences, playEvents } from "../../days/skips.ts";
-import { type Step, textOf } from "../../days/steps.ts";
+import { DaysCluster } from "../days/cluster.ts";
+import { playDay } from "../days/day.ts";
+import { found, lastReplicaDay, refusedDay } from "../days/found.ts";
+import { dayOf } from "../days/search.ts";
+import { type Event, eventSequences, playEvents } from "../days/skips.ts";
+import { type Step, textOf } from "../days/steps.ts";
 
 /** Seed of the days; `npm run days` plays more. */
 const seed = 1;

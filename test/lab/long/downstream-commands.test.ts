@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
-import { driftOf } from "../../days/conditions.ts";
+import { driftOf } from "../days/conditions.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { startVms, stopVms, withLab } from "../support/outside-pulumi.ts";
 import { TestSite } from "../support/site.ts";

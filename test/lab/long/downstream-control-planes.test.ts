@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { FaultRule } from "../../../lab/world/faults.ts";
-import { driftOf } from "../../days/conditions.ts";
+import { driftOf } from "../days/conditions.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("the control planes of a downstream cluster", () => {

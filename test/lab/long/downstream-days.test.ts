@@ -1,6 +1,6 @@
 /** Plays a few days of a downstream cluster with data. `npm run days` plays more. */
 import assert from "node:assert/strict";
-import { DownstreamDays, downstreamDayOf } from "../../days/downstream.ts";
+import { DownstreamDays, downstreamDayOf } from "../days/downstream.ts";
 
 describe("random days of a downstream cluster in the lab", () => {
   const days = new DownstreamDays();

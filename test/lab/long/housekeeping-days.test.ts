@@ -1,7 +1,7 @@
 /** Plays a few days with an administrator's housekeeping. `npm run days -- --housekeeping` plays more. */
 import assert from "node:assert/strict";
-import { HousekeepingDays } from "../../days/housekeeping/day.ts";
-import { housekeepingDayOf, textOfStep } from "../../days/housekeeping/steps.ts";
+import { HousekeepingDays } from "../days/housekeeping/day.ts";
+import { housekeepingDayOf, textOfStep } from "../days/housekeeping/steps.ts";
 
 /** Days of the seed 1, with a step that shows that a change of the generator has kept their subject. */
 const runs: [run: number, subject: RegExp][] = [

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { driftOf } from "../../days/conditions.ts";
-import type { Open } from "../../proxmox/support/client.ts";
+import type { Open } from "../../real/proxmox/support/client.ts";
+import { driftOf } from "../days/conditions.ts";
 import { runCommand } from "../support/command-line.ts";
 import { changesOf, events, importOf } from "../support/import.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";

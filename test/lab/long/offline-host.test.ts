@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { driftOf } from "../../days/conditions.ts";
-import type { Open } from "../../proxmox/support/client.ts";
+import type { Open } from "../../real/proxmox/support/client.ts";
+import { driftOf } from "../days/conditions.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("a refresh while a host of a Proxmox cluster is off, in the lab", () => {

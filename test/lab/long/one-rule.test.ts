@@ -5,7 +5,7 @@ import { viewOf } from "../../../cli/report/fleet-view.ts";
 import type { StackOutcome } from "../../../cli/summary/outcome.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import { planCluster } from "../../../stacks/plan/plan.ts";
-import { driftOf } from "../../days/conditions.ts";
+import { driftOf } from "../days/conditions.ts";
 import { byHand } from "../support/by-hand.ts";
 import { twoNodeSite } from "../support/common-sites.ts";
 import { differencesFromNew } from "../support/new-nodes.ts";

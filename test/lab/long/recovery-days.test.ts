@@ -1,6 +1,6 @@
 /** Plays a few days that end in a loss. `npm run days` plays more. */
 import assert from "node:assert/strict";
-import { RecoveryDays, recoveryDayOf } from "../../days/recovery.ts";
+import { RecoveryDays, recoveryDayOf } from "../days/recovery.ts";
 
 describe("random days with a loss in the lab", () => {
   const days = new RecoveryDays();

@@ -3,7 +3,7 @@ import { copyFileSync, cpSync } from "node:fs";
 import { join } from "node:path";
 import { previewMarkdown } from "../../../cli/review/markdown.ts";
 import { encodeReport } from "../../../model/reports.ts";
-import { previewErrors } from "../../days/previews.ts";
+import { previewErrors } from "../days/previews.ts";
 import { withPulumi } from "../support/automation.ts";
 import { byHand } from "../support/by-hand.ts";
 import { TestSite } from "../support/site.ts";

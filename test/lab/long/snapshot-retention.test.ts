@@ -17,10 +17,10 @@ import { acceptEmptyStart, keepSnapshots } from "../../../operations/backup/kept
 import { Store } from "../../../operations/backup/store.ts";
 import { Restore } from "../../../operations/restore/restore.ts";
 import { testTool } from "../../../tools/test-tools.js";
-import { measureSnapshot } from "../../bench/snapshot-memory.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { freePort } from "../../support/ports.ts";
 import { startS3 } from "../../support/s3.ts";
+import { measureSnapshot } from "../../tools/bench/snapshot-memory.ts";
 import { planned } from "../../unit/catalogue/addons/planned.ts";
 import { openRig } from "../parts/talos/operations-rig.ts";
 

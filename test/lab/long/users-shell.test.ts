@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectFolder } from "../../../setup/places.js";
 import { findOnPath } from "../../../setup/programs.js";
-import { inTerminal } from "../../proxmox/support/terminal.ts";
+import { inTerminal } from "../../real/proxmox/support/terminal.ts";
 import { userShell } from "../../support/package.ts";
 import { commandsOf } from "../../support/page-commands.ts";
 import { freePort } from "../../support/ports.ts";

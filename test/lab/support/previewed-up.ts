@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { StackOutcome } from "../../../cli/summary/outcome.ts";
-import { previewErrors } from "../../days/previews.ts";
+import { previewErrors } from "../days/previews.ts";
 import type { TestSite } from "./site.ts";
 
 /** Runs a preview and `up`, requires that they agree about the effects, and returns the preview. */

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { keepCheckpoints } from "../lab/support/kill-engine.ts";
-import { entries, prepareForAll, selectAll } from "../lab/support/whole-catalogue.ts";
+import { keepCheckpoints } from "../../lab/support/kill-engine.ts";
+import { entries, prepareForAll, selectAll } from "../../lab/support/whole-catalogue.ts";
 import { Api } from "./support/api.ts";
 import { RealCluster } from "./support/cluster.ts";
 import { refuseUsedCluster } from "./support/kubelet.ts";

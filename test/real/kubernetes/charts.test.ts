@@ -4,8 +4,8 @@
  */
 import assert from "node:assert/strict";
 import { chmodSync, readFileSync } from "node:fs";
-import type { Drift } from "../../cli/drift/find-drift.ts";
-import type { ReleaseChanges } from "../../model/chart-changes.ts";
+import type { Drift } from "../../../cli/drift/find-drift.ts";
+import type { ReleaseChanges } from "../../../model/chart-changes.ts";
 import { CommandSite } from "./support/command-site.ts";
 import { changesBetween, imagesOf, keyOf, liveObjects, type Objects, revisions } from "./support/releases.ts";
 import { setLogin, setShop } from "./support/shop.ts";

@@ -1,8 +1,8 @@
 /**
- * `npm run test:real -- --gitops` deploys commits with the workflow's commands, the real Kubernetes provider, and real
+ * `npm run test:real:kubernetes -- --gitops` deploys commits with the workflow's commands, the real Kubernetes provider, and real
  * Argo CD and Flux. Pulumi installs their charts, and their programs run as processes with the roles of these charts.
  * argocd opens its metrics port on all addresses.
- * test/services/servers.ts describes the variables for logs and for local charts.
+ * test/real/servers/servers.ts describes the variables for logs and for local charts.
  * @needs etcd kube-apiserver kubectl kube-controller-manager kube-scheduler helm git openssl redis-server argocd
  * @needs source-controller helm-controller kustomize-controller charts
  */

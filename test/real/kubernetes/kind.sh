@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # kind.sh <kubeconfig>: creates a Kubernetes control plane without nodes, and writes its kubeconfig.
 set -euo pipefail
-export KUBECONFIG=${1:?usage: test/real/kind.sh <kubeconfig>}
+export KUBECONFIG=${1:?usage: test/real/kubernetes/kind.sh <kubeconfig>}
 
 kind create cluster --name orrery --config - <<'CONFIG'
 apiVersion: kind.x-k8s.io/v1alpha4

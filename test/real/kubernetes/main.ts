@@ -1,10 +1,10 @@
 /**
- * `npm run test:real -- --kubeconfig <file>` deploys add-ons with the real Kubernetes provider, Helm, charts and
+ * `npm run test:real:kubernetes -- --kubeconfig <file>` deploys add-ons with the real Kubernetes provider, Helm, charts and
  * Kubernetes API, to find what the lab accepts and they refuse. Proxmox VE, Talos and the kubelets are simulated, so no
  * container starts. The files in ./support write the status that the controllers of add-ons would report.
  *
  * Needs kubectl, access to the Internet, and a control plane of Kubernetes 1.33 or newer with IPv4 and IPv6, without
- * nodes, and with client certificates in its kubeconfig. `test/real/kind.sh <file>` creates one with Docker and kind
+ * nodes, and with client certificates in its kubeconfig. `test/real/kubernetes/kind.sh <file>` creates one with Docker and kind
  * 0.29 or newer, and `kind delete cluster --name orrery` deletes it.
  *
  * The test stops at the first failure, and leaves the cluster and the site for inspection. `commands.log` in the site has
@@ -18,11 +18,11 @@ import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import Mocha from "mocha";
-import { findHelm } from "../../machines/tools/helm.ts";
-import { requireTestsIn } from "../support/named-files.ts";
+import { findHelm } from "../../../machines/tools/helm.ts";
+import { requireTestsIn } from "../../support/named-files.ts";
 
-const usage = `usage: npm run test:real -- --kubeconfig <file> [options]
-       npm run test:real -- --gitops [--previous <tarball of 1.3>] [--grep <pattern>]
+const usage = `usage: npm run test:real:kubernetes -- --kubeconfig <file> [options]
+       npm run test:real:kubernetes -- --gitops [--previous <tarball of 1.3>] [--grep <pattern>]
   --previous <tarball>  starts with this release, and tests the update from it
   --site <folder>       keeps the site there, or continues with it
   --grep <pattern>      only runs the tests with such a title

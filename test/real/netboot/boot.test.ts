@@ -1,5 +1,5 @@
 /**
- * Boots QEMU machines from the real Tinkerbell. `npm run test:netboot` runs this file in its own network namespace.
+ * Boots QEMU machines from the real Tinkerbell. `npm run test:real -- netboot` runs this file in its own network namespace.
  * uefi.test.ts has UEFI.
  * @needs etcd kube-apiserver kubectl tinkerbell dnsmasq qemu-system-x86_64 namespaces
  */
@@ -10,8 +10,8 @@ import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { eventually, Servers } from "../services/servers.ts";
-import { controlPlane, metalCluster, planNetboot, withTinkerbell, worker } from "../support/netboot.ts";
+import { controlPlane, metalCluster, planNetboot, withTinkerbell, worker } from "../../support/netboot.ts";
+import { eventually, Servers } from "../servers/servers.ts";
 
 const [router, address] = ["192.168.1.1", "192.168.1.230"];
 const factoryUrl = "http://factory.example.net:8080";

@@ -1,6 +1,6 @@
 /**
  * Boots QEMU machines with UEFI from Tinkerbell's iPXE and the planned script. dnsmasq and a web server stand in for Smee
- * and the Image Factory. `npm run test:netboot` runs this file in its own network namespace.
+ * and the Image Factory. `npm run test:real -- netboot` runs this file in its own network namespace.
  * @needs dnsmasq qemu-system-x86_64 ovmf ipxe.efi namespaces
  */
 import assert from "node:assert/strict";
@@ -10,11 +10,11 @@ import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { valueAt } from "../../config/schema-tree.ts";
-import { ipxe } from "../nightly/needs.ts";
-import { Servers } from "../services/servers.ts";
-import { localSource } from "../services/support/controllers.ts";
-import { controlPlane, metalCluster, planNetboot, withTinkerbell, worker } from "../support/netboot.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
+import { controlPlane, metalCluster, planNetboot, withTinkerbell, worker } from "../../support/netboot.ts";
+import { ipxe } from "../../tools/suites/needs.ts";
+import { Servers } from "../servers/servers.ts";
+import { localSource } from "../servers/support/controllers.ts";
 
 const router = "192.168.2.1";
 

@@ -1,5 +1,5 @@
 /**
- * `npm run test:install` follows the README with the npm and the Node.js on the PATH. npm selects the newest SDK of
+ * `npm run test:real -- npm` follows the README with the npm and the Node.js on the PATH. npm selects the newest SDK of
  * Pulumi, and `init` replaces it with the tested one.
  * An option stands in for a Node.js that is built without TypeScript, so set-up installs its own into a temporary folder.
  * The tarball's URL is on loopback, and the Git URL names a local folder.
@@ -12,10 +12,10 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
-import { listenOnLoopback } from "../../lab/loopback.ts";
-import { inTests } from "../../setup/in-tests.js";
-import { pinnedPulumi, projectFolder, toolsFolder } from "../../setup/places.js";
-import { copyToRepository, installArguments, npmLine, userShell } from "../support/package.ts";
+import { listenOnLoopback } from "../../../lab/loopback.ts";
+import { inTests } from "../../../setup/in-tests.js";
+import { pinnedPulumi, projectFolder, toolsFolder } from "../../../setup/places.js";
+import { copyToRepository, installArguments, npmLine, userShell } from "../../support/package.ts";
 
 describe("a new site passes init, npm ci and start", () => {
   let root: string;

@@ -4,7 +4,7 @@
  * have 24 GiB of memory together.
  */
 import assert from "node:assert/strict";
-import { changesOf } from "../lab/support/import.ts";
+import { changesOf } from "../../lab/support/import.ts";
 import type { Open } from "./support/client.ts";
 import { siteOfSuite, target } from "./support/suite.ts";
 

@@ -1,5 +1,5 @@
 /**
- * `npm run test:proxmox -- cluster` takes one cluster through its whole life, with nothing simulated: plain `pulumi`, the
+ * `npm run test:real:proxmox -- cluster` takes one cluster through its whole life, with nothing simulated: plain `pulumi`, the
  * real plugins, and VMs that boot Talos from the Image Factory. It ends with a table for bug reports.
  *
  * In addition to what main.ts lists, it needs the official Pulumi CLI, kubectl, and the network of
@@ -22,7 +22,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import manifest from "../../package.json" with { type: "json" };
+import manifest from "../../../package.json" with { type: "json" };
 import type { Open } from "./support/client.ts";
 import { configurationOf } from "./support/configuration.ts";
 import { MetalMachine } from "./support/metal.ts";

@@ -1,6 +1,6 @@
 /**
  * Needs two hosts with two local disk storages, and a backup storage. `npm test` compares the lab with the result in
- * ./fixtures. To record it again: `ORRERY_PROXMOX_RECORD=1 npm run test:proxmox -- disk-names`.
+ * ./fixtures. To record it again: `ORRERY_PROXMOX_RECORD=1 npm run test:real:proxmox -- disk-names`.
  */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { CheckResult } from "../../cli/doctor/findings.ts";
+import type { CheckResult } from "../../../cli/doctor/findings.ts";
 import { deleteGuests, siteOfSuite, target } from "./support/suite.ts";
 
 describe("doctor", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { requireWithin } from "../../machines/wait.ts";
-import { changesOf } from "../lab/support/import.ts";
+import { requireWithin } from "../../../machines/wait.ts";
+import { changesOf } from "../../lab/support/import.ts";
 import type { Open } from "./support/client.ts";
 import { configurationOf } from "./support/configuration.ts";
 import { describeWithAdmin, siteOfSuite, target } from "./support/suite.ts";

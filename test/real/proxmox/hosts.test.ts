@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { changesOf } from "../lab/support/import.ts";
-import { silentBackend } from "../lab/support/silent-backend.ts";
+import { changesOf } from "../../lab/support/import.ts";
+import { silentBackend } from "../../lab/support/silent-backend.ts";
 import { siteOfSuite, target } from "./support/suite.ts";
 
 const { hosts, api } = target;

@@ -1,6 +1,6 @@
 /** An administrator's ordinary work in Proxmox VE costs a node neither its disks, nor its UUID, nor its devices. */
 import assert from "node:assert/strict";
-import { changesOf } from "../lab/support/import.ts";
+import { changesOf } from "../../lab/support/import.ts";
 import type { Open, Values } from "./support/client.ts";
 import { OtherUser } from "./support/other-user.ts";
 import { firstRelease, type RealSite } from "./support/site.ts";

@@ -4,9 +4,9 @@ import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { parse } from "yaml";
-import { readStackFiles } from "../../config/load.ts";
-import { talosctlPath } from "../../machines/tools/required-tools.ts";
-import type { PublishedImage } from "../../model/facts.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import { talosctlPath } from "../../../machines/tools/required-tools.ts";
+import type { PublishedImage } from "../../../model/facts.ts";
 import type { Open } from "./support/client.ts";
 import { siteOfSuite, target } from "./support/suite.ts";
 

@@ -1,5 +1,5 @@
 /**
- * `npm run test:proxmox [-- <files>] [--grep <part of a title>]` runs the Orrery CLI without `--lab`, with the real
+ * `npm run test:real:proxmox [-- <files>] [--grep <part of a title>]` runs the Orrery CLI without `--lab`, with the real
  * provider, on up to three hosts. Talos and Kubernetes are simulated: each VM gets a node of the lab, which follows its
  * power state. Only cluster.test.ts boots real Talos. It needs a network for the nodes, and only runs if you name it.
  * Needs spare hosts with the token of `orrery tokens`, 12 GiB of free memory, and access to the Internet.
@@ -32,8 +32,8 @@ import { globSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import Mocha from "mocha";
-import { messageOf } from "../../model/message.ts";
-import { requireTestsIn } from "../support/named-files.ts";
+import { messageOf } from "../../../model/message.ts";
+import { requireTestsIn } from "../../support/named-files.ts";
 import { target } from "./support/target.ts";
 
 const all = globSync("*.test.ts", { cwd: import.meta.dirname })

@@ -1,8 +1,8 @@
 /** The VMs boot nothing. */
 import assert from "node:assert/strict";
-import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { isBootImage, VmDrives } from "../../machines/proxmox/vms/vm-drive.ts";
-import { changesOf } from "../lab/support/import.ts";
+import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { isBootImage, VmDrives } from "../../../machines/proxmox/vms/vm-drive.ts";
+import { changesOf } from "../../lab/support/import.ts";
 import { siteOfSuite, target } from "./support/suite.ts";
 
 const { hosts, api } = target;

@@ -1,6 +1,6 @@
 /** Orrery only changes its own VMs and firewall rules. The administrator's token only plays the other user. */
 import assert from "node:assert/strict";
-import { changesOf } from "../lab/support/import.ts";
+import { changesOf } from "../../lab/support/import.ts";
 import type { Open } from "./support/client.ts";
 import { OtherUser } from "./support/other-user.ts";
 import { firstRelease, type RealSite } from "./support/site.ts";

@@ -1,6 +1,6 @@
 /**
  * `npm test` compares the lab's API with the real replies in ./fixtures. To add a request, put it into
- * support/scenario.ts, and record the replies again: `ORRERY_PROXMOX_RECORD=1 npm run test:proxmox -- replies`.
+ * support/scenario.ts, and record the replies again: `ORRERY_PROXMOX_RECORD=1 npm run test:real:proxmox -- replies`.
  */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";

@@ -1,6 +1,6 @@
 /** Only checks the configuration: no packet passes a VLAN or EVPN. */
 import assert from "node:assert/strict";
-import { changesOf } from "../lab/support/import.ts";
+import { changesOf } from "../../lab/support/import.ts";
 import type { Open } from "./support/client.ts";
 import { describeWithAdmin, siteOfSuite, target } from "./support/suite.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { tokenKey, tokenVariable } from "../../machines/proxmox/credentials.ts";
-import { types } from "../../model/resource-types.ts";
+import { tokenKey, tokenVariable } from "../../../machines/proxmox/credentials.ts";
+import { types } from "../../../model/resource-types.ts";
 import { Nodes } from "./support/nodes.ts";
 import { openRelay, type Relay } from "./support/relay.ts";
 import { siteOfSuite, target } from "./support/suite.ts";

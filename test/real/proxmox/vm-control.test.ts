@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { pendingKeys, VmControl } from "../../machines/proxmox/vms/vm-control.ts";
-import { requireWithin } from "../../machines/wait.ts";
-import { MigrationTargets } from "../../operations/hosts/migration-target.ts";
+import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { pendingKeys, VmControl } from "../../../machines/proxmox/vms/vm-control.ts";
+import { requireWithin } from "../../../machines/wait.ts";
+import { MigrationTargets } from "../../../operations/hosts/migration-target.ts";
 import { target } from "./support/suite.ts";
 
 describe("the requests with which commands control a VM", () => {

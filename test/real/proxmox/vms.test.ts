@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { changesOf } from "../lab/support/import.ts";
+import { changesOf } from "../../lab/support/import.ts";
 import { siteOfSuite, target } from "./support/suite.ts";
 
 describe("VMs in mode vlan", () => {

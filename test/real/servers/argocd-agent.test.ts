@@ -7,11 +7,11 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { mergeValues } from "../../catalogue/merge.ts";
-import type { ClusterConfig } from "../../config/index.ts";
-import { readStackFiles } from "../../config/load.ts";
-import type { Yaml } from "../../lab/talos/interface.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
+import { mergeValues } from "../../../catalogue/merge.ts";
+import type { ClusterConfig } from "../../../config/index.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import type { Yaml } from "../../../lab/talos/interface.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
 import { folder, named, objectOf, replaced } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { startArgo } from "./support/argocd.ts";

@@ -5,13 +5,13 @@
  */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { mergeValues } from "../../catalogue/merge.ts";
-import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
-import { readStackFiles } from "../../config/load.ts";
-import { clusterLabel, reference } from "../../model/downstream-names.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
+import { mergeValues } from "../../../catalogue/merge.ts";
+import { autoscalerChart } from "../../../components/downstream-clusters/autoscaler.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import { clusterLabel, reference } from "../../../model/downstream-names.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
+import { freePort } from "../../support/ports.ts";
 import type { Open } from "../proxmox/support/client.ts";
-import { freePort } from "../support/ports.ts";
 import { applyAll, folder, named, objectOf } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { startProviders } from "./support/cluster-api-providers.ts";

@@ -6,9 +6,9 @@ import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
-import { withArchivingCheck } from "../../catalogue/addons/talos-backup/archiving-check.ts";
-import type { Yaml } from "../../lab/talos/interface.ts";
-import { startControlPlane } from "../real/support/control-plane.ts";
+import { withArchivingCheck } from "../../../catalogue/addons/talos-backup/archiving-check.ts";
+import type { Yaml } from "../../../lab/talos/interface.ts";
+import { startControlPlane } from "../kubernetes/support/control-plane.ts";
 import { sol } from "./example.ts";
 import { Servers } from "./servers.ts";
 

@@ -5,8 +5,8 @@
  * @manual Ubuntu 24.04 has an older FRR than version 10
  */
 import assert from "node:assert/strict";
-import { routerConfiguration, vyosPlan } from "../../components/network/router.ts";
-import { bgpDocument } from "../../machines/config/network/bgp.ts";
+import { routerConfiguration, vyosPlan } from "../../../components/network/router.ts";
+import { bgpDocument } from "../../../machines/config/network/bgp.ts";
 import { named, sol } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { frrOfVyos, learnedRoutes, neighborAsns, startFrr } from "./support/frr.ts";

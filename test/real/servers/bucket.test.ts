@@ -1,15 +1,15 @@
 /**
- * `npm run test:services` installs SeaweedFS 4.18. The `weed` on the PATH must be that of the newest defaults.
+ * `npm run test:real -- servers` installs SeaweedFS 4.18. The `weed` on the PATH must be that of the newest defaults.
  * @needs micromamba weed
  */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { AwsClient } from "aws4fetch";
-import { serverCommand } from "../../catalogue/addons/seaweedfs/server.ts";
-import { bucketKeys, bucketObjects } from "../../components/downstream-clusters/services/bucket.ts";
-import { newestDefaults } from "../../config/defaults.ts";
-import { imageParts } from "../../model/defaults/images.ts";
-import { startWeed } from "../support/s3.ts";
+import { serverCommand } from "../../../catalogue/addons/seaweedfs/server.ts";
+import { bucketKeys, bucketObjects } from "../../../components/downstream-clusters/services/bucket.ts";
+import { newestDefaults } from "../../../config/defaults.ts";
+import { imageParts } from "../../../model/defaults/images.ts";
+import { startWeed } from "../../support/s3.ts";
 import { containerOf, eventually, Servers } from "./servers.ts";
 
 describe("buckets of downstream clusters, with a real SeaweedFS", () => {

@@ -6,14 +6,14 @@
  * @manual Ubuntu 24.04 has an older FRR than version 10
  */
 import assert from "node:assert/strict";
-import type { Values } from "../../catalogue/addon.ts";
-import { routerConfiguration } from "../../components/network/router.ts";
-import { readStackFiles } from "../../config/load.ts";
-import { bgpDocument } from "../../machines/config/network/bgp.ts";
-import type { AddressPlan, KubernetesObject, NodePlan } from "../../model/facts.ts";
-import { planDownstreamAddresses } from "../../stacks/plan/network/downstream.ts";
-import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
-import { fleet } from "../support/fleet.ts";
+import type { Values } from "../../../catalogue/addon.ts";
+import { routerConfiguration } from "../../../components/network/router.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import { bgpDocument } from "../../../machines/config/network/bgp.ts";
+import type { AddressPlan, KubernetesObject, NodePlan } from "../../../model/facts.ts";
+import { planDownstreamAddresses } from "../../../stacks/plan/network/downstream.ts";
+import { type ClusterPlan, planCluster } from "../../../stacks/plan/plan.ts";
+import { fleet } from "../../support/fleet.ts";
 import { downstream, folder, named, objectOf, sol } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { CiliumCluster } from "./support/cilium.ts";

@@ -2,37 +2,37 @@
  * Cluster API with the providers for Talos, addresses and Proxmox, on a real API server and real Proxmox VE. Talos does
  * not boot: support/talos-guests.ts replaces it, with the addresses of the example moved to loopback.
  * Needs etcd, kube-apiserver, kubectl, kube-controller-manager, pulumi, bsdtar, and the controllers capi, cabpt,
- * cacppt, ipam and capmox. It also needs the variables of test/proxmox/main.ts, and these:
+ * cacppt, ipam and capmox. It also needs the variables of test/real/proxmox/main.ts, and these:
  * - `ORRERY_PROXMOX_CLUSTER_API_TOKEN`: the token of Cluster API, see docs/security.md#create-the-proxmox-api-tokens. Without it, the test is
  *   skipped.
  * - `ORRERY_PROXMOX_MACHINE_POOL`: the resource pool of that token. The default is `downstream`.
  *
  * `--grep "with pools"` needs neither pulumi nor shared storage.
  *
- * test/talos/downstream.test.ts has real nodes and upgrades.
+ * test/real/talos/downstream.test.ts has real nodes and upgrades.
  * @manual it needs Proxmox VE hosts
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { DownstreamPlan } from "../../components/downstream-clusters/cluster-plan.ts";
-import { isRemovedPool } from "../../components/downstream-clusters/removed-pools.ts";
-import { readStackFiles } from "../../config/load.ts";
-import { vmIdRange } from "../../machines/proxmox/cluster-api.ts";
-import { waitUntilListed } from "../../machines/proxmox/vms/vm-template.ts";
-import { talosctlPath } from "../../machines/tools/required-tools.ts";
-import { requireWithin } from "../../machines/wait.ts";
-import { secretPlaceholder } from "../../model/facts.ts";
-import { type Kubectl, kubectlFor, watch } from "../../operations/clients/kubectl.ts";
-import { deleteCluster } from "../../operations/downstream/delete-cluster.ts";
-import { machinesOf } from "../../operations/downstream/machines.ts";
-import { replaceMachines } from "../../operations/downstream/replace-machines.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
+import type { DownstreamPlan } from "../../../components/downstream-clusters/cluster-plan.ts";
+import { isRemovedPool } from "../../../components/downstream-clusters/removed-pools.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import { vmIdRange } from "../../../machines/proxmox/cluster-api.ts";
+import { waitUntilListed } from "../../../machines/proxmox/vms/vm-template.ts";
+import { talosctlPath } from "../../../machines/tools/required-tools.ts";
+import { requireWithin } from "../../../machines/wait.ts";
+import { secretPlaceholder } from "../../../model/facts.ts";
+import { type Kubectl, kubectlFor, watch } from "../../../operations/clients/kubectl.ts";
+import { deleteCluster } from "../../../operations/downstream/delete-cluster.ts";
+import { machinesOf } from "../../../operations/downstream/machines.ts";
+import { replaceMachines } from "../../../operations/downstream/replace-machines.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
+import { certificate } from "../../unit/machines/proxmox/test-certificate.ts";
 import { Client } from "../proxmox/support/client.ts";
 import { openRelay, type Relay } from "../proxmox/support/relay.ts";
 import { target as findTarget, type Target } from "../proxmox/support/target.ts";
-import { certificate } from "../unit/machines/proxmox/test-certificate.ts";
 import { applyAll, downstream, folder, named, replaced, sol } from "./example.ts";
 import { Servers } from "./servers.ts";
 import { startProviders } from "./support/cluster-api-providers.ts";
@@ -267,7 +267,7 @@ const timeoutSeconds = 900;
     });
 
     it("renames it with the steps of the manual", async () => {
-      const manual = readFileSync(join(import.meta.dirname, "../../docs/update-orrery.md"), "utf8");
+      const manual = readFileSync(join(import.meta.dirname, "../../../docs/update-orrery.md"), "utf8");
       servers.run(["sh", "-ec", /### Rename control planes.*?```sh\n(.*?)```/s.exec(manual)?.[1] ?? assert.fail()]);
       const [{ name }] = await machinesOf(kubectl, "dev");
       await watch(kubectl, ["machine", name, "--namespace", "dev"], `jsonpath={.status.addresses[0].address}=${name}`);

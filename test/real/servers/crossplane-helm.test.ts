@@ -6,20 +6,20 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { helmProvider } from "../../catalogue/addons/crossplane-helm.ts";
-import { platformApiVersion as apiVersion } from "../../components/downstream-clusters/crossplane/definition.ts";
-import { readStackFiles } from "../../config/load.ts";
-import { execute } from "../../lab/kubernetes/crossplane/functions.ts";
-import type { Yaml } from "../../lab/talos/interface.ts";
-import { parseDocuments } from "../../machines/config/configuration-diff.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
+import { helmProvider } from "../../../catalogue/addons/crossplane-helm.ts";
+import { platformApiVersion as apiVersion } from "../../../components/downstream-clusters/crossplane/definition.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import { execute } from "../../../lab/kubernetes/crossplane/functions.ts";
+import type { Yaml } from "../../../lab/talos/interface.ts";
+import { parseDocuments } from "../../../machines/config/configuration-diff.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
 import {
   conditionOf,
   type ServiceState,
   serviceState,
   serviceStates,
   terminatingProblem,
-} from "../support/service-states.ts";
+} from "../../support/service-states.ts";
 import { applyAll, named, objectOf } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { Crossplane } from "./support/crossplane.ts";
@@ -37,7 +37,7 @@ const releases = "releases.helm.m.crossplane.io";
 describe("Crossplane with provider-helm", () => {
   const servers = new Servers();
   const crossplane = new Crossplane(servers);
-  const site = readStackFiles(join(import.meta.dirname, "../../examples/harvester"));
+  const site = readStackFiles(join(import.meta.dirname, "../../../examples/harvester"));
   const { addons, downstream = assert.fail() } = planCluster("platform", site);
   const installed = (): string => servers.run(["helm", "list", "--all-namespaces", "--short"]);
   const service = (name: string): Yaml => get(servers, `platformservice ${name} -n team`);

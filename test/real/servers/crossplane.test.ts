@@ -7,24 +7,24 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { basename } from "node:path";
-import { platformApiVersion as apiVersion } from "../../components/downstream-clusters/crossplane/definition.ts";
-import { settledMark } from "../../components/downstream-clusters/crossplane/tenant-cluster.ts";
-import { readStackFiles } from "../../config/load.ts";
-import { execute } from "../../lab/kubernetes/crossplane/functions.ts";
-import type { Yaml } from "../../lab/talos/interface.ts";
-import { parseDocuments } from "../../machines/config/configuration-diff.ts";
-import type { KubernetesObject } from "../../model/facts.ts";
-import { clusterRemoval } from "../../operations/downstream/delete-cluster.ts";
-import { fieldManagers, releaseFields } from "../../operations/downstream/field-managers.ts";
+import { platformApiVersion as apiVersion } from "../../../components/downstream-clusters/crossplane/definition.ts";
+import { settledMark } from "../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import { execute } from "../../../lab/kubernetes/crossplane/functions.ts";
+import type { Yaml } from "../../../lab/talos/interface.ts";
+import { parseDocuments } from "../../../machines/config/configuration-diff.ts";
+import type { KubernetesObject } from "../../../model/facts.ts";
+import { clusterRemoval } from "../../../operations/downstream/delete-cluster.ts";
+import { fieldManagers, releaseFields } from "../../../operations/downstream/field-managers.ts";
 import {
   deleteDefinition,
   deleteTenant,
   setKeep,
   tenantType,
   waitUntilReleased,
-} from "../../operations/downstream/tenant-clusters.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
-import { providerManifests } from "../../tools/charts/api/definition-sources.ts";
+} from "../../../operations/downstream/tenant-clusters.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
+import { providerManifests } from "../../../tools/charts/api/definition-sources.ts";
 import { applyAll, downstream, folder, named, objectOf, sol } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { install, manifests } from "./support/controllers.ts";

@@ -1,16 +1,16 @@
 /** The objects of examples/platform, for servers on loopback. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import type { AddonPlan, Values } from "../../catalogue/addon.ts";
-import { mergeValues } from "../../catalogue/merge.ts";
-import { repositoryObjects } from "../../components/downstream-clusters/cluster-plan.ts";
-import type { ClusterConfig } from "../../config/index.ts";
-import { readStackFiles } from "../../config/load.ts";
-import type { KubernetesObject } from "../../model/facts.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
+import type { AddonPlan, Values } from "../../../catalogue/addon.ts";
+import { mergeValues } from "../../../catalogue/merge.ts";
+import { repositoryObjects } from "../../../components/downstream-clusters/cluster-plan.ts";
+import type { ClusterConfig } from "../../../config/index.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import type { KubernetesObject } from "../../../model/facts.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
 import type { Servers } from "./servers.ts";
 
-const root = join(import.meta.dirname, "../..");
+const root = join(import.meta.dirname, "../../..");
 
 export const folder = join(root, "examples/platform");
 export const sol = planCluster("sol", readStackFiles(folder));

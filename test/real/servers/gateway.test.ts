@@ -7,16 +7,16 @@ import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
-import { manifestsUrl } from "../../catalogue/charts/archive.ts";
-import { readStackFiles } from "../../config/load.ts";
-import type { Yaml } from "../../lab/talos/interface.ts";
-import type { KubernetesObject } from "../../model/facts.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
-import { byHand } from "../lab/support/by-hand.ts";
-import { runCommand } from "../lab/support/command-line.ts";
-import { TestSite } from "../lab/support/site.ts";
-import { homeShared } from "../support/home-site.ts";
-import { externalNetwork } from "../support/site.ts";
+import { manifestsUrl } from "../../../catalogue/charts/archive.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import type { Yaml } from "../../../lab/talos/interface.ts";
+import type { KubernetesObject } from "../../../model/facts.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
+import { byHand } from "../../lab/support/by-hand.ts";
+import { runCommand } from "../../lab/support/command-line.ts";
+import { TestSite } from "../../lab/support/site.ts";
+import { homeShared } from "../../support/home-site.ts";
+import { externalNetwork } from "../../support/site.ts";
 import { named, objectOf, replaced } from "./example.ts";
 import { eventually } from "./servers.ts";
 import { install, manifests, render } from "./support/controllers.ts";
@@ -31,7 +31,7 @@ const types = [
   "gatewayclasses.gateway.networking.k8s.io",
   "gateways.gateway.networking.k8s.io",
 ];
-const blocks = readFileSync(new URL("../../docs/traffic.md", import.meta.url), "utf8").match(/(?<=```yaml\n)[^`]*/g);
+const blocks = readFileSync(new URL("../../../docs/traffic.md", import.meta.url), "utf8").match(/(?<=```yaml\n)[^`]*/g);
 const recipe = parse(blocks?.find((block) => block.includes("name: internal")) ?? assert.fail()).addons;
 
 describe("gateways with Envoy Gateway and Cilium's operator", () => {

@@ -4,10 +4,10 @@
  * @needs etcd kube-apiserver kubectl kube-controller-manager helm addon-controller event-manager sveltos-agent charts
  */
 import assert from "node:assert/strict";
-import { manifestsUrl } from "../../catalogue/charts/archive.ts";
-import type { Yaml } from "../../lab/talos/interface.ts";
-import type { KubernetesObject } from "../../model/facts.ts";
-import { freePort } from "../support/ports.ts";
+import { manifestsUrl } from "../../../catalogue/charts/archive.ts";
+import type { Yaml } from "../../../lab/talos/interface.ts";
+import type { KubernetesObject } from "../../../model/facts.ts";
+import { freePort } from "../../support/ports.ts";
 import { applyAll, downstream, named, objectOf, sol } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { accountKubeconfig, define, install, manifests, render } from "./support/controllers.ts";

@@ -6,12 +6,12 @@
 import assert from "node:assert/strict";
 import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { machineLoop } from "../../components/downstream-clusters/services/machines.ts";
-import { clusterLabel } from "../../model/downstream-names.ts";
-import type { KubernetesObject } from "../../model/facts.ts";
-import { releaseKeptMachines } from "../../operations/downstream/kept-machines.ts";
-import { lastCopyHook, machinesOf } from "../../operations/downstream/machines.ts";
-import { situations, typeOf } from "../support/volume-table.ts";
+import { machineLoop } from "../../../components/downstream-clusters/services/machines.ts";
+import { clusterLabel } from "../../../model/downstream-names.ts";
+import type { KubernetesObject } from "../../../model/facts.ts";
+import { releaseKeptMachines } from "../../../operations/downstream/kept-machines.ts";
+import { lastCopyHook, machinesOf } from "../../../operations/downstream/machines.ts";
+import { situations, typeOf } from "../../support/volume-table.ts";
 import { containerOf, Servers } from "./servers.ts";
 import { accountKubeconfig, install } from "./support/controllers.ts";
 

@@ -6,9 +6,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { execute } from "../../lab/kubernetes/crossplane/functions.ts";
-import type { Yaml } from "../../lab/talos/interface.ts";
-import { plan } from "../unit/stacks/plan/downstream/tenant-plan.ts";
+import { execute } from "../../../lab/kubernetes/crossplane/functions.ts";
+import type { Yaml } from "../../../lab/talos/interface.ts";
+import { plan } from "../../unit/stacks/plan/downstream/tenant-plan.ts";
 import { applyAll, objectOf } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { define } from "./support/controllers.ts";

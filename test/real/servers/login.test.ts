@@ -12,13 +12,13 @@ import { createServer, type Server } from "node:https";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { runInNewContext } from "node:vm";
-import { oidcArguments } from "../../machines/config/control-plane.ts";
-import { freePort } from "../support/ports.ts";
+import { oidcArguments } from "../../../machines/config/control-plane.ts";
+import { freePort } from "../../support/ports.ts";
 import { downstream, named, sol } from "./example.ts";
 import { Servers } from "./servers.ts";
 
 const oidc = sol.config.machine.oidc ?? assert.fail();
-const page = readFileSync(join(import.meta.dirname, "../../docs/shared-services.md"), "utf8");
+const page = readFileSync(join(import.meta.dirname, "../../../docs/shared-services.md"), "utf8");
 const action = /```js\n(.*?)```/s.exec(page)?.[1] ?? assert.fail();
 const rolesClaim = "urn:zitadel:iam:org:project:roles";
 

@@ -6,18 +6,18 @@
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
-import type { AddonPlan, ClusterView } from "../../catalogue/addon.ts";
-import entry from "../../catalogue/addons/longhorn.ts";
-import { mergeValues } from "../../catalogue/merge.ts";
-import { readStackFiles } from "../../config/load.ts";
-import type { Yaml } from "../../lab/talos/interface.ts";
-import { type Kubectl, listType } from "../../operations/clients/kubectl.ts";
-import { renewLonghornDisks } from "../../operations/nodes/longhorn-disks.ts";
-import { longhornOutlook, readLonghornState } from "../../operations/observed/storage/longhorn-drain.ts";
-import { readReplicasOn } from "../../operations/observed/storage/replica-disks.ts";
-import { readVolumeCopies } from "../../operations/observed/storage/volume-copies.ts";
-import { grouped, type Remaining } from "../../operations/pending-settings/finding.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
+import type { AddonPlan, ClusterView } from "../../../catalogue/addon.ts";
+import entry from "../../../catalogue/addons/longhorn.ts";
+import { mergeValues } from "../../../catalogue/merge.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import type { Yaml } from "../../../lab/talos/interface.ts";
+import { type Kubectl, listType } from "../../../operations/clients/kubectl.ts";
+import { renewLonghornDisks } from "../../../operations/nodes/longhorn-disks.ts";
+import { longhornOutlook, readLonghornState } from "../../../operations/observed/storage/longhorn-drain.ts";
+import { readReplicasOn } from "../../../operations/observed/storage/replica-disks.ts";
+import { readVolumeCopies } from "../../../operations/observed/storage/volume-copies.ts";
+import { grouped, type Remaining } from "../../../operations/pending-settings/finding.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
 import { named } from "./example.ts";
 import { eventually, type Servers } from "./servers.ts";
 import { Longhorn, namespace } from "./support/longhorn.ts";
@@ -28,7 +28,7 @@ const [first, ...others] = ["xwk01", "xwk02", "xwk03"] as const;
 const tainted = { workers: { gpu: { count: 1, firstSuffix: 31, taints: [{ key: "gpu", effect: "NoSchedule" }] } } };
 
 function addonWith(count: number, more: object = {}): AddonPlan {
-  const site = readStackFiles(join(import.meta.dirname, "../lab/cases/longhorn-last-replica"));
+  const site = readStackFiles(join(import.meta.dirname, "../../lab/cases/longhorn-last-replica"));
   const x = mergeValues(mergeValues(site.clusters.x ?? {}, { workers: { wk: { count } } }), { ...more });
   return named(planCluster("x", { ...site, clusters: { x } } as never).addons, "longhorn");
 }

@@ -2,7 +2,7 @@
  * The tokens of `orrery tokens` for proxmox-csi and Cluster API, with both controllers and real Proxmox VE. The test
  * does the work of the CSI sidecars and of Cluster API's other providers. The VMs run without KVM, and boot nothing.
  * Needs etcd, kube-apiserver, kubectl, proxmox-csi-controller and capmox, and these variables:
- * - `PROXMOX_VE_ENDPOINT`, `PROXMOX_VE_INSECURE=true` and `ORRERY_PROXMOX_ADMIN_TOKEN`, as in test/proxmox/main.ts.
+ * - `PROXMOX_VE_ENDPOINT`, `PROXMOX_VE_INSECURE=true` and `ORRERY_PROXMOX_ADMIN_TOKEN`, as in test/real/proxmox/main.ts.
  * - `ORRERY_PROXMOX_SHELL`: a command that runs its input as root on that host, such as `ssh root@pve01 sh`.
  *
  * It needs the bridge vmbr0. It creates and deletes storages, pools and users whose names begin with `test-`, and VMs from the ID 250000 on.
@@ -13,14 +13,14 @@ import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
-import { tokensOf } from "../../cli/doctor/pod-tokens.ts";
-import { checkTokens } from "../../cli/doctor/tokens.ts";
-import { narrowingScript, tokenScript } from "../../cli/tokens/script.ts";
-import { readStackFiles } from "../../config/load.ts";
-import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { filterTemplate } from "../../machines/proxmox/template-firewall.ts";
-import { secretPlaceholder } from "../../model/facts.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
+import { tokensOf } from "../../../cli/doctor/pod-tokens.ts";
+import { checkTokens } from "../../../cli/doctor/tokens.ts";
+import { narrowingScript, tokenScript } from "../../../cli/tokens/script.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { filterTemplate } from "../../../machines/proxmox/template-firewall.ts";
+import { secretPlaceholder } from "../../../model/facts.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
 import { Client, type Open } from "../proxmox/support/client.ts";
 import { folder, named, replaced } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";

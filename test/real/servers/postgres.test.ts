@@ -6,9 +6,9 @@
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
 import { X509Certificate } from "node:crypto";
-import talosBackup from "../../catalogue/addons/talos-backup/talos-backup.ts";
-import type { Yaml } from "../../lab/talos/interface.ts";
-import type { KubernetesObject } from "../../model/facts.ts";
+import talosBackup from "../../../catalogue/addons/talos-backup/talos-backup.ts";
+import type { Yaml } from "../../../lab/talos/interface.ts";
+import type { KubernetesObject } from "../../../model/facts.ts";
 import { addonsWith, applyAll, named, objectOf, replaced, sol } from "./example.ts";
 import { eventually, type Servers } from "./servers.ts";
 import { Pod, secretData } from "./support/pod.ts";

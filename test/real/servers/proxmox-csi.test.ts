@@ -2,24 +2,24 @@
  * The controller of the add-on proxmox-csi with its chart, on a real API server and real Proxmox VE. The VM runs, but
  * boots nothing, so no volume is mounted. The test sends the requests of the Pulumi provider itself.
  * Needs etcd, kube-apiserver, kube-controller-manager, kube-scheduler, kubectl, helm, proxmox-csi-controller,
- * csi-provisioner, csi-attacher and csi-resizer. It also needs the variables of test/proxmox/main.ts, and the token of
+ * csi-provisioner, csi-attacher and csi-resizer. It also needs the variables of test/real/proxmox/main.ts, and the token of
  * the add-on in `ORRERY_PROXMOX_CSI_TOKEN`. Without it, the test is skipped. Create both tokens with `orrery tokens`.
  * @manual it needs Proxmox VE hosts
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { readStackFiles } from "../../config/load.ts";
-import { hardware } from "../../machines/proxmox/vms/vm-arguments.ts";
-import { isPodVolume } from "../../machines/proxmox/vms/vm-changes.ts";
-import { secretPlaceholder } from "../../model/facts.ts";
-import type { Tools } from "../../operations/clients/cluster-tools.ts";
-import { kubectlFor } from "../../operations/clients/kubectl.ts";
-import { KubernetesNodes } from "../../operations/clients/kubernetes-nodes.ts";
-import { DiskGate } from "../../operations/gate/disk-gate.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import { hardware } from "../../../machines/proxmox/vms/vm-arguments.ts";
+import { isPodVolume } from "../../../machines/proxmox/vms/vm-changes.ts";
+import { secretPlaceholder } from "../../../model/facts.ts";
+import type { Tools } from "../../../operations/clients/cluster-tools.ts";
+import { kubectlFor } from "../../../operations/clients/kubectl.ts";
+import { KubernetesNodes } from "../../../operations/clients/kubernetes-nodes.ts";
+import { DiskGate } from "../../../operations/gate/disk-gate.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
+import { alone } from "../../support/plain-operations.ts";
 import { Client, type Open } from "../proxmox/support/client.ts";
 import { target as findTarget, type Target } from "../proxmox/support/target.ts";
-import { alone } from "../support/plain-operations.ts";
 import { folder, named, replaced, sol } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 import { render } from "./support/controllers.ts";

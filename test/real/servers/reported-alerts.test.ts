@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
-import { exampleWith, expectedBackups, groupsOf, monitoredIn } from "../support/alert-topologies.ts";
+import { exampleWith, expectedBackups, groupsOf, monitoredIn } from "../../support/alert-topologies.ts";
 import { Servers } from "./servers.ts";
 
 type Labels = Record<string, string>;

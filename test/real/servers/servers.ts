@@ -1,6 +1,6 @@
 /**
  * Real servers on loopback, from programs on the PATH. All tests need curl and openssl, and the header of each test
- * file lists its other programs. test/nightly/needs.ts and images.txt have their sources and versions.
+ * file lists its other programs. test/tools/suites/needs.ts and images.txt have their sources and versions.
  * - `ORRERY_TEST_LOGS=bao,external-dns` shows the logs of these programs.
  * - `ORRERY_TEST_SOURCES` names a folder with charts and manifests. The tests download those that it lacks.
  */
@@ -11,7 +11,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { freePort } from "../support/ports.ts";
+import { freePort } from "../../support/ports.ts";
 
 type Variables = Record<string, string | undefined>;
 

@@ -7,12 +7,12 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { openbaoSetUp } from "../../catalogue/addons/openbao/set-up.ts";
-import { repositoryObjects } from "../../components/downstream-clusters/cluster-plan.ts";
-import { registrarPolicy } from "../../components/downstream-clusters/services/vault.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
-import { platformConfig } from "../support/platform.ts";
-import { testCluster, testShared } from "../support/site.ts";
+import { openbaoSetUp } from "../../../catalogue/addons/openbao/set-up.ts";
+import { repositoryObjects } from "../../../components/downstream-clusters/cluster-plan.ts";
+import { registrarPolicy } from "../../../components/downstream-clusters/services/vault.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
+import { platformConfig } from "../../support/platform.ts";
+import { testCluster, testShared } from "../../support/site.ts";
 import { containerOf, eventually, Servers } from "./servers.ts";
 
 function planned(vault: unknown, databases = {}) {
@@ -183,7 +183,7 @@ describe("services for downstream clusters, with real servers", () => {
     });
 
     it("registers a cluster with the AppRole and the policy that the docs describe", () => {
-      const page = readFileSync(join(import.meta.dirname, "../../docs/shared-services.md"), "utf8");
+      const page = readFileSync(join(import.meta.dirname, "../../../docs/shared-services.md"), "utf8");
       assert.ok(page.includes(registrarPolicy("pki")));
       bao(root, "auth disable downstream-games");
       bao(root, "policy write register-downstream -", registrarPolicy("pki"));
@@ -253,7 +253,7 @@ describe("services for downstream clusters, with real servers", () => {
         bao(root, "policy write register-downstream -", oldPolicy);
         bao(root, "write sys/auth/downstream-media/tune description=");
         give({ orders: ["plex"] });
-        const page = readFileSync(join(import.meta.dirname, "../../docs/shared-services.md"), "utf8");
+        const page = readFileSync(join(import.meta.dirname, "../../../docs/shared-services.md"), "utf8");
         const contents = /\{\{- with secret.*?end \}\}/s.exec(page)?.[0].replace("orders.example.net", address);
         const destination = join(servers.folder, "url");
         const config = { role: "apps", token_path: servers.file("plex-token", tokenOf("plex", "plex")) };

@@ -4,14 +4,14 @@
  */
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
-import type { ProfileSpec } from "../../catalogue/delivery/sveltos.ts";
-import { addonsBySveltos, addonWarnings, type DownstreamAddon } from "../../cli/run/status/downstream-addons.ts";
-import { readStackFiles } from "../../config/load.ts";
-import type { KubernetesObject } from "../../model/facts.ts";
-import { queryCluster } from "../../operations/clients/query-cluster.ts";
-import { summaryType } from "../../operations/observed/platform/sveltos-status.ts";
-import type { Downstream } from "../../stacks/plan/downstream/downstream.ts";
-import { planCluster } from "../../stacks/plan/plan.ts";
+import type { ProfileSpec } from "../../../catalogue/delivery/sveltos.ts";
+import { addonsBySveltos, addonWarnings, type DownstreamAddon } from "../../../cli/run/status/downstream-addons.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import type { KubernetesObject } from "../../../model/facts.ts";
+import { queryCluster } from "../../../operations/clients/query-cluster.ts";
+import { summaryType } from "../../../operations/observed/platform/sveltos-status.ts";
+import type { Downstream } from "../../../stacks/plan/downstream/downstream.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
 import { applyAll, downstream, folder, named, objectOf, replaced, sol } from "./example.ts";
 import { containerOf, Servers } from "./servers.ts";
 import { accountKubeconfig } from "./support/controllers.ts";

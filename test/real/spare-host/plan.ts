@@ -1,19 +1,19 @@
 /** Asks the questions of `init`, and says what the test will create. It changes nothing. */
 import { randomBytes } from "node:crypto";
 import { parseDocument } from "yaml";
-import type { Dialog } from "../../cli/command-line/dialog.ts";
-import { type Planned, plannedVms } from "../../cli/doctor/findings.ts";
-import { type Answers, completeAnswers } from "../../cli/init/answers.ts";
-import type { Session } from "../../cli/init/connect.ts";
-import type { IsAnswering } from "../../cli/init/free-addresses.ts";
-import { foundLayout } from "../../cli/init/layout.ts";
-import { plannedSite, stackFilesFor } from "../../cli/init/new-site.ts";
-import { proposals } from "../../cli/init/proposals.ts";
-import { type Survey, survey } from "../../cli/init/survey.ts";
-import { planImage } from "../../components/talos-image/image-plan.ts";
-import type { Release } from "../../config/index.ts";
-import { type StackFiles, stackFileName } from "../../config/load.ts";
-import { sharedStack } from "../../stacks/names.ts";
+import type { Dialog } from "../../../cli/command-line/dialog.ts";
+import { type Planned, plannedVms } from "../../../cli/doctor/findings.ts";
+import { type Answers, completeAnswers } from "../../../cli/init/answers.ts";
+import type { Session } from "../../../cli/init/connect.ts";
+import type { IsAnswering } from "../../../cli/init/free-addresses.ts";
+import { foundLayout } from "../../../cli/init/layout.ts";
+import { plannedSite, stackFilesFor } from "../../../cli/init/new-site.ts";
+import { proposals } from "../../../cli/init/proposals.ts";
+import { type Survey, survey } from "../../../cli/init/survey.ts";
+import { planImage } from "../../../components/talos-image/image-plan.ts";
+import type { Release } from "../../../config/index.ts";
+import { type StackFiles, stackFileName } from "../../../config/load.ts";
+import { sharedStack } from "../../../stacks/names.ts";
 import { asked, type Options } from "./options.ts";
 import { folderOf, namesOf, type TestRecord } from "./record.ts";
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
-import { ownBackupSettings } from "../support/backup-settings.ts";
+import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { type OutsideBucket, startBucket } from "./support/bucket.ts";
 import { deployAddons, platformCluster } from "./support/platform.ts";
 import { busybox } from "./support/pods.ts";

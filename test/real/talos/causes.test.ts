@@ -7,11 +7,11 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import type { StackOutcome } from "../../cli/summary/outcome.ts";
-import { writeAtomically } from "../../machines/tools/write-atomically.ts";
-import { describeCause } from "../../operations/observed/platform/causes.ts";
-import type { PlatformHealth } from "../../operations/observed/platform/types.ts";
-import { addProgram } from "../support/add-program.ts";
+import type { StackOutcome } from "../../../cli/summary/outcome.ts";
+import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
+import { describeCause } from "../../../operations/observed/platform/causes.ts";
+import type { PlatformHealth } from "../../../operations/observed/platform/types.ts";
+import { addProgram } from "../../support/add-program.ts";
 import { plainSettings } from "./support/helm-releases.ts";
 import { vendorLocalCharts } from "./support/local-charts.ts";
 import { busybox } from "./support/pods.ts";

@@ -7,7 +7,7 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { run } from "../../machines/tools/run-tool.ts";
+import { run } from "../../../machines/tools/run-tool.ts";
 import { driver } from "./support/driver.ts";
 import { installReleases, plainSettings, withoutCilium } from "./support/helm-releases.ts";
 import { deployForSuite, realCluster } from "./support/suite.ts";

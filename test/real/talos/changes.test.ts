@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { talosctlPath } from "../../machines/tools/required-tools.ts";
-import { run } from "../../machines/tools/run-tool.ts";
+import { talosctlPath } from "../../../machines/tools/required-tools.ts";
+import { run } from "../../../machines/tools/run-tool.ts";
 import { driver } from "./support/driver.ts";
 import { bootMachine, hardwareOf, machineName } from "./support/metal.ts";
 import { deployForSuite, ipv4Network, realCluster } from "./support/suite.ts";

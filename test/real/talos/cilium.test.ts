@@ -7,10 +7,10 @@
  * @manual Ubuntu 24.04 has an older FRR than version 10
  */
 import assert from "node:assert/strict";
-import { routerConfiguration } from "../../components/network/router.ts";
-import { eventually, Servers } from "../services/servers.ts";
-import { learnedRoutes, neighborAsns, startFrr } from "../services/support/frr.ts";
-import { Machine } from "../services/support/machine.ts";
+import { routerConfiguration } from "../../../components/network/router.ts";
+import { eventually, Servers } from "../servers/servers.ts";
+import { learnedRoutes, neighborAsns, startFrr } from "../servers/support/frr.ts";
+import { Machine } from "../servers/support/machine.ts";
 import { vendorLocalCharts } from "./support/local-charts.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";
 import { within } from "./support/wait.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { ClusterTools, type RunningCluster } from "../../operations/clients/cluster-tools.ts";
-import { lifeOf } from "../../operations/observed/liveness/liveness.ts";
-import { readRunning } from "../../operations/observed/running-system.ts";
+import { ClusterTools, type RunningCluster } from "../../../operations/clients/cluster-tools.ts";
+import { lifeOf } from "../../../operations/observed/liveness/liveness.ts";
+import { readRunning } from "../../../operations/observed/running-system.ts";
 import { driver } from "./support/driver.ts";
 import { deployForSuite, realCluster } from "./support/suite.ts";
 

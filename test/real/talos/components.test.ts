@@ -11,7 +11,7 @@ import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { pack } from "../bench/installation.ts";
+import { pack } from "../../tools/bench/installation.ts";
 import { plainSettings } from "./support/helm-releases.ts";
 import { Laptop } from "./support/laptop.ts";
 import { vendorLocalCharts } from "./support/local-charts.ts";
@@ -64,7 +64,7 @@ describe("the four components on real Talos", () => {
     writeChart(join(cluster.site.folder, "charts/web"));
     await cluster.open();
     const simulated = cluster.dataCenter.env.PULUMI_DEBUG_PROVIDERS ?? "";
-    assert.doesNotMatch(simulated, /talos:/, "install the Talos provider, as test/talos/main.ts describes");
+    assert.doesNotMatch(simulated, /talos:/, "install the Talos provider, as test/real/talos/main.ts describes");
   });
   removeAfterSuite(cluster);
 

@@ -7,11 +7,11 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { run } from "../../machines/tools/run-tool.ts";
+import { run } from "../../../machines/tools/run-tool.ts";
 import { deployAddonsForSuite, platformCluster } from "./support/platform.ts";
 import { within } from "./support/wait.ts";
 
-const luna = parse(readFileSync(join(import.meta.dirname, "../../Pulumi.luna.yaml"), "utf8"));
+const luna = parse(readFileSync(join(import.meta.dirname, "../../../Pulumi.luna.yaml"), "utf8"));
 const cluster = await platformCluster();
 const namespace = "default-addons";
 const signerName = "kubernetes.io/kubelet-serving";

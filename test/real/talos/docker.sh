@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs Talos nodes for `npm run test:talos` in Docker, with the official image. See support/driver.ts.
+# Runs Talos nodes for `npm run test:real:talos` in Docker, with the official image. See support/driver.ts.
 # Source of the container's settings: github.com/siderolabs/talos, v1.13.9: pkg/provision/providers/docker/node.go.
 set -euo pipefail
 

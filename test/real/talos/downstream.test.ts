@@ -2,7 +2,7 @@
  * A downstream cluster through `orrery up`, with the real Kubernetes provider and the real controllers of Cluster API. A
  * Talos container boots in place of each VM, from its cloud-init data.
  *
- * It needs the programs of test/services/cluster-api.test.ts and `pulumi plugin install resource kubernetes`. The driver
+ * It needs the programs of test/real/servers/cluster-api.test.ts and `pulumi plugin install resource kubernetes`. The driver
  * must connect its nodes to 10.10.40.0/24, in which this machine is 10.10.40.1. With `ORRERY_TALOS_KEEP=1`, the
  * controllers and nodes run until you interrupt the test. Meanwhile, another process can run further steps, with `--grep`
  * and the `ORRERY_TALOS_SITE` that the first one prints.
@@ -12,7 +12,7 @@
  *   pods and add-ons as ready. The controllers and the loop for machines are processes with their own service accounts.
  * - The test commits the files of `orrery render` to the lab's repository, and applies them in place of Argo CD.
  * - Orrery itself uses the lab's Proxmox VE. Cluster API uses support/stand-in-proxmox.ts, or real hosts if the variables
- *   of test/services/cluster-api.test.ts are set.
+ *   of test/real/servers/cluster-api.test.ts are set.
  * - Unless the driver has `canRunCilium`, a bridge on each node replaces Cilium, and the cluster has no DNS, Services or
  *   cloud controller manager. With it, the test also needs `helm` and Sveltos' addon-controller, which downloads Cilium.
  *
@@ -22,8 +22,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { resourceTypes } from "../../operations/clients/custom-objects.ts";
-import { lastCopyHook } from "../../operations/downstream/machines.ts";
+import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
+import { lastCopyHook } from "../../../operations/downstream/machines.ts";
 import type { Open } from "../proxmox/support/client.ts";
 import { Application } from "./support/application.ts";
 import { DownstreamCluster } from "./support/downstream-cluster.ts";

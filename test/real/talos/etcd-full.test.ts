@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../../machines/tools/run-tool.ts";
+import { run } from "../../../machines/tools/run-tool.ts";
 import { deployForSuite, realCluster } from "./support/suite.ts";
 import { within } from "./support/wait.ts";
 

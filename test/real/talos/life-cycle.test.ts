@@ -1,6 +1,6 @@
 /** The shortest test of `up`, an upgrade and `destroy`. */
 import assert from "node:assert/strict";
-import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";
 import { within } from "./support/wait.ts";
 

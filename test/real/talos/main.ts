@@ -1,5 +1,5 @@
 /**
- * `npm run test:talos [-- <files>] [--grep <part of a title>]` runs the Orrery CLI without `--lab` against real
+ * `npm run test:real:talos [-- <files>] [--grep <part of a title>]` runs the Orrery CLI without `--lab` against real
  * Talos nodes. Each file creates its own cluster, in 10.102.0.0/24 and fd00:102::/64. All files together take an hour or
  * more; `worst-day`, `downstream` and the files that use support/platform.ts or support/helm-releases.ts only run if they
  * are named.
@@ -9,7 +9,7 @@
  * - By default, the nodes are containers, which need Docker and 8 GiB of memory. Reboots, resets and upgrades are skipped.
  *   The Image Factory is simulated. The nodes get Orrery's machine configurations, except for the selector of the link and
  *   DNS forwarding.
- * - With `ORRERY_TALOS_DRIVER=test/talos/qemu.sh`, the nodes are VMs, which need 16 GiB of memory and what that file lists.
+ * - With `ORRERY_TALOS_DRIVER=test/real/talos/qemu.sh`, the nodes are VMs, which need 16 GiB of memory and what that file lists.
  *   They boot and install the images of the Image Factory in `ORRERY_TALOS_FACTORY`, by default the public one, and get
  *   Orrery's configurations unchanged. Without KVM, start with the file `single-node`.
  *
@@ -30,7 +30,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import Mocha from "mocha";
-import { requireTestsIn } from "../support/named-files.ts";
+import { requireTestsIn } from "../../support/named-files.ts";
 
 const { values, positionals } = parseArgs({ options: { grep: { type: "string" } }, allowPositionals: true });
 const { grep } = values;

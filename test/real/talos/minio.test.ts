@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { settingAt } from "../../machines/config/patches/stack-patches.ts";
+import { settingAt } from "../../../machines/config/patches/stack-patches.ts";
 import { deployAddonsForSuite, platformCluster } from "./support/platform.ts";
 import { startPod, untilReady } from "./support/pods.ts";
 

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";
-import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { pause } from "../../machines/wait.ts";
-import { stopVms } from "../lab/support/outside-pulumi.ts";
-import { addProgram } from "../support/add-program.ts";
+import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { pause } from "../../../machines/wait.ts";
+import { stopVms } from "../../lab/support/outside-pulumi.ts";
+import { addProgram } from "../../support/add-program.ts";
 import { deployForSuite, realCluster } from "./support/suite.ts";
 import { within } from "./support/wait.ts";
 

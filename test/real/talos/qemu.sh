@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs Talos nodes for `npm run test:talos` in QEMU, with the images of an Image Factory. See support/driver.ts.
+# Runs Talos nodes for `npm run test:real:talos` in QEMU, with the images of an Image Factory. See support/driver.ts.
 #
 # Needs Linux on amd64, 2.5 GiB of memory for each node (6 with Cilium), root or sudo without a password, and the programs of these Debian
 # packages: qemu-system-x86, ovmf, genisoimage, dnsmasq-base (2.87 or newer), iptables, iproute2 and curl. It uses KVM if

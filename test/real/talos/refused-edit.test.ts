@@ -7,9 +7,9 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { sha256 } from "../../machines/tools/checksums.ts";
-import { nodeFlags } from "../../tools/node-flags.js";
-import { addProgram } from "../support/add-program.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
+import { nodeFlags } from "../../../tools/node-flags.js";
+import { addProgram } from "../../support/add-program.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";
 
 const cluster = await realCluster(smallCluster);
@@ -28,7 +28,13 @@ const environment = () => ({ ...process.env, ...cluster.dataCenter.env });
 
 /** Runs the Orrery CLI without `--json`, and returns what a user reads. */
 async function orrery(line: string): Promise<{ ok: boolean; output: string }> {
-  const args = [...nodeFlags, join(import.meta.dirname, "../../cli/main.ts"), ...line.split(" "), "--folder", folder];
+  const args = [
+    ...nodeFlags,
+    join(import.meta.dirname, "../../../cli/main.ts"),
+    ...line.split(" "),
+    "--folder",
+    folder,
+  ];
   const child = spawn(process.execPath, args, { env: environment(), stdio: ["ignore", "pipe", "pipe"] });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {

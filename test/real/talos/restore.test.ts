@@ -1,9 +1,9 @@
 /** Follows docs/recovery.md. */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { pause } from "../../machines/wait.ts";
-import { testTool } from "../../tools/test-tools.js";
-import { stopVms } from "../lab/support/outside-pulumi.ts";
+import { pause } from "../../../machines/wait.ts";
+import { testTool } from "../../../tools/test-tools.js";
+import { stopVms } from "../../lab/support/outside-pulumi.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";
 
 const cluster = await realCluster(smallCluster);

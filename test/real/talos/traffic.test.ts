@@ -7,8 +7,8 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Servers } from "../services/servers.ts";
-import { Machine } from "../services/support/machine.ts";
+import { Servers } from "../servers/servers.ts";
+import { Machine } from "../servers/support/machine.ts";
 import { Application } from "./support/application.ts";
 import { deployAddons, deployAddonsForSuite, platformCluster, withDataCenter } from "./support/platform.ts";
 import { exampleWith } from "./support/traffic-page.ts";

@@ -1,9 +1,9 @@
 /** A mistyped gateway and name server, and a node that has lost its DNS server. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { Talosctl } from "../../operations/clients/talosctl.ts";
-import { dnsProblem, registryProblem, timeProblem } from "../../operations/observed/connectivity.ts";
-import { describeCause, diagnoseUplink } from "../../operations/observed/node-causes.ts";
+import { Talosctl } from "../../../operations/clients/talosctl.ts";
+import { dnsProblem, registryProblem, timeProblem } from "../../../operations/observed/connectivity.ts";
+import { describeCause, diagnoseUplink } from "../../../operations/observed/node-causes.ts";
 import { plainSettings } from "./support/helm-releases.ts";
 import { deployForSuite, realCluster } from "./support/suite.ts";
 

@@ -8,9 +8,9 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
-import type { BackupItem, DataContext } from "../../operations/backup/data/types.ts";
-import { volumeMethod } from "../../operations/backup/data/volume.ts";
-import { kubectlFor } from "../../operations/clients/kubectl.ts";
+import type { BackupItem, DataContext } from "../../../operations/backup/data/types.ts";
+import { volumeMethod } from "../../../operations/backup/data/volume.ts";
+import { kubectlFor } from "../../../operations/clients/kubectl.ts";
 import { type OutsideBucket, startBucket } from "./support/bucket.ts";
 import { installReleases, plainSettings, withoutCilium } from "./support/helm-releases.ts";
 import { hostPathDriver, hostPathObjects } from "./support/host-path-driver.ts";

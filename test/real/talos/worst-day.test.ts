@@ -14,7 +14,7 @@ import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
-import { testTool } from "../../tools/test-tools.js";
+import { testTool } from "../../../tools/test-tools.js";
 import { type OutsideBucket, startBucket } from "./support/bucket.ts";
 import { driver } from "./support/driver.ts";
 import { serveChart } from "./support/flux-release.ts";

@@ -1,5 +1,5 @@
 /**
- * Builds the website of the manual, and reads it in Chromium: `npm run test:website`.
+ * Builds the website of the manual, and reads it in Chromium: `npm run test:real -- website`.
  * The build installs its packages from the npm registry.
  * @needs chromium
  */
@@ -9,9 +9,9 @@ import { existsSync, globSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 // biome-ignore lint/correctness/noUnresolvedImports: Biome misses re-exported types
 import { type Browser, chromium, type Page } from "playwright-core";
-import { chromiumPath } from "../../tools/chromium.js";
+import { chromiumPath } from "../../../tools/chromium.js";
 
-const root = resolve(import.meta.dirname, "../..");
+const root = resolve(import.meta.dirname, "../../..");
 const dist = join(root, "website/dist");
 /** The test answers all requests from `dist`, so no server listens here. */
 const origin = "http://localhost";

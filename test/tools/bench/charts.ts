@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { chmodSync } from "node:fs";
 import { join } from "node:path";
-import { findHelm } from "../../machines/tools/helm.ts";
-import { CommandSite } from "../real/support/command-site.ts";
+import { findHelm } from "../../../machines/tools/helm.ts";
+import { CommandSite } from "../../real/kubernetes/support/command-site.ts";
 
 const [name, deployed, next] = ["cert-manager", "v1.20.3", "v1.21.1"];
 
-/** Counts the calls of Helm in a preview that changes no chart. Needs a new cluster, as test/real/main.ts describes it. */
+/** Counts the calls of Helm in a preview that changes no chart. Needs a new cluster, as test/real/kubernetes/main.ts describes it. */
 export async function countHelmCalls(kubeconfig: string): Promise<number> {
   const { program, reason } = await findHelm();
   process.env.ORRERY_HELM = program ?? assert.fail(reason);

@@ -20,7 +20,7 @@ export function editOldLab(folder: string, passphrase: string): void {
   replaceIn(
     join(lab, "vault/transit.js"),
     /^/,
-    'import { derivedKey } from "../../fleet/recovery-file/passphrase.js";\n',
+    'import { derivedKey } from "../../../fleet/recovery-file/passphrase.js";\n',
   );
 }
 

@@ -1,14 +1,14 @@
 /**
  * Runs the Pulumi engine alone, with plain resources and a provider that does nothing. Prints the duration in
  * milliseconds.
- *     node test/bench/floor-program.ts up|preview <folder> <resources> <bytes of input each>
+ *     node test/tools/bench/floor-program.ts up|preview <folder> <resources> <bytes of input each>
  */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { automation, CustomResource } from "@pulumi/pulumi";
-import type { LabProvider, ResourceType } from "../../lab/protocol/provider.ts";
-import { serveProvider } from "../../lab/protocol/serve.ts";
+import type { LabProvider, ResourceType } from "../../../lab/protocol/provider.ts";
+import { serveProvider } from "../../../lab/protocol/serve.ts";
 
 const [verb, folder = "", count = "0", size = "0"] = process.argv.slice(2);
 

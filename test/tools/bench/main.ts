@@ -33,7 +33,7 @@ Options
   --upgrade             only the upgrades of up to 30 nodes; writes no page
   --status              only status, with few and with 5,000 pods; writes no page
   --validate            only validate; writes no page
-  --charts <kubeconfig> only the calls of Helm, in a cluster as for test:real; writes no page
+  --charts <kubeconfig> only the calls of Helm, in a cluster as for test:real:kubernetes; writes no page
   --baseline <tarball>  also compares common commands with those of this package
   --compare             only that comparison; writes no page
   --nodes <list>        sizes of one cluster (default 6,30,60)
@@ -145,7 +145,7 @@ async function run(): Promise<void> {
         comparison,
         tarball,
       };
-      if (hasPage) writePage(resolve(import.meta.dirname, "../../docs/benchmarks.md"), results);
+      if (hasPage) writePage(resolve(import.meta.dirname, "../../../docs/benchmarks.md"), results);
       return results;
     };
     keep();

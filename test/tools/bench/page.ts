@@ -19,7 +19,7 @@ export function writePage(file: string, results: Results): void {
 export function resultText(results: Results): string {
   const machine = `${cpus().length} cores (${cpus()[0]?.model}), ${Math.round(totalmem() / 2 ** 30)} GiB of memory, Node.js ${process.versions.node}`;
   const commit = spawnSync("git", ["rev-parse", "--short", "HEAD"], { cwd: import.meta.dirname, encoding: "utf8" });
-  const { version } = JSON.parse(readFileSync(new URL("../../package.json", import.meta.url), "utf8"));
+  const { version } = JSON.parse(readFileSync(new URL("../../../package.json", import.meta.url), "utf8"));
   const own = `version ${version}${commit.status === 0 ? ` at commit ${commit.stdout.trim()}` : ""}`;
   return [
     `Measured ${results.tarball ?? own} on ${machine}.`,

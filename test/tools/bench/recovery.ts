@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { parseDocument } from "yaml";
-import { loseEverything } from "../lab/support/recovery-site.ts";
+import { loseEverything } from "../../lab/support/recovery-site.ts";
 import { measureRun } from "./measured-run.ts";
 import { writeScenario } from "./scenario.ts";
 

@@ -2,13 +2,13 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, write
 import { createRequire } from "node:module";
 import { join, resolve } from "node:path";
 import { parse, stringify } from "yaml";
-import * as ownTemplates from "../../cli/init/templates.ts";
-import { imageLocations } from "../../components/talos-image/locations.ts";
-import { sharedSchema } from "../../config/index.ts";
-import { forUpgrades } from "../support/fleet.ts";
+import * as ownTemplates from "../../../cli/init/templates.ts";
+import { imageLocations } from "../../../components/talos-image/locations.ts";
+import { sharedSchema } from "../../../config/index.ts";
+import { forUpgrades } from "../../support/fleet.ts";
 import { writeLabKey } from "./default-site.ts";
 
-const project = resolve(import.meta.dirname, "../..");
+const project = resolve(import.meta.dirname, "../../..");
 const stackFiles = join(project, "examples", "fleet");
 
 /** A site with generated stack files. */

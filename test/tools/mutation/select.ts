@@ -12,7 +12,9 @@ export function selectGroups(groups: Group[], paths: string[], changed: string[]
     path === "" || source === path || source.startsWith(`${path}/`);
   const unknown = paths.find((path) => !groups.some(({ sources }) => sources.some((source) => isIn(source, path))));
   if (unknown !== undefined)
-    throw new Error(`"${unknown}" is in no group; add it to test/mutation/groups.ts, with the tests that cover it`);
+    throw new Error(
+      `"${unknown}" is in no group; add it to test/tools/mutation/groups.ts, with the tests that cover it`,
+    );
   const isSelected = (source: string): boolean =>
     (paths.length === 0 || paths.some((path) => isIn(source, path))) && (changed?.includes(source) ?? true);
   return groups

@@ -1,13 +1,13 @@
 /**
- * `npm run test:suites [-- <folders or files>] [--grep <part of a title>]` runs the test files outside `test/unit` and
- * `test/lab`, such as `website` or `services/login`. It skips a file if this machine lacks one of its `@needs`, and fails
- * if you name single files and it skips one. It never uses Proxmox VE hosts, even if the environment has a token.
+ * `npm run test:real [-- <folders or files>] [--grep <part of a title>]` runs the test files in `test/real`, such as
+ * `website` or `servers/login`. It skips a file if this machine lacks one of its `@needs`, and fails if you name single
+ * files and it skips one. It never uses Proxmox VE hosts, even if the environment has a token.
  */
 import { delimiter } from "node:path";
 import { parseArgs } from "node:util";
-import { messageOf } from "../../model/message.ts";
-import { projectFolder } from "../../setup/places.js";
-import { installServers, installTestTools } from "../../tools/test-tools.js";
+import { messageOf } from "../../../model/message.ts";
+import { projectFolder } from "../../../setup/places.js";
+import { installServers, installTestTools } from "../../../tools/test-tools.js";
 import { type SuiteFile, suiteFiles } from "./plan.ts";
 import { runFiles } from "./run-files.ts";
 
@@ -17,21 +17,21 @@ function select(wanted: string[]): SuiteFile[] {
   return wanted.flatMap((part) => {
     const files = all.filter(({ name }) => name === part || name.startsWith(`${part}/`));
     if (files.length > 0) return files;
-    throw new Error(`"${part}" must be a folder or a file in test, such as services or services/login`);
+    throw new Error(`"${part}" must be a folder or a file in test/real, such as servers or servers/login`);
   });
 }
 
 async function main(): Promise<number> {
-  const { values, positionals } = parseArgs({
-    options: { grep: { type: "string" }, suite: { type: "string" } },
+  const { values, positionals: named } = parseArgs({
+    options: { grep: { type: "string" } },
     allowPositionals: true,
   });
-  const { grep, suite } = values;
-  const named = positionals.map((name) => (suite ? `${suite}/${name}` : name));
-  const files = select(suite && named.length === 0 ? [suite] : named);
-  const { folders, problems } = installServers();
-  const all = files.flatMap(({ runs }) => (typeof runs === "string" ? [] : runs));
-  if (all.some(({ needs }) => needs?.includes("chromium"))) problems.push(...installTestTools(["chromium"]));
+  const { grep } = values;
+  const files = select(named);
+  const needs = files.flatMap(({ runs }) => (typeof runs === "string" ? [] : runs.flatMap((run) => run.needs ?? [])));
+  const needsServers = needs.some((need) => /^(etcd|helm|kube)/.test(need));
+  const { folders, problems } = needsServers ? installServers() : { folders: [], problems: [] };
+  if (needs.includes("chromium")) problems.push(...installTestTools(["chromium"]));
   for (const problem of problems) console.error(`set-up: ${problem}`);
   const { passing, failing, skippedFiles } = await runFiles(files, {
     cwd: projectFolder,

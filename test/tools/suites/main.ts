@@ -4,7 +4,7 @@ import { parseArgs } from "node:util";
 import { planNightly } from "./plan.ts";
 
 const { json } = parseArgs({ options: { json: { type: "boolean" } } }).values;
-const { jobs, manual } = planNightly(join(import.meta.dirname, "../.."));
+const { jobs, manual } = planNightly(join(import.meta.dirname, "../../.."));
 
 const summary = [
   `## ${manual.length} files do not run on a hosted runner\n`,

@@ -3,9 +3,9 @@ import { spawnSync } from "node:child_process";
 import { lookup } from "node:dns/promises";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { missingPlugins } from "../../setup/plugins.js";
-import { findOnPath } from "../../setup/programs.js";
-import { findChromium } from "../../tools/chromium.js";
+import { missingPlugins } from "../../../setup/plugins.js";
+import { findOnPath } from "../../../setup/programs.js";
+import { findChromium } from "../../../tools/chromium.js";
 
 type Check = (env: NodeJS.ProcessEnv) => boolean | Promise<boolean>;
 

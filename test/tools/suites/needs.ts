@@ -1,15 +1,15 @@
 /** The words that a test file can list after `@needs`, and how a hosted runner of GitHub gets each of them. */
 import { readFileSync } from "node:fs";
-import manifest from "../../package.json" with { type: "json" };
-import talosSdk from "../../sdks/talos/package.json" with { type: "json" };
-import { kubernetesForTests as kubernetes } from "../../tools/test-tools.js";
+import manifest from "../../../package.json" with { type: "json" };
+import talosSdk from "../../../sdks/talos/package.json" with { type: "json" };
+import { kubernetesForTests as kubernetes } from "../../../tools/test-tools.js";
 
 export interface Source {
   /** Package of Ubuntu. */
   apt?: string;
   /** Package of conda-forge. */
   conda?: string;
-  /** Line of test/services/images.txt. */
+  /** Line of test/real/servers/images.txt. */
   image?: string;
   /** Commands that run in the shell of the test. */
   commands?: string[];
@@ -18,7 +18,7 @@ export interface Source {
 
 const preinstalled = ["cgroup-v2", "curl", "docker", "git", "go", "ip", "jq", "kind", "micromamba", "openssl", "tar"];
 const packages = ["busybox", "genisoimage", "ovmf", "pdns-backend-pgsql", "pdns-recursor", "pdns-server", "postgresql"];
-const images = readFileSync(new URL("../services/images.txt", import.meta.url), "utf8").match(/^\w.*/gm) ?? [];
+const images = readFileSync(new URL("../../real/servers/images.txt", import.meta.url), "utf8").match(/^\w.*/gm) ?? [];
 
 const server: Source = { conda: `kubernetes-server=${kubernetes}` };
 const installPlugin = "npx orrery exec pulumi plugin install resource";

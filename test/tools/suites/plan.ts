@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Source, sources } from "./needs.ts";
-import { labSuites, type Run, suites } from "./suites.ts";
+import { type Run, suites } from "./suites.ts";
 
 /** An entry of the workflow's matrix. */
 export interface Job {
@@ -11,7 +11,7 @@ export interface Job {
   /** Packages, separated by spaces. */
   apt: string;
   conda: string;
-  /** Lines of test/services/images.txt. */
+  /** Lines of test/real/servers/images.txt. */
   images: string;
   script: string;
   asRoot: boolean;
@@ -23,9 +23,9 @@ export interface Plan {
   manual: { name: string; reason: string }[];
 }
 
-/** A test file outside `test/unit` and `test/lab`. */
+/** A test file in `test/real`. */
 export interface SuiteFile {
-  /** Such as `services/login`. */
+  /** Such as `servers/login`. */
   name: string;
   /** The runs, with the needs of the file, or the reason why the file is only run by hand. */
   runs: Run[] | string;
@@ -33,15 +33,14 @@ export interface SuiteFile {
 
 /** @throws Error for a file that has neither a command nor a reason */
 export function suiteFiles(root: string): SuiteFile[] {
-  return globSync("test/**/*.test.ts", { cwd: root })
+  return globSync("test/real/**/*.test.ts", { cwd: root })
     .sort()
     .flatMap((path): SuiteFile[] => {
-      const name = path.slice("test/".length, -".test.ts".length);
+      const name = path.slice("test/real/".length, -".test.ts".length);
       const [folder = "", ...rest] = name.split("/");
-      if (labSuites.includes(folder)) return [];
       const file = join(root, path);
       const suite = tagsOf(file, "manual")[0] ?? suites[folder];
-      if (!suite) throw new Error(`${path} has no command; add it to test/nightly/suites.ts`);
+      if (!suite) throw new Error(`${path} has no command; add it to test/tools/suites/suites.ts`);
       if (typeof suite === "string") return [{ name, runs: suite }];
       const runs = suite({ path, name: rest.join("/"), driver: tagsOf(file, "driver")[0] });
       return [{ name, runs: runs.map((run) => ({ ...run, needs: [...needsOf(file), ...(run.needs ?? [])] })) }];
@@ -73,7 +72,7 @@ function jobOf(name: string, { commands, needs = [], setUp = [], asRoot = false,
   const used = needs.map((need): Source => {
     const source = sources[need];
     if (source) return source;
-    throw new Error(`${name} needs "${need}"; add it to test/nightly/needs.ts or test/services/images.txt`);
+    throw new Error(`${name} needs "${need}"; add it to test/tools/suites/needs.ts or test/real/servers/images.txt`);
   });
   const all = (key: Exclude<keyof Source, "asRoot">): string[] => [...new Set(used.flatMap((each) => each[key] ?? []))];
   return {

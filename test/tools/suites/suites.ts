@@ -1,8 +1,7 @@
-/** How the nightly workflow and `npm run test:suites` run one file of each folder in `test`. */
-import manifest from "../../package.json" with { type: "json" };
+/** How the nightly workflow and `npm run test:real` run one file of each folder in `test/real`. */
 
 export interface TestFile {
-  /** Such as `test/talos/restore.test.ts`. */
+  /** Such as `test/real/talos/restore.test.ts`. */
   path: string;
   /** Such as `restore`. */
   name: string;
@@ -26,46 +25,47 @@ export interface Run {
   minutes?: number;
 }
 
-/** Folders that `npm test` and `npm run test:long` run. */
-export const labSuites = ["lab", "unit"];
-
-const withServices =
-  "node tools/run.js node_modules/mocha/bin/mocha.js --no-config --require ./test/support/functions.ts --require ./test/support/named-files.ts --fail-zero --timeout 600000 --exit";
-
 /** Each entry returns the runs of a file, or is the reason why a hosted runner can run no file of the folder. */
 export const suites: Record<string, string | ((file: TestFile) => Run[])> = {
-  install: ({ path }) =>
+  kubernetes: (file) => [withKubernetes(file)],
+  netboot: ({ path }) => {
+    // The namespace of the test has no network, so a dry run installs the tools.
+    const setUp = `node tools/run.js mocha --no-config --dry-run --exit ${path}`;
+    return [{ commands: [setUp, `unshare --user --map-root-user --net ${mocha(path, 5, "--no-config")}`] }];
+  },
+  npm: ({ path }) =>
     [10, 11, 12].map((major) => ({
       variant: `npm ${major}`,
       setUp: [`npm install --global npm@${major}`],
-      commands: [scriptFor("test:install", path)],
+      commands: [mocha(path, 30)],
     })),
-  netboot: ({ path }) => {
-    // The namespace of the test has no network, so a dry run installs the tools.
-    const setUp = `node tools/run.js node_modules/mocha/bin/mocha.js --no-config --dry-run --exit ${path}`;
-    return [{ commands: [setUp, scriptFor("test:netboot", path)] }];
-  },
-  packets: ({ path }) => [{ commands: [scriptFor("test:packets", path)] }],
+  packets: ({ path }) => [{ commands: [mocha(path, 30, "--no-config")] }],
   proxmox: "it needs Proxmox VE hosts",
-  pulumi: ({ path }) => [{ commands: [scriptFor("test:pulumi", path)] }],
-  real: (file) => [withKubernetes(file)],
-  services: ({ path }) => [{ commands: [`${withServices} ${path} --forbid-pending`], asRoot: true }],
+  pulumi: ({ path }) => [{ commands: [mocha(path, 10, "--no-config", "--bail")] }],
+  servers: ({ path }) => {
+    const command = mocha(path, 10, "--no-config", "--require ./test/support/functions.ts");
+    return [{ commands: [`${command} --forbid-pending`], asRoot: true }];
+  },
   talos: (file) => [withTalos(file)],
-  website: ({ path }) => [{ commands: [scriptFor("test:website", path)] }],
+  website: ({ path }) => [{ commands: [mocha(path, 10, "--no-config")] }],
 };
 
-/** Returns the command of an npm script, with one file in place of its last argument. */
-function scriptFor(script: keyof typeof manifest.scripts, path: string): string {
-  return manifest.scripts[script].replace(/\S+$/, path);
+/** Returns a command that runs one file, and fails if the file skips all its tests. */
+function mocha(path: string, minutesPerTest: number, ...options: string[]): string {
+  const strict = "--require ./test/support/named-files.ts --fail-zero";
+  return ["node tools/run.js mocha", ...options, strict, `--timeout ${minutesPerTest * 60_000} --exit`, path].join(" ");
 }
 
 function withKubernetes({ path, name }: TestFile): Run {
-  if (name === "gitops") return { commands: ["npm run test:real -- --gitops"] };
+  if (name === "gitops") return { commands: ["npm run test:real:kubernetes -- --gitops"] };
   const option = { charts: "", catalogue: " --catalogue", "own-flux": " --own-flux" }[name];
-  if (option === undefined) throw new Error(`${path} has no command; add it to test/nightly/suites.ts`);
+  if (option === undefined) throw new Error(`${path} has no command; add it to test/tools/suites/suites.ts`);
   const kubeconfig = '"$RUNNER_TEMP/kubeconfig"';
   return {
-    commands: [`test/real/kind.sh ${kubeconfig}`, `npm run test:real -- --kubeconfig ${kubeconfig}${option}`],
+    commands: [
+      `test/real/kubernetes/kind.sh ${kubeconfig}`,
+      `npm run test:real:kubernetes -- --kubeconfig ${kubeconfig}${option}`,
+    ],
     needs: ["docker", "kind", "kubectl", "charts"],
     cleanUp: "kind delete cluster --name orrery",
   };
@@ -75,6 +75,6 @@ function withTalos({ path, name, driver = "qemu" }: TestFile): Run {
   // Only root can use KVM on a hosted runner.
   const needs = { docker: ["docker"], qemu: ["qemu-system-x86_64", "ovmf", "genisoimage", "dnsmasq", "root"] }[driver];
   if (!needs) throw new Error(`${path}: @driver must be docker or qemu, got "${driver}"`);
-  const command = `ORRERY_TALOS_DRIVER=test/talos/${driver}.sh npm run test:talos -- ${name}`;
+  const command = `ORRERY_TALOS_DRIVER=test/real/talos/${driver}.sh npm run test:real:talos -- ${name}`;
   return { commands: [command], needs: [...needs, "kubectl", "internet"], minutes: 180 };
 }

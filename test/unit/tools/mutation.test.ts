@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { projectFolder } from "../../../setup/places.js";
-import { groups } from "../../mutation/groups.ts";
-import { scoreLines, survivorLines } from "../../mutation/report.ts";
-import { selectGroups } from "../../mutation/select.ts";
+import { groups } from "../../tools/mutation/groups.ts";
+import { scoreLines, survivorLines } from "../../tools/mutation/report.ts";
+import { selectGroups } from "../../tools/mutation/select.ts";
 
 describe("the mutation tests", () => {
   it("list files that exist, and each source once", () => {

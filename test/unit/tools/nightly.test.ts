@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
-import { sources } from "../../nightly/needs.ts";
-import { type Job, type Plan, planNightly } from "../../nightly/plan.ts";
-import { downstream, named, sol } from "../../services/example.ts";
+import { downstream, named, sol } from "../../real/servers/example.ts";
+import { sources } from "../../tools/suites/needs.ts";
+import { type Job, type Plan, planNightly } from "../../tools/suites/plan.ts";
 
 describe("the nightly tests", () => {
   const root = join(import.meta.dirname, "../../..");
@@ -19,7 +19,7 @@ describe("the nightly tests", () => {
   afterEach(() => rmSync(folder, { recursive: true }));
 
   function planWith(file: string, text = ""): Plan {
-    writeAtomically(join(folder, "test", file), text);
+    writeAtomically(join(folder, "test/real", file), text);
     return planNightly(folder);
   }
 
@@ -31,31 +31,31 @@ describe("the nightly tests", () => {
     const manual = readFileSync(env.GITHUB_STEP_SUMMARY, "utf8").match(/(?<=^- )\S+(?=: \w)/gm) ?? [];
     const names = [...new Set(jobs.map(({ name }) => name.split(" ")[0])), ...manual];
     const all = globSync("**/*.test.ts", { cwd: join(root, "test") }).filter((file) => !/^(lab|unit)\//.test(file));
-    assert.deepEqual(names.map((name) => `${name}.test.ts`).sort(), all.sort());
+    assert.deepEqual(names.map((name) => `real/${name}.test.ts`).sort(), all.sort());
     assert.deepEqual(new Set(JSON.stringify(real).match(/(?<=matrix\.)\w+/g)), new Set(Object.keys(jobs[0])));
   });
 
   it("run a new file for Talos in VMs, with the needs of its support files", () => {
     planWith("talos/support/one.ts", "/** @needs kubernetes-provider */");
     const [job] = planWith("talos/new.test.ts", 'import { one } from "./support/one.ts";').jobs;
-    assert.match(job.script, /install resource kubernetes [\d.]+\n\S+qemu\.sh npm run test:talos -- new$/);
+    assert.match(job.script, /install resource kubernetes [\d.]+\n\S+qemu\.sh npm run test:real:talos -- new$/);
     assert.ok(job.asRoot && job.apt.includes("qemu"));
   });
 
-  it("install what a file of services needs, and fail if it skips a test", () => {
-    const [job] = planWith("services/new.test.ts", "/**\n * @needs dig socat\n * @needs bao socat\n */").jobs;
+  it("install what a file of servers needs, and fail if it skips a test", () => {
+    const [job] = planWith("servers/new.test.ts", "/**\n * @needs dig socat\n * @needs bao socat\n */").jobs;
     assert.deepEqual([job.apt, job.conda, job.images], ["bind9-dnsutils", "socat", sources.bao.image]);
-    assert.match(job.script, /--fail-zero .* --exit test\/services\/new\.test\.ts --forbid-pending$/);
+    assert.match(job.script, /--fail-zero .* --exit test\/real\/servers\/new\.test\.ts --forbid-pending$/);
   });
 
   for (const [file, text, message] of [
-    ["other/new", "", "test/other/new.test.ts has no command; add it to test/nightly/suites.ts"],
-    ["real/new", "", "test/real/new.test.ts has no command; add it to test/nightly/suites.ts"],
-    ["talos/new", "/** @driver xen */", 'test/talos/new.test.ts: @driver must be docker or qemu, got "xen"'],
+    ["other/new", "", "test/real/other/new.test.ts has no command; add it to test/tools/suites/suites.ts"],
+    ["kubernetes/new", "", "test/real/kubernetes/new.test.ts has no command; add it to test/tools/suites/suites.ts"],
+    ["talos/new", "/** @driver xen */", 'test/real/talos/new.test.ts: @driver must be docker or qemu, got "xen"'],
     [
-      "services/new",
+      "servers/new",
       "/** @needs x */",
-      'services/new needs "x"; add it to test/nightly/needs.ts or test/services/images.txt',
+      'servers/new needs "x"; add it to test/tools/suites/needs.ts or test/real/servers/images.txt',
     ],
   ]) {
     it(`refuse a file that they cannot run: ${file}`, () => {

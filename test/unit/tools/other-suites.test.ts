@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
 import { projectFolder } from "../../../setup/places.js";
-import { missingIn } from "../../nightly/missing.ts";
-import { suiteFiles } from "../../nightly/plan.ts";
-import { runFiles } from "../../nightly/run-files.ts";
+import { missingIn } from "../../tools/suites/missing.ts";
+import { suiteFiles } from "../../tools/suites/plan.ts";
+import { runFiles } from "../../tools/suites/run-files.ts";
 
 describe("the other suites on this machine", () => {
   let cwd: string;
@@ -46,13 +46,13 @@ describe("the other suites on this machine", () => {
 
   it("skip a file whose header needs a missing program, and name it", async () => {
     writeAtomically(join(cwd, "bin/pebble-here"), "#!/bin/sh\n", 0o755);
-    writeAtomically(join(cwd, "test/services/a.test.ts"), "/** @needs pebble-here no-bao no-dex */");
-    writeAtomically(join(cwd, "test/proxmox/b.test.ts"), "");
+    writeAtomically(join(cwd, "test/real/servers/a.test.ts"), "/** @needs pebble-here no-bao no-dex */");
+    writeAtomically(join(cwd, "test/real/proxmox/b.test.ts"), "");
     const { totals, lines } = await run([...suiteFiles(cwd), file("c", passes, { needs: ["pebble-here"] })]);
     assert.deepEqual(totals, { passing: 2, failing: 0, skippedFiles: 2 });
     assert.deepEqual(lines, [
       "skipped  proxmox/b: run it by hand, because it needs Proxmox VE hosts",
-      "skipped  services/a: needs no-bao, no-dex",
+      "skipped  servers/a: needs no-bao, no-dex",
       "passed   c: tests passed: 2",
     ]);
   });

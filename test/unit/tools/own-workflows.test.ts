@@ -12,7 +12,7 @@ const [ci, nightly, release] = ["ci", "nightly", "release"].map(
 describe("Orrery's own workflows", () => {
   it("run three tiers for a pull request, and no unproved driver", () => {
     assert.deepEqual(ci.test.strategy.matrix.part, ["short", "core", "shard"]);
-    assert.doesNotMatch(JSON.stringify(ci), /test:talos|kind\.sh/);
+    assert.doesNotMatch(JSON.stringify(ci), /test:real:talos|kind\.sh/);
   });
 
   it("run all tests and check the published charts, every night and before a release", () => {

@@ -10,6 +10,7 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { exampleFolder, pinnedPulumi, projectFolder, toolModule } from "../../../setup/places.js";
@@ -43,13 +44,15 @@ describe("tools while tests run", () => {
     const { scripts } = JSON.parse(readFileSync(join(projectFolder, "package.json"), "utf8"));
     const needs = (script: string) => needsOf(scripts[script].replaceAll('"', "").split(" ").slice(3));
     assert.deepEqual(needs("test:unit"), []);
-    assert.deepEqual(needs("test"), []);
+    assert.deepEqual(
+      [...needs("test"), ...needsOf(createRequire(import.meta.url)("../../short.mocharc.cjs").spec)],
+      [],
+    );
     const long = ["conda", "etcd", "helm", "Crossplane's functions", "older talosctl"];
     assert.deepEqual(
       needs("test:long").sort(),
       [...long, "age", "chromium", "rclone", "restic", "ssh", "talosctl for real nodes"].sort(),
     );
-    assert.deepEqual(needs("test:lab"), needs("test:long"));
     assert.deepEqual(needsOf(["test/lab/long/ci.test.ts", "-g", "lock"]), long);
   });
 

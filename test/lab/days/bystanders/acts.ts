@@ -1,7 +1,7 @@
 /** Actions of an administrator in Proxmox VE and on the router between two commands. */
-import type { VmState } from "../../../lab/proxmox/state.ts";
-import type { WorldState } from "../../../lab/world/state.ts";
-import type { Administrator } from "../../lab/support/other-guests.ts";
+import type { VmState } from "../../../../lab/proxmox/state.ts";
+import type { WorldState } from "../../../../lab/world/state.ts";
+import type { Administrator } from "../../support/other-guests.ts";
 import { foreignComment, foreignSizesGiB, isForeign, type Property, uuidOf, vmsIn } from "./property.ts";
 import { routerHost } from "./sites.ts";
 

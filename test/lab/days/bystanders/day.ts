@@ -3,7 +3,7 @@
  * place (acts.ts). No command may change those (property.ts). Each refusal must lead out (ways-out.ts), so that the day
  * ends with a complete cluster, or with none.
  */
-import { asAdministrator } from "../../lab/support/other-guests.ts";
+import { asAdministrator } from "../../support/other-guests.ts";
 import { type DaysCluster, PreparedClusters, type Result } from "../cluster.ts";
 import { commandOf } from "../conditions.ts";
 import type { Day } from "../day.ts";

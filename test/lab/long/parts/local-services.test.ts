@@ -1,4 +1,4 @@
-/** test/services/crossplane-helm.test.ts expects the same of real Crossplane and provider-helm. */
+/** test/real/servers/crossplane-helm.test.ts expects the same of real Crossplane and provider-helm. */
 import assert from "node:assert/strict";
 import { helmProvider } from "../../../../catalogue/addons/crossplane-helm.ts";
 import reloader from "../../../../catalogue/addons/reloader.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectFolder } from "../../../../setup/places.js";
-import { suiteFiles } from "../../../nightly/plan.ts";
+import { suiteFiles } from "../../../tools/suites/plan.ts";
 
 describe("a file of a real suite that skips all its tests", () => {
   const files = {
@@ -45,15 +45,14 @@ describe("a file of a real suite that skips all its tests", () => {
   });
 
   it("fails in the suite for Talos, whose default driver has no disks for Ceph", () => {
-    assert.deepEqual(run("test/talos/main.ts", "ceph"), [1, "ceph"]);
+    assert.deepEqual(run("test/real/talos/main.ts", "ceph"), [1, "ceph"]);
   });
 
-  it("is checked by each script that starts Mocha directly", () => {
-    const { scripts } = JSON.parse(readFileSync(join(projectFolder, "package.json"), "utf8"));
-    for (const name of ["install", "netboot", "packets", "pulumi"]) {
-      assert.ok(scripts[`test:${name}`].includes(`--require ${plugin} --fail-zero`), name);
+  it("is checked by each suite that starts Mocha directly", () => {
+    const all = suiteFiles(projectFolder);
+    for (const suite of ["netboot", "npm", "packets", "pulumi", "servers", "website"]) {
+      const [{ commands }] = all.find(({ name, runs }) => name.startsWith(`${suite}/`) && Array.isArray(runs)).runs;
+      assert.ok(commands.at(-1).includes(`--require ${plugin} --fail-zero`), suite);
     }
-    const [{ commands }] = suiteFiles(projectFolder).find(({ name }) => name === "services/login").runs;
-    assert.ok(commands[0].includes(`--require ${plugin} --fail-zero`), "services");
   });
 });

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import recordedDisks from "../../../proxmox/fixtures/disk-work.json" with { type: "json" };
-import recorded from "../../../proxmox/fixtures/replies.json" with { type: "json" };
-import { labDiskWork } from "../../../proxmox/support/lab-disk-work.ts";
-import { labReplies } from "../../../proxmox/support/lab-replies.ts";
-import { differences } from "../../../proxmox/support/scenario.ts";
+import recordedDisks from "../../../real/proxmox/fixtures/disk-work.json" with { type: "json" };
+import recorded from "../../../real/proxmox/fixtures/replies.json" with { type: "json" };
+import { labDiskWork } from "../../../real/proxmox/support/lab-disk-work.ts";
+import { labReplies } from "../../../real/proxmox/support/lab-replies.ts";
+import { differences } from "../../../real/proxmox/support/scenario.ts";
 
 describe("the API of the lab's Proxmox VE", () => {
   it("gives the replies that were recorded on real hosts", async () => {

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { stringify } from "yaml";
-import type { Servers } from "../../services/servers.ts";
+import type { Servers } from "../../servers/servers.ts";
 
 /** Pod Security as Talos configures it. */
 const admission = {

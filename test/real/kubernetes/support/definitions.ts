@@ -1,4 +1,4 @@
-import type { Bag } from "../../../catalogue/charts/chart-files.ts";
+import type { Bag } from "../../../../catalogue/charts/chart-files.ts";
 
 /** Returns a CRD that accepts all fields, unless it gets those of `spec`. */
 export function definitionOf(

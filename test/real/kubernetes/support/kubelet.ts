@@ -1,5 +1,5 @@
 /** Nodes without machines: their pods run as soon as they are scheduled. */
-import { configVersion } from "../../../lab/talos/configuration.ts";
+import { configVersion } from "../../../../lab/talos/configuration.ts";
 import { type Api, type ApiObject, pathOf } from "./api.ts";
 import { disableWebhooks } from "./reactions.ts";
 
@@ -26,7 +26,7 @@ export async function refuseUsedCluster(api: Api): Promise<void> {
   const foreign = (await api.list(nodes)).find(({ metadata }) => metadata.labels?.[ownLabel] === undefined);
   if (foreign) {
     throw new Error(
-      `the test deletes everything in its cluster, and this one has the node ${foreign.metadata.name}; use a cluster without nodes, as described in test/real/main.ts`,
+      `the test deletes everything in its cluster, and this one has the node ${foreign.metadata.name}; use a cluster without nodes, as described in test/real/kubernetes/main.ts`,
     );
   }
 }

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 const [installed = "", request = ""] = process.argv.slice(2);
-const { runFleet }: { runFleet: typeof import("../../../cli/run/run.ts").runRequest } = await import(
+const { runFleet }: { runFleet: typeof import("../../../../cli/run/run.ts").runRequest } = await import(
   join(installed, "dist/fleet/run/run.js")
 );
 const { signal } = new AbortController();

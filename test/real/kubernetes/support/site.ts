@@ -1,19 +1,19 @@
 import { mkdirSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { chartsFolder } from "../../../catalogue/charts/archive.ts";
-import type { Bag } from "../../../catalogue/charts/chart-files.ts";
-import type { Display } from "../../../cli/progress/display.ts";
-import type { RunOutcome } from "../../../cli/summary/outcome.ts";
-import { newestDefaults } from "../../../config/defaults.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { staticPods } from "../../../lab/talos/components.ts";
-import { type ClusterPlan, planCluster } from "../../../stacks/plan/plan.ts";
-import { fetchDefinitions } from "../../../tools/charts/api/api-sources.ts";
-import { definitionUrls } from "../../../tools/charts/api/definition-sources.ts";
-import { silent, TestSite } from "../../lab/support/site.ts";
+import { chartsFolder } from "../../../../catalogue/charts/archive.ts";
+import type { Bag } from "../../../../catalogue/charts/chart-files.ts";
+import type { Display } from "../../../../cli/progress/display.ts";
+import type { RunOutcome } from "../../../../cli/summary/outcome.ts";
+import { newestDefaults } from "../../../../config/defaults.ts";
+import { readStackFiles } from "../../../../config/load.ts";
+import { staticPods } from "../../../../lab/talos/components.ts";
+import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
+import { fetchDefinitions } from "../../../../tools/charts/api/api-sources.ts";
+import { definitionUrls } from "../../../../tools/charts/api/definition-sources.ts";
+import { silent, TestSite } from "../../../lab/support/site.ts";
 import type { Api } from "./api.ts";
 
-const cache = join(import.meta.dirname, "../../../.orrery/charts");
+const cache = join(import.meta.dirname, "../../../../.orrery/charts");
 
 /** A project folder whose clusters use the Kubernetes API of a real cluster. */
 export class RealSite extends TestSite {

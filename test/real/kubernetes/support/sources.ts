@@ -8,11 +8,11 @@ import { createServer } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { basename, join } from "node:path";
-import { archiveFile, type Chart } from "../../../catalogue/charts/archive.ts";
-import { downloadFromRepository } from "../../../catalogue/charts/repository.ts";
-import type { Servers } from "../../services/servers.ts";
-import { localSource } from "../../services/support/controllers.ts";
-import { answerGit } from "../../services/support/git.ts";
+import { archiveFile, type Chart } from "../../../../catalogue/charts/archive.ts";
+import { downloadFromRepository } from "../../../../catalogue/charts/repository.ts";
+import type { Servers } from "../../servers/servers.ts";
+import { localSource } from "../../servers/support/controllers.ts";
+import { answerGit } from "../../servers/support/git.ts";
 
 /** Starts the server for all programs that `servers` starts afterwards. Returns the folder with the archives. */
 export async function serveSources(

@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { readStackFiles } from "../../../config/load.ts";
-import { types } from "../../../model/resource-types.ts";
-import { planCluster } from "../../../stacks/plan/plan.ts";
-import { TestSite } from "../../lab/support/site.ts";
+import { readStackFiles } from "../../../../config/load.ts";
+import { types } from "../../../../model/resource-types.ts";
+import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { TestSite } from "../../../lab/support/site.ts";
 import type { Open } from "../../proxmox/support/client.ts";
-import { frrOfVyos } from "../../services/support/frr.ts";
+import { frrOfVyos } from "../../servers/support/frr.ts";
 import { Guest, type Machine } from "./guest.ts";
 import { Host } from "./host.ts";
 import { Node } from "./node.ts";
@@ -77,7 +77,7 @@ export class DataCenter {
 
   /** Returns the output of `orrery network`. */
   printed(cluster: Cluster, part: string): string {
-    const cliMain = join(import.meta.dirname, "../../../cli/main.ts");
+    const cliMain = join(import.meta.dirname, "../../../../cli/main.ts");
     const args = [cliMain, "network", cluster, part, "--folder", this.site.folder];
     return execFileSync(process.execPath, args, { encoding: "utf8" });
   }

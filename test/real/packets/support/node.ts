@@ -1,10 +1,10 @@
 /** A node: what Talos does with the network settings of Orrery's patches, and a stand-in for Cilium. */
 import assert from "node:assert/strict";
-import { machineRequirements } from "../../../catalogue/plan/addon-plan.ts";
-import { placedClusterPatches } from "../../../machines/config/patches/patches.ts";
-import type { Family, NodePlan } from "../../../model/facts.ts";
-import { familyOf, nthAddress, nthSubnet, parseRange } from "../../../model/ranges.ts";
-import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
+import { machineRequirements } from "../../../../catalogue/plan/addon-plan.ts";
+import { placedClusterPatches } from "../../../../machines/config/patches/patches.ts";
+import type { Family, NodePlan } from "../../../../model/facts.ts";
+import { familyOf, nthAddress, nthSubnet, parseRange } from "../../../../model/ranges.ts";
+import type { ClusterPlan } from "../../../../stacks/plan/plan.ts";
 import type { Open } from "../../proxmox/support/client.ts";
 import type { Machine } from "./guest.ts";
 

@@ -1,20 +1,20 @@
 /** Sends the resources of Orrery's program to a host, as its hooks and the provider do. */
 
 import { ResourceHook } from "@pulumi/pulumi";
-import type { ApiContext, ChangePlan } from "../../../components/network/api-resources.ts";
-import { planSdnObject, type SdnObject } from "../../../components/network/sdn-objects.ts";
-import { Network } from "../../../components/network.ts";
-import type { SharedConfig } from "../../../config/index.ts";
-import { createVm } from "../../../machines/proxmox/vms/vm.ts";
-import { settingsIn } from "../../../model/api-settings.ts";
-import { types } from "../../../model/resource-types.ts";
-import { networkArgs } from "../../../stacks/cluster/component-args.ts";
-import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
-import { FirewallRequests } from "../../../stacks/shared/firewall/requests.ts";
-import { firewallSettings, planFirewall } from "../../../stacks/shared/firewall.ts";
-import { evpnZone } from "../../../stacks/shared/sdn.ts";
+import type { ApiContext, ChangePlan } from "../../../../components/network/api-resources.ts";
+import { planSdnObject, type SdnObject } from "../../../../components/network/sdn-objects.ts";
+import { Network } from "../../../../components/network.ts";
+import type { SharedConfig } from "../../../../config/index.ts";
+import { createVm } from "../../../../machines/proxmox/vms/vm.ts";
+import { settingsIn } from "../../../../model/api-settings.ts";
+import { types } from "../../../../model/resource-types.ts";
+import { networkArgs } from "../../../../stacks/cluster/component-args.ts";
+import type { ClusterPlan } from "../../../../stacks/plan/plan.ts";
+import { FirewallRequests } from "../../../../stacks/shared/firewall/requests.ts";
+import { firewallSettings, planFirewall } from "../../../../stacks/shared/firewall.ts";
+import { evpnZone } from "../../../../stacks/shared/sdn.ts";
+import { type Registered, runMocked } from "../../../support/mocks.ts";
 import type { Open } from "../../proxmox/support/client.ts";
-import { type Registered, runMocked } from "../../support/mocks.ts";
 import type { Host } from "./host.ts";
 
 const deployed = { has: () => false, refuseReplacement: (name: string) => new ResourceHook(name, () => {}) };

@@ -1,7 +1,7 @@
 /** Connections that must work or fail, in both address families. */
 import assert from "node:assert/strict";
-import type { Family } from "../../../model/facts.ts";
-import { familyOf } from "../../../model/ranges.ts";
+import type { Family } from "../../../../model/facts.ts";
+import { familyOf } from "../../../../model/ranges.ts";
 import { administrator, type DataCenter, visitor } from "./data-center.ts";
 import { type Machine, ports } from "./guest.ts";
 import { type Node, ofFamily } from "./node.ts";

@@ -2,12 +2,12 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { foldersOf } from "../../../cli/project/folders.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { openCommand } from "../../../lab/command/index.ts";
-import { openLab, siteOf } from "../../../lab/lab.ts";
-import type { LabProvider } from "../../../lab/protocol/provider.ts";
-import { serveProvider } from "../../../lab/protocol/serve.ts";
+import { foldersOf } from "../../../../cli/project/folders.ts";
+import { readStackFiles } from "../../../../config/load.ts";
+import { openCommand } from "../../../../lab/command/index.ts";
+import { openLab, siteOf } from "../../../../lab/lab.ts";
+import type { LabProvider } from "../../../../lab/protocol/provider.ts";
+import { serveProvider } from "../../../../lab/protocol/serve.ts";
 import { Nodes } from "./nodes.ts";
 import { openRelay } from "./relay.ts";
 import type { Target } from "./target.ts";

@@ -1,7 +1,7 @@
-import { Administration } from "../../../lab/proxmox/administration.ts";
-import { openRest } from "../../../lab/proxmox/rest.ts";
-import type { SavedVm } from "../../../lab/proxmox/state.ts";
-import { newDataCenter, talosIso, tokens, vmArgs } from "../../lab/parts/proxmox/data-center.ts";
+import { Administration } from "../../../../lab/proxmox/administration.ts";
+import { openRest } from "../../../../lab/proxmox/rest.ts";
+import type { SavedVm } from "../../../../lab/proxmox/state.ts";
+import { newDataCenter, talosIso, tokens, vmArgs } from "../../../lab/parts/proxmox/data-center.ts";
 import { Client } from "./client.ts";
 import { firstDisks, workOnDisks } from "./disk-work.ts";
 

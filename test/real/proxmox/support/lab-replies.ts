@@ -1,5 +1,5 @@
-import { openRest } from "../../../lab/proxmox/rest.ts";
-import { newDataCenter } from "../../lab/parts/proxmox/data-center.ts";
+import { openRest } from "../../../../lab/proxmox/rest.ts";
+import { newDataCenter } from "../../../lab/parts/proxmox/data-center.ts";
 import { Client } from "./client.ts";
 import { play, type Recorded } from "./scenario.ts";
 

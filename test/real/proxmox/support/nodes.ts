@@ -1,6 +1,6 @@
 /** Gives each real VM of the test a simulated Talos node, which has its hardware and follows its power. */
-import { talosImage } from "../../../lab/proxmox/vm-config.ts";
-import type { MachineHardware, MachinePower } from "../../../lab/talos/interface.ts";
+import { talosImage } from "../../../../lab/proxmox/vm-config.ts";
+import type { MachineHardware, MachinePower } from "../../../../lab/talos/interface.ts";
 import type { Open } from "./client.ts";
 import type { Target } from "./target.ts";
 

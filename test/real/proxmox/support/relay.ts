@@ -3,9 +3,9 @@ import type { IncomingMessage } from "node:http";
 import { createServer } from "node:https";
 import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { listenOnLoopback } from "../../../lab/loopback.ts";
-import { messageOf } from "../../../model/message.ts";
-import { certificate, key } from "../../unit/machines/proxmox/test-certificate.ts";
+import { listenOnLoopback } from "../../../../lab/loopback.ts";
+import { messageOf } from "../../../../model/message.ts";
+import { certificate, key } from "../../../unit/machines/proxmox/test-certificate.ts";
 import type { Reply } from "./client.ts";
 import type { Target } from "./target.ts";
 

@@ -1,12 +1,12 @@
 /** Simulates Talos and Kubernetes for a site that keeps its own endpoints, tokens, certificates and backend. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { foldersOf } from "../../../cli/project/folders.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { openCommand } from "../../../lab/command/index.ts";
-import { openLab, siteOf } from "../../../lab/lab.ts";
-import type { LabProvider } from "../../../lab/protocol/provider.ts";
-import { serveProvider } from "../../../lab/protocol/serve.ts";
+import { foldersOf } from "../../../../cli/project/folders.ts";
+import { readStackFiles } from "../../../../config/load.ts";
+import { openCommand } from "../../../../lab/command/index.ts";
+import { openLab, siteOf } from "../../../../lab/lab.ts";
+import type { LabProvider } from "../../../../lab/protocol/provider.ts";
+import { serveProvider } from "../../../../lab/protocol/serve.ts";
 import { simulated, withRealFactory } from "./environment.ts";
 
 /** @param follow gives the VMs their nodes */

@@ -4,15 +4,15 @@ import { once } from "node:events";
 import { join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
-import type { RunOutcome, StackOutcome } from "../../../cli/summary/outcome.ts";
-import { requireWithin } from "../../../machines/wait.ts";
-import { nodeFlags } from "../../../tools/node-flags.js";
-import { TestSite } from "../../lab/support/site.ts";
+import type { RunOutcome, StackOutcome } from "../../../../cli/summary/outcome.ts";
+import { requireWithin } from "../../../../machines/wait.ts";
+import { nodeFlags } from "../../../../tools/node-flags.js";
+import { TestSite } from "../../../lab/support/site.ts";
 import type { Open } from "./client.ts";
 import { type Environment, openEnvironment } from "./environment.ts";
 import { guestsOf, type Target } from "./target.ts";
 
-const project = join(import.meta.dirname, "../../..");
+const project = join(import.meta.dirname, "../../../..");
 const { ORRERY_PROXMOX_PREVIOUS: previous } = process.env;
 
 /** Checkout of the release that runs the first `up`. It is resolved now, because the tests change the working directory. */

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type AddonPlan, secretPlaceholder } from "../../../catalogue/addon.ts";
-import type { Yaml } from "../../../lab/talos/interface.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
+import { type AddonPlan, secretPlaceholder } from "../../../../catalogue/addon.ts";
+import type { Yaml } from "../../../../lab/talos/interface.ts";
+import type { KubernetesObject } from "../../../../model/facts.ts";
 import { objectOf } from "../example.ts";
 import type { Servers } from "../servers.ts";
 import { install, render } from "./controllers.ts";

@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { basename, join } from "node:path";
-import type { Chart } from "../../../catalogue/addon.ts";
-import { freePort } from "../../support/ports.ts";
+import type { Chart } from "../../../../catalogue/addon.ts";
+import { freePort } from "../../../support/ports.ts";
 import type { Servers } from "../servers.ts";
 import { accountKubeconfig, chartFolder, install, type Release, render } from "./controllers.ts";
 

@@ -1,8 +1,8 @@
 /** The controller and the webhook of cert-manager, with the arguments, the configuration and the roles of its chart. */
 
-import type { Yaml } from "../../../lab/talos/interface.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
-import { freePort } from "../../support/ports.ts";
+import type { Yaml } from "../../../../lab/talos/interface.ts";
+import type { KubernetesObject } from "../../../../model/facts.ts";
+import { freePort } from "../../../support/ports.ts";
 import { objectOf } from "../example.ts";
 import { eventually, type Servers } from "../servers.ts";
 import { install, type Release, render } from "./controllers.ts";

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { KubernetesObject } from "../../../model/facts.ts";
-import { placed } from "../../../tools/charts/providers.ts";
+import type { KubernetesObject } from "../../../../model/facts.ts";
+import { placed } from "../../../../tools/charts/providers.ts";
+import { freePort } from "../../../support/ports.ts";
 import type { Open } from "../../proxmox/support/client.ts";
-import { freePort } from "../../support/ports.ts";
 import { named, sol } from "../example.ts";
 import { eventually, type Servers } from "../servers.ts";
 import { accountKubeconfig, install, manifests } from "./controllers.ts";

@@ -3,15 +3,15 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import type { Chart, Values } from "../../../catalogue/addon.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
-import { fetchDefinitions } from "../../../tools/charts/api/api-sources.ts";
-import { readManifests } from "../../../tools/charts/api/manifests.ts";
-import { fetchChart } from "../../../tools/charts/sources.ts";
+import type { Chart, Values } from "../../../../catalogue/addon.ts";
+import type { KubernetesObject } from "../../../../model/facts.ts";
+import { fetchDefinitions } from "../../../../tools/charts/api/api-sources.ts";
+import { readManifests } from "../../../../tools/charts/api/manifests.ts";
+import { fetchChart } from "../../../../tools/charts/sources.ts";
 import { sol } from "../example.ts";
 import type { Servers } from "../servers.ts";
 
-const root = join(import.meta.dirname, "../../..");
+const root = join(import.meta.dirname, "../../../..");
 const cache = ".orrery/charts";
 
 /** A Helm release. The plan of an add-on is one. */

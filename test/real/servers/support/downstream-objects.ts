@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
-import type { DownstreamPlan } from "../../../components/downstream-clusters/cluster-plan.ts";
-import { awaited } from "../../../components/downstream-clusters/readiness.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
-import { type Kubectl, watch } from "../../../operations/clients/kubectl.ts";
+import type { DownstreamPlan } from "../../../../components/downstream-clusters/cluster-plan.ts";
+import { awaited } from "../../../../components/downstream-clusters/readiness.ts";
+import type { KubernetesObject } from "../../../../model/facts.ts";
+import { type Kubectl, watch } from "../../../../operations/clients/kubectl.ts";
 import type { Servers } from "../servers.ts";
 
 /** Returns the Secrets of a cluster, with placeholders for their secret values. */

@@ -1,9 +1,9 @@
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
-import type { AddonPlan } from "../../../catalogue/addon.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
+import type { AddonPlan } from "../../../../catalogue/addon.ts";
+import type { KubernetesObject } from "../../../../model/facts.ts";
+import { freePort } from "../../../support/ports.ts";
 import type { Open } from "../../proxmox/support/client.ts";
-import { freePort } from "../../support/ports.ts";
 import { objectOf } from "../example.ts";
 import type { Servers } from "../servers.ts";
 import { accountKubeconfig, install, render } from "./controllers.ts";

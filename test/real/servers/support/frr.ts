@@ -1,6 +1,6 @@
 /** FRR on a machine, as a router, a Proxmox host or the BGP speaker of a node. */
 import assert from "node:assert/strict";
-import type { VyosPlan } from "../../../components/network/router-vyos.ts";
+import type { VyosPlan } from "../../../../components/network/router-vyos.ts";
 import { eventually } from "../servers.ts";
 import type { Machine } from "./machine.ts";
 

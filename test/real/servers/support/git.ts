@@ -6,7 +6,7 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { createGunzip } from "node:zlib";
-import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
+import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
 import type { Servers } from "../servers.ts";
 
 /** Serves the folder as a Git repository. Returns its URL. */

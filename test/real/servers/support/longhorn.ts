@@ -1,8 +1,8 @@
 /** Longhorn's managers, each on a host of its own. Its other pods only exist as objects. */
 import assert from "node:assert/strict";
-import type { AddonPlan } from "../../../catalogue/addon.ts";
-import type { Yaml } from "../../../lab/talos/interface.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
+import type { AddonPlan } from "../../../../catalogue/addon.ts";
+import type { Yaml } from "../../../../lab/talos/interface.ts";
+import type { KubernetesObject } from "../../../../model/facts.ts";
 import { objectOf } from "../example.ts";
 import { eventually, type Servers } from "../servers.ts";
 import { render } from "./controllers.ts";

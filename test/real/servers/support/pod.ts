@@ -7,8 +7,8 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { Yaml } from "../../../lab/talos/interface.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
+import type { Yaml } from "../../../../lab/talos/interface.ts";
+import type { KubernetesObject } from "../../../../model/facts.ts";
 import type { Servers } from "../servers.ts";
 
 interface PodOptions {

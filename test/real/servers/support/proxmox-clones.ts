@@ -3,7 +3,7 @@ import type { OutgoingHttpHeaders } from "node:http";
 import { pathToFileURL } from "node:url";
 import { VmLegacy } from "@muhlba91/pulumi-proxmoxve/vmLegacy.js";
 import { LocalWorkspace } from "@pulumi/pulumi/automation/index.js";
-import { type MachineTemplate, vmTemplateArguments } from "../../../machines/proxmox/vms/vm-template.ts";
+import { type MachineTemplate, vmTemplateArguments } from "../../../../machines/proxmox/vms/vm-template.ts";
 import { Client, type Open, type Reply } from "../../proxmox/support/client.ts";
 import { guestsOf, type Target } from "../../proxmox/support/target.ts";
 

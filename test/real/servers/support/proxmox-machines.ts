@@ -1,6 +1,6 @@
 /** Runs Cluster API's provider for Proxmox VE alone. The functions do the work of the other providers. */
 import assert from "node:assert/strict";
-import type { DownstreamPlan } from "../../../components/downstream-clusters/cluster-plan.ts";
+import type { DownstreamPlan } from "../../../../components/downstream-clusters/cluster-plan.ts";
 import type { Open } from "../../proxmox/support/client.ts";
 import { applyAll, named, sol } from "../example.ts";
 import { eventually, type Servers } from "../servers.ts";

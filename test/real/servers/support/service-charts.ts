@@ -1,6 +1,6 @@
 /** Small charts for a `PlatformService`, and their repository. */
 import { join } from "node:path";
-import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
+import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
 import type { Servers } from "../servers.ts";
 import { serveFiles } from "./sveltos.ts";
 

@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { download } from "../../../machines/tools/download.ts";
+import { download } from "../../../../machines/tools/download.ts";
 import type { Servers } from "../servers.ts";
 import { localSource } from "./controllers.ts";
 

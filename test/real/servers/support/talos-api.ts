@@ -4,7 +4,7 @@
  */
 import { promisify } from "node:util";
 import { Server, ServerCredentials, status, type UntypedServiceImplementation } from "@grpc/grpc-js";
-import { messageOf } from "../../../model/message.ts";
+import { messageOf } from "../../../../model/message.ts";
 import type { Open } from "../../proxmox/support/client.ts";
 
 /** The members of a cluster's etcd. */

@@ -1,7 +1,7 @@
 /** What the tests of Capsule, its route and Crossplane share. */
-import type { AddonPlan } from "../../../catalogue/addon.ts";
-import type { Yaml } from "../../../lab/talos/interface.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
+import type { AddonPlan } from "../../../../catalogue/addon.ts";
+import type { Yaml } from "../../../../lab/talos/interface.ts";
+import type { KubernetesObject } from "../../../../model/facts.ts";
 import type { Servers } from "../servers.ts";
 import { install, render } from "./controllers.ts";
 

@@ -1,7 +1,7 @@
 /** Checks of objects by a Kubernetes API without kubelets. */
 
-import type { Yaml } from "../../../lab/talos/interface.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
+import type { Yaml } from "../../../../lab/talos/interface.ts";
+import type { KubernetesObject } from "../../../../model/facts.ts";
 import type { Servers } from "../servers.ts";
 
 /** Throws unless the API admits the objects and the pods of their workloads. It stores nothing. */

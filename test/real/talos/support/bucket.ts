@@ -10,7 +10,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { createServer } from "node:tls";
-import { startWeed } from "../../support/s3.ts";
+import { startWeed } from "../../../support/s3.ts";
 import { privateAuthority } from "./private-authority.ts";
 
 const port = 18333;

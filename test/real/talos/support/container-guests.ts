@@ -1,12 +1,12 @@
 /** Boots a Talos container in place of each VM of Cluster API, from the data in its cloud-init image. */
 import assert from "node:assert/strict";
 import { type Document, parseAllDocuments } from "yaml";
-import { valueAt } from "../../../config/schema-tree.ts";
-import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
-import { talosctlPath } from "../../../machines/tools/required-tools.ts";
-import { run } from "../../../machines/tools/run-tool.ts";
-import { replaced } from "../../services/example.ts";
-import { type Guest, guestOf } from "../../services/support/talos-guests.ts";
+import { valueAt } from "../../../../config/schema-tree.ts";
+import { withPrivateFolder } from "../../../../machines/tools/private-folder.ts";
+import { talosctlPath } from "../../../../machines/tools/required-tools.ts";
+import { run } from "../../../../machines/tools/run-tool.ts";
+import { replaced } from "../../servers/example.ts";
+import { type Guest, guestOf } from "../../servers/support/talos-guests.ts";
 import { describeDriver, driver } from "./driver.ts";
 import { forContainer } from "./for-container.ts";
 import { localCniPatch } from "./local-cni.ts";

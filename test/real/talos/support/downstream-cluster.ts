@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { type Kubectl, kubectlFor } from "../../../operations/clients/kubectl.ts";
-import { type Machine, machinesOf } from "../../../operations/downstream/machines.ts";
-import { readCredentials } from "../../../operations/downstream/running-cluster.ts";
-import { TestSite } from "../../lab/support/site.ts";
+import { type Kubectl, kubectlFor } from "../../../../operations/clients/kubectl.ts";
+import { type Machine, machinesOf } from "../../../../operations/downstream/machines.ts";
+import { readCredentials } from "../../../../operations/downstream/running-cluster.ts";
+import { TestSite } from "../../../lab/support/site.ts";
 import type { Open } from "../../proxmox/support/client.ts";
 import { within } from "./wait.ts";
 

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { readStackFiles } from "../../../config/load.ts";
-import { planCluster } from "../../../stacks/plan/plan.ts";
+import { readStackFiles } from "../../../../config/load.ts";
+import { planCluster } from "../../../../stacks/plan/plan.ts";
 import type { Target } from "../../proxmox/support/target.ts";
-import { sol } from "../../services/example.ts";
+import { sol } from "../../servers/example.ts";
 import type { Description } from "./driver.ts";
 
 /** The default of `downstream.network.gateway`. */

@@ -16,7 +16,7 @@
  */
 import { join } from "node:path";
 import { z } from "zod";
-import { run } from "../../../machines/tools/run-tool.ts";
+import { run } from "../../../../machines/tools/run-tool.ts";
 
 const program = process.env.ORRERY_TALOS_DRIVER || join(import.meta.dirname, "..", "docker.sh");
 

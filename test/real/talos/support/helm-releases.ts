@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../../../machines/tools/run-tool.ts";
-import { chartFolder } from "../../services/support/controllers.ts";
+import { run } from "../../../../machines/tools/run-tool.ts";
+import { chartFolder } from "../../servers/support/controllers.ts";
 import type { RealCluster } from "./cluster.ts";
 import { ipv4Network } from "./suite.ts";
 

@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { archiveFile, chartsFolder } from "../../../catalogue/charts/archive.ts";
-import { packManifests } from "../../../catalogue/charts/repository.ts";
-import { run } from "../../../machines/tools/run-tool.ts";
-import { releasedCharts } from "../../../stacks/plan/charts.ts";
-import { localSource } from "../../services/support/controllers.ts";
+import { archiveFile, chartsFolder } from "../../../../catalogue/charts/archive.ts";
+import { packManifests } from "../../../../catalogue/charts/repository.ts";
+import { run } from "../../../../machines/tools/run-tool.ts";
+import { releasedCharts } from "../../../../stacks/plan/charts.ts";
+import { localSource } from "../../servers/support/controllers.ts";
 import type { RealCluster } from "./cluster.ts";
 
 /** Copies the charts that `ORRERY_TEST_SOURCES` has into the site. The program downloads the others. */

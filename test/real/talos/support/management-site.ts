@@ -10,16 +10,16 @@ import { delimiter, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { readStackFiles } from "../../../config/load.ts";
-import { Repositories } from "../../../lab/git/repositories.ts";
-import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
-import { talosctlPath } from "../../../machines/tools/required-tools.ts";
-import { nodeFlags } from "../../../tools/node-flags.js";
+import { readStackFiles } from "../../../../config/load.ts";
+import { Repositories } from "../../../../lab/git/repositories.ts";
+import { type Lab, openLab, siteOf } from "../../../../lab/lab.ts";
+import { talosctlPath } from "../../../../machines/tools/required-tools.ts";
+import { nodeFlags } from "../../../../tools/node-flags.js";
 import type { Open } from "../../proxmox/support/client.ts";
 import { gateway, planOf, repositoryUrl } from "./downstream-site.ts";
 import { shellWords } from "./plugins.ts";
 
-const program = join(import.meta.dirname, "../../../cli/main.ts");
+const program = join(import.meta.dirname, "../../../../cli/main.ts");
 
 export class ManagementSite {
   readonly lab: Lab;

@@ -2,8 +2,8 @@
 import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
-import type { LabProvider } from "../../../lab/protocol/provider.ts";
-import { nodeFlags } from "../../../tools/node-flags.js";
+import type { LabProvider } from "../../../../lab/protocol/provider.ts";
+import { nodeFlags } from "../../../../tools/node-flags.js";
 
 type Plugin = Pick<LabProvider, "name" | "version">;
 

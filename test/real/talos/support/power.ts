@@ -1,9 +1,9 @@
 /** Runs a real node for each running VM of the lab. */
 import { setTimeout } from "node:timers/promises";
-import { DataCenter } from "../../../lab/proxmox/datacenter.ts";
-import { detectedHardware, macAddresses } from "../../../lab/proxmox/vm-config.ts";
-import type { WorldRecord } from "../../../lab/world/state.ts";
-import type { World } from "../../../lab/world/world.ts";
+import { DataCenter } from "../../../../lab/proxmox/datacenter.ts";
+import { detectedHardware, macAddresses } from "../../../../lab/proxmox/vm-config.ts";
+import type { WorldRecord } from "../../../../lab/world/state.ts";
+import type { World } from "../../../../lab/world/world.ts";
 import { driver, type Extra } from "./driver.ts";
 
 const commands: Record<string, string> = {

@@ -1,13 +1,13 @@
 /** Providers for real nodes, derived from those of the lab. */
 
-import { changedKeys, type Properties, secretValue } from "../../../lab/protocol/properties.ts";
-import type { LabProvider, ResourceType } from "../../../lab/protocol/provider.ts";
-import { talosconfigOf } from "../../../lab/talos/generate.ts";
-import { partsOf } from "../../../lab/talos/kubeconfig.ts";
-import { sha256 } from "../../../machines/tools/checksums.ts";
-import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
-import { talosctlPath } from "../../../machines/tools/required-tools.ts";
-import { run } from "../../../machines/tools/run-tool.ts";
+import { changedKeys, type Properties, secretValue } from "../../../../lab/protocol/properties.ts";
+import type { LabProvider, ResourceType } from "../../../../lab/protocol/provider.ts";
+import { talosconfigOf } from "../../../../lab/talos/generate.ts";
+import { partsOf } from "../../../../lab/talos/kubeconfig.ts";
+import { sha256 } from "../../../../machines/tools/checksums.ts";
+import { withPrivateFolder } from "../../../../machines/tools/private-folder.ts";
+import { talosctlPath } from "../../../../machines/tools/required-tools.ts";
+import { run } from "../../../../machines/tools/run-tool.ts";
 import { forContainer } from "./for-container.ts";
 import { within } from "./wait.ts";
 
@@ -77,7 +77,7 @@ export function talosForRealNodes(lab: LabProvider, talos: string): LabProvider 
   };
 }
 
-/** A Kubernetes provider that accepts everything and creates nothing. `npm run test:real` tests the add-ons. */
+/** A Kubernetes provider that accepts everything and creates nothing. `npm run test:real:kubernetes` tests the add-ons. */
 export function withoutAddons({ name, version }: LabProvider): LabProvider {
   const type: ResourceType = {
     check: (inputs) => ({ inputs, failures: [] }),

@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { expectedAddon } from "../../../catalogue/delivery/expected-addons.ts";
-import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
-import { readPlatform } from "../../../operations/observed/platform/read.ts";
+import { expectedAddon } from "../../../../catalogue/delivery/expected-addons.ts";
+import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
+import { readPlatform } from "../../../../operations/observed/platform/read.ts";
 import type { RealCluster } from "./cluster.ts";
 
-const folder = join(import.meta.dirname, "../../unit/operations/observed/platform/replies");
+const folder = join(import.meta.dirname, "../../../unit/operations/observed/platform/replies");
 
 /** With `ORRERY_TEST_RECORD`, saves what Kubernetes replies to the reader, without the largest fields that it ignores. */
 export async function recordReplies(cluster: RealCluster, name: string): Promise<void> {

@@ -5,8 +5,8 @@
  */
 import { randomBytes, randomUUID } from "node:crypto";
 import { text } from "node:stream/consumers";
-import { serveHttp } from "../../../lab/loopback.ts";
-import { ProxmoxError, rejected } from "../../../lab/proxmox/errors.ts";
+import { serveHttp } from "../../../../lab/loopback.ts";
+import { ProxmoxError, rejected } from "../../../../lab/proxmox/errors.ts";
 import { Client, type Open } from "../../proxmox/support/client.ts";
 import type { Target } from "../../proxmox/support/target.ts";
 

@@ -1,9 +1,9 @@
 /** Wrappers of the tools that the program runs. */
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { minorNumber } from "../../../config/compatibility.ts";
-import { toolsFolder } from "../../../setup/places.js";
-import { nodeFlags } from "../../../tools/node-flags.js";
+import { minorNumber } from "../../../../config/compatibility.ts";
+import { toolsFolder } from "../../../../setup/places.js";
+import { nodeFlags } from "../../../../tools/node-flags.js";
 import { shellWords } from "./plugins.ts";
 
 /**

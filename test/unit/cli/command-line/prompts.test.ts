@@ -6,7 +6,7 @@ import { askToContinue } from "../../../../cli/command-line/prompts.ts";
 import { plainDisplay } from "../../../../cli/progress/display.ts";
 import { confirm, openTerminal } from "../../../../cli/progress/terminal.ts";
 import { projectFolder } from "../../../../setup/places.js";
-import { inTerminal } from "../../../proxmox/support/terminal.ts";
+import { inTerminal } from "../../../real/proxmox/support/terminal.ts";
 import { withKeyboard } from "../../../support/keyboard.ts";
 
 const options = () => openTerminal({ json: false, lab: false }).options;

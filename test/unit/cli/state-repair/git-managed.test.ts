@@ -3,7 +3,7 @@ import type { AddonPlan, Delivery } from "../../../../catalogue/addon.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { without } from "../../../../cli/state/format.ts";
 import { managedByGitIn } from "../../../../cli/state-repair/git-managed.ts";
-import { downstream } from "../../../services/example.ts";
+import { downstream } from "../../../real/servers/example.ts";
 import { configOf, factsOf } from "../../catalogue/facts.ts";
 
 const facts = factsOf("luna");

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { emptyProxmox, type ProxmoxState, type VmState } from "../../../lab/proxmox/state.ts";
-import { setPath } from "../../../lab/vyos/config-tree.ts";
-import { factoryRouter } from "../../../lab/vyos/router.ts";
-import { schemaOf } from "../../../lab/vyos/schema.ts";
-import type { WorldState } from "../../../lab/world/state.ts";
-import { siteActs, vmActs } from "../../days/bystanders/acts.ts";
-import { harmToBystanders } from "../../days/bystanders/property.ts";
-import { bystanderDayOf } from "../../days/bystanders/steps.ts";
+import { emptyProxmox, type ProxmoxState, type VmState } from "../../../../lab/proxmox/state.ts";
+import { setPath } from "../../../../lab/vyos/config-tree.ts";
+import { factoryRouter } from "../../../../lab/vyos/router.ts";
+import { schemaOf } from "../../../../lab/vyos/schema.ts";
+import type { WorldState } from "../../../../lab/world/state.ts";
+import { siteActs, vmActs } from "../../../lab/days/bystanders/acts.ts";
+import { harmToBystanders } from "../../../lab/days/bystanders/property.ts";
+import { bystanderDayOf } from "../../../lab/days/bystanders/steps.ts";
 
 const line = "interfaces ethernet eth1 vif 102 address 192.168.50.1/24";
 const property = { guests: ["nas"], unconfirmed: [], lines: [line] };

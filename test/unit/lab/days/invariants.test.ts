@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { WorldRecord, WorldState } from "../../../lab/world/state.ts";
-import { emptyWorld } from "../../../lab/world/store.ts";
-import { brokenInvariants } from "../../days/invariants.ts";
+import type { WorldRecord, WorldState } from "../../../../lab/world/state.ts";
+import { emptyWorld } from "../../../../lab/world/store.ts";
+import { brokenInvariants } from "../../../lab/days/invariants.ts";
 
 const planned = { 102011: "lunacp01", 102021: "lunawk01" };
 

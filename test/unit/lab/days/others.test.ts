@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { recordOf } from "../../../lab/kubernetes/helm-record.ts";
-import type { WorldState } from "../../../lab/world/state.ts";
-import { harmToOthers } from "../../days/others.ts";
+import { recordOf } from "../../../../lab/kubernetes/helm-record.ts";
+import type { WorldState } from "../../../../lab/world/state.ts";
+import { harmToOthers } from "../../../lab/days/others.ts";
 
 function world({ copies = 2, version = "0.0.1", disks = [40, 7], events = [] as string[] } = {}): WorldState {
   const node = { active: { nodeName: "wk" }, phase: "running", apiFault: "refused" };

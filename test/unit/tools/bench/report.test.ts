@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { Measurement } from "../../bench/measure.ts";
-import { comparisonTable, linesOf } from "../../bench/report.ts";
-import { upgradeTime } from "../../bench/upgrade.ts";
+import type { Measurement } from "../../../tools/bench/measure.ts";
+import { comparisonTable, linesOf } from "../../../tools/bench/report.ts";
+import { upgradeTime } from "../../../tools/bench/upgrade.ts";
 
 const cost = (ms: number, engines = 0) => ({
   wallMs: ms,

@@ -5,10 +5,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { installedCommand } from "../../../cli/init/package/install.ts";
-import { isRunning } from "../../../machines/tools/is-running.ts";
-import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
-import { runOrrery } from "../../host/commands.ts";
+import { installedCommand } from "../../../../cli/init/package/install.ts";
+import { isRunning } from "../../../../machines/tools/is-running.ts";
+import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
+import { runOrrery } from "../../../real/spare-host/commands.ts";
 
 describe("a command of the test on a spare host", () => {
   let cwd: string;
@@ -27,7 +27,7 @@ describe("a command of the test on a spare host", () => {
   });
 
   it("ends if the test is killed", async () => {
-    const script = `const { runOrrery } = await import(${JSON.stringify(import.meta.resolve("../../host/commands.ts"))});
+    const script = `const { runOrrery } = await import(${JSON.stringify(import.meta.resolve("../../../real/spare-host/commands.ts"))});
       const { signal } = new AbortController();
       await runOrrery({ args: ["300000"], cwd: ".", env: process.env, signal, onOutput: (text) => console.log(text) });`;
     const test = spawn(process.execPath, ["--input-type=module", "-e", script], { cwd });

@@ -1,4 +1,4 @@
-/** The replies are from Kubernetes 1.34 on Talos. test/talos/causes.test.ts causes the faults, and records them. */
+/** The replies are from Kubernetes 1.34 on Talos. test/real/talos/causes.test.ts causes the faults, and records them. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -158,7 +158,7 @@ describe("cli/init", function () {
       write("node_modules/@pulumi/pulumi/package.json", '{"version":"3.999.0"}');
     });
 
-    /** Runs `init` with a stand-in for npm. test/install has the real one. */
+    /** Runs `init` with a stand-in for npm. test/real/npm has the real one. */
     function init(npmCode = 0): { stdout: string; call: string } {
       const npm = "node_modules/npm-cli.cjs";
       write(npm, `require("fs").writeFileSync("call", process.argv.slice(2, 5).join(" ")); process.exit(${npmCode});`);
