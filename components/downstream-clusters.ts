@@ -53,8 +53,8 @@ export interface DownstreamClustersArgs
   servicesAfter?: pulumi.Resource[];
   /** The add-on in whose namespace the jobs for snapshots of etcd run. @default none */
   snapshotsAfter?: pulumi.Resource[];
-  /** Returns undefined if no data of a cluster has ever had backups. @default no data has backups */
-  dataOf?: (plan: DownstreamPlan) => DataStepsArgs | undefined;
+  /** Returns undefined if no data of a cluster has ever had backups. */
+  dataOf: (plan: DownstreamPlan) => DataStepsArgs | undefined;
   /** Changes whenever control planes wait for `up`. @default none has ever waited */
   round?: Promise<string | undefined>;
   wait: boolean;
@@ -235,7 +235,7 @@ export class DownstreamClusters extends pulumi.ComponentResource {
 
   /** @param after resources after which the cluster's API starts, or after which another tool creates the cluster */
   private createDataSteps(plan: DownstreamPlan, after: pulumi.Resource[]): DataSteps | undefined {
-    const args = this.args.dataOf?.(plan);
+    const args = this.args.dataOf(plan);
     const { delivery, wait } = this.args;
     return args && new DataSteps(this.name, plan, args, { parent: this, delivery, wait, after });
   }

@@ -14,10 +14,7 @@ import { configureRouter } from "./network/router-command.ts";
 import { planSdn } from "./network/sdn.ts";
 import { SdnResources } from "./network/sdn-resources.ts";
 import type { ComposedArgs } from "./stack-plan.ts";
-import { type GivenOptions, hasPlan, WiredPlan } from "./wiring.ts";
-import { withoutPlan } from "./without-plan.ts";
-
-export type { NetworkArgs };
+import { WiredPlan } from "./wiring.ts";
 
 /**
  * Network of a cluster. In mode `sdn`, it creates a VNet with subnets in the shared zone; in the modes `vlan` and
@@ -29,7 +26,7 @@ export class Network extends pulumi.ComponentResource {
   readonly ready: pulumi.Resource[];
   /**
    * Resources that must exist before machines of downstream clusters are created.
-   * @deprecated Internal to Orrery.
+   * @internal
    */
   readonly downstreamReady: pulumi.Resource[];
   /** Name of the security group; undefined if the firewall is disabled. */
@@ -44,32 +41,28 @@ export class Network extends pulumi.ComponentResource {
    * @param name `plan.name`
    * @param opts resource options, such as `protect`, `transforms` and `dependsOn`
    */
-  constructor(name: string, args: ComposedArgs, opts?: ComposedOptions);
-  /** @deprecated Lacks most guards. Pass the `plan` of the function `compose`. */
-  constructor(name: string, args: NetworkArgs, opts?: pulumi.ComponentResourceOptions);
-  constructor(name: string, given: ComposedArgs | NetworkArgs, options?: GivenOptions) {
-    const { args, opts, created } = hasPlan(given)
-      ? WiredPlan.wiringOf("Network", name, given).network(name, options)
-      : withoutPlan("Network", name, given, options);
-    super(types.network, name, {}, opts);
-    const facts = routerFactsOf(args);
+  constructor(name: string, args: ComposedArgs, opts?: ComposedOptions) {
+    const wired = WiredPlan.wiringOf("Network", name, args).network(name, opts);
+    super(types.network, name, {}, wired.opts);
+    const planned = wired.args;
+    const facts = routerFactsOf(planned);
 
-    const vnet = this.createVnet(name, args);
-    const group = this.createSecurityGroup(name, args);
-    const routers = this.configureRouters(name, args, facts);
+    const vnet = this.createVnet(name, planned);
+    const group = this.createSecurityGroup(name, planned);
+    const routers = this.configureRouters(name, planned, facts);
 
     this.ready = [...vnet, ...group.resources, ...routers.own];
     this.downstreamReady = routers.downstream;
-    this.securityGroup = args.firewall ? group.name : undefined;
+    this.securityGroup = planned.firewall ? group.name : undefined;
     this.routerConfiguration = routerConfiguration(facts);
-    this.registerOutputs(args.ruleLists?.outputs("group") ?? {});
-    created(this);
+    this.registerOutputs(planned.ruleLists?.outputs("group") ?? {});
+    wired.created(this);
   }
 
   /**
    * Waits until the firewall allows access to the nodes.
    * @throws pulumi.RunError if the security group lacks rules: the provider adopts an existing group without creating them
-   * @deprecated Internal to Orrery.
+   * @internal
    */
   async requireRules(): Promise<void> {
     if (pulumi.runtime.isDryRun()) return;
@@ -87,7 +80,7 @@ export class Network extends pulumi.ComponentResource {
     const zone = shared.sdn?.zone;
     const plan = zone ? planSdn(addresses, zone) : undefined;
     // Also without a VNet, because the deletion of one in the state needs its hooks.
-    const resources = new SdnResources(proxmox, [zone ?? [], proxmox?.controller ?? []].flat());
+    const resources = new SdnResources(proxmox, [zone ?? [], proxmox.controller ?? []].flat());
     if (!plan) return [];
     const finalizer = resources.finalizer(`${name}-sdn-finalizer`, {}, { parent: this });
     const vnet = resources.vnet(`${name}-vnet`, plan.vnet, { parent: this, dependsOn: finalizer });
@@ -114,11 +107,9 @@ export class Network extends pulumi.ComponentResource {
       const opts = { parent: this, provider };
       if (!used.includes(each))
         return lists.keep(resourceName, (own) => new GroupLegacy(resourceName, group, own), opts);
-      const api = args.proxmox && clientOf(args.proxmox.api, hosts[0]);
+      const api = clientOf(args.proxmox.api, hosts[0]);
       const hookName = `foreign-security-group${suffix}`;
-      const beforeCreate = api
-        ? [refusalHook("security-group", hookName, () => foreignGroup(api, group), "preflight")]
-        : [];
+      const beforeCreate = [refusalHook("security-group", hookName, () => foreignGroup(api, group), "preflight")];
       const create = (own: pulumi.CustomResourceOptions) => {
         const resource = new GroupLegacy(resourceName, group, own);
         this.ruleChecks.push(async () => {
@@ -140,7 +131,7 @@ export class Network extends pulumi.ComponentResource {
     facts: RouterFacts,
   ): { own: pulumi.Resource[]; downstream: pulumi.Resource[] } {
     const steps = routerSteps(name, facts, router?.config, downstreamRouter);
-    const opts = { parent: this, state: proxmox?.state };
+    const opts = { parent: this, state: proxmox.state };
     const own = router && steps.own ? [configureRouter(steps.own, router.privateKey, opts)] : [];
     if (!downstreamRouter || !steps.downstream) return { own, downstream: [] };
     // One at a time, because both can be the same router, which accepts one commit at a time.
@@ -149,6 +140,6 @@ export class Network extends pulumi.ComponentResource {
   }
 }
 
-function routerFactsOf({ addresses, nodes, shared, site, hostAddresses = [], router }: NetworkArgs): RouterFacts {
+function routerFactsOf({ addresses, nodes, shared, site, hostAddresses, router }: NetworkArgs): RouterFacts {
   return { addresses, nodes, zone: shared.sdn?.zone, site, hostAddresses, router: router?.config };
 }

@@ -5,16 +5,11 @@ import { types } from "../model/resource-types.ts";
 import { whenKnown } from "../operations/hooks/hooks.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import { AddonResources } from "./platform-addons/addon-resources.ts";
-import type { PlatformAddonsArgs } from "./platform-addons/args.ts";
 import { setFinalCheck } from "./platform-addons/final-check.ts";
-import { afterCharts } from "./platform-addons/own-wiring.compat.ts";
 import { createProvider } from "./platform-addons/provider.ts";
 import { type AddonSummary, addonSummaries, type ComposedArgs } from "./stack-plan.ts";
 import type { TalosCluster } from "./talos-cluster.ts";
-import { type GivenOptions, hasPlan, WiredPlan } from "./wiring.ts";
-import { withoutPlan } from "./without-plan.ts";
-
-export type { PlatformAddonsArgs };
+import { WiredPlan } from "./wiring.ts";
 
 export interface ComposedAddonsArgs extends ComposedArgs {
   /** The add-ons wait for it, and are installed with its kubeconfig. */
@@ -62,37 +57,32 @@ export class PlatformAddons extends pulumi.ComponentResource {
    * new Namespace("shop", { metadata: { name: "shop" } }, inCluster);
    * ```
    */
-  constructor(name: string, args: ComposedAddonsArgs, opts?: ComposedOptions);
-  /** @deprecated Lacks most guards. Pass the `plan` of the function `compose`. */
-  constructor(name: string, args: PlatformAddonsArgs, opts?: pulumi.ComponentResourceOptions);
-  constructor(name: string, given: ComposedAddonsArgs | PlatformAddonsArgs, options?: GivenOptions) {
-    const { args, opts, created } = hasPlan(given)
-      ? WiredPlan.wiringOf("PlatformAddons", name, given).platform(name, given, options)
-      : withoutPlan("PlatformAddons", name, given, options);
-    super(types.platformAddons, name, {}, opts);
-    const dependsOn = hasPlan(given) ? opts.dependsOn : afterCharts(args, opts.dependsOn);
-    const provider = createProvider(name, args, { parent: this, dependsOn });
+  constructor(name: string, args: ComposedAddonsArgs, opts?: ComposedOptions) {
+    const wired = WiredPlan.wiringOf("PlatformAddons", name, args).platform(name, args, opts);
+    super(types.platformAddons, name, {}, wired.opts);
+    const planned = wired.args;
+    const provider = createProvider(name, planned, { parent: this, dependsOn: wired.opts.dependsOn });
 
-    const resources = new AddonResources(name, args, { parent: this, provider });
+    const resources = new AddonResources(name, planned, { parent: this, provider });
     resources.createNamespaces();
     // Data is restored before its add-on starts, and its backups are scheduled afterwards.
-    const backups = args.backups && resources.createBackupSteps(args.backups);
-    for (const addon of args.addons) withShortTraces(() => resources.apply(addon, backups));
+    const backups = planned.backups && resources.createBackupSteps(planned.backups);
+    for (const addon of planned.addons) withShortTraces(() => resources.apply(addon, backups));
     backups?.finish();
     resources.retainCiliumObjects();
     setFinalCheck(this, { resources: resources.all, failures: resources.hooks.failures });
 
     this.kubernetes = provider;
-    this.addons = addonSummaries(args.addons);
+    this.addons = addonSummaries(planned.addons);
     this.#resources = resources;
-    this.ciliumVersion = args.facts.release.cilium;
+    this.ciliumVersion = planned.facts.release.cilium;
     this.registerOutputs({
-      ...(args.startedCharts && { startedCharts: args.startedCharts }),
-      ...(args.startedDefaults && { startedDefaults: args.startedDefaults }),
-      ...args.chartRecords,
-      ...args.records,
+      ...(planned.startedCharts && { startedCharts: planned.startedCharts }),
+      ...(planned.startedDefaults && { startedDefaults: planned.startedDefaults }),
+      ...planned.chartRecords,
+      ...planned.records,
     });
-    created(this);
+    wired.created(this);
   }
 
   /** The same as {@link kubernetes}. */
@@ -107,7 +97,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
 
   /**
    * Returns whether Cilium has the version of the release. An `up --target` can skip its upgrade.
-   * @deprecated Internal to Orrery.
+   * @internal
    */
   async hasCilium(): Promise<boolean> {
     const chart = this.resourcesOf("cilium").find((resource) => resource instanceof Release);

@@ -1,24 +1,22 @@
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { types } from "../model/resource-types.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import type { Network } from "./network.ts";
 import { type ClusterVersions, type ComposedArgs, versionsOf } from "./stack-plan.ts";
 import { applyConfigurations } from "./talos-cluster/apply-configurations.ts";
-import { nodesWith, type TalosClusterArgs } from "./talos-cluster/args.ts";
+import { nodesWith } from "./talos-cluster/args.ts";
 import { bootstrapEtcd } from "./talos-cluster/bootstrap-etcd.ts";
 import { clusterRecord } from "./talos-cluster/cluster-record.ts";
 import { renderConfigurations } from "./talos-cluster/configurations.ts";
 import { createKubeconfig, renderTalosconfig } from "./talos-cluster/credentials.ts";
-import { readDeployed } from "./talos-cluster/deployed-cluster.ts";
 import { createMachines } from "./talos-cluster/machines.ts";
 import { NodeLifecycle } from "./talos-cluster/node-lifecycle.ts";
 import { type NodeSummary, summaryOf } from "./talos-cluster/node-summary.ts";
-import { clusterWithoutPlan, TalosClusterCompat } from "./talos-cluster/own-wiring.compat.ts";
 import { createSecrets, snapshotPasswordOf } from "./talos-cluster/secrets.ts";
 import type { TalosImage } from "./talos-image.ts";
-import { type GivenOptions, hasPlan, WiredPlan } from "./wiring.ts";
+import { WiredPlan } from "./wiring.ts";
 
-export type { NodeSummary, TalosClusterArgs };
+export type { NodeSummary };
 
 export interface ComposedClusterArgs extends ComposedArgs {
   /** The machines boot and install it. */
@@ -32,7 +30,7 @@ export interface ComposedClusterArgs extends ComposedArgs {
  * Machine configurations are applied to running nodes one at a time through the gate in `operations`. A removed node
  * first leaves etcd and Kubernetes.
  */
-export class TalosCluster extends TalosClusterCompat {
+export class TalosCluster extends pulumi.ComponentResource {
   /** Administrator's kubeconfig; secret. */
   readonly kubeconfig: pulumi.Output<string>;
   /** Administrator's talosconfig; secret. */
@@ -69,15 +67,10 @@ export class TalosCluster extends TalosClusterCompat {
    * });
    * ```
    */
-  constructor(name: string, args: ComposedClusterArgs, opts?: ComposedOptions);
-  /** @deprecated Lacks most guards. Pass the `plan` of the function `compose`. */
-  constructor(name: string, args: TalosClusterArgs, opts?: pulumi.ComponentResourceOptions);
-  constructor(name: string, given: ComposedClusterArgs | TalosClusterArgs, options?: GivenOptions) {
-    const { args, opts, created } = hasPlan(given)
-      ? WiredPlan.wiringOf("TalosCluster", name, given).cluster(name, given, options)
-      : clusterWithoutPlan(name, given, options);
-    super(types.talosCluster, name, {}, opts);
-    const cluster = { ...args, name, parent: this, state: readDeployed(name, args.facts, args.deployed) };
+  constructor(name: string, args: ComposedClusterArgs, opts?: ComposedOptions) {
+    const wired = WiredPlan.wiringOf("TalosCluster", name, args).cluster(name, args, opts);
+    super(types.talosCluster, name, {}, wired.opts);
+    const cluster = { ...wired.args, name, parent: this };
 
     // Secrets, and the values that follow from them.
     const secrets = createSecrets(cluster);
@@ -98,16 +91,16 @@ export class TalosCluster extends TalosClusterCompat {
 
     this.talosconfig = talosconfig;
     this.snapshotPassword = snapshotPassword;
-    this.endpoint = args.facts.addresses.endpoint;
-    this.nodes = nodesWith(types.configurationApply, args).map((node) => summaryOf(node, configured.get(node.name)));
-    this.versions = versionsOf(args.facts);
+    this.endpoint = cluster.facts.addresses.endpoint;
+    this.nodes = nodesWith(types.configurationApply, cluster).map(summaryOf);
+    this.versions = versionsOf(cluster.facts);
     this.ready = bootstrap;
     this.#lifecycle = lifecycle;
     this.registerOutputs(clusterRecord(cluster, { talosconfig, forms, bootstrap, lifecycle }));
-    created(this);
+    wired.created(this);
   }
 
-  /** @deprecated Internal to Orrery. */
+  /** @internal */
   get lifecycle(): NodeLifecycle {
     return this.#lifecycle;
   }

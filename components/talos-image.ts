@@ -12,7 +12,7 @@ import { types } from "../model/resource-types.ts";
 import { savesPlan } from "../operations/hooks/after-up.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import type { ComposedArgs } from "./stack-plan.ts";
-import type { TalosImageArgs } from "./talos-image/args.ts";
+import { areImageArgs, type TalosImageArgs } from "./talos-image/args.ts";
 import { imagerImage, isoUrl } from "./talos-image/image-names.ts";
 import {
   type ImagePlan,
@@ -24,8 +24,7 @@ import {
 import { type ImagerBuild, imagerScript } from "./talos-image/imager.ts";
 import { formerLocations, imageLocations, reachableLocations } from "./talos-image/locations.ts";
 import { type Schematic, schematicYaml } from "./talos-image/schematic.ts";
-import { type GivenOptions, hasPlan, WiredPlan } from "./wiring.ts";
-import { withoutPlan } from "./without-plan.ts";
+import { type GivenOptions, WiredPlan } from "./wiring.ts";
 
 /**
  * Existing files are kept, because VMs have them in their drives: even if their host, source or checksum changes. Only
@@ -42,8 +41,6 @@ const downloadSeconds = 3600;
 
 const publicFactory = "https://factory.talos.dev";
 
-export type { TalosImageArgs };
-
 /**
  * Boot ISO and installer of a release, from an Image Factory or built with Talos' imager.
  * The stack `shared` publishes an image once per host, or once per shared storage. A cluster stack uses the published
@@ -56,12 +53,12 @@ export class TalosImage extends pulumi.ComponentResource {
   readonly ready: pulumi.Output<PublishedImage>;
   /**
    * Installers of bare-metal machines by node name.
-   * @deprecated Internal to Orrery.
+   * @internal
    */
   readonly metalInstallers: Record<string, pulumi.Input<string>>;
   /**
    * Installers of VMs whose images differ from the release, by node name.
-   * @deprecated Internal to Orrery.
+   * @internal
    */
   readonly vmInstallers: Record<string, pulumi.Input<string>>;
 
@@ -76,12 +73,15 @@ export class TalosImage extends pulumi.ComponentResource {
    * @param opts resource options, such as `protect`, `transforms` and `dependsOn`
    */
   constructor(name: string, args: ComposedArgs, opts?: ComposedOptions);
-  /** For an image that is not the one of a cluster's plan, as in the stack `shared`. */
+  /**
+   * For the images of the stack `shared` and of canaries, which have no plan.
+   * @internal
+   */
   constructor(name: string, args: TalosImageArgs, opts?: pulumi.ComponentResourceOptions);
   constructor(name: string, given: ComposedArgs | TalosImageArgs, options?: GivenOptions) {
-    const { args, opts, created } = hasPlan(given)
-      ? WiredPlan.wiringOf("TalosImage", name, given).image(name, options)
-      : withoutPlan("TalosImage", name, given, options);
+    const { args, opts, created } = areImageArgs(given)
+      ? { args: given, opts: options as pulumi.ComponentResourceOptions, created: () => {} }
+      : WiredPlan.wiringOf("TalosImage", name, given).image(name, options);
     super(types.talosImage, name, {}, opts);
     const plan = planImage(args.release, args.proxmox);
     if (args.use === "use") requirePublished(args, plan);

@@ -4,8 +4,8 @@ import { isObject } from "../config/is-object.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import type { NetworkArgs } from "./network/args.ts";
 import type { PlatformAddonsArgs } from "./platform-addons/args.ts";
-import type { ComposedArgs, StackPlan } from "./stack-plan.ts";
-import type { CompleteClusterArgs } from "./talos-cluster/args.ts";
+import type { StackPlan } from "./stack-plan.ts";
+import type { TalosClusterArgs } from "./talos-cluster/args.ts";
 import type { TalosImageArgs } from "./talos-image/args.ts";
 
 export type ComponentKind = "TalosImage" | "Network" | "TalosCluster" | "PlatformAddons";
@@ -31,7 +31,7 @@ export interface Wired<Args, Component = pulumi.Resource> {
 export interface Wiring {
   image(name: string, opts?: GivenOptions): Wired<TalosImageArgs>;
   network(name: string, opts?: GivenOptions): Wired<NetworkArgs>;
-  cluster(name: string, given: Given<"image" | "network">, opts?: GivenOptions): Wired<CompleteClusterArgs>;
+  cluster(name: string, given: Given<"image" | "network">, opts?: GivenOptions): Wired<TalosClusterArgs>;
   platform(name: string, given: Given<"cluster">, opts?: GivenOptions): Wired<PlatformAddonsArgs>;
 }
 
@@ -48,9 +48,16 @@ export class WiredPlan {
     return Object.freeze(Object.assign(new WiredPlan(wiring), summary));
   }
 
-  /** Returns the wiring of a component's `plan`. @throws pulumi.RunError for a copy of the plan, or an unknown argument */
-  static wiringOf(kind: ComponentKind, name: string, args: ComposedArgs): Wiring {
+  /**
+   * Returns the wiring of a component's `plan`. Node.js does not check types, so `args` can be any value.
+   * @throws pulumi.RunError for settings, a copy of the plan, or an unknown argument
+   */
+  static wiringOf(kind: ComponentKind, name: string, args: unknown): Wiring {
     const refusal = (reason: string): Error => new pulumi.RunError(`${kind} "${name}": ${reason}`);
+    if (!isObject(args) || !("plan" in args))
+      throw refusal(
+        'takes { plan } from the function compose, not settings; to write the settings in code, use new Cluster("<name>", { id, release, ... }); see docs/pulumi.md#use-a-cluster-in-your-own-program',
+      );
     const { plan } = args;
     if (!isObject(plan) || !(#wiring in plan))
       throw refusal(
@@ -63,9 +70,4 @@ export class WiredPlan {
       );
     return plan.#wiring;
   }
-}
-
-/** Tells `{ plan }` from the complete arguments. Node.js does not check types, so `args` can be any value. */
-export function hasPlan(args: unknown): args is ComposedArgs {
-  return isObject(args) && "plan" in args;
 }

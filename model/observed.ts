@@ -48,7 +48,7 @@ export interface Confirmed extends Located {
   isConfirmed: true;
 }
 
-/** For code that also runs without observations: plans of commands, and components in a user's own program. */
+/** For code that also runs without observations, such as the plans of commands. */
 export interface MaybeObserved extends Deployed, Partial<Omit<Observed, keyof Deployed>> {
   nodes: ReadonlyMap<string, ObservedNode>;
   release?: RunningRelease;

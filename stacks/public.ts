@@ -4,37 +4,25 @@ import "./direct-engine.ts";
 
 export * from "../catalogue/public.ts";
 export type { ComposedOptions } from "../components/composed-options.ts";
-export { DownstreamClusters, type DownstreamClustersArgs } from "../components/downstream-clusters.ts";
-export { Network, type NetworkArgs } from "../components/network.ts";
-export { type ComposedAddonsArgs, PlatformAddons, type PlatformAddonsArgs } from "../components/platform-addons.ts";
+export { Network } from "../components/network.ts";
+export { type ComposedAddonsArgs, PlatformAddons } from "../components/platform-addons.ts";
 export type {
   AddonSummary,
   ClusterVersions,
   ComposedArgs,
   StackPlan,
 } from "../components/stack-plan.ts";
-export { writeStoredCommands } from "../components/stored-commands.ts";
 export {
   type ComposedClusterArgs,
   type NodeSummary,
   TalosCluster,
-  type TalosClusterArgs,
 } from "../components/talos-cluster.ts";
-export { TalosImage, type TalosImageArgs } from "../components/talos-image.ts";
+export { TalosImage } from "../components/talos-image.ts";
 export type { ResourceTransform, Transform } from "../components/transforms.ts";
-export {
-  type ClusterConfig,
-  ConfigError,
-  clusterSchema,
-  readStackFiles,
-  type SharedConfig,
-  type StackFiles,
-  sharedSchema,
-} from "../config/index.ts";
+export type { ClusterConfig } from "../config/index.ts";
 export type { ClusterArgs, ClusterInputs } from "./cluster-args.ts";
 export { Cluster } from "./cluster-component.ts";
 export type { ClusterOptions } from "./cluster-options.ts";
 export type { Compose, Outputs, SiteOptions } from "./options.ts";
-export { type ClusterPlan, planCluster } from "./plan/plan.ts";
 export { type MockedResource, SiteMocks } from "./site-mocks.ts";
 export { program } from "./site-program.ts";

@@ -38,7 +38,7 @@ export interface PlatformHookArgs extends Omit<Context, "catalogue"> {
   kubeconfig: pulumi.Output<string>;
   deployed: DeployedStack;
   namespaceOf?: Deployed["namespaceOf"];
-  stored?: StoredObjects;
+  stored: StoredObjects;
   /** Former names of the resources whose objects move to another add-on. @default none */
   movedFrom?: readonly string[];
 }
@@ -147,7 +147,7 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
     const key = `${risk.isAllowed} ${loss.isKnown ? loss.value : `${risk.hint} ${loss.reason}`}`;
     const verdict = verdicts.get(key) ?? lossVerdict(risk, loss);
     verdicts.set(key, verdict);
-    if (deletion.kind !== "Namespace" || !stored || !loss.isKnown || verdict.kind === "refused") return verdict;
+    if (deletion.kind !== "Namespace" || !loss.isKnown || verdict.kind === "refused") return verdict;
     const problem = namespaceDeletionProblem(cluster, urn, await readNamespace(config, deletion.name), stored);
     return problem ? refused(problem) : verdict;
   };

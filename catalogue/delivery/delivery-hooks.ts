@@ -97,12 +97,12 @@ export interface DeliveryHooksArgs extends Pick<CauseHooksArgs, "secrets"> {
   namespaceOf?: (addon: string) => string | undefined;
   /** Encryption keys that Orrery has deployed. @default the state shows them */
   deployedKeys?: AddonRecords["keys"];
-  /** What the stack has created, to find the user's objects in a namespace. @default only volumes are checked */
-  stored?: StoredObjects;
+  /** What the stack has created, to find the user's objects in a namespace. */
+  stored: StoredObjects;
   /** Former names of the resources whose objects move to another add-on. @default none */
   movedFrom?: readonly string[];
-  /** Folder of the project, which has the charts. @default the current folder */
-  folder?: string;
+  /** Folder of the project, which has the charts. */
+  folder: string;
 }
 
 /**
@@ -133,7 +133,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     // Path of the archive in the project.
     const { name: release, chart } = inputs as { name: string; chart: string };
     const addon = catalogue().find((entry) => entry.name === release);
-    if (addon) await updateDefinitions(addon, join(args.folder ?? "", chart), config);
+    if (addon) await updateDefinitions(addon, join(args.folder, chart), config);
   };
   /** Groups with definitions before the first installation in this run. */
   const groups = readOnce(kubeconfig, definedGroups);

@@ -20,7 +20,7 @@ const imports = /\b(?:from|import)\s*(["'])(.*?)\1/g;
  * A match in a comment only costs a preview.
  */
 const otherInputs =
-  /\b(process|global|globalThis|require|eval|Function|fetch|WebSocket|navigator|Date|Temporal|Intl|performance|crypto|random|readStackFiles)\b|\bimport\s*\(|\b(import|from)\s*\/[/*]/;
+  /\b(process|global|globalThis|require|eval|Function|fetch|WebSocket|navigator|Date|Temporal|Intl|performance|crypto|random)\b|\bimport\s*\(|\b(import|from)\s*\/[/*]/;
 
 /**
  * Returns the entry point of a project, its add-ons, and all files that they import.

@@ -16,19 +16,19 @@ export interface NetworkArgs extends WithGroups {
   managementRanges: string[];
   /** Whether the firewall of the data center is enabled. If not, no security group is created. */
   firewall: boolean;
-  /** Addresses of the Proxmox hosts, with which routers peer in mode `sdn`. @default none */
-  hostAddresses?: string[];
-  /** Settings of the zone and the hosts. @default none */
-  site?: RouterFacts["site"];
+  /** Addresses of the Proxmox hosts, with which routers peer in mode `sdn`. */
+  hostAddresses: string[];
+  /** Settings of the zone and the hosts. */
+  site: RouterFacts["site"];
   /** Router to configure over SSH. @default none: the configuration is only an output */
   router?: RouterAccess;
   /** Router of downstream clusters, with its configuration. @default none: the configuration is only an output */
   downstreamRouter?: RouterAccess & { plan: VyosPlan };
   /**
    * Access to the REST API, for the checks of the SDN and the security group. `controller` is the name of the zone's
-   * controller. @default none: only the provider is used
+   * controller.
    */
-  proxmox?: ApiContext & { controller?: string };
-  /** Keeps the rules that administrators add to the security group. @default the provider deletes them */
-  ruleLists?: RuleLists;
+  proxmox: ApiContext & { controller?: string };
+  /** Keeps the rules that administrators add to the security group; undefined with mocks. */
+  ruleLists: RuleLists | undefined;
 }

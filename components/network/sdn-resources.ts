@@ -21,20 +21,16 @@ type Options = pulumi.CustomResourceOptions;
  * Source: github.com/muhlba91/pulumi-proxmoxve, v8.3.0: provider/resources.go (`resourceComputeIDOverride`).
  */
 export class SdnResources {
-  private readonly context?: ApiContext;
-  private readonly objects?: ApiResources<SdnObject>;
-  private readonly bridges?: ApiResources<Bridge>;
-  private readonly guards: pulumi.ResourceHook[] = [];
-  private readonly subnetOptions: Options = {};
+  private readonly context: ApiContext;
+  private readonly objects: ApiResources<SdnObject>;
+  private readonly bridges: ApiResources<Bridge>;
+  private readonly guards: pulumi.ResourceHook[];
+  private readonly subnetOptions: Options;
   /** The deployed and the planned ones. */
   private readonly vnets: SdnObject[] = [];
 
-  /**
-   * @param context without it, only the provider is used and nothing is checked
-   * @param names of the zone and the controller in the stack file
-   */
-  constructor(context: ApiContext | undefined, names: readonly string[]) {
-    if (!context) return;
+  /** @param names of the zone and the controller in the stack file */
+  constructor(context: ApiContext, names: readonly string[]) {
     const { api } = context;
     const own = [...names, ...deployedNames(context)];
     this.context = context;
@@ -60,7 +56,7 @@ export class SdnResources {
    * @param object name of the zone's or VNet's resource, whose repair must be applied too
    */
   applier(name: string, args: { onCreate?: true }, { hash, object }: { hash: string; object: string }, opts: Options) {
-    const repairs = this.objects?.repairsOf(object);
+    const repairs = this.objects.repairsOf(object);
     const replacementTrigger = repairs?.then((count) => (count === "0" ? hash : `${hash}-${count}`)) ?? hash;
     const hooks = { beforeCreate: this.guards };
     return new Applier(name, { ...args, onDestroy: false }, { ...opts, replacementTrigger, hooks });
@@ -68,17 +64,17 @@ export class SdnResources {
 
   /** Returns undefined if the zone belongs to the provider. Its controller and VNI only change with its name. */
   zone(name: string, id: string, values: SdnObject["values"], opts: Options): pulumi.Resource | undefined {
-    if (!this.context || outputsOf(this.context, types.sdnZone, name)) return undefined;
-    const deployed = this.objects?.deployed(name);
+    if (outputsOf(this.context, types.sdnZone, name)) return undefined;
+    const deployed = this.objects.deployed(name);
     const { controller, "vrf-vxlan": vni } = deployed?.id === id ? deployed.values : values;
-    return this.objects?.add(name, { kind: "zone", id, values: { ...values, controller, "vrf-vxlan": vni } }, opts);
+    return this.objects.add(name, { kind: "zone", id, values: { ...values, controller, "vrf-vxlan": vni } }, opts);
   }
 
   vnet(name: string, args: { resourceId: string; zone: string; tag: number; alias?: string }, opts: Options) {
     const { resourceId: id, zone, tag, alias } = args;
     const vnet: SdnObject = { kind: "vnet", id, values: { zone, tag: String(tag), alias } };
     this.vnets.push(vnet);
-    if (!this.context || !this.objects || outputsOf(this.context, types.vnet, name)) return new Vnet(name, args, opts);
+    if (outputsOf(this.context, types.vnet, name)) return new Vnet(name, args, opts);
     return this.objects.add(name, vnet, opts);
   }
 
@@ -89,10 +85,10 @@ export class SdnResources {
 
   /** Registers the check that all hosts have the bridge of an applied VNet. @returns the resource that its users wait for */
   bridge(name: string, bridge: Bridge, applier: Applier, { parent }: Options): pulumi.Resource {
-    const check = this.bridges?.add(name, bridge, { parent, dependsOn: applier });
+    const check = this.bridges.add(name, bridge, { parent, dependsOn: applier });
     // A destroy or an `up --target` skips a new resource, and would skip the deployed ones that depend on it.
-    const isAdded = this.context?.deployed.has("deletion-guard") && !this.context.deployed.has(name);
-    return check && !isAdded ? check : applier;
+    const isAdded = this.context.deployed.has("deletion-guard") && !this.context.deployed.has(name);
+    return isAdded ? applier : check;
   }
 }
 

@@ -21,11 +21,9 @@ import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { annotated } from "../../model/annotated.ts";
 import { groupOf } from "../../model/facts.ts";
-import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { sendReport, whenRegistered } from "../../operations/hooks/hooks.ts";
 import { KubernetesResource } from "../downstream-clusters/kubernetes-object.ts";
 import { resolveValues, secretInputs } from "../secrets/secret-references.ts";
-import { resourceOf } from "../talos-cluster/node-summary.ts";
 import { type Options, withWaits } from "./addon-wait.ts";
 import type { PlatformAddonsArgs } from "./args.ts";
 import { BackupSteps, type BackupStepsArgs } from "./backup-steps.ts";
@@ -59,11 +57,10 @@ export class AddonResources {
     this.parent = opts.parent;
     this.kubernetes = opts.provider;
     this.opts = opts;
-    const { allowDataLoss = [], deployed = new DeployedStack([], args.destroying) } = args;
     this.moved = movedObjects(name, args.addons, args.storedInputs);
     // The engine reports no change for a new name.
     if (this.moved.size > 0) sendReport({ kind: "outdated-records" });
-    this.hooks = deliveryHooks(name, { ...args, allowDataLoss, deployed, movedFrom: [...this.moved.values()] });
+    this.hooks = deliveryHooks(name, { ...args, movedFrom: [...this.moved.values()] });
     this.handed = engineObjectsOf(args.addons, args.facts);
   }
 
@@ -86,7 +83,7 @@ export class AddonResources {
    */
   private useNamespace(name: string, owned: string): Namespace {
     // The engine reports no change for a new name and new options.
-    if (this.args.deployed?.has(owned)) sendReport({ kind: "outdated-records" });
+    if (this.args.deployed.has(owned)) sendReport({ kind: "outdated-records" });
     const kept = {
       retainOnDelete: true,
       ignoreChanges: ["metadata"],
@@ -111,10 +108,7 @@ export class AddonResources {
   /** Applies the Secrets, release and objects of an add-on. Its dependencies must be applied first. */
   apply(addon: AddonPlan, backups?: BackupSteps): void {
     const { nodes = [] } = this.args;
-    const before = addon.after.flatMap((name) => [
-      ...this.resourcesOf(name),
-      ...(name === "cilium" ? nodes.map(resourceOf) : []),
-    ]);
+    const before = addon.after.flatMap((name) => [...this.resourcesOf(name), ...(name === "cilium" ? nodes : [])]);
     const secrets = addon.secrets.map((secret) => this.createSecret(addon, secret));
     if (addon.fromGit) {
       // Pulumi cannot detect when it is ready, and none of the add-ons that Pulumi applies depend on it.
@@ -160,7 +154,7 @@ export class AddonResources {
    * does not record this order, because the release must outlive a node.
    */
   private afterNodes({ name }: AddonPlan): Dependency[] {
-    return name === "spegel" ? [whenRegistered(this.args.configurations ?? []).then(() => this.kubernetes)] : [];
+    return name === "spegel" ? [whenRegistered(this.args.configurations).then(() => this.kubernetes)] : [];
   }
 
   private createChart(addon: AddonPlan, dependsOn: Dependency[]) {
@@ -264,7 +258,7 @@ export class AddonResources {
     const { kind, metadata } = object;
     const { name, namespace = addon.namespace.name } = metadata;
     const resource = objectResourceName(this.name, addon, object);
-    const { addons, storedInputs: stored = new Map() } = this.args;
+    const { addons, storedInputs: stored } = this.args;
     // A Secret's resource gets another name when its last reference to a secret key is removed. Without an alias,
     // Pulumi would then delete the Secret.
     const secret = secretResourceName(this.name, { name, namespace });

@@ -4,26 +4,18 @@ import type { DeliveryHooksArgs } from "../../catalogue/delivery/delivery-hooks.
 import type { ReleaseOptions } from "../../catalogue/delivery/release-options.ts";
 import type { RecordOutputs } from "../../model/addon-records.ts";
 import type { ClusterRelease } from "../../model/facts.ts";
-import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import type { SecretKeys } from "../secrets/secret-references.ts";
-import type { NodeSummary } from "../talos-cluster/node-summary.ts";
 import type { AddonWait } from "./addon-wait.ts";
 import type { BackupStepsArgs } from "./backup-steps.ts";
 
 /** The complete arguments, from the plan and the cluster. */
-export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLoss" | "deployed" | "movedFrom"> {
-  /** Names of removed add-ons whose volumes can be deleted. @default none */
-  allowDataLoss?: readonly string[];
-  /** State of the stack. @default empty */
-  deployed?: DeployedStack;
-  /** @deprecated Use `deployed`. */
-  destroying?: boolean;
+export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "movedFrom"> {
   /** Values of the add-ons' secrets, by configuration key. */
   secrets: SecretKeys;
   /** Configurations of nodes that wait for Cilium, and that all add-ons after it wait for. @default none wait for it */
-  nodes?: (pulumi.Resource | NodeSummary)[];
-  /** Configurations of all nodes, which Spegel waits for. @default none */
-  configurations?: pulumi.Resource[];
+  nodes?: pulumi.Resource[];
+  /** Configurations of all nodes, which Spegel waits for. */
+  configurations: pulumi.Resource[];
   /** Conditions for the installation of add-ons. @default none */
   waits?: readonly AddonWait[];
   /** Objects of the deployed Cilium, which stay in the cluster if it is disabled. @default none */
@@ -32,16 +24,16 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "allowDataLo
   startedCharts?: Readonly<Record<string, string>>;
   /** New `defaults` and `imageTags` of the release, which the state records before they are deployed. @default none */
   startedDefaults?: Pick<ClusterRelease, "defaults" | "imageTags">;
-  /** Returns the version of a chart in the last successful `up`. @default unknown */
-  finishedCharts?: (chart: { addon: string }) => string | undefined;
+  /** Returns the version of a chart in the last successful `up`. */
+  finishedCharts: (chart: { addon: string }) => string | undefined;
   /** Options of the deployed Helm releases, by add-on. @default none */
   releases?: ReadonlyMap<string, ReleaseOptions>;
-  /** Inputs of the deployed Kubernetes resources, by name. @default none */
-  storedInputs?: ReadonlyMap<string, Record<string, unknown>>;
-  /** Outputs from which the next run reads which charts have changed. @default none */
-  chartRecords?: object;
-  /** Outputs that record what the run deploys. @default none */
-  records?: RecordOutputs<pulumi.Output<string>>;
+  /** Inputs of the deployed Kubernetes resources, by name. */
+  storedInputs: ReadonlyMap<string, Record<string, unknown>>;
+  /** Outputs from which the next run reads which charts have changed. */
+  chartRecords: object;
+  /** Outputs that record what the run deploys. */
+  records: RecordOutputs<pulumi.Output<string>>;
   /** Data that is restored before its add-ons, and backed up after them. @default none */
   backups?: BackupStepsArgs;
 }

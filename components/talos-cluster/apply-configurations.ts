@@ -24,7 +24,7 @@ interface Inputs {
 
 /** Returns the resource of each node, by its name. */
 export function applyConfigurations(cluster: ClusterContext, inputs: Inputs): Map<string, ConfigurationApply> {
-  const { parent, state, config, correctsState } = cluster;
+  const { parent, deployed, config, correctsState } = cluster;
   const { secrets, configurations, vms, hooks } = inputs;
   const { nodes, offline = [] } = splitOffline(nodesWith(types.configurationApply, cluster));
   const waves = rolloutWaves(nodes, config.rollout.workersAtOnce);
@@ -33,9 +33,8 @@ export function applyConfigurations(cluster: ClusterContext, inputs: Inputs): Ma
   const dependenciesOf = storedOrder(cluster, vms, waves, resourcesOf);
   const turnOf = orderOfRun(cluster, inputs, nodes, resourcesOf);
   const dependsOn = async (node: NodePlan): Promise<pulumi.Resource[]> => {
-    const dependencies = await dependenciesOf(node);
     await turnOf(node);
-    return [secrets, ...dependencies, ...((await cluster.cilium) ?? [])];
+    return [secrets, ...dependenciesOf(node), ...((await cluster.cilium) ?? [])];
   };
 
   for (const node of [...waves.flat(), ...offline]) {
@@ -43,7 +42,7 @@ export function applyConfigurations(cluster: ClusterContext, inputs: Inputs): Ma
     const frozen = frozenConfiguration(node, correctsState);
     const args = {
       node: addressOf(node),
-      ...(node.metal ? { endpoint: metalEndpoint(node, state, configurations.get(node.name)) } : {}),
+      ...(node.metal ? { endpoint: metalEndpoint(node, deployed, configurations.get(node.name)) } : {}),
       // Maintenance mode only supports this mode. For a running node, the gate has already checked whether it can reboot.
       applyMode: "auto",
       // This write-only property is only stored once in the state, and a renewed certificate does not change the node.
@@ -70,16 +69,16 @@ type ResourcesOf = (nodes?: string[]) => pulumi.Resource[];
 
 /** Returns the dependencies that the state records for a node: its own machine, and the nodes before it. */
 function storedOrder(
-  { state, network }: ClusterContext,
+  { deployed, network }: ClusterContext,
   vms: Inputs["vms"],
   waves: NodePlan[][],
   resourcesOf: ResourcesOf,
-): (node: NodePlan) => Promise<pulumi.Resource[]> {
-  const predecessors = state.then((deployed) => rolloutPredecessors(waves, deployed));
-  return async (node) => {
+): (node: NodePlan) => pulumi.Resource[] {
+  const predecessors = rolloutPredecessors(waves, deployed);
+  return (node) => {
     const vm = vms.get(node.name);
     const own = vm ? [vm, ...(machineParts.get(vm) ?? [])] : network;
-    const names = (await predecessors).get(node.name);
+    const names = predecessors.get(node.name);
     const before = resourcesOf(names);
     // Only the first nodes of a rollout depend on all VMs. With all new workers, the size of the state would be quadratic.
     const isNewWorker = node.role === "worker" && !names;
@@ -92,7 +91,7 @@ function storedOrder(
  * control planes follows the VIP, so a recorded one could contain a cycle.
  */
 function orderOfRun(
-  { state, netboot }: ClusterContext,
+  { deployed, netboot }: ClusterContext,
   { vms, hooks }: Inputs,
   nodes: NodePlan[],
   resourcesOf: ResourcesOf,
@@ -100,8 +99,8 @@ function orderOfRun(
   // All VMs are created and changed before the first node is configured, so that a node only leaves the cluster for one
   // reason at a time.
   const predecessors = whenRegistered([...vms.values()])
-    .then(() => Promise.all([state, hooks.vipHolder()]))
-    .then(([deployed, holder]) => controlPlanePredecessors(nodes, deployed, holder));
+    .then(() => hooks.vipHolder())
+    .then((holder) => controlPlanePredecessors(nodes, deployed, holder));
   return async ({ name }) => {
     if (netboot?.nodes.includes(name)) await netboot.tinkerbell.then(whenRegistered);
     await whenRegistered(resourcesOf((await predecessors).get(name)));

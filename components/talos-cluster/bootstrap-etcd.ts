@@ -30,7 +30,7 @@ export function bootstrapEtcd(cluster: ClusterContext, { talosconfig, configured
     timeoutSeconds: config.rollout.healthTimeoutSeconds,
   };
   // Another number updates the resource, so that the engine calls the hook. A destroy does not.
-  const reverts = (deployed?.reverts ?? 0) + (revert ? 1 : 0);
+  const reverts = (deployed.reverts ?? 0) + (revert ? 1 : 0);
   const before = revert
     ? withoutNetbooted(cluster, configured)
     : members.flatMap(({ name }) => configured.get(name) ?? []);

@@ -27,17 +27,17 @@ export function clusterRecord(
   const nodes = nodeRecords(facts, deployed, (node) => publicRecords.forState(node), forms);
   const { talos, kubernetes, cilium } = facts.release;
   const release = { name: facts.releaseName, talos, kubernetes, cilium, schematic: cluster.image.schematic };
-  // The previous release must have been read first. A refused run must not record that an upgrade has begun.
-  const mayBegin = cluster.state.then(() => deployedStack.preflight?.whenPassed);
+  // A refused run must not record that an upgrade has begun.
+  const mayBegin = Promise.resolve(deployedStack.preflight?.whenPassed);
   const due = pulumi.output(hooks.revert ? bootstrap.urn : mayBegin.then(() => ""));
   const canaries = cluster.canaries && { nodes: cluster.canaries.nodes, release: cluster.canaries.release };
-  const touched = canaries ?? deployed?.canaries;
+  const touched = canaries ?? deployed.canaries;
   return {
     talosconfig,
     release: due.apply(() => ({ ...release, ...hooks.revertedUpgrade })),
     ...(touched ? { canaries: due.apply(() => (hooks.revertedUpgrade ? unfinished(touched) : canaries)) } : {}),
     nodes,
-    ...(deployed?.vmRecords ? { vmRecords: afterUp(deployed.vmRecords) } : {}),
+    ...(deployed.vmRecords ? { vmRecords: afterUp(deployed.vmRecords) } : {}),
     ...(facts.tokenIssuer ? { tokenIssuer: facts.tokenIssuer } : {}),
     ...(deployedStack.checkout ? { checkout: deployedStack.checkout } : {}),
     ...(cluster.cilium ? { isCiliumFirst: true } : {}),

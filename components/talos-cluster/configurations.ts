@@ -7,7 +7,6 @@ import {
   getConfigurationOutput,
 } from "@pulumiverse/talos/machine/getConfiguration.js";
 import type { Secrets } from "@pulumiverse/talos/machine/secrets.js";
-import { defaultTimeServer, namedTimeServers } from "../../config/default-time-servers.ts";
 import { bootTimeoutWarning } from "../../machines/config/boot-timeout.ts";
 import { generationOf } from "../../machines/config/checks/index.ts";
 import { startsWithFixedVolumes } from "../../machines/config/disk-volumes.ts";
@@ -20,6 +19,7 @@ import type { PatchForm } from "../../machines/config/types.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { Canaries } from "../../model/canaries.ts";
 import type { ClusterFacts, Deployed, MachineRequirement, NodePlan } from "../../model/facts.ts";
+import type { MaybeObserved } from "../../model/observed.ts";
 import { revealed } from "../../model/secret-marks.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { resolveTexts, type SecretKeys } from "../secrets/secret-references.ts";
@@ -27,21 +27,23 @@ import { type AppliedConfiguration, appliedConfiguration } from "./applied-confi
 import { guessedForms } from "./guessed-forms.compat.ts";
 
 export interface ConfigurationArgs extends MachineContext {
-  /** Installers of bare-metal machines by node name. @default that of the release */
-  metalInstallers?: Record<string, pulumi.Input<string>>;
-  /** Installers of VMs with their own extensions, by node name. @default that of the release */
-  vmInstallers?: Record<string, pulumi.Input<string>>;
+  /** Cluster in the state of the stack, with the answers of the running systems. */
+  deployed: MaybeObserved;
+  /** Installers of bare-metal machines by node name. */
+  metalInstallers: Record<string, pulumi.Input<string>>;
+  /** Installers of VMs with their own extensions, by node name. */
+  vmInstallers: Record<string, pulumi.Input<string>>;
   /** Nodes with the installers of another release. @default none */
   canaries?: Canaries & { installers: Record<string, pulumi.Input<string>> };
-  /** Requirements of add-ons for the machines. @default none */
-  requirements?: readonly MachineRequirement[];
-  /** Secrets that patches refer to. @default none */
-  secretKeys?: SecretKeys;
+  /** Requirements of add-ons for the machines. */
+  requirements: readonly MachineRequirement[];
+  /** Secrets that patches refer to. */
+  secretKeys: SecretKeys;
 }
 
 interface Cluster {
   secrets: Secrets;
-  state: Promise<Deployed>;
+  deployed: Deployed;
   parent: pulumi.Resource;
 }
 
@@ -56,15 +58,11 @@ interface Configurations {
 }
 
 export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster): Configurations {
-  const { image, metalInstallers, vmInstallers, requirements = [], secretKeys = {}, facts, deployed } = args;
-  // Without `deployed`, any node can be one that must keep its NTP server.
-  const shared = deployed
-    ? args.shared
-    : { ...args.shared, ntpServers: namedTimeServers(args.shared) ?? [defaultTimeServer] };
-  const patchesIn = onceForEachForm((form) => clusterPatches({ ...args, shared, requirements, ...form }));
+  const { image, metalInstallers, vmInstallers, secretKeys, facts, deployed } = args;
+  const patchesIn = onceForEachForm((form) => clusterPatches({ ...args, ...form }));
   const similar = new SimilarNodes();
   const nodes = facts.nodes.map((node) => {
-    const own = args.canaries?.installers[node.name] ?? metalInstallers?.[node.name] ?? vmInstallers?.[node.name];
+    const own = args.canaries?.installers[node.name] ?? metalInstallers[node.name] ?? vmInstallers[node.name];
     const installer = pulumi.output(own ?? image.installer);
     const patches = (form: PatchForm): Patches =>
       installer.apply((each) => pulumi.all(resolveTexts(patchesIn(form)(node, each), secretKeys)));
@@ -74,7 +72,7 @@ export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster):
         ? withTalosctl(facts, node, patches(form), cluster, similar)
         : withProvider(facts, node, patches(form), cluster),
     );
-    const applied = appliedConfiguration(deployed?.nodes.get(node.name), {
+    const applied = appliedConfiguration(deployed.nodes.get(node.name), {
       next: { name: currentForm, ...(startsWithFixedVolumes(args, node) && { hasFixedVolumes: true }) },
       generate: (form) => generate(flagsOf(form)),
       guesses: guessedForms(facts, node).map(
@@ -92,8 +90,7 @@ export function renderConfigurations(args: ConfigurationArgs, cluster: Cluster):
   });
   return {
     configurations: new Map(nodes.map(({ name, text }) => [name, pulumi.secret(text)])),
-    // Without `deployed`, every node appears to be new.
-    forms: new Map(deployed ? nodes.map(({ name, record }) => [name, record]) : []),
+    forms: new Map(nodes.map(({ name, record }) => [name, record])),
   };
 }
 
@@ -109,8 +106,8 @@ function onceForEachForm<T>(create: (form: PatchForm) => T): (form: PatchForm) =
 
 function withTalosctl(facts: ClusterFacts, node: NodePlan, patches: Patches, cluster: Cluster, similar: SimilarNodes) {
   return pulumi.all([cluster.secrets.machineSecrets, patches]).apply(async ([secrets, texts]) => {
-    // A program can have planned the facts without the state.
-    const { firstTalos = documentForm, nodes } = await cluster.state;
+    // A destroy plans the facts without the state.
+    const { firstTalos = documentForm, nodes } = cluster.deployed;
     const configurationVersion = facts.configurationVersion ?? (firstTalos === documentForm ? firstTalos : olderForm);
     const plain = revealed<object>(secrets);
     if (!plain && isMocked()) return mockedConfiguration(texts);

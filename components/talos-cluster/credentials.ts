@@ -38,7 +38,7 @@ export function createKubeconfig(
       additionalSecretOutputs: ["clientConfiguration", "kubernetesClientConfiguration"],
     },
   );
-  const known = knownCredentials(kubeconfig.kubeconfigRaw, kubeconfig, deployed?.kubeconfig);
+  const known = knownCredentials(kubeconfig.kubeconfigRaw, kubeconfig, deployed.kubeconfig);
   return facts.tokenIssuer ? known.apply((text) => withEndpoint(text, facts.addresses.endpoint)) : known;
 }
 

@@ -2,8 +2,7 @@
 import { withoutUndefined } from "../../catalogue/merge.ts";
 import { haSettings } from "../../machines/proxmox/ha/state.ts";
 import { hasEmptyEntry, isEmptied, isPodVolume } from "../../machines/proxmox/vms/vm-changes.ts";
-import type { ClusterFacts, Deployed, DeployedNode } from "../../model/facts.ts";
-import type { MaybeObserved } from "../../model/observed.ts";
+import type { DeployedNode } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import { chainOf, nameOf } from "../../model/urn.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
@@ -33,35 +32,6 @@ export function nodesIn(own: StoredResource[]): Map<string, DeployedNode> {
     nodes.set(name, { ...nodes.get(name), address: String(outputs.node), ...applied, ...sent });
   }
   return nodes;
-}
-
-/**
- * Returns what runs of a cluster. The order of changes and the guards depend on it, so the component reads the state
- * itself, and only takes details from its caller. A stack can have several clusters.
- * @param name of the component
- */
-export async function readDeployed(
-  name: string,
-  facts: ClusterFacts,
-  given: MaybeObserved | undefined,
-): Promise<MaybeObserved> {
-  // The Orrery CLI imports this file, and must not load the Pulumi SDK for a stack that it skips.
-  const { readOwnState } = await import("../../operations/hooks/read-state.ts");
-  const own = resourcesIn(await readOwnState()).filter(isOfCluster);
-  const has = (resource: string) => own.some((each) => each.name === `${name}-${resource}`);
-  const { release, talosconfig } =
-    own.find((each) => each.type === types.talosCluster && each.name === name)?.outputs ?? {};
-  const nodes = nodesIn(own.filter((each) => facts.nodes.some((node) => node.name === each.name)));
-  for (const [node, details] of given?.nodes ?? []) nodes.set(node, { ...nodes.get(node), ...details });
-  const isConfigured = [...nodes.values()].some(({ address }) => address !== undefined);
-  const stored = withoutUndefined<Partial<Deployed>>({
-    firstTalos: own.find((each) => each.name === `${name}-secrets`)?.outputs.talosVersion as string | undefined,
-    isBootstrapped: has("bootstrap") || undefined,
-    release: isConfigured ? (release as Deployed["release"]) : undefined,
-    talosconfig: typeof talosconfig === "string" ? () => talosconfig : undefined,
-  });
-  const hasSecrets = has("secrets") || given?.hasSecrets === true;
-  return { clusterNames: [], urns: [], ...stored, ...given, nodes, hasSecrets };
 }
 
 function nodeOf(name: string, outputs: Record<string, unknown>): DeployedNode {

@@ -55,6 +55,6 @@ export function createMachines(
  * otherwise take the new VM for a clone.
  */
 function afterRecords({ name, deployed }: ClusterContext, forms: ReadonlyMap<string, unknown>): pulumi.ResourceHook[] {
-  if (!Object.values(deployed?.vmRecords?.vms ?? {}).some(({ mayBeReplaced }) => mayBeReplaced)) return [];
+  if (!Object.values(deployed.vmRecords?.vms ?? {}).some(({ mayBeReplaced }) => mayBeReplaced)) return [];
   return [resourceHook(`${name}-records-stored`, async () => void (await Promise.all(forms.values())))];
 }

@@ -9,17 +9,14 @@ import type { Deployed, NodePlan } from "../../model/facts.ts";
  */
 export function metalEndpoint(
   { name, metal, addresses }: NodePlan,
-  state: Promise<Deployed>,
+  { nodes, isBootstrapped }: Deployed,
   configuration: pulumi.Output<string> | undefined,
 ): pulumi.Input<string> {
   const [address = ""] = addresses;
   const first = metal?.maintenanceAddress ?? address;
   if (addresses.includes(first)) return first;
-  const endpoint = state.then(({ nodes, isBootstrapped }) => {
-    const before = nodes.get(name);
-    if (!isBootstrapped || before?.address === undefined) return first;
-    if (before.configuredAt !== first || before.address !== address || !configuration) return address;
-    return configuration.apply((text) => (sha256(text) === before.configurationHash ? first : address));
-  });
-  return pulumi.unsecret(pulumi.output(endpoint));
+  const before = nodes.get(name);
+  if (!isBootstrapped || before?.address === undefined) return first;
+  if (before.configuredAt !== first || before.address !== address || !configuration) return address;
+  return pulumi.unsecret(configuration.apply((text) => (sha256(text) === before.configurationHash ? first : address)));
 }

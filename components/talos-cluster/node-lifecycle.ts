@@ -54,7 +54,7 @@ export class NodeLifecycle {
     this.hooks = new NodeHooks(parent, name, {
       ...cluster,
       snapshots: { folder: cluster.snapshotFolder, password: snapshotPassword },
-      talosconfig: knownCredentials(talosconfig, secrets, deployed?.talosconfig),
+      talosconfig: knownCredentials(talosconfig, secrets, deployed.talosconfig),
       configurations,
       publicValues: (node) => this.publicRecords.compared(node),
       resourceOf: (node) => this.resources.configured.get(node) ?? this.resources.bootstrap,

@@ -7,17 +7,17 @@ import { type IdentitySecrets, passwordOf } from "../../operations/backup/identi
 import { keepSecrets } from "../../operations/guards/replacement-hooks.ts";
 import type { ClusterContext } from "./args.ts";
 
-export function createSecrets({ name, parent, state, facts, config, deployed }: ClusterContext): Secrets {
+export function createSecrets({ name, parent, facts, config, deployed }: ClusterContext): Secrets {
   return new Secrets(
     `${name}-secrets`,
-    { talosVersion: deployed?.firstTalos ?? formOfNew(facts.release.talos) },
+    { talosVersion: deployed.firstTalos ?? formOfNew(facts.release.talos) },
     {
       parent,
       // The provider only marks individual properties as secret. Read as a whole, they would be plain text.
       additionalSecretOutputs: ["machineSecrets", "clientConfiguration"],
       // The first version stays, as the form of the configurations. A lower one would replace the secrets.
       ignoreChanges: ["talosVersion"],
-      hooks: { beforeCreate: [keepSecrets(name, state)] },
+      hooks: { beforeCreate: [keepSecrets(name, deployed)] },
       // Without these secrets, the cluster is permanently inaccessible.
       protect: config.protect,
     },

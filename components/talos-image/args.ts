@@ -1,5 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Release, SharedConfig } from "../../config/index.ts";
+import { isObject } from "../../config/is-object.ts";
 import type { WithGroups } from "../../machines/proxmox/group-providers.ts";
 import type { PublishedImage } from "../../model/facts.ts";
 import type { ImageRecords } from "./image-checksums.ts";
@@ -26,4 +27,9 @@ export interface TalosImageArgs extends WithGroups {
   metal?: MetalMachine[];
   /** VMs, which get their own installers if their extensions differ from the release; only for `use`. @default none */
   vms?: MetalMachine[];
+}
+
+/** Tells the complete arguments from `{ plan }` and from a user's settings, whose `release` is a name. */
+export function areImageArgs(args: unknown): args is TalosImageArgs {
+  return isObject(args) && !("plan" in args) && isObject(args.release) && isObject(args.proxmox);
 }

@@ -10,9 +10,8 @@ import type { Deployed, NodePlan } from "../../model/facts.ts";
 import { refusalHook, type Step } from "../hooks/guard-hooks.ts";
 import type { DeployedStack } from "./deployed-stack.ts";
 
-export function keepSecrets(cluster: string, state: Promise<Deployed>): pulumi.ResourceHook {
+export function keepSecrets(cluster: string, { hasSecrets, nodes }: Deployed): pulumi.ResourceHook {
   const problemOf = async () => {
-    const { hasSecrets, nodes } = await state;
     if (hasSecrets) {
       return `the secrets of cluster ${cluster} cannot be replaced, because its nodes accept no others; to get new ones, run ${orrery(`recover ${hintedStack(cluster)} --new-keys --key <file>`)}`;
     }
@@ -30,7 +29,7 @@ export function replacedMachine(name: string): string {
  * Creates the hook for the deletion of machines, which protects those whose nodes are still planned.
  * @returns the hook, and the names of machines whose registration has returned
  */
-export function machineGuard(cluster: string, nodes: readonly NodePlan[], isProtected: boolean, stack?: DeployedStack) {
+export function machineGuard(cluster: string, nodes: readonly NodePlan[], isProtected: boolean, stack: DeployedStack) {
   const registered = new Set<string>();
   const problemOf = async ({ name }: Step) => {
     if (!nodes.some((node) => node.name === name)) return undefined;
@@ -38,7 +37,7 @@ export function machineGuard(cluster: string, nodes: readonly NodePlan[], isProt
     if (registered.has(name)) {
       if (isProtected) return `cluster ${cluster} is protected; set \`protect: false\` to destroy it`;
       // The deletion guard does not depend on the machines of an `up` that has failed.
-      return stack?.isReplaced()
+      return stack.isReplaced()
         ? `${name} is only deleted with its whole cluster; to delete it alone, remove the node from ${settingsPlace()} and run \`up\``
         : undefined;
     }

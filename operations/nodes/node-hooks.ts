@@ -56,14 +56,13 @@ import { vmHooks } from "./vms/update-hooks.ts";
 /** Time for a preview to wait for values, in milliseconds. Known values are available immediately, others never. */
 const knownWithinMs = 2_000;
 
-interface NodeHooksArgs
-  extends Pick<MachineContext, "facts" | "config" | "shared" | "image" | "deployed" | "emptiedNode"> {
-  /** `deployed`, completed from the state of the stack. */
-  state: Promise<MaybeObserved>;
+interface NodeHooksArgs extends Pick<MachineContext, "facts" | "config" | "shared" | "image" | "emptiedNode"> {
+  /** Cluster in the state of the stack, with the answers of the running systems. */
+  deployed: MaybeObserved;
   /** Nodes that get the Talos system of another release. @default none */
   canaries?: Canaries;
-  /** Systems that the nodes must run. @default they are only checked during an upgrade */
-  systems?: PlannedSystems;
+  /** Systems that the nodes must run. */
+  systems: PlannedSystems;
   talosconfig: pulumi.Output<string>;
   snapshots: { folder: string; password: pulumi.Output<string> };
   /** Bucket that also receives the snapshots. @default none */
@@ -120,25 +119,16 @@ export class NodeHooks {
     const progress = statusLog(component);
     const cluster = runningCluster(facts, talosconfig);
     this.lock = new RolloutLock({ cluster, command: "up", progress });
-    this.repairs = new Repairs(component, name, deployed?.lastRepair);
-    this.upgradeTimes = deployed?.upgradeTimes;
+    this.repairs = new Repairs(component, name, deployed.lastRepair);
+    this.upgradeTimes = deployed.upgradeTimes;
     const reportUpgrade = upgradeLog(component);
     const values = { publicOf: args.publicValues, report: valuesLog(args.resourceOf) };
     const isSavedPlan = savesPlan();
     this.operations = once(
       AsyncResource.bind(async () =>
         createOperations({
-          ...{
-            ...args,
-            log,
-            announce,
-            report,
-            progress,
-            lock: this.lock,
-            proxmox: this.proxmox,
-            deployed: await args.state,
-          },
-          cluster: await locateNodes(cluster, await args.state),
+          ...{ ...args, log, announce, report, progress, lock: this.lock, proxmox: this.proxmox },
+          cluster: await locateNodes(cluster, deployed),
           machineConfiguration: (node) => {
             const text = configurations.get(node) ?? pulumi.output("");
             return isSavedPlan ? requireKnown(text, `the installer of ${node} does not exist yet`) : whenKnown(text);
@@ -165,7 +155,7 @@ export class NodeHooks {
         this.isBootstrapping = true;
       }),
     );
-    this.revertedUpgrade = revertedUpgrade(deployed ?? {}, facts.release, args.image.schematic);
+    this.revertedUpgrade = revertedUpgrade(deployed, facts.release, args.image.schematic);
     this.revert = this.revertedUpgrade && this.revertHook();
     if (cluster.offline) this.setAsideBeforeCharts();
   }
@@ -183,7 +173,7 @@ export class NodeHooks {
    */
   rejoin(changed: Promise<unknown>): Promise<PlannedRepairs> {
     const run = async () => {
-      const { nodes } = await this.args.state;
+      const { nodes } = this.args.deployed;
       // Only an update gives a new VM its ID.
       for (const { name } of this.args.facts.nodes.filter(({ name }) => nodes.get(name)?.vmId === undefined)) {
         const vm = this.args.machineOf(name) as pulumi.CustomResource | undefined;
@@ -202,7 +192,7 @@ export class NodeHooks {
 
   /** Returns the control plane that holds the VIP; undefined in a preview, or if it is unknown. */
   async vipHolder(): Promise<string | undefined> {
-    const { talosconfig, isBootstrapped, endpoint = this.args.facts.addresses.endpoint } = await this.args.state;
+    const { talosconfig, isBootstrapped, endpoint = this.args.facts.addresses.endpoint } = this.args.deployed;
     if (this.isPreview || !talosconfig || !isBootstrapped) return undefined;
     const { options, created } = await this.operations();
     const running = options.cluster.nodes.filter(
@@ -247,9 +237,9 @@ export class NodeHooks {
 
   /** `up` only needs the resource for repairs if it runs no {@link step} before them. */
   private async announceRepairs(): Promise<void> {
-    const { facts, resourceOf, state } = this.args;
+    const { facts, resourceOf, deployed } = this.args;
     await whenRegistered(facts.nodes.flatMap(({ name }) => resourceOf(name) ?? []));
-    if (!this.revert && (await state).isBootstrapped) this.repairs.announce();
+    if (!this.revert && deployed.isBootstrapped) this.repairs.announce();
   }
 
   private machineHooks(): pulumi.ResourceHookBinding {
@@ -265,11 +255,11 @@ export class NodeHooks {
       machineOf,
       describeDrain: async (node) => (await this.operations()).previews.describeDrains([node]),
       isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),
-      deployedNode: (node) => this.args.deployed?.nodes.get(node),
-      recordOf: (node) => this.args.deployed?.vmRecords?.vms[node],
+      deployedNode: (node) => this.args.deployed.nodes.get(node),
+      recordOf: (node) => this.args.deployed.vmRecords?.vms[node],
       keptInputs: (node) => this.args.deployedStack.keptInputs.get(node) ?? [],
       allowDataLoss: this.args.config.allowDataLoss,
-      diskUse: async (removal) => observeDiskUse(facts.release.talos, await this.args.state, removal),
+      diskUse: async (removal) => observeDiskUse(facts.release.talos, this.args.deployed, removal),
       areSeparate: (hosts) => separation(shared.proxmox, hosts) !== undefined,
       site: { stack: this.stack, storages: shared.proxmox.storages },
       drives: new VmDrives(this.proxmox),
@@ -323,9 +313,9 @@ export class NodeHooks {
       }),
     );
     addNodeGuards({ before, rename }, this.args, this.operations, (node) => this.removalVerdict(node));
-    const mayUpgrade = (deployed?.release?.kubernetes ?? facts.release.kubernetes) !== facts.release.kubernetes;
+    const mayUpgrade = (deployed.release?.kubernetes ?? facts.release.kubernetes) !== facts.release.kubernetes;
     return {
-      beforeCreate: [...(metal.size > 0 ? [rename] : []), ...(mayUpgrade || !deployed || metal.size > 0 ? [join] : [])],
+      beforeCreate: [...(metal.size > 0 ? [rename] : []), ...(mayUpgrade || metal.size > 0 ? [join] : [])],
       beforeUpdate: [
         isPreview ? previewHook(`${name}-what-changes`, (args) => this.describeChange(args.name), resourceOf) : before,
       ],
@@ -367,7 +357,7 @@ export class NodeHooks {
   }
 
   private async leave({ name: node, oldInputs }: pulumi.ResourceHookArgs): Promise<void> {
-    const { vmId, live, bootAddresses: [first = ""] = [] } = (await this.args.state).nodes.get(node) ?? {};
+    const { vmId, live, bootAddresses: [first = ""] = [] } = this.args.deployed.nodes.get(node) ?? {};
     // The inputs are those of a VM if it has waited for its host.
     const { node: address = first, endpoint } = oldInputs as { node?: string; endpoint?: string };
     // The VM's own hook would refuse too late: the next `up` would create the configuration, which skips the gate.
@@ -386,7 +376,7 @@ export class NodeHooks {
 
   /** Returns what {@link leave} will decide. */
   private async removalVerdict(node: string): Promise<Verdict> {
-    const { vmId, live } = (await this.args.state).nodes.get(node) ?? {};
+    const { vmId, live } = this.args.deployed.nodes.get(node) ?? {};
     const hasVm = vmId !== undefined && live && !live.isOffline;
     const problem = hasVm && (await deletionLockProblem(this.proxmox, { vmId, host: live.host }));
     if (!problem) return (await this.operations()).configurations.removal.verdict(node);
@@ -400,7 +390,7 @@ export class NodeHooks {
     const node = cluster.nodes.find((each) => each.name === name);
     // The preview of a new cluster has no credentials, and maintenance mode needs none.
     const talosconfig = async (): Promise<string> =>
-      requireCredential((await this.args.state).talosconfig?.(), "talosconfig");
+      requireCredential(this.args.deployed.talosconfig?.(), "talosconfig");
     return node?.installDisk ? previewInstallation(node, { ...cluster, talosconfig }) : undefined;
   }
 

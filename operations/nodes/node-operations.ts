@@ -47,12 +47,11 @@ interface NodeOperationsArgs
   extends Pick<MachineContext, "facts" | "config" | "image" | "emptiedNode">,
     Pick<OperationOptions, "log" | "announce" | "progress" | "lock" | "machineConfiguration"> {
   deployed: Deployed;
-  /** @default no VM counts as new */
-  deployedStack?: Pick<DeployedStack, "newVms">;
+  deployedStack: Pick<DeployedStack, "newVms">;
   /** Nodes that get the Talos system of another release. @default none */
   canaries?: Canaries;
-  /** Systems that the nodes must run. @default they are only checked during an upgrade */
-  systems?: PlannedSystems;
+  /** Systems that the nodes must run. */
+  systems: PlannedSystems;
   proxmox: ProxmoxApi;
   cluster: RunningCluster;
   snapshot: SnapshotOptions;
@@ -182,7 +181,7 @@ function createFirstBoots(
   return new FirstBoots({
     ...{ healthTimeoutSeconds, log, progress },
     withProbe: (work) => new ClusterTools(cluster).use(({ talosctl }) => work((node) => answerOf(node, talosctl))),
-    newVms: deployedStack?.newVms,
+    newVms: deployedStack.newVms,
     vms: new VmControl(proxmox),
     vmOf: (name) => {
       const { vm } = facts.nodes.find((node) => node.name === name) ?? {};

@@ -13,7 +13,7 @@ import { withPreflight } from "../hooks/guard-hooks.ts";
 import type { NodeOperations } from "./node-operations.ts";
 
 interface Nodes {
-  state: Promise<Deployed>;
+  deployed: Deployed;
   configurations: Map<string, pulumi.Output<string>>;
   deployedStack: DeployedStack;
 }
@@ -21,7 +21,7 @@ interface Nodes {
 /** @param hooks of configurations, before an update and before a creation */
 export function addNodeGuards(
   hooks: Record<"before" | "rename", pulumi.ResourceHook>,
-  { state, configurations, deployedStack: { preflight } }: Nodes,
+  { deployed, configurations, deployedStack: { preflight } }: Nodes,
   operations: () => Promise<NodeOperations>,
   removalVerdict: (node: string) => Promise<Verdict>,
 ): void {
@@ -30,7 +30,7 @@ export function addNodeGuards(
   const texts = new Map([...configurations].map(([node, text]) => [node, requireKnown(text, node).catch(() => "")]));
   preflight.needs(Promise.all(texts.values()));
   withPreflight(hooks.before, async ({ name }) => {
-    const [next, stored] = [await texts.get(name), (await state).nodes.get(name)];
+    const [next, stored] = [await texts.get(name), deployed.nodes.get(name)];
     if (!next || stored?.isOff || sha256(next) === stored?.configurationHash) return allowed;
     const {
       created,

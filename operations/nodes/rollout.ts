@@ -36,7 +36,7 @@ export function rolloutWaves(nodes: NodePlan[], workersAtOnce?: number): NodePla
  * Returns the nodes that must be healthy before a worker can change, by its name: those of the previous wave, or all
  * control planes. New workers do not wait, because the cluster does not use them yet.
  */
-export function rolloutPredecessors(waves: NodePlan[][], deployed?: Deployed): Map<string, string[]> {
+export function rolloutPredecessors(waves: NodePlan[][], deployed: Deployed): Map<string, string[]> {
   const predecessors = new Map<string, string[]>();
   let before = [...controlPlanePredecessors(waves.flat(), deployed).keys()];
   for (const wave of waves) {
@@ -54,7 +54,7 @@ export function rolloutPredecessors(waves: NodePlan[][], deployed?: Deployed): M
  */
 export function controlPlanePredecessors(
   nodes: NodePlan[],
-  deployed?: Deployed,
+  deployed: Deployed,
   holder?: string,
 ): Map<string, string[]> {
   const controlPlanes = nodes.filter(({ role }) => role === "controlplane");
@@ -66,8 +66,8 @@ export function controlPlanePredecessors(
   return new Map(order.map((name, index) => [name, order.slice(Math.max(0, index - 1), index)]));
 }
 
-function isConfigured({ name }: NodePlan, deployed?: Deployed): boolean {
-  return deployed?.nodes.get(name)?.address !== undefined;
+function isConfigured({ name }: NodePlan, deployed: Deployed): boolean {
+  return deployed.nodes.get(name)?.address !== undefined;
 }
 
 /** Returns the failure domain of a node: its zone label, else the host of its VM, else its name. */

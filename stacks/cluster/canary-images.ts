@@ -1,4 +1,4 @@
-import type { TalosClusterArgs } from "../../components/talos-cluster.ts";
+import type { TalosClusterArgs } from "../../components/talos-cluster/args.ts";
 import { withoutDigest } from "../../components/talos-image/image-names.ts";
 import { planImage } from "../../components/talos-image/image-plan.ts";
 import { TalosImage } from "../../components/talos-image.ts";

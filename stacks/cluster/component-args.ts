@@ -8,13 +8,15 @@ import { storedInputs } from "../../catalogue/delivery/stored-inputs.ts";
 import type { RolloutArgs } from "../../components/downstream-clusters/control-plane-hooks.ts";
 import { removalHooks } from "../../components/downstream-clusters/deletion-hooks.ts";
 import type { DownstreamClustersArgs } from "../../components/downstream-clusters.ts";
-import type { Network, NetworkArgs } from "../../components/network.ts";
+import type { NetworkArgs } from "../../components/network/args.ts";
+import type { Network } from "../../components/network.ts";
 import type { PlatformAddonsArgs } from "../../components/platform-addons/args.ts";
 import type { PlatformAddons } from "../../components/platform-addons.ts";
 import type { TalosCluster } from "../../components/talos-cluster.ts";
+import type { TalosImageArgs } from "../../components/talos-image/args.ts";
 import { ImageRecords } from "../../components/talos-image/image-checksums.ts";
 import { installedMachine, type MetalMachine } from "../../components/talos-image/image-plan.ts";
-import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts";
+import type { TalosImage } from "../../components/talos-image.ts";
 import { missingCredential } from "../../model/credentials.ts";
 import type { ClusterFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
@@ -41,9 +43,6 @@ export interface Components {
   talos: TalosCluster;
   platform: PlatformAddons;
 }
-
-/** Published arguments, in which a plan must set the guards that a user's program can omit. */
-type WithGuards<Args, Guard extends keyof Args> = Args & Required<Pick<Args, Guard>>;
 
 export function imageArgs(plan: CheckedPlan): TalosImageArgs {
   const { facts, shared, published, folder, deployed, builds, destroying } = plan;
@@ -94,10 +93,7 @@ export function networkArgs(plan: CheckedPlan): NetworkArgs {
   };
 }
 
-export function platformArgs(
-  plan: CheckedPlan,
-  talos: TalosCluster,
-): WithGuards<PlatformAddonsArgs, "deployed" | "finishedCharts"> {
+export function platformArgs(plan: CheckedPlan, talos: TalosCluster): PlatformAddonsArgs {
   const { facts, addons, config, deployedStack, folder } = plan;
   return {
     facts,
@@ -132,7 +128,7 @@ export function platformArgs(
 export function downstreamArgs(
   plan: CheckedPlan,
   { network, talos, platform }: Omit<Components, "image">,
-): WithGuards<DownstreamClustersArgs, "dataOf"> | undefined {
+): DownstreamClustersArgs | undefined {
   const { facts, config, addons, downstream, secrets, deployedStack, groups } = plan;
   const removal = removalHooks(facts.name, {
     downstream,

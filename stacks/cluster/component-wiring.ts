@@ -1,12 +1,15 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { refuseRemovedStorage } from "../../catalogue/delivery/removed-storage.ts";
 import { machineRequirements } from "../../catalogue/plan/addon-plan.ts";
-import type { Network, NetworkArgs } from "../../components/network.ts";
-import type { PlatformAddons, PlatformAddonsArgs } from "../../components/platform-addons.ts";
+import type { NetworkArgs } from "../../components/network/args.ts";
+import type { Network } from "../../components/network.ts";
+import type { PlatformAddonsArgs } from "../../components/platform-addons/args.ts";
+import type { PlatformAddons } from "../../components/platform-addons.ts";
 import { addonSummaries } from "../../components/stack-plan.ts";
-import type { CompleteClusterArgs } from "../../components/talos-cluster/args.ts";
-import type { TalosCluster, TalosClusterArgs } from "../../components/talos-cluster.ts";
-import type { TalosImage, TalosImageArgs } from "../../components/talos-image.ts";
+import type { TalosClusterArgs } from "../../components/talos-cluster/args.ts";
+import type { TalosCluster } from "../../components/talos-cluster.ts";
+import type { TalosImageArgs } from "../../components/talos-image/args.ts";
+import type { TalosImage } from "../../components/talos-image.ts";
 import type { Given, GivenOptions, Wired, Wiring } from "../../components/wiring.ts";
 import type { SharedFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
@@ -21,7 +24,6 @@ import { ciliumOrder } from "./cilium-order.ts";
 import { imageArgs, networkArgs, platformArgs, snapshotFolder } from "./component-args.ts";
 import { withOwnOptions } from "./component-options.ts";
 import type { ComposeCalls } from "./compose-calls.ts";
-import { componentOfPlan } from "./ignored-arguments.compat.ts";
 import { deleteCopiesAtExit } from "./kubeconfig-copies.ts";
 import { netbootOrder } from "./netboot-order.ts";
 import { asDependsOn, type OwnDependency } from "./own-dependencies.ts";
@@ -81,17 +83,13 @@ export class ComponentWiring implements Wiring {
     });
   }
 
-  cluster(
-    name: string,
-    given: Given<"image" | "network">,
-    opts?: GivenOptions,
-  ): Wired<CompleteClusterArgs, TalosCluster> {
+  cluster(name: string, given: Given<"image" | "network">, opts?: GivenOptions): Wired<TalosClusterArgs, TalosCluster> {
     const { plan, place, calls } = this.context;
     const { dependsOn, complete } = calls.begin("TalosCluster", name, opts);
-    const image = componentOfPlan("image", given.image, calls.require("TalosImage", "TalosCluster"));
-    const network = componentOfPlan("network", given.network, calls.require("Network", "TalosCluster"));
+    const image = calls.argument("TalosCluster", "image", given.image, "TalosImage");
+    const network = calls.argument("TalosCluster", "network", given.network, "Network");
     const awaitsEtcd = plan.recovery?.awaitsEtcd;
-    const args: CompleteClusterArgs = {
+    const args: TalosClusterArgs = {
       facts: plan.facts,
       config: { ...plan.config, protect: plan.protection.isProtected },
       shared: plan.shared,
@@ -124,7 +122,7 @@ export class ComponentWiring implements Wiring {
   platform(name: string, given: Given<"cluster">, opts?: GivenOptions): Wired<PlatformAddonsArgs, PlatformAddons> {
     const { plan, place, calls } = this.context;
     const { dependsOn, complete } = calls.begin("PlatformAddons", name, opts);
-    const talos = componentOfPlan("cluster", given.cluster, calls.require("TalosCluster", "PlatformAddons"));
+    const talos = calls.argument("PlatformAddons", "cluster", given.cluster, "TalosCluster");
     // Deleting the cluster also deletes everything that runs in it.
     const after = (resources: pulumi.Input<pulumi.Resource>[]): pulumi.ComponentResourceOptions => ({
       ...place(types.platformAddons),

@@ -83,8 +83,18 @@ export class ComposeCalls {
     };
   }
 
+  /**
+   * Returns the component that another one gets as an argument.
+   * @throws pulumi.RunError if it is not the one of the plan, which is the only one that the guards have checked
+   */
+  argument<K extends ComponentKind>(of: ComponentKind, key: string, given: unknown, kind: K): ComponentOf[K] {
+    const component = this.require(kind, of);
+    if (given !== component) throw composeError(`must pass its ${kind} to ${of}, as the argument ${key}`);
+    return component;
+  }
+
   /** Returns a component that `compose` has created. @throws pulumi.RunError if it has not */
-  require<K extends ComponentKind>(kind: K, before = "it returns"): ComponentOf[K] {
+  private require<K extends ComponentKind>(kind: K, before = "it returns"): ComponentOf[K] {
     const component = this.made[kind];
     if (!component) throw composeError(`must create ${kind} from its plan before ${before}`);
     return component;

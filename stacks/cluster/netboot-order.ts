@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { PlatformAddons } from "../../components/platform-addons.ts";
-import type { TalosClusterArgs } from "../../components/talos-cluster.ts";
+import type { TalosClusterArgs } from "../../components/talos-cluster/args.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
 interface NetbootOrder {

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { TalosCluster, TalosClusterArgs } from "../../components/talos-cluster.ts";
+import type { TalosClusterArgs } from "../../components/talos-cluster/args.ts";
+import type { TalosCluster } from "../../components/talos-cluster.ts";
 import { whileAnswering } from "../../machines/tools/idle-timeout.ts";
 import { isKubernetesReady } from "../../operations/clients/query-cluster.ts";
 import type { CheckedPlan } from "./checked-plan.ts";

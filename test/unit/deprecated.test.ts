@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
 import { acmeCannotSign, acmeProblems, acmeRefusals, untrustedNamesProblem } from "../../catalogue/acme.ts";
 import { type Addon, defineAddon, isAddon } from "../../catalogue/addon.ts";
@@ -10,8 +9,6 @@ import { nodeFolder } from "../../catalogue/node-folder.ts";
 import { budgetOf, copiesOf, movesOneByOne } from "../../catalogue/placement.ts";
 import { planAddons } from "../../catalogue/plan/addon-plan.ts";
 import { emptyOutcome } from "../../cli/summary/outcome.ts";
-import { PlatformAddons } from "../../components/platform-addons.ts";
-import { runMocked } from "../support/mocks.ts";
 import { configOf, factsOf } from "./catalogue/facts.ts";
 
 describe("what was written against an earlier release", () => {
@@ -76,14 +73,5 @@ describe("what was written against an earlier release", () => {
     const outcome = emptyOutcome("luna");
     outcome.leftToGit = ["urn:1"];
     assert.deepEqual(JSON.parse(JSON.stringify(outcome)).letGo, ["urn:1"]);
-  });
-
-  it("a program creates PlatformAddons with its first arguments", async () => {
-    const { addons } = planAddons(configOf(), facts);
-    const { resources } = await runMocked(
-      () =>
-        new PlatformAddons("sol", { facts, addons, kubeconfig: pulumi.secret("{}"), secrets: {}, destroying: false }),
-    );
-    assert.ok(resources.some(({ name }) => name === "sol-cilium"));
   });
 });

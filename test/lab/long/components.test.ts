@@ -1,21 +1,11 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Provider } from "@muhlba91/pulumi-proxmoxve/provider.js";
 import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
-import { StackReference } from "@pulumi/pulumi";
 import { parse } from "yaml";
 import { foldersOf } from "../../../cli/project/folders.ts";
 import { projectFolder } from "../../../setup/places.js";
-import {
-  Network,
-  PlatformAddons,
-  planCluster,
-  program,
-  readStackFiles,
-  TalosCluster,
-  TalosImage,
-} from "../../../stacks/public.ts";
+import { Network, PlatformAddons, program, TalosCluster, TalosImage } from "../../../stacks/public.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -127,53 +117,5 @@ describe("the four components in a user's program", () => {
     site.edit("luna", (config) => Object.assign(config, { network: { mode: "vlan", primaryFamily: "ipv4" } }));
     await assert.rejects(site.succeed("up luna --only"), /network\.primaryFamily: cannot change/);
     assert.equal(vms(), 2);
-  });
-});
-
-describe("the four components with parts of `planCluster`, as the manual of 1.3 described", () => {
-  const { site, folder } = smallSite();
-
-  it("warn once, download the charts, and give the nodes the machine settings of the add-ons", async () => {
-    const main = async () => {
-      const plan = planCluster("luna", readStackFiles(folder));
-      const { releaseName, release, addresses, nodes } = plan.facts;
-      const reference = new StackReference("organization/orrery/shared");
-      const [releases, images] = [await reference.getOutputValue("releases"), await reference.getOutputValue("images")];
-      const opts = { providers: { proxmoxve: new Provider("own", { endpoint: process.env.PROXMOX_VE_ENDPOINT }) } };
-      const { image } = new TalosImage(
-        "luna",
-        { releaseName, release, use: "use", proxmox: plan.shared.proxmox, published: images[releaseName] },
-        opts,
-      );
-      const network = new Network(
-        "luna",
-        { addresses, nodes, shared: { releases, images }, managementRanges: [], firewall: false },
-        opts,
-      );
-      const talos = new TalosCluster(
-        "luna",
-        { ...plan, image, network: network.ready, snapshotFolder: `${folder}/snapshots` },
-        opts,
-      );
-      new PlatformAddons(
-        "luna",
-        { ...plan, kubeconfig: talos.kubeconfig, secrets: {}, folder },
-        { dependsOn: talos.ready, deletedWith: talos },
-      );
-    };
-    // Both runs are in this process, and each has its warning.
-    for (const command of ["preview", "up"]) {
-      const warnings = [];
-      const errors = await withPulumi(site, "luna", (stack, options) => {
-        const onEvent = (event) => {
-          options.onEvent(event);
-          if (event.diagnosticEvent?.message.includes("lack most guards"))
-            warnings.push(event.diagnosticEvent.severity);
-        };
-        return stack[command]({ onEvent, program: main });
-      });
-      assert.deepEqual([errors, warnings], [[], ["warning"]]);
-    }
-    assertMachineSettings(site);
   });
 });

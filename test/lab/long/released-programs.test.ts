@@ -1,37 +1,15 @@
-/** Runs the unedited programs in `test/releases` with the current exports. */
+/** Runs the programs in `test/releases` with the current exports. */
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
 import { copyFileSync, globSync } from "node:fs";
 import { type ModuleHooks, registerHooks } from "node:module";
 import { join } from "node:path";
-import { type MockedOutputs, runMocked } from "../../support/mocks.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 
 const releases = join(import.meta.dirname, "../../releases");
 const filesOf = (pattern: string): string[] => globSync(pattern, { cwd: releases }).sort();
 
-const outputs: MockedOutputs = {
-  "talos:imageFactory/schematic:Schematic": ({ schematic }) => ({
-    id: createHash("sha256").update(String(schematic)).digest("hex"),
-  }),
-};
-
-/** Some resources of each component, by type and name. */
-const expected = [
-  "Schematic stable-schematic",
-  "File stable-resources",
-  "GroupLegacy sol-security-group",
-  "VmLegacy solcp01",
-  "ConfigurationApply solwk01",
-  "Command sol-bootstrap",
-  "Release sol-cilium",
-  "Release sol-cert-manager",
-  "Cluster sol-cluster-media",
-  "MachineDeployment sol-machinedeployment-media-workers",
-];
-
-describe("programs of earlier releases", () => {
+describe("programs of the last release", () => {
   const site = new TestSite([]);
   const work = join(site.folder, ".orrery/lab/work");
   let hooks: ModuleHooks;
@@ -91,19 +69,6 @@ describe("programs of earlier releases", () => {
       assert.deepEqual(outputs.ownVersions, Array(2).fill(["stable", "v1.14.1", "1.35.12", "1.20.5"]));
       assert.deepEqual(outputs.ownNodes, Array(2).fill("lunacp01 controlplane"));
       assert.ok(outputs.ownAddons.includes("cilium 1.20.5 direct"));
-    });
-  }
-
-  for (const file of filesOf("*/components.ts")) {
-    it(`${file} registers the resources of each component`, async () => {
-      const { result, resources } = await runMocked(() => run(file), outputs, "sol", {}, true);
-      assert.equal(result.endpoint, "https://[fd00:110::10]:6443");
-      assert.deepEqual(result.nodes, ["solcp01", "solwk01"]);
-      const registered = resources.map(({ type, name }) => `${type.split(":").at(-1)} ${name}`);
-      assert.deepEqual(
-        expected.filter((each) => !registered.includes(each)),
-        [],
-      );
     });
   }
 });

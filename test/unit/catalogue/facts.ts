@@ -38,5 +38,6 @@ function plan(name: keyof typeof networks): ClusterFacts {
 /** Returns arguments for the platform of a new stack `sol`. Call it inside the program. */
 export function newPlatform() {
   const kubeconfig = pulumi.secret("apiVersion: v1");
-  return { facts: factsOf("sol"), kubeconfig, secrets: {}, allowDataLoss: [], deployed: new DeployedStack() };
+  const state = { deployed: new DeployedStack(), stored: { outputs: [], addons: [] } };
+  return { ...state, facts: factsOf("sol"), kubeconfig, secrets: {}, allowDataLoss: [], folder: "" };
 }

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import { type AddonPlan, planAddons } from "../../../catalogue/plan/addon-plan.ts";
-import { PlatformAddons } from "../../../components/platform-addons.ts";
 import { type Registered, runMocked } from "../../support/mocks.ts";
+import { wiredPlatform } from "../../support/wired.ts";
 import { configOf, factsOf, newPlatform } from "../catalogue/facts.ts";
 
 const addons = {
@@ -19,7 +19,7 @@ const secretMark = { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75
 /** Registers the component with mocks, and returns its resources. */
 async function register(planned: AddonPlan[], secrets: Record<string, string>): Promise<Registered[]> {
   const outputs = Object.fromEntries(Object.entries(secrets).map(([key, value]) => [key, pulumi.secret(value)]));
-  const program = () => new PlatformAddons("sol", { ...newPlatform(), addons: planned, secrets: outputs });
+  const program = () => wiredPlatform("sol", { ...newPlatform(), addons: planned, secrets: outputs });
   return (await runMocked(program, {}, "sol")).resources;
 }
 

@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { resourceOf } from "../../../components/talos-cluster/node-summary.ts";
-import { TalosCluster } from "../../../components/talos-cluster.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { type MockedOutputs, type Registered, resolved, runMocked } from "../../support/mocks.ts";
+import { wiredCluster } from "../../support/wired.ts";
 import { clusterConfig, clusterFacts, home, shared } from "../machines/fixtures.ts";
 
 const types = {
@@ -47,7 +46,7 @@ async function mocked(
     () => {
       const network = new Anchor("network");
       const securityGroup = options.firewall ? "cluster-101" : undefined;
-      return new TalosCluster(facts.name, {
+      return wiredCluster(facts.name, {
         facts,
         config,
         shared,
@@ -93,7 +92,7 @@ function named(resources: Registered[], name: string): Registered {
 }
 
 describe("TalosCluster", () => {
-  it("has the deprecated properties `endpoint` and `nodes`", async () => {
+  it("has the properties `endpoint` and `nodes`", async () => {
     const { result: cluster } = await usualCluster();
     assert.equal(cluster.endpoint, "https://[fd00:101::10]:6443");
     assert.deepEqual(cluster.nodes[0], {
@@ -103,7 +102,6 @@ describe("TalosCluster", () => {
       vmId: 101011,
       addresses: ["fd00:101::11", "10.101.0.11"],
     });
-    assert.deepEqual(new Set(cluster.nodes.map(resourceOf)), new Set(cluster.configurations));
   });
 
   it("registers one tree of resources below the cluster", async () => {

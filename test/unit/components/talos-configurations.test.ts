@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { TalosCluster } from "../../../components/talos-cluster.ts";
 import { openContents } from "../../../lab/talos/contents.ts";
 import { generateSecrets, type MachineSecrets } from "../../../lab/talos/generate.ts";
 import { mainDocumentOf } from "../../../machines/config/configuration-diff.ts";
@@ -11,6 +10,7 @@ import { currentForm } from "../../../machines/config/patches/patch-forms.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { runMocked } from "../../support/mocks.ts";
+import { wiredCluster } from "../../support/wired.ts";
 import { planned } from "../machines/config/planned.ts";
 
 describe("the configurations of a TalosCluster with Talos 1.14", () => {
@@ -30,7 +30,7 @@ describe("the configurations of a TalosCluster with Talos 1.14", () => {
     const deployed = state && ({ ...state, nodes, hasSecrets: true, clusterNames: [], urns: [] } as Deployed);
     const image = { schematic: "abc", installer: "installer:v1.14.1", fileIds: { pve01: "files:iso/talos.iso" } };
     const { resources } = await runMocked(
-      () => new TalosCluster("sol", { ...plan, facts, image, network: [], deployed } as never),
+      () => wiredCluster("sol", { ...plan, facts, image, deployed }),
       { "talos:machine/secrets:Secrets": () => ({ state: { machineSecrets, clientConfiguration: {} } }) },
       "sol",
       { "talos:machine/getConfiguration:getConfiguration": () => ({ machineConfiguration: provider() }) },
@@ -77,7 +77,7 @@ describe("a changed node whose record names the form of its patches", () => {
     const image = { schematic: "abc", installer: "installer:v1.13.9", fileIds: { pve01: "files:iso/talos.iso" } };
     let runs = 0;
     await runMocked(
-      () => new TalosCluster("sol", { ...plan, image, network: [], deployed } as never),
+      () => wiredCluster("sol", { ...plan, image, deployed }),
       { "talos:machine/secrets:Secrets": () => ({ state: { machineSecrets: {}, clientConfiguration: {} } }) },
       "sol",
       { "talos:machine/getConfiguration:getConfiguration": () => ({ machineConfiguration: `run ${++runs}` }) },

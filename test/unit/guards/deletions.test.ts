@@ -56,15 +56,19 @@ describe("code that deletes", () => {
     });
   }
 
+  const stored = { outputs: [], addons: [] };
   const remove = (addons: object[], step: object) =>
-    callHook(() => keepHook("keep", { cluster: "x", addons, allowDataLoss: [], kubeconfig, deployed: stack() }), step);
+    callHook(
+      () => keepHook("keep", { cluster: "x", addons, allowDataLoss: [], kubeconfig, deployed: stack(), stored }),
+      step,
+    );
 
-  testGuard("addon-deletion", /the program still contains it/, (reloader) =>
-    remove(check({ addons: { reloader } }).plan.addons, {
-      name: "x-namespace-reloader",
-      oldInputs: { apiVersion: "v1", kind: "Namespace", metadata: { name: "reloader" } },
-    }),
-  );
+  testGuard("addon-deletion", /the program still contains it/, (reloader) => {
+    const oldInputs = { apiVersion: "v1", kind: "Namespace", metadata: { name: "reloader" } };
+    replies.set(/get namespaces/, { kind: "List", items: [oldInputs] });
+    replies.set(/api-resources/, "secrets");
+    return remove(check({ addons: { reloader } }).plan.addons, { name: "x-namespace-reloader", oldInputs });
+  });
 
   testGuard("addon-deletion", /only Git manages it now/, (fromGit) => {
     const addon = check({ addons: { reloader: true } }).plan.addons.find(({ name }) => name === "reloader");

@@ -9,7 +9,6 @@ import { fixedClaimsHook, quorumHook } from "../../../catalogue/delivery/statefu
 import { usedPoolsHook } from "../../../catalogue/delivery/storage-classes.ts";
 import { removalHooks } from "../../../components/downstream-clusters/deletion-hooks.ts";
 import { SdnResources } from "../../../components/network/sdn-resources.ts";
-import { Network } from "../../../components/network.ts";
 import { ImageFiles } from "../../../components/talos-image/image-files.ts";
 import { serveHttp } from "../../../lab/loopback.ts";
 import { types } from "../../../model/resource-types.ts";
@@ -31,6 +30,7 @@ import { apiWith, callHook, testGuard, toolReplies, withHooks } from "../../supp
 import { runMocked } from "../../support/mocks.ts";
 import { alone } from "../../support/plain-operations.ts";
 import { vmGates } from "../../support/vm-gates.ts";
+import { wiredNetwork } from "../../support/wired.ts";
 import { check, deploy } from "../stacks/plan/images/site.ts";
 import { managementSite } from "./management-site.ts";
 
@@ -116,7 +116,7 @@ describe("the guards of single steps", () => {
       const [hooks, ofDeletions] = [{ before: {}, rename: {} }, []];
       const preflight = { needs() {}, beforeDeletions: (guard) => ofDeletions.push(guard) };
       const nodes = {
-        state: deploy({}),
+        deployed: deploy({}),
         configurations: new Map([["xcp01", pulumi.output(next)]]),
         deployedStack: { preflight },
       };
@@ -206,7 +206,7 @@ describe("the guards of single steps", () => {
       const { addresses, nodes } = check({}).plan.facts;
       const groups: object[] = [];
       await withHooks(() => {
-        const network = new Network("x", {
+        const network = wiredNetwork("x", {
           addresses,
           nodes,
           shared: {},
@@ -226,6 +226,7 @@ describe("the guards of single steps", () => {
       allowDataLoss: [],
       kubeconfig,
       deployed: stackWith(),
+      stored: { outputs: [], addons: [] },
       ...more,
     });
     const namespace = {
@@ -235,6 +236,8 @@ describe("the guards of single steps", () => {
 
     testGuard("addon-deletion", /cannot delete .*minio: 1 claim/, (isHarmful) => {
       bindVolume("minio");
+      replies.set(/get namespaces/, { kind: "List", items: [namespace.oldInputs] });
+      replies.set(/api-resources/, "secrets");
       return callHook(() => keepHook("keep", platform({ allowDataLoss: isHarmful ? [] : ["minio"] })), namespace);
     });
 

@@ -159,38 +159,6 @@ describe("a program that composes the four components, with mocks", () => {
     assert.ok(waiting("second").includes("luna-kubernetes"));
   });
 
-  for (const [title, wrong, expected] of [
-    ["omits the other components", () => undefined, []],
-    [
-      "passes other values for them",
-      () => new pulumi.ComponentResource("test:index:Own", "own"),
-      ["image", "network", "cluster"],
-    ],
-  ]) {
-    it(`gets the same cluster if it ${title}`, async () => {
-      const compose = (plan) => {
-        const other = wrong();
-        new Network(plan.name, { plan });
-        new TalosImage(plan.name, { plan });
-        new TalosCluster(plan.name, { plan, image: other, network: other });
-        new PlatformAddons(plan.name, { plan, cluster: other });
-      };
-      const warnings = [];
-      const resourcesOf = async (each) => {
-        const { resources } = await runMocked(() => program({ folder, compose: each }), {}, "luna");
-        return Object.fromEntries(resources.flatMap((r) => (r.name === "own" ? [] : [[`${r.type} ${r.name}`, r]])));
-      };
-      const { warn } = console;
-      console.warn = (text) => warnings.push(...(/the argument (\w+) is not the component/.exec(text)?.slice(1) ?? []));
-      try {
-        assert.deepEqual(await resourcesOf(compose), await resourcesOf(all));
-      } finally {
-        console.warn = warn;
-      }
-      assert.deepEqual(warnings, expected);
-    });
-  }
-
   it("does not reveal the state, which has the credentials, if it returns components as outputs", async () => {
     const { cluster, platform } = await run((plan) => {
       const cluster = nodesOf(plan);
@@ -231,6 +199,16 @@ describe("a program that composes the four components, with mocks", () => {
   for (const [message, compose] of Object.entries({
     "must create PlatformAddons from its plan before it returns": (plan) => nodesOf(plan),
     "must create TalosImage from its plan before TalosCluster": (plan) => new TalosCluster(plan.name, { plan }),
+    "must pass its TalosImage to TalosCluster, as the argument image": (plan) => {
+      const [image, network] = [new TalosImage(plan.name, { plan }), new Network(plan.name, { plan })];
+      new TalosCluster(plan.name, { plan, image: image.image, network });
+    },
+    "must pass its Network to TalosCluster, as the argument network": (plan) => {
+      const [image] = [new TalosImage(plan.name, { plan }), new Network(plan.name, { plan })];
+      new TalosCluster(plan.name, { plan, image, network: image });
+    },
+    "must pass its TalosCluster to PlatformAddons, as the argument cluster": (plan) =>
+      nodesOf(plan) && new PlatformAddons(plan.name, { plan }),
     "creates Network twice": (plan) => all(plan) && all(plan),
     'gives Network the name "net"; use plan.name': (plan) => new Network("net", { plan }),
     "passes the option retainOnDelete to TalosCluster": (plan) => nodesOf(plan, { retainOnDelete: true }),

@@ -3,7 +3,6 @@
 import { ResourceHook } from "@pulumi/pulumi";
 import type { ApiContext, ChangePlan } from "../../../../components/network/api-resources.ts";
 import { planSdnObject, type SdnObject } from "../../../../components/network/sdn-objects.ts";
-import { Network } from "../../../../components/network.ts";
 import type { SharedConfig } from "../../../../config/index.ts";
 import { createVm } from "../../../../machines/proxmox/vms/vm.ts";
 import { settingsIn } from "../../../../model/api-settings.ts";
@@ -14,6 +13,7 @@ import { FirewallRequests } from "../../../../stacks/shared/firewall/requests.ts
 import { firewallSettings, planFirewall } from "../../../../stacks/shared/firewall.ts";
 import { evpnZone } from "../../../../stacks/shared/sdn.ts";
 import { type Registered, runMocked } from "../../../support/mocks.ts";
+import { wiredNetwork } from "../../../support/wired.ts";
 import type { Open } from "../../proxmox/support/client.ts";
 import type { Host } from "./host.ts";
 
@@ -27,7 +27,7 @@ export async function sharedResources(shared: SharedConfig): Promise<Registered[
 export async function clusterResources(plan: ClusterPlan): Promise<Registered[]> {
   const { resources } = await runMocked(() => {
     const args = networkArgs({ ...plan, apiContext, published: { sdn: plan.shared.sdn }, secrets: {} } as Open);
-    const { securityGroup } = new Network(plan.facts.name, args);
+    const { securityGroup } = wiredNetwork(plan.facts.name, args);
     for (const node of plan.facts.nodes) createVm(node, { ...plan, securityGroup, image: { fileIds: {} } as Open }, {});
   });
   return resources;

@@ -4,9 +4,9 @@ import type { AddonPlan, KubernetesObject } from "../../../../catalogue/addon.ts
 import { argoObjects } from "../../../../catalogue/delivery/argocd.ts";
 import { type DeliveredAddon, deliveredBy } from "../../../../catalogue/delivery/delivered.ts";
 import { sveltosAddons, sveltosProfiles } from "../../../../catalogue/delivery/sveltos.ts";
-import { PlatformAddons } from "../../../../components/platform-addons.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { runMocked } from "../../../support/mocks.ts";
+import { wiredPlatform } from "../../../support/wired.ts";
 import { factsOf, newPlatform } from "../facts.ts";
 import { examplePlans } from "./example.ts";
 
@@ -49,7 +49,7 @@ function named(delivery: AddonPlan["delivery"], name: string): DeliveredAddon {
 describe("objects around a chart, and add-ons without one", () => {
   for (const delivery of ["direct", "argocd"] as const) {
     it(`${delivery}: Pulumi applies the objects in order`, async () => {
-      const program = () => new PlatformAddons("sol", { ...newPlatform(), addons: plans(delivery) });
+      const program = () => wiredPlatform("sol", { ...newPlatform(), addons: plans(delivery) });
       const { resources } = await runMocked(program, {}, "sol");
       const chart = (name: string) => (delivery === "argocd" ? `sol-${name}-application` : `sol-${name}`);
       const waits = Object.fromEntries(resources.map(({ name, dependsOn }) => [name, dependsOn]));
@@ -76,7 +76,7 @@ describe("objects around a chart, and add-ons without one", () => {
     const [network, database, , portal] = plans("direct") as [AddonPlan, AddonPlan, AddonPlan, AddonPlan];
     const addons = [network, { ...database, secrets: [secret] }, { ...portal, after: [], secrets: [secret] }];
     const program = () =>
-      new PlatformAddons("sol", { ...newPlatform(), addons, secrets: { token: pulumi.secret("canary") } });
+      wiredPlatform("sol", { ...newPlatform(), addons, secrets: { token: pulumi.secret("canary") } });
     const { resources } = await runMocked(program, {}, "sol");
     const waiting = resources.filter(({ dependsOn }) => dependsOn.includes("sol-secret-portal-token"));
     assert.deepEqual(waiting.map(({ name }) => name).sort(), [

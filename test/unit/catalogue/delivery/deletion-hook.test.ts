@@ -20,8 +20,12 @@ describe("the hook that keeps data of add-ons", () => {
 
   beforeEach(() => {
     const lists = { persistentvolumes: [volume], persistentvolumeclaims: [claim], volumesnapshots: [snapshot] };
+    const namespaces = ["minio", "empty"].map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } }));
     kubectl.respond = (command) => {
+      if (command.startsWith("get namespaces")) return JSON.stringify({ kind: "List", items: namespaces });
+      if (command.startsWith("api-resources")) return "secrets";
       const [, items] = Object.entries(lists).find(([type]) => command.startsWith(`get ${type}`)) ?? [];
+      if (command.startsWith("get secrets")) return JSON.stringify({ kind: "List", items: [] });
       return items ? JSON.stringify({ items }) : "";
     };
   });
@@ -40,7 +44,14 @@ describe("the hook that keeps data of add-ons", () => {
   ): Promise<void> {
     const { addons: planned } = planAddons(configOf({ addons }), factsOf("sol"));
     const kubeconfig = pulumi.secret("kubeconfig");
-    const args = { cluster: "sol", addons: planned, kubeconfig, allowDataLoss, deployed };
+    const args = {
+      cluster: "sol",
+      addons: planned,
+      kubeconfig,
+      allowDataLoss,
+      deployed,
+      stored: { outputs: [], addons: [] },
+    };
     const { result } = await runMocked(() => keepHook("sol-keep", args), {}, "sol");
     await result.callback({ ...resource, urn: "urn:old" } as unknown as pulumi.ResourceHookArgs);
   }

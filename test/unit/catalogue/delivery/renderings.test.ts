@@ -11,8 +11,8 @@ import { fluxNamespace, fluxObjects, fluxRelease } from "../../../../catalogue/d
 import { manifestText } from "../../../../catalogue/delivery/manifests.ts";
 import { selectorOf, sveltosAddons, sveltosProfiles } from "../../../../catalogue/delivery/sveltos.ts";
 import { templateFacts, templateText } from "../../../../catalogue/delivery/sveltos-templates.ts";
-import { PlatformAddons } from "../../../../components/platform-addons.ts";
 import { runMocked } from "../../../support/mocks.ts";
+import { wiredPlatform } from "../../../support/wired.ts";
 import { factsOf, newPlatform } from "../facts.ts";
 import { database, examplePlans, portal } from "./example.ts";
 
@@ -37,7 +37,7 @@ describe("rendered objects of one add-on", () => {
 
   it("direct", async () => {
     const program = () =>
-      new PlatformAddons("sol", {
+      wiredPlatform("sol", {
         ...newPlatform(),
         addons: examplePlans("direct"),
         secrets: { portalToken: pulumi.secret("canary") },

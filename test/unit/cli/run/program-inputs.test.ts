@@ -63,7 +63,6 @@ describe("the inputs of a site's program", () => {
     "a dynamic import": "await import(name);",
     "a variable": "const size = process.env.SIZE;",
     "a URL": "await fetch(url);",
-    "the files of other stacks": 'import { readStackFiles } from "orrery";',
     "the time": "const day = new Date();",
   })) {
     it(`are unknown if the program, a file that it imports or an add-on reads ${title}`, () => {

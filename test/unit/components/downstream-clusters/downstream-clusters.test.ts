@@ -34,6 +34,7 @@ async function register(changes: Partial<DownstreamClustersArgs> = {}): Promise<
       ],
       platform: [{ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "profiles", namespace: "projectsveltos" } }],
       interfaces: [],
+      dataOf: () => undefined,
       secrets: {
         downstreamProxmoxToken: pulumi.secret("canary"),
         downstreamHarvesterKubeconfig: pulumi.secret("canary"),

@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
-import { Network, type NetworkArgs } from "../../../../components/network.ts";
+import type { NetworkArgs } from "../../../../components/network/args.ts";
+import { settingsIn } from "../../../../model/api-settings.ts";
 import type { SharedFacts } from "../../../../model/facts.ts";
 import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { externalNetwork, testCluster, testShared } from "../../../support/site.ts";
+import { wiredNetwork } from "../../../support/wired.ts";
 
 const network = "orrery:index:Network";
 const applier = "proxmoxve:sdn/applier:Applier";
-const vnet = "proxmoxve:sdn/vnet:Vnet";
+const localCommand = "command:local:Command";
 const subnet = "proxmoxve:sdn/subnet:Subnet";
 const group = "proxmoxve:cluster/firewall/security/groupLegacy:GroupLegacy";
 
@@ -16,7 +18,7 @@ const facts: SharedFacts = { releases: {}, images: {}, sdn: { zone: "evpnz1", mt
 function run(cluster: Record<string, unknown> = {}, args: Partial<NetworkArgs> = {}) {
   const { plan } = planAddresses(testCluster(cluster), testShared(), "sol");
   const all = { addresses: plan, nodes: [], shared: facts, managementRanges: [], firewall: true, ...args };
-  return runMocked(() => new Network("sol", all), {}, "sol");
+  return runMocked(() => wiredNetwork("sol", all), {}, "sol");
 }
 
 function nameOf(resource: unknown): string {
@@ -42,10 +44,11 @@ describe("Network", () => {
         { type: group, name: "sol-security-group", parent: "sol", dependsOn: [] },
         { type: subnet, name: "sol-subnet-ipv4", parent: "sol", dependsOn: ["sol-vnet"] },
         { type: subnet, name: "sol-subnet-ipv6", parent: "sol", dependsOn: ["sol-vnet"] },
-        { type: vnet, name: "sol-vnet", parent: "sol", dependsOn: ["sol-sdn-finalizer"] },
+        { type: localCommand, name: "sol-vnet", parent: "sol", dependsOn: ["sol-sdn-finalizer"] },
+        { type: localCommand, name: "sol-bridge", parent: "sol", dependsOn: ["sol-sdn-applier"] },
       ].sort((one, other) => one.name.localeCompare(other.name)),
     );
-    assert.deepEqual(result.ready.map(nameOf), ["sol-sdn-applier", "sol-security-group"]);
+    assert.deepEqual(result.ready.map(nameOf), ["sol-bridge", "sol-security-group"]);
     assert.equal(result.securityGroup, "cluster-101");
   });
 
@@ -68,7 +71,11 @@ describe("Network", () => {
     const inputs = Object.fromEntries(resources.map((resource) => [resource.name, resource.inputs]));
     assert.deepEqual(inputs["sol-sdn-finalizer"], { onCreate: false });
     assert.deepEqual(inputs["sol-sdn-applier"], { onDestroy: false });
-    assert.deepEqual(inputs["sol-vnet"], { resourceId: "vnet101", zone: "evpnz1", tag: 10101, alias: "sol" });
+    assert.deepEqual(settingsIn(inputs["sol-vnet"]), {
+      kind: "vnet",
+      id: "vnet101",
+      values: { zone: "evpnz1", tag: "10101", alias: "sol" },
+    });
     assert.deepEqual(inputs["sol-subnet-ipv6"], {
       vnet: "vnet101",
       cidr: "fd00:101::/64",

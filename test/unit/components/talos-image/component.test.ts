@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
+import type { TalosImageArgs } from "../../../../components/talos-image/args.ts";
 import type { ImageRecords } from "../../../../components/talos-image/image-checksums.ts";
 import { planImage } from "../../../../components/talos-image/image-plan.ts";
-import { TalosImage, type TalosImageArgs } from "../../../../components/talos-image.ts";
+import { TalosImage } from "../../../../components/talos-image.ts";
 import type { Release } from "../../../../config/index.ts";
 import { whenSettled } from "../../../../operations/hooks/hooks.ts";
 import { resolved, runMocked } from "../../../support/mocks.ts";

@@ -1,0 +1,30 @@
+/** Creates a component from its complete arguments, without the plan of a whole stack. */
+import { Network } from "../../components/network.ts";
+import { PlatformAddons } from "../../components/platform-addons.ts";
+import { TalosCluster } from "../../components/talos-cluster.ts";
+import { WiredPlan } from "../../components/wiring.ts";
+import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { deployedIn } from "../../stacks/read/deployed.ts";
+
+function withPlan(args) {
+  const wired = () => ({ args, opts: {}, created: () => {} });
+  return { plan: WiredPlan.create({}, { network: wired, cluster: wired, platform: wired }) };
+}
+
+export function wiredNetwork(name, args) {
+  const proxmox = { api: new ProxmoxApi({ insecure: false }, {}), state: {}, deployed: new DeployedStack() };
+  return new Network(name, withPlan({ hostAddresses: [], proxmox, ...args }));
+}
+
+/** Without `deployed`, the cluster is new. */
+export function wiredCluster(name, { deployed = deployedIn({}), ...args }) {
+  const empty = { requirements: [], secretKeys: {}, metalInstallers: {}, vmInstallers: {}, network: [] };
+  const run = { systems: { nodes: new Map() }, deployedStack: new DeployedStack(), beforeChanges: async () => {} };
+  return new TalosCluster(name, withPlan({ ...empty, ...run, deployed, ...args }));
+}
+
+export function wiredPlatform(name, args) {
+  const state = { storedInputs: new Map(), finishedCharts: () => undefined };
+  return new PlatformAddons(name, withPlan({ ...state, configurations: [], ...args }));
+}
