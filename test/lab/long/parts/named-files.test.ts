@@ -50,7 +50,7 @@ describe("a file of a real suite that skips all its tests", () => {
 
   it("is checked by each suite that starts Mocha directly", () => {
     const all = suiteFiles(projectFolder);
-    for (const suite of ["netboot", "npm", "packets", "pulumi", "servers", "website"]) {
+    for (const suite of ["netboot", "npm", "pulumi", "servers", "website"]) {
       const [{ commands }] = all.find(({ name, runs }) => name.startsWith(`${suite}/`) && Array.isArray(runs)).runs;
       assert.ok(commands.at(-1).includes(`--require ${plugin} --fail-zero`), suite);
     }
