@@ -39,7 +39,6 @@ export const suites: Record<string, string | ((file: TestFile) => Run[])> = {
       setUp: [`npm install --global npm@${major}`],
       commands: [mocha(path, 30)],
     })),
-  packets: ({ path }) => [{ commands: [mocha(path, 30, "--no-config")] }],
   proxmox: "it needs Proxmox VE hosts",
   pulumi: ({ path }) => [{ commands: [mocha(path, 10, "--no-config", "--bail")] }],
   servers: ({ path }) => {
