@@ -190,8 +190,8 @@ const downstreamCluster = z.strictObject({
    */
   addons: downstreamAddons,
   /**
-   * Lets its `proxmox-csi` or `harvester-csi` have credentials that reach the disks of a cluster with its own stack, or
-   * those of other downstream clusters if a tenant runs it. @default false
+   * Allows its `proxmox-csi` or `harvester-csi` to have credentials that reach the disks of a cluster with its own
+   * stack, or those of other downstream clusters if a tenant runs it. @default false
    */
   allowSharedDisks: z.boolean().optional(),
   /** Bucket `downstream-<name>` in the add-on seaweedfs of the management cluster, with its own user. @default none */

@@ -15,7 +15,7 @@ export interface Commit {
 export interface SiteCommit extends Commit {
   /** Newest commit that it shares with the default branch. @default the clone has no default branch */
   base?: string;
-  /** Files that its branch has changed since `base`, and a hash of their content. Only Orrery 1.4 stores them. */
+  /** Files that its branch has changed since `base`, and their hash. Only a record without `content` has them. */
   changes?: { files: string[]; hash: string };
   /** Whether tracked files of the site had changes that were not committed. */
   isDirty: boolean;
@@ -68,7 +68,7 @@ export interface Checkout {
   version: string;
   /** @default the site is not in Git */
   commit?: SiteCommit;
-  /** @default the site is not in Git, or Orrery 1.4 has deployed it */
+  /** @default the site is not in Git, or its record only has the commit */
   content?: DeployedContent;
 }
 
@@ -80,7 +80,7 @@ export function rollBackTargets(env: NodeJS.ProcessEnv): string[] {
 }
 
 /**
- * Returns the checkout of the last `up`; undefined before Orrery 1.4. It is stored in the outputs of components,
+ * Returns the checkout of the last `up`, if the state has one. It is stored in the outputs of components,
  * because a stack output would make each commit show up as a change. `TalosCluster` records it at the start of an `up`,
  * and the deletion guard at the end.
  */

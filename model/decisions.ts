@@ -3,7 +3,7 @@ import { isObject } from "../config/is-object.ts";
 import { stackFileName } from "../config/load.ts";
 
 export interface Decision {
-  /** What is exposed, and to whom: `the machines of downstream clusters have no firewall`. */
+  /** The exposure, and who can use it: `the machines of downstream clusters have no firewall`. */
   risk: string;
   /** A text if no single line fixes it: `delete the VM`. */
   fix: Answer | string;

@@ -192,7 +192,7 @@ export interface ClusterFacts {
   heldCharts?: Readonly<Record<string, string>>;
   /** Defaults for a release that names none. Read them with `defaultsOf`. @default the oldest */
   defaults?: Defaults;
-  /** Deployed default versions of Orrery 1.3 and earlier, with keys like those of `heldCharts`. @default none */
+  /** Deployed versions of a cluster from before versioned defaults, with keys as in `heldCharts`. @default none */
   earlierVersions?: { charts: Readonly<Record<string, string>>; images: Readonly<Record<string, string>> };
   /** True if a downstream cluster has a Kubernetes before 1.31. @deprecated use `downstreamKubernetes` */
   hasOldDownstream?: true;
@@ -250,7 +250,7 @@ export interface DeployedNode {
   /** Settings of its resource for high availability, as text. @default it has none */
   haSettings?: string;
   disks?: VmPlan["disks"];
-  /** Where Orrery has last put its disks, which can have been moved or enlarged by hand since. @default unknown */
+  /** Its disks as Orrery last placed them. They can have been moved or enlarged by hand since. @default unknown */
   formerDisks?: VmPlan["disks"];
   /** Stored disks on its interfaces that are not proven to be its own. The stack file can name them. @default none */
   unprovenDisks?: VmPlan["disks"];
@@ -301,7 +301,7 @@ export interface DeployedNode {
   growsVolumes?: true;
   /** Digests of the values that its patches had in plain text in the last `up`. @default none are known */
   publicValues?: string;
-  /** Form of its patches since the last `up` that has started to change it. @default one of Orrery 1.5 or earlier */
+  /** Form of its patches since the last `up` that has started to change it. @default it has to be guessed */
   patchForm?: FormRecord;
   /** SHA-256 of the machine configuration that was last applied. */
   configurationHash?: string;

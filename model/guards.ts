@@ -29,7 +29,7 @@ export interface GuardEntry extends Policy {
    */
   preview?: "warns" | "fails" | "ends";
   /**
-   * Lets a destroy and an update with `--target` pass a guard of the plan. The update is refused at these steps instead.
+   * A destroy and an update with `--target` pass this guard of the plan. The update is refused at these steps instead.
    * @default the guard stops every run
    */
   affects?: AffectedSteps;
@@ -202,7 +202,7 @@ export const guardGroups = {
     "boot-images": warns(atStep, "deleting a boot image that is in a drive, or another file with its name"),
     "pending-sdn": warns(atStep, "applying an administrator's pending SDN changes"),
     "addon-deletion": warns(strict, "deleting an add-on or a namespace with data, or another tool's Helm release"),
-    "own-namespace": warns(atStep, "deleting a namespace of your own program that still has PVCs"),
+    "own-namespace": warns(atStep, "deleting a namespace that your program created, while it still has PVCs"),
     "recreated-namespace": warns(atStep, "relabeling a namespace that someone else has recreated"),
     "claim-changes": warns(strict, "changing the size or storage class of an add-on's existing volumes"),
     "addon-quorum": warns(strict, "scaling down an add-on that needs those servers for quorum"),

@@ -46,7 +46,7 @@ export function decodeReport(severity: string, text: string): Report | undefined
 /** Why a run has failed: etcd has lost its data, the connection to the engine broke, or a condition refuses a change. */
 export type FailureReason = "lost-etcd" | "lost-engine" | "condition";
 
-/** A program that fails may be unable to send a report. The Orrery CLI runs it in its own process, so they share this. */
+/** A program that fails may be unable to send a report. The CLI runs it in its own process, so they share this. */
 const failures = new Map<string, FailureReason>();
 
 /** Returns the message of an error, or a part of it, and records its reason for {@link failureReasonOf}. */

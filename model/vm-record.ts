@@ -12,7 +12,7 @@ export interface RecordedDisk extends DiskPlace {
   interface: string;
   /** `local-lvm:vm-100-disk-1`. @default an `up` has begun to create the disk */
   volume?: string;
-  /** Where Orrery has last put it. @default it was not moved or enlarged by hand, or the stack file has followed */
+  /** Its last place from Orrery. @default it was not moved or enlarged by hand, or the stack file has followed */
   planned?: DiskPlace;
 }
 

@@ -15,7 +15,7 @@ import { commandRun } from "./command-run.ts";
 import type { ProgramOptions } from "./options.ts";
 import { bucketOf } from "./plan/backups/settings.ts";
 
-/** What `cli/save-recovery-file.ts` prints. */
+/** The output of `cli/save-recovery-file.ts`. */
 export interface SaveResult {
   /** @default the bucket has the states */
   warning?: string;

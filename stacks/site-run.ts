@@ -1,4 +1,4 @@
-/** What surrounds the run of every stack: the site's add-ons, transforms and stack files, and the checks of the SDK. */
+/** Parts of every stack's run: the site's add-ons, transforms and stack files, and the checks of the SDK. */
 
 import { resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";

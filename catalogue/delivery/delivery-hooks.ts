@@ -217,7 +217,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     // If the installation fails before it is in the state, no hook runs when the move is reverted.
     report(`paused the Application ${addon}; if the move fails, see docs/gitops.md#change-the-delivery`);
   });
-  // Up to Orrery 1.3, the user's Application also applied the platform.
+  // A deployed Application of the user can still apply the platform too.
   const splitApps = hook("split-apps", ({ newInputs }, config) =>
     narrowApplication(newInputs as KubernetesObject, platformApplication, config),
   );

@@ -74,7 +74,7 @@ function faultOf({ number, status, isByPulumi, content }: Revision, stored: Valu
   if (status !== "deployed") return `has the status ${status}`;
   if (!isByPulumi) return `was changed by another tool in revision ${number}`;
   const { config, manifest } = content();
-  // Skip a record without values and manifest, as the lab of an earlier Orrery wrote them.
+  // A stored lab can have records without values and manifest, which prove nothing.
   return (config || manifest) && !hasSameValues(config, stored.values)
     ? "has other values than Orrery has deployed"
     : undefined;

@@ -24,7 +24,7 @@ export interface SelectedVersion extends Omit<NamedVersion, "source"> {
  * 2. `held`: the deployed version, while a new one waits for staging;
  * 3. `release`: its `charts`, `cilium` or `gatewayApi`;
  * 4. `file`: the site's file of the add-on;
- * 5. `kept`: the version that Orrery 1.3 or earlier has deployed;
+ * 5. `kept`: the deployed version of a cluster from before versioned defaults;
  * 6. `defaults`: those that `defaultsOf` returns.
  */
 export function selectVersion(addon: Versioned, facts: ClusterFacts): SelectedVersion {

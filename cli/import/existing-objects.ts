@@ -58,7 +58,7 @@ export function foreignReason(planned: DeploymentResource, read: DeploymentResou
   const node = planned.type === types.vm ? nodeOf(planned, found) : undefined;
   const [device] = (read.outputs?.networkDevices ?? []) as { macAddress?: string }[];
   const actual = device?.macAddress?.toLowerCase();
-  // Mappings of earlier releases have no comment.
+  // A mapping of ours can lack the comment.
   const isMapping = planned.type === types.pciMapping || planned.type === types.usbMapping;
   const expected = isMapping ? { ...planned, inputs: { ...planned.inputs, comment: read.outputs?.comment } } : planned;
   const reason = node

@@ -41,7 +41,7 @@ export function journalFor(step: Extract<ClusterStep, { lostNodes: string[] }>, 
   const wipedNodes = [...new Set([...stillWiped, ...wiped])];
   const etcd = step.action === "rebuild" ? step.etcd : undefined;
   if (earlier && !etcd && lostNodes.length === earlier.lostNodes.length) {
-    // The journal of an earlier release has no backups with which to replace a volume.
+    // A journal without `fates` has no backups with which to replace a volume.
     const current = earlier.points && !earlier.fates && { wipedNodes };
     const problem = `its recovery has begun with the backups of ${earlier.until ?? "the latest time"}; finish it without --at, then use restore --at`;
     enforceGuard("recover-time", (target.until ?? earlier.until) === earlier.until ? undefined : problem);

@@ -1,6 +1,6 @@
 /**
- * Finds recovery files with which the key of one cluster opens others. Version 1.2 wrote such files, and those of a site's
- * first cluster have the passphrase and the tokens of later ones. The user deletes them, because they can be the only copy.
+ * Finds recovery files with which the key of one cluster opens others: those of a site's first cluster can
+ * have the passphrase and the tokens of later ones. The user deletes them, because they can be the only copy.
  */
 import { orrery } from "../../config/command-name.ts";
 import { keysIn } from "../../config/public-keys.ts";

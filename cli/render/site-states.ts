@@ -16,7 +16,7 @@ export type StateReader = (stack: string) => Promise<Deployed>;
 /** Runs `work` with the states of a site. */
 export type States = <T>(work: (read: StateReader) => Promise<T>) => Promise<Observation<T>>;
 
-/** Reads the Talos versions whose downstream machines keep the form of an earlier Orrery. */
+/** Reads the Talos versions whose downstream machines keep their deployed form. */
 export async function readForms(stack: string, states: States): Promise<{ forms?: string[]; doubts?: string[] }> {
   const seen = await states(async (read) => deployedForms(await read(stack)));
   if (seen.isKnown) return { forms: seen.value };

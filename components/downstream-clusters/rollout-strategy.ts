@@ -51,8 +51,8 @@ export function withStrategy(
 }
 
 /**
- * Returns when the provider replaces control planes on Harvester instead of `up`. Up to Orrery 1.3, `up` needed no
- * route to the Talos API of those machines, so sites without one must keep working.
+ * Returns when the provider replaces control planes on Harvester instead of `up`. A site can lack a route to the
+ * Talos API of those machines, and must work without one.
  */
 export function providerFallback(
   { config }: DownstreamCluster,

@@ -103,7 +103,7 @@ export function foreignGroupText(name: string, comment: string, isStored: boolea
 }
 
 /**
- * Returns whether an earlier release, which kept no record, has written a stored rule for other addresses. A refresh can
+ * Returns whether a stored rule of a list without a record is one of ours, for other addresses. A refresh can
  * have stored an administrator's copy of a rule too, but then the planned original is next to it.
  */
 export function isFormerRule(rule: Rule, stored: readonly Rule[], planned: readonly Rule[]): boolean {

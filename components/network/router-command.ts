@@ -71,7 +71,7 @@ export function configureRouter(
   return command;
 }
 
-/** Refuses the steps that would run a script of version 1.7 or earlier, and that the plan does not show. */
+/** Refuses the steps that would run a stored script with `deletesPaths`, and that the plan does not show. */
 function refuseEarlierScript(name: string): pulumi.ResourceHook {
   const problemOf = async ({ oldInputs, newInputs }: Step) => {
     const { stdin } = newInputs as { stdin?: unknown };

@@ -19,7 +19,7 @@ export interface RouterStep {
 }
 
 interface StoredPlan extends Required<ScriptPlan> {
-  /** Whether the script is from version 1.7 or earlier, and deletes everything below the paths in `own`. */
+  /** Whether the script deletes everything below the paths in `own`. */
   deletesPaths: boolean;
 }
 
@@ -56,7 +56,7 @@ export function isReplaced({ config, plan }: RouterStep, stored: StoredRouter): 
   return config.host !== stored.connection.host || plan.own[0] !== stored.plan.own[0];
 }
 
-/** Returns whether an earlier version of Orrery has stored a script that differs from the current one. */
+/** Returns whether the stored script differs from the one that its plan gives now. */
 export function isOutdated({ plan, script }: StoredRouter): boolean {
   return routerScript(plan) !== script;
 }

@@ -132,7 +132,7 @@ function mockedConfiguration(patches: string[]): string {
 }
 
 /**
- * Returns the text that the provider has generated for Talos 1.14 in earlier versions of Orrery, with other quotes than
+ * Returns the provider's text for Talos 1.14, which a deployed node can have. It has other quotes than that of
  * `talosctl`. It is empty if the provider rejects a newer setting, which only the function without outputs can catch.
  */
 function formerText(facts: ClusterFacts, node: NodePlan, patches: Patches, { secrets, parent }: Cluster) {

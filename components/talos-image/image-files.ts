@@ -106,7 +106,7 @@ export class ImageFiles {
       return refusedIf(await problemOf({ ...context, api }, site, urn));
     };
     const removes = site.retiredImages === "remove";
-    // The provider deletes a file whose resource an earlier release has stored, with this hook or without any.
+    // The provider deletes a file whose stored resource is not retained, with this hook or without any.
     const used = guardHook("boot-images", "used-boot-image", guard);
     if (removes || !this.isRetained) context.deployed.preflight?.beforeDeletions(guard);
     const [info, isPreview] = [hookLog("info"), pulumi.runtime.isDryRun()];

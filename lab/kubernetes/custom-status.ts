@@ -1,6 +1,6 @@
 /**
  * The status of custom resources whose controllers the lab does not run. It is derived when kubectl reads an object, so
- * labs of earlier releases have it too. A stored status, such as that of a test, has priority.
+ * stored labs have it too. A stored status, such as that of a test, has priority.
  * Source: github.com/envoyproxy/gateway, v1.9.0: internal/gatewayapi; cert-manager/trust-manager: pkg/bundle/bundle.go.
  */
 import { groupOf } from "../../model/facts.ts";

@@ -14,7 +14,7 @@ export interface HelmRecord {
   manager?: string;
   /** Values that the client has passed. @default none */
   values?: Record<string, unknown>;
-  /** Objects of the chart as YAML. Labs of earlier releases did not store them. */
+  /** Objects of the chart as YAML. A stored lab can lack them. */
   manifest?: string;
 }
 

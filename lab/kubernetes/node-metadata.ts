@@ -44,7 +44,7 @@ export function applyTalosMetadata(api: ClusterApi, stored: KubernetesObject, no
   };
   const attempt = JSON.stringify([node.runningSinceMs, wanted]);
   api.state.talosMetadata ??= {};
-  // A lab from an earlier release has no record.
+  // A stored lab can lack the record.
   const last = api.state.talosMetadata[node.name] ?? {
     attempt: "",
     owned: { labels: Object.keys(wanted.labels), annotations: [], taints: Object.keys(wanted.taints) },

@@ -24,7 +24,7 @@ const failoverMs = 600_000;
  */
 export function applyRookChart(api: ClusterApi, { name, version }: LabChart, namespace: string): void {
   if (name !== "rook-ceph-cluster" || !inRange(version, "1.18 - 1.19")) return;
-  // A lab of an earlier release lacks the kind.
+  // A stored lab can lack the kind.
   api.define({ "csi.ceph.io/v1/Driver": true });
   const annotations = { "meta.helm.sh/release-name": "ceph-csi-drivers", "meta.helm.sh/release-namespace": namespace };
   for (const type of ["rbd", "cephfs"]) {

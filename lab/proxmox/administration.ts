@@ -1,4 +1,4 @@
-/** What an administrator does to a VM in Proxmox VE. Each action throws where Proxmox VE refuses it. */
+/** An administrator's actions on a VM in Proxmox VE. Each action throws where Proxmox VE refuses it. */
 import type { Properties } from "../protocol/properties.ts";
 import { diskDefaults } from "./disk-options.ts";
 import type { ProxmoxState, SavedVm, VmState } from "./state.ts";

@@ -6,7 +6,7 @@
 import { speedOptions } from "../../machines/proxmox/vms/manual-settings.ts";
 import type { Properties } from "../protocol/properties.ts";
 
-/** What the provider reads for an option that is missing, and plans for one that is not given. */
+/** Values that the provider reads for a missing option, and plans for one that is not given. */
 export const diskDefaults: Properties = {
   aio: "io_uring",
   backup: true,

@@ -63,7 +63,7 @@ export interface VolumeState {
   number?: number;
   /** Volume that was already attached to the interface and belongs to another VM: `rbd-vm:vm-9999-pvc-1`. */
   takenOver?: string;
-  /** What a test has written to it. A copy has the content of that moment. @default it is empty */
+  /** Data that a test has written to it. A copy has the content of that moment. @default it is empty */
   content?: string;
 }
 

@@ -99,7 +99,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
   function changeDisks({ key, disks }: MachineHardware): void {
     const machine = part.machines[key];
     if (!machine) return;
-    // A lab from an earlier release has no EPHEMERAL yet.
+    // A stored lab can lack EPHEMERAL.
     if (machine.phase === "running") provision(machine);
     // A later disk at the same interface is another one.
     for (const disk of machine.hardware.disks.filter((old) => !disks.some((each) => keyOf(each) === keyOf(old)))) {

@@ -61,7 +61,7 @@ export function withFamilyMask(patches: readonly PlacedPatch[], podSubnets: read
   const value = valuesOf(flag).findLast((each) => !isDeletion(each)) ?? legacy.at(-1);
   const extraArgs = { [legacyMaskFlag]: { $patch: "delete" }, [flag]: value };
   return [
-    // Stack files delete the legacy flag that earlier versions of Orrery set, and Talos only deletes what exists.
+    // Stack files can delete the legacy flag, and Talos only deletes what exists.
     ...patches.map((patch) => (!isWritten(patch) && flagsIn(patch.content)?.[flag] ? withLegacy(patch, flag) : patch)),
     ...(isDeletion(legacy.at(-1)) ? [] : [{ content: { cluster: { controllerManager: { extraArgs } } } }]),
   ];

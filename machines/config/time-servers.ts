@@ -12,8 +12,8 @@ import { isDeletion, type PlacedPatch, settingAt, stackPatches } from "./patches
 import type { PatchContext } from "./types.ts";
 
 /**
- * Returns whether a node was created with Talos' default server in its configuration, as up to Orrery 1.0. It keeps that
- * server, because a blocked port would only show at its next boot.
+ * Returns whether a node was created with Talos' default server in its configuration. It keeps that server, because
+ * a blocked port would only show at its next boot.
  */
 export function keepsTimeServer(before: DeployedNode | undefined): boolean {
   return before?.address !== undefined && !before.allowsDefaultTime;

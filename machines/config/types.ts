@@ -96,11 +96,11 @@ export interface PatchContext {
   deployed?: MaybeObserved;
   /** Whether VMs install to `/dev/sda`, nameservers keep their order, and lists keep harmless double entries. @default false */
   isFirstForm?: boolean;
-  /** Whether links accept router advertisements, and etcd can use automatic addresses, as up to Orrery 1.0. @default false */
+  /** Whether links accept router advertisements, and etcd can use automatic addresses. @default false */
   acceptsAdvertisements?: boolean;
-  /** Whether a boot waits for an NTP server without a limit, as up to Orrery 1.3. @default false */
+  /** Whether a boot waits for an NTP server without a limit. @default false */
   waitsForTime?: boolean;
-  /** Whether volumes with `maxSizeGiB` keep their first size, as up to Orrery 1.4. @default false */
+  /** Whether volumes with `maxSizeGiB` keep their first size. @default false */
   hasFixedVolumes?: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
  * The resource pools and the firewall of Cluster API's machines, the names of control planes, and the verification of the
- * API's certificate. Clusters of earlier releases get these defaults only from the stack file: other pools, names and rules
+ * API's certificate. Deployed clusters get these defaults only from the stack file: other pools, names and rules
  * replace machines, and a certificate that cannot be verified stops the provider.
  * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: internal/service/vmservice/vm.go (a clone names a
  * pool only with `spec.pool`), pkg/scope/cluster.go (no verification without the key `insecure`; `root_ca`).

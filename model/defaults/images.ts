@@ -27,7 +27,7 @@ export const images: Readonly<Record<ImageName, string>> = {
   "zitadel-kubectl": "docker.io/alpine/k8s:1.35.6",
 };
 
-/** Returns the tag that a cluster keeps from Orrery 1.3 or earlier. */
+/** Returns the deployed tag that a cluster from before versioned defaults keeps. */
 export function earlierTag(name: ImageName, facts: DefaultsFacts): string | undefined {
   return defaultsOf(facts) === oldestDefaults ? facts.earlierVersions?.images[name] : undefined;
 }

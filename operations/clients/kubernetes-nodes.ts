@@ -18,7 +18,7 @@ export interface KubernetesNode {
   cordonedByTalos?: boolean;
   /** True if a run has begun to upgrade only this node, and has not applied its configuration. @default false */
   isCatchingUp?: boolean;
-  /** True if it has the taint that Orrery 1.3 set during upgrades. @default false */
+  /** True if an unfinished upgrade has left {@link outdatedTaint} on it. @default false */
   hasOutdatedTaint?: boolean;
   /** Value of {@link ownedMark}. @default it has none */
   owned?: string;

@@ -68,7 +68,7 @@ function tieOf(vmId: number, config: VmConfig, preconditions: Preconditions): st
   if (local.length + mapped.length > 0) return "it uses devices of its host";
   const foreign = disks.filter(({ volid }) => !volid.includes(`vm-${vmId}-`));
   const images = foreign.filter(({ cdrom }) => cdrom);
-  // Version 1.0 has left the image in the drive. The machines of Cluster API keep theirs in another one.
+  // The boot image can still be in the drive. The machines of Cluster API keep theirs in another one.
   if (images.some(({ volid }) => isBootImage(volid) && String(config[bootDrive]).startsWith(volid))) {
     return `its CD drive still contains the boot image, which \`${orrery("up")}\` takes out without a restart`;
   }

@@ -38,7 +38,7 @@ const namedPods = 8;
 
 interface NodeMetadataOptions extends Pick<OperationOptions, "cluster" | "log" | "lock"> {
   planned: readonly Pick<NodePlan, "name" | "role" | "settings">[];
-  /** Whether to also restore what a user has removed, or an earlier release has not set. */
+  /** Whether to also restore what a user has removed, or what a node without a record lacks. */
   isRefreshed: boolean;
   /** Runs before the end of a rollout changes a node, and can reject that. */
   beforeRepair: () => Promise<void>;
@@ -100,7 +100,7 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
     const describe = async (tools: Tools): Promise<string[]> => {
       const due = await this.findDue(nodes, tools);
       for (const { object, wanted } of due) await this.report(object, changeOf(object, wanted), tools);
-      // `drift` previews with a refresh, and only warns about what an earlier release has left.
+      // `drift` previews with a refresh, and only warns about a node without a record.
       return due.flatMap(({ object }) => (recordOn(object) || !this.options.isRefreshed ? object.metadata.name : []));
     };
     return (await whileAnswering(() => this.tools.use(describe).catch(() => undefined))) ?? [];
@@ -132,7 +132,7 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
     });
   }
 
-  /** Selects nodes without a request. A node from an earlier release has no record, and no restricted labels. */
+  /** Selects nodes without a request. A node without a record has no restricted labels. */
   private candidates(seen: readonly KubernetesNode[]): GateNode[] {
     const { cluster, planned, isRefreshed } = this.options;
     return cluster.nodes.filter(({ name }) => {

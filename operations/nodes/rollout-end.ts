@@ -232,7 +232,7 @@ export class RolloutEnd {
     return vms.map(({ node }) => node);
   }
 
-  /** Removes the taint that an upgrade by Orrery 1.3 has left, and returns its nodes. A preview only reports them. */
+  /** Removes the taint that an unfinished upgrade has left, and returns its nodes. A preview only reports them. */
   private async removeTaints({ rejoin, options: { cluster, log } }: EndOperations): Promise<string[]> {
     const names = rejoin.seen.flatMap(({ name, hasOutdatedTaint }) => (hasOutdatedTaint ? name : []));
     if (names.length === 0) return [];

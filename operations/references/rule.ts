@@ -13,7 +13,7 @@ export interface Remainder {
 export interface Loss {
   /** The value that the user refers to, if the provider's name does not say it: an address, or a host name. @default nothing */
   detail?: string;
-  /** What the user loses, if it keeps what {@link Rule.loses} names. @default it loses that */
+  /** The user's loss, if it is not the one that {@link Rule.loses} names. @default it is that one */
   loses?: string;
   /** True if something else takes the place of what the user loses. @default false */
   isPartial?: boolean;

@@ -94,7 +94,7 @@ export async function unlessLost<T>(work: (lost: Promise<never>) => Promise<T>):
   }
 }
 
-/** Lets a failed program end although some of its resources will never be registered. */
+/** Allows a failed program to end although some of its resources will never be registered. */
 export function abandonRegistrations(store: RunStore = currentRun()): void {
   if (store.settings) store.settings.rpcDone = Promise.resolve();
 }

@@ -237,7 +237,7 @@ export function changedReleases(
       const isSameChart = stored?.chart === archivePath(chart);
       if (isSameChart && !forced?.get(name)?.isForced && !isUpgraded(stored, release, secrets)) return [];
       const leaves = flat(stored?.values);
-      // Also guess secrets by their keys: Orrery 1.3 did not store their paths, and a user can add one with `helm`.
+      // Also guess secrets by their keys: the state can lack their paths, and a user can add one with `helm`.
       const likely = [...leaves].flatMap(([path, leaf]) =>
         secretName.test(path) && String(leaf).length >= 8 ? path : [],
       );

@@ -41,7 +41,7 @@ export function withParkedClusters(
 }
 
 /**
- * Keeps the drain timeout that Orrery 1.2 set on a pool, if its removal is the pool's only change. Otherwise, `up`
+ * Keeps the deployed drain timeout of a pool, if its removal is the pool's only change. Otherwise, `up`
  * would update the pool, and then wait for a worker that is down.
  */
 function withDeployedDrains(cluster: DownstreamPlan, stored: KubernetesObject[], warn: WarningLog): DownstreamPlan {

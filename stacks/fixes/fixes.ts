@@ -7,11 +7,11 @@ import { dropsDhcpDomain } from "../../machines/config/network/dhcp-domain.ts";
 import type { ClusterPlan } from "../plan/cluster-plan.ts";
 
 interface Fix {
-  /** What changes and why, and what restarts, without a full stop. Begin with the add-on or the object. */
+  /** The change, its reason and any restarts, without a full stop. Begin with the add-on or the object. */
   text: string;
   /** Returns whether the fix changes anything in this cluster or its downstream clusters. */
   concerns: (plan: ClusterPlan) => boolean;
-  /** Defaults with which Orrery 1.8 already deployed the fix. @default none */
+  /** Defaults with which a cluster has the fix, even if its state does not list it. @default none */
   inDefaults?: Defaults;
 }
 
@@ -108,7 +108,7 @@ export const fixes: Readonly<Record<string, Fix>> = {
     inDefaults: "v1.6",
   },
   zitadelSignUp: {
-    text: "zitadel: a new instance lets nobody sign up, and Zitadel restarts once. This one keeps its settings, so disable registration in its console",
+    text: "zitadel: a new instance has registration disabled, and Zitadel restarts once. This one keeps its settings, so disable registration in its console",
     concerns: withAddon("zitadel"),
   },
 };

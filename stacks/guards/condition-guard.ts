@@ -20,7 +20,7 @@ import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 import { deployedIn, type State } from "../read/deployed.ts";
 import { withCurrentMarks } from "../read/live-vms.ts";
 
-/** What a run does, and the nodes whose VMs it changes. */
+/** The action of a run, and the nodes whose VMs it changes. */
 type Intent = [action: Action, nodes?: string[]];
 
 type Plan = ClusterPlan & { canaries?: Canaries };

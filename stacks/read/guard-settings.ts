@@ -2,7 +2,7 @@ import type { GuardSettings } from "../../config/overrides.ts";
 import { types } from "../../model/resource-types.ts";
 
 /**
- * Returns the overrides and optional guards of the last `up`; undefined before Orrery 1.3. They are outputs of the
+ * Returns the overrides and optional guards of the last `up`, if the state has them. They are outputs of the
  * deletion guard, because a new output of the stack would be a change in every deployed stack.
  */
 export function storedGuardSettings(

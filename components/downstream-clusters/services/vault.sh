@@ -30,7 +30,7 @@ fail() {
 
 can_mount() { [ "$(bao token capabilities "sys/mounts/$MOUNT")" != deny ]; }
 
-# The policy of release 1.2 does not cover databases. The initial password gets one attempt, which the description of the
+# A deployed policy can lack the rules for databases. The initial password gets one attempt, which the description of the
 # login records, because OpenBAO locks a user out after five failures.
 update_own_policy() (
   tried="Orrery has tried to update the policy $REGISTRAR"
@@ -71,7 +71,7 @@ remove_role() {
     bao delete "$MOUNT/roles/$1"
 }
 
-# Prints nothing if the engine does not exist, or if the policy is that of release 1.2.
+# Prints nothing if the engine does not exist, or if the policy lacks the rules for databases.
 engine_description() {
   if answer=$(bao read -field=description "sys/mounts/$MOUNT/tune" 2>&1); then
     echo "$answer"

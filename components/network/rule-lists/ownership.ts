@@ -16,7 +16,7 @@ export interface KnownList {
   comment?: string;
   /** Outputs of the provider's resource. They include all rules that a refresh has found. @default not in the state */
   stored?: FoundRule[];
-  /** @default an earlier release has deployed the list, or none has */
+  /** @default the list was deployed without a record, or is new */
   record?: ListRecord;
   /** Rules in the settings of the resource for the REST API. @default not in the state */
   handedOver?: Rule[];
@@ -37,7 +37,7 @@ export function foreignRules(list: KnownList, found: FoundList): FoundRule[] {
   return without(found.rules, ownRules(list));
 }
 
-/** Returns the other rules that can also be those of an earlier release, for a range that has left the stack file. */
+/** In a list without a record, returns other rules that can be ours too, for a range that has left the stack file. */
 export function doubtfulRules(list: KnownList, found: FoundList): FoundRule[] {
   const { record, stored = [] } = list;
   return record ? [] : foreignRules(list, found).filter((rule) => hasOwnKind(rule) && hasRule(stored, rule));

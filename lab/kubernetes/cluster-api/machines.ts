@@ -96,7 +96,7 @@ export function advance(context: Context, name: string, machine: MachineState, g
       createVm(context, name, machine, group);
     return;
   }
-  // Labs up to version 1.2 have VMs without Talos.
+  // A stored lab can have VMs without Talos.
   if (!machine.talos && group && vmRuns(context, machine)) createVm(context, name, machine, group);
   if (machine.talos && !machine.hasJoined && reports(context, machine)) {
     machine.hasJoined = true;

@@ -73,7 +73,7 @@ export function provenDisks(config: VmConfig, evidence: DiskEvidence): DiskRecor
   return { disks: [...own, ...unproven, ...coming], ...leftByMoves(config, before, own) };
 }
 
-/** Version 1.8 also recorded a user's disk on another interface, if a migration had given it the name of one of ours. */
+/** A record can include a user's disk on another interface, if a migration gave it the name of one of ours. */
 function withoutMistakes(
   attached: readonly AttachedDisk[],
   { before, wanted, stored }: DiskEvidence,

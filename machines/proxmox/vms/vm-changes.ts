@@ -194,7 +194,7 @@ export function migrationProblem(
 ): string | undefined {
   if (old?.nodeName === next?.nodeName) return undefined;
   const keep = `keep it on ${old?.nodeName} with \`overrides\``;
-  // A device without a mapping was added by hand, and the state can lack it. Proxmox VE is asked about those.
+  // A device without a mapping was added by hand, and the state can lack it. Orrery reads those from Proxmox VE.
   const isKept = (list: "hostpcis" | "usbs") =>
     devicesOf(old?.[list])?.some(
       ({ mapping }, index) => mapping && devicesOf(next?.[list])?.[index]?.mapping === mapping,

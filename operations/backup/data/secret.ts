@@ -134,7 +134,7 @@ function list(item: BackupItem, context: DataContext): Promise<RestorePoint[]> {
     // An add-on creates its Secret again in a cluster that replaces a destroyed one.
     if (item.addon && context.password && !(await isOwnFolder(folder, context))) return [];
     const savedAt = String(await new Bucket(context.access).read(timeKey(folder)));
-    // Earlier releases did not record the time.
+    // A backup can lack the record of its time.
     const time = Number.isNaN(Date.parse(savedAt)) ? creationOf(folder) : savedAt;
     return time ? [{ folder, id: basename(folder), time }] : [];
   });

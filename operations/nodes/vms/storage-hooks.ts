@@ -14,7 +14,7 @@ import { StorageQueue } from "./storage-queue.ts";
 /**
  * Must be called after all other hooks of VMs were added, because no hook runs after one has failed.
  * @returns the last step before a deletion. The engine only calls the hooks that the state has for a removed VM, so a hook
- * of earlier releases must run it
+ * that every state has must run it
  */
 export function registerStorageHooks(
   api: ProxmoxApi,

@@ -3,7 +3,7 @@ import type { VmValues } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import type { RecordedDisk, VmRecord } from "../../../model/vm-record.ts";
 import type { Observation } from "../../observed/observation.ts";
 
-/** What the checks know about the update of a VM. */
+/** The update of a VM, as the checks see it. */
 export interface VmUpdate {
   stack: string;
   /** The VM in the state. */
@@ -12,6 +12,6 @@ export interface VmUpdate {
   config: Observation<VmConfig>;
   /** Whether the provider leaves its devices and volumes alone. */
   isImported: boolean;
-  /** What is ours in it. Until its disks are recorded, these are the ones in the state. */
+  /** The parts of it that are ours. Until its disks are recorded, these are the ones in the state. */
   record: Pick<VmRecord, "spareVolumes" | "devices"> & { disks: readonly RecordedDisk[] };
 }

@@ -92,7 +92,7 @@ export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" |
   /** The same configuration, to be applied by the program. */
   routerPlan: VyosPlan;
   wait: boolean;
-  /** Talos versions that keep the form of an earlier Orrery. @default no version in use has two forms */
+  /** Talos versions whose machines keep their deployed form. @default no version in use has two forms */
   keptForms?: string[];
   warnings: string[];
 }

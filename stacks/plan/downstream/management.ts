@@ -1,4 +1,4 @@
-/** What the add-ons of a management cluster offer to its downstream clusters. */
+/** Services that the add-ons of a management cluster offer to its downstream clusters. */
 import type { z } from "zod";
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { catalogue } from "../../../catalogue/addons/index.ts";

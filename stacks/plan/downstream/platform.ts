@@ -109,7 +109,7 @@ export function planPlatform(
       return { ...plan, facts, platformFacts };
     };
     const exact = planFor(hasTenants);
-    // Version 1.2 has accepted settings that need two workers for every cluster.
+    // Settings that need two workers are valid for every cluster, since deployed ones can have them.
     const lenient = exact.problems.length > 0 && !hasTenants ? planFor(true) : exact;
     const { addons: planned, problems: own, facts, platformFacts } = lenient.problems.length === 0 ? lenient : exact;
     addonFacts[target.name] = withOverrides(facts, ownConfig);

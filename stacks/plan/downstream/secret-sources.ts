@@ -1,4 +1,4 @@
-/** Where the values of the Secrets in downstream clusters come from. */
+/** Sources of the values of the Secrets in downstream clusters. */
 import { agentAuthority } from "../../../catalogue/addons/argocd/agents.ts";
 import { openbaoNames } from "../../../catalogue/addons/openbao/server.ts";
 import { metricsPath } from "../../../components/downstream-clusters/services/metrics.ts";

@@ -1,4 +1,4 @@
-/** Up to Orrery 1.8, default deny has trusted the namespaces of custom add-ons. Ending that can cut their traffic. */
+/** A deployed default deny can trust the namespaces of custom add-ons. Ending that can cut their traffic. */
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { exemptNamespaces, trustedNamespaces, withTrusted } from "../../../catalogue/addons/network-policies.ts";
 import { withContent } from "../../../catalogue/plan/addon-content.ts";
@@ -23,7 +23,7 @@ export function withTrustedNamespaces(
   const deployed = deployedObjects(delivered(), addon, cluster, downstream);
   const namespacesIn: (objects: Objects) => string[] | undefined =
     trustedNamespaces(deployed) && trustedNamespaces(planned) ? trustedNamespaces : exemptNamespaces;
-  // Without rules for ingress, a namespace that was listed in `exempt` looks the same, and so is asked about too.
+  // Without rules for ingress, a namespace that was listed in `exempt` looks the same, so the decision includes it.
   const lost = (namespacesIn(deployed) ?? []).filter(
     (name) => !namespacesIn(planned)?.includes(name) && addons.some(({ namespace }) => namespace.name === name),
   );

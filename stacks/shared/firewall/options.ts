@@ -7,7 +7,7 @@ export interface Options {
 }
 
 export interface SavedOptions {
-  /** Values before the first change. The policy is `unknown` if an earlier release has overwritten it. */
+  /** Values before the first change. The policy is `unknown` if it was overwritten without a record. */
   before: Options;
   /** Values that the program has set last. */
   own: Options;

@@ -172,7 +172,7 @@ function bucketIn({ access }: DataContext): string {
   return `${access.endpoint} s3://${access.bucket}`;
 }
 
-/** Schedules of version 1.2 have no annotation. */
+/** A schedule without the annotation uses the bucket of its database. */
 function bucketOf({ metadata }: Schedule, { spec }: Database): string | undefined {
   const store = spec.backup?.barmanObjectStore;
   const ofStore = store && `${store.endpointURL} ${store.destinationPath.split("/", 3).join("/")}`;

@@ -156,7 +156,7 @@ export class VolumeRestore {
       : undefined;
   }
 
-  /** Returns whether all files in the target are from this restore. Earlier releases only left their mover. */
+  /** Returns whether all files in the target are from this restore. Without a note, only the mover shows that. */
   private async hasBegun({ target, mover }: Filling): Promise<boolean> {
     const { begun } = this.note;
     const { uid } = target.metadata;

@@ -15,7 +15,7 @@ import { planAddresses } from "../../network/addresses.ts";
 
 const proxmoxCsi = "proxmox-csi";
 
-/** What the clusters with their own stacks use. */
+/** Resources that the clusters with their own stacks use. */
 interface Used {
   storages: string[];
   tokens: string[];

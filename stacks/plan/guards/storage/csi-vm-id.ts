@@ -18,7 +18,7 @@ const danger = `has the VM ID ${ownerId}, so its deletion can delete all volumes
 const byHand =
   'only delete the original by hand, without "Destroy unreferenced disks", and while it has no volume of a pod';
 
-/** Returns the node with the ID. One that exists is no risk as long as Orrery deletes it. */
+/** Returns the node with the ID. An existing one is safe as long as only Orrery deletes it. */
 export function volumeOwnerHazards(
   plan: Planned,
   deployed?: Deployed,

@@ -97,7 +97,7 @@ export function deleteSnapshots({ admin, vm }: Scene): void {
   for (const name of vm.snapshots ?? []) admin.deleteSnapshot(vm.vmId, name);
 }
 
-/** Returns the unused disks whose content nobody needs. */
+/** Returns the unused disks whose content is no longer needed. */
 export function staleCopies({ vm, node, ledger }: Pick<Scene, "vm" | "node" | "ledger">): string[] {
   const needed = [...ledger.foreign, ...Object.values(node.disks)];
   return Object.keys(vm.volumes).filter((key) => isUnused(key) && !needed.includes(vm.volumes[key]?.content ?? "?"));

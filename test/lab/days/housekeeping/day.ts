@@ -1,6 +1,6 @@
 /**
  * Plays days on which an administrator migrates, moves, resizes, restores and edits the VMs of nodes (chores.ts), and a
- * user edits those nodes (edits.ts). Nobody may lose data (ledger.ts). Each edit must work, at most after one refresh,
+ * user edits those nodes (edits.ts). No data may be lost (ledger.ts). Each edit must work, at most after one refresh,
  * unless something is really in its way. The user then follows the hint word for word (hints.ts).
  */
 import type { SavedVm } from "../../../../lab/proxmox/state.ts";
@@ -19,7 +19,7 @@ import { type Ledger, losses, type NodeEntry, noteUp, removals, vmIn, write } fr
 import { archives, edits, nodes } from "./sites.ts";
 import { type HousekeepingDay, type HousekeepingStep, textOfStep } from "./steps.ts";
 
-/** What a command must not have done if it then refuses. */
+/** Actions that a command must not have taken if it then refuses. */
 const disruptions = /^(node\.(drain|delete)|vm\.(shutdown|stop|delete|renewDisk))$/;
 
 export class HousekeepingDays {
