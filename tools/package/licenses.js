@@ -6,7 +6,7 @@ import path from "node:path";
  * are bundles themselves.
  * @param {string} root of the project
  * @param {string[]} files relative to it
- * @throws {Error} if a package has no license file
+ * @throws {Error} if a package neither has a license file nor declares a license
  */
 export function licenseText(root, files) {
   const { packages } = JSON.parse(readFileSync(path.join(root, "package-lock.json"), "utf8"));
@@ -25,8 +25,9 @@ export function licenseText(root, files) {
 /** @param {string} folder of a package */
 function sectionOf(folder) {
   const read = (/** @type {string} */ file) => readFileSync(path.join(folder, file), "utf8").trim();
-  const { name, version, license } = JSON.parse(read("package.json"));
+  const { name, version, license, author } = JSON.parse(read("package.json"));
   const files = readdirSync(folder).filter((file) => /^(licen[sc]e|copying|notice)\b/i.test(file));
-  if (files.length === 0) throw new Error(`cannot bundle ${name} ${version}: it has no license file`);
-  return `===== ${name} ${version} (${license}) =====\n\n${files.sort().map(read).join("\n\n")}\n`;
+  if (files.length === 0 && !license) throw new Error(`cannot bundle ${name} ${version}: it has no license file`);
+  const declared = `The package has no license file. It declares the license ${license}, and the author ${author?.name ?? author ?? "unknown"}.`;
+  return `===== ${name} ${version} (${license}) =====\n\n${files.sort().map(read).join("\n\n") || declared}\n`;
 }
