@@ -66,6 +66,18 @@ function failure(status: number, code: string): Reply {
   return [status, `<Error>${element("Code", code)}</Error>`];
 }
 
+/** As in `encoding/xml`, which servers in Go use. */
+const escapes: Record<string, string> = {
+  "&": "&amp;",
+  "<": "&lt;",
+  ">": "&gt;",
+  '"': "&#34;",
+  "'": "&#39;",
+  "\t": "&#x9;",
+  "\n": "&#xA;",
+  "\r": "&#xD;",
+};
+
 function element(name: string, value: string | number): string {
-  return `<${name}>${String(value).replaceAll("&", "&amp;")}</${name}>`;
+  return `<${name}>${String(value).replace(/./gs, (character) => escapes[character] ?? character)}</${name}>`;
 }

@@ -1,14 +1,17 @@
 /** Objects in an S3 bucket. */
+
 import { createHash } from "node:crypto";
 import { openAsBlob } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AwsClient } from "aws4fetch";
+import pRetry from "p-retry";
 import { messageOf } from "../../model/message.ts";
 import { fileStream } from "../../setup/network/file-stream.js";
 import { useSystemNetwork } from "../../setup/network/system-network.js";
 import { fetchTrusting } from "./authority.ts";
 import { isRehearsal, rehearsalText } from "./rehearsal.ts";
+import { errorCodeIn, type ListingPage, pageIn } from "./s3-xml.ts";
 
 export interface BucketAccess {
   endpoint: string;
@@ -71,17 +74,19 @@ export class Bucket {
 
   /** Returns all objects whose key starts with a prefix. */
   async list(prefix: string): Promise<BucketObject[]> {
-    return (await this.entries("Contents", { prefix })).map((entry) => ({
-      key: element(entry, "Key") ?? "",
-      time: new Date(Date.parse(element(entry, "LastModified") ?? "") || 0).toISOString(),
-      bytes: Number(element(entry, "Size") ?? 0),
+    const objects = (await this.pages({ prefix })).flatMap(({ Contents = [] }) => Contents);
+    return objects.map(({ Key = "", LastModified = "", Size = 0 }) => ({
+      key: Key,
+      time: new Date(Date.parse(LastModified) || 0).toISOString(),
+      bytes: Number(Size),
     }));
   }
 
   /** Returns the sorted paths of the folders in a folder, without a slash at the end. Some servers keep empty folders. */
   async folders(folder: string): Promise<string[]> {
-    const entries = await this.entries("CommonPrefixes", { prefix: folder.replace(/([^/])$/, "$1/"), delimiter: "/" });
-    return [...new Set(entries.flatMap((entry) => element(entry, "Prefix")?.replace(/\/$/, "") ?? []))].sort();
+    const pages = await this.pages({ prefix: folder.replace(/([^/])$/, "$1/"), delimiter: "/" });
+    const entries = pages.flatMap(({ CommonPrefixes = [] }) => CommonPrefixes);
+    return [...new Set(entries.flatMap(({ Prefix }) => Prefix?.replace(/\/$/, "") ?? []))].sort();
   }
 
   /**
@@ -112,7 +117,7 @@ export class Bucket {
   async copy(source: string, key: string): Promise<void> {
     const headers = { "x-amz-copy-source": pathOf(`${this.access.bucket}/${source}`) };
     await this.request("create", key, { method: "PUT", headers, timeoutMs: transferMs }, async (response) => {
-      const code = element(await response.text(), "Code");
+      const code = await errorCodeIn(await response.text());
       if (code) throw new Error(code);
     });
   }
@@ -136,15 +141,15 @@ export class Bucket {
     await this.request("upload", key, { method: "PUT", headers, body, timeoutMs }, textOf);
   }
 
-  private async entries(name: string, filter: { prefix: string; delimiter?: string }): Promise<string[]> {
-    const found: string[] = [];
+  private async pages(filter: { prefix: string; delimiter?: string }): Promise<ListingPage[]> {
+    const found: ListingPage[] = [];
     let token: string | undefined;
     do {
       const query = new URLSearchParams({ "list-type": "2", ...filter, ...(token && { "continuation-token": token }) });
-      const page = await this.request("list", filter.prefix, { query }, textOf);
-      if (!page.includes("<ListBucketResult")) throw new BucketError(`${this.access.endpoint} is not an S3 endpoint`);
-      found.push(...page.split(`<${name}>`).slice(1));
-      token = element(page, "NextContinuationToken");
+      const page = await pageIn(await this.request("list", filter.prefix, { query }, textOf));
+      if (!page) throw new BucketError(`${this.access.endpoint} is not an S3 endpoint`);
+      found.push(page);
+      token = page.NextContinuationToken;
     } while (token);
     return found;
   }
@@ -179,7 +184,7 @@ export class Bucket {
       return fetch(signed.url, { method, headers: signed.headers, signal, ...upload });
     }).catch(broken);
     if (response.ok) return read(response).catch(broken);
-    const code = element(await response.text().catch(broken), "Code");
+    const code = await errorCodeIn(await response.text().catch(broken));
     throw new BucketError(`${failed}: ${code ?? `status ${response.status}`}`, response.status, code);
   }
 }
@@ -190,14 +195,18 @@ export function serverOf(endpoint: string, isLab = "ORRERY_LAB" in process.env):
 }
 
 /** A server can be busy, or close an idle connection just as it is used again. All requests can be repeated. */
-async function repeated(send: () => Promise<Response>): Promise<Response> {
-  for (let attempt = 1; attempt < attempts; attempt += 1) {
-    const response = await send().catch(() => undefined);
-    if (response && response.status < 500 && response.status !== 429) return response;
-    await response?.body?.cancel().catch(() => {});
-    await sleep(Math.random() * 50 * attempt);
-  }
-  return send();
+function repeated(send: () => Promise<Response>): Promise<Response> {
+  const sendOnce = async (attempt: number): Promise<Response> => {
+    const response = await send();
+    if (attempt === attempts || (response.status < 500 && response.status !== 429)) return response;
+    await response.body?.cancel().catch(() => {});
+    throw new Error(`status ${response.status}`);
+  };
+  return pRetry(sendOnce, {
+    retries: attempts - 1,
+    minTimeout: 0,
+    shouldRetry: ({ attemptNumber }) => sleep(Math.random() * 50 * attemptNumber, true),
+  });
 }
 
 function pathOf(key: string): string {
@@ -206,8 +215,4 @@ function pathOf(key: string): string {
 
 function textOf(response: Response): Promise<string> {
   return response.text();
-}
-
-function element(xml: string, name: string): string | undefined {
-  return new RegExp(`<${name}>([^<]*)<`).exec(xml)?.[1]?.replaceAll("&amp;", "&");
 }

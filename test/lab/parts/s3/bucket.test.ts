@@ -33,6 +33,54 @@ describe("a bucket in the lab", () => {
     assert.deepEqual(await bucket.folders("data"), ["data/a", "data/b & c"]);
   });
 
+  /** Runs `work` against a server that answers with these responses in turn, and then repeats the last. */
+  async function answering(responses, work) {
+    let requests = 0;
+    const { url, close } = await serveHttp((_, response) => {
+      const [status, body] = responses[Math.min(requests++, responses.length - 1)];
+      response.writeHead(status).end(body);
+    });
+    await work(new Bucket({ ...rig.access, endpoint: url })).finally(close);
+    return requests;
+  }
+
+  it("lists every key as the text that it is", async () => {
+    const bucket = new Bucket({ ...rig.access, bucket: "keys" });
+    const keys = ["007", "1e3", "0x1F", "true", " a ", " ", "&amp;lt;", "&nbsp;", `<a b="c">'d'`, "a\tb\r\nc", "é𝄞"];
+    for (const key of keys) await bucket.write(key, "12");
+    const listed = await bucket.list("");
+    assert.deepEqual(listed.map(({ key }) => key).sort(), keys.sort());
+    assert.deepEqual([...new Set(listed.map(({ bytes }) => bytes))], [2]);
+  });
+
+  it("lists a full page with many entities, in the format of Amazon S3", async () => {
+    const entry = (index) =>
+      `\n  <Contents><Key>${"&amp;&apos;&#34;".repeat(100)}${index}</Key><ETag>&quot;a&quot;</ETag><Size>1</Size></Contents>`;
+    const entries = Array.from({ length: 1000 }, (_, index) => entry(index)).join("");
+    const page = `<?xml version="1.0" encoding="UTF-8"?>\n<ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">${entries}\n</ListBucketResult>`;
+    await answering([[200, page]], async (bucket) => {
+      const listed = await bucket.list("");
+      assert.deepEqual([listed.length, listed.at(-1).key], [1000, `${`&'"`.repeat(100)}999`]);
+    });
+  });
+
+  for (const page of ["", "<!doctype html><p>Sign in <", "<ListBucketResult><Contents><Key>a</Key></Contents>"]) {
+    it(`does not take "${page}" for a listing`, () =>
+      answering([[200, page]], (bucket) => assert.rejects(bucket.list(""), /is not an S3 endpoint$/)));
+  }
+
+  it("reports a copy that fails with the status 200", () =>
+    answering([[200, '  \n<?xml version="1.0"?>\n <Error><Code>InternalError</Code></Error>']], (bucket) =>
+      assert.rejects(bucket.copy("a", "b"), /: InternalError$/),
+    ));
+
+  it("sends a request three times to a busy server, and reports its last answer", async () => {
+    const slowDown = [503, "<Error><Code>SlowDown</Code></Error>"];
+    const refused = (expected) => (bucket) => assert.rejects(bucket.read("a"), expected);
+    assert.equal(await answering([[429, ""], [500, ""], slowDown], refused({ status: 503, code: "SlowDown" })), 3);
+    assert.equal(await answering([[403, "<h1>Forbidden"]], refused(/: status 403$/)), 1);
+  });
+
   it("does not take a failed request for a missing object", async () => {
     const bucket = new Bucket(rig.access);
     await bucket.write("key", "text");
