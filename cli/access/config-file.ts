@@ -1,6 +1,6 @@
 /** Edits the user's kubeconfig or talosconfig, and keeps its comments and all other entries. */
 
-import { existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { type Document, isMap, parseDocument } from "yaml";
 import { documentContent } from "../../config/yaml-errors.ts";
@@ -55,9 +55,7 @@ export function editConfig(path: string, merge: (document: Document) => Merged[]
     const has = (...results: string[]) => contexts.some(({ result }) => results.includes(result));
     const backup = has("replaced") ? `${path}.${Date.now()}.backup` : undefined;
     if (backup) writeFileSync(backup, readFileSync(path), { flag: "wx", mode: 0o600 });
-    // A symbolic link stays one.
-    const target = existsSync(path) ? realpathSync(path) : path;
-    if (has("added", "updated", "replaced")) writeAtomically(target, document.toString({ lineWidth: 0 }), 0o600);
+    if (has("added", "updated", "replaced")) writeAtomically(path, document.toString({ lineWidth: 0 }), 0o600);
     return { path, contexts, ...(backup ? { backup } : {}) };
   } finally {
     rmSync(lock, { force: true });

@@ -90,9 +90,9 @@ function copyNamedFiles(source: string, target: string): void {
     for (const path of earlier.filter((each) => each.isFile()).map((each) => join(each.parentPath, each.name))) {
       if (!wanted.has(path)) rmSync(path, { force: true });
     }
-    for (const [file, content] of files) writeAtomically(join(folder, file), content, 0o600);
+    for (const [file, content] of files) writeAtomically(join(folder, file), content, 0o600, { fsync: false });
   }
-  for (const [name, text] of patchFilesIn(source)) writeAtomically(join(target, name), text, 0o600);
+  for (const [name, text] of patchFilesIn(source)) writeAtomically(join(target, name), text, 0o600, { fsync: false });
 }
 
 function renamed(folder: string, name: string): string {

@@ -55,7 +55,7 @@ export function openContents(lab: string) {
 
   function write(section: string, name: string, text: string): void {
     const file = join(root, section, name);
-    if (!existsSync(file)) writeAtomically(file, text, 0o600);
+    if (!existsSync(file)) writeAtomically(file, text, 0o600, { fsync: false });
   }
 
   return { lab, put, get, remember, inScratch };

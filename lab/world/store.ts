@@ -41,7 +41,7 @@ export function openStore(folder: string) {
     if (unsavedSince === undefined) return;
     unsavedSince = undefined;
     const startedAt = performance.now();
-    writeAtomically(file, JSON.stringify(state), 0o600);
+    writeAtomically(file, JSON.stringify(state), 0o600, { fsync: false });
     costMs = performance.now() - startedAt;
   };
   const changed = (): void => {
@@ -61,7 +61,7 @@ export function openStore(folder: string) {
     closed = true;
     process.removeListener("exit", close);
     save();
-    writeAtomically(clockFile, String(state.nowMs), 0o600);
+    writeAtomically(clockFile, String(state.nowMs), 0o600, { fsync: false });
     release();
   };
   process.once("exit", close);

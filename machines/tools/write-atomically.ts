@@ -1,15 +1,14 @@
-import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import writeFileAtomic from "write-file-atomic";
 
-/** Writes a file so that other processes see all of its new content, or none of it. */
-export function writeAtomically(path: string, content: Buffer | string, mode = 0o666): void {
+/**
+ * Writes a file so that other processes see all of its new content, or none of it. A symbolic link stays one.
+ * @param mode applies from the first byte, regardless of the umask. @default that of the existing file, or the usual one
+ * @param fsync can be false for a file that does not have to survive a power failure
+ */
+export function writeAtomically(path: string, content: Buffer | string, mode?: number, { fsync = true } = {}): void {
   mkdirSync(dirname(path), { recursive: true });
-  const temporary = `${path}.${process.pid}`;
-  try {
-    writeFileSync(temporary, content, { mode });
-    renameSync(temporary, path);
-  } catch (error) {
-    rmSync(temporary, { force: true });
-    throw error;
-  }
+  // The library ignores a short write, so a full disk would replace the file with a part of the content.
+  writeFileAtomic.sync(path, "", { mode, fsync, tmpfileCreated: (temporary) => writeFileSync(temporary, content) });
 }
