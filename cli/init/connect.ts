@@ -1,6 +1,7 @@
 /** Logs in to the endpoints of a new site. */
 
 import { isIPv6 } from "node:net";
+import pRetry from "p-retry";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { hasCredentials, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
 import { keychainSteps } from "../../machines/proxmox/macos.ts";
@@ -89,6 +90,8 @@ export async function connect(endpoint: string, trust: Trust, env: Variables, di
   return { endpoint, ...session, fingerprint: certificate.fingerprint256, insecure, needsVariable, authority };
 }
 
+class RejectedLogin extends Error {}
+
 /** @param variables that can have the token of this endpoint alone */
 async function logIn(
   server: Pick<Session, "endpoint" | "insecure">,
@@ -99,7 +102,7 @@ async function logIn(
   const { endpoint } = server;
   const token = [...variables, "PROXMOX_VE_API_TOKEN"].map((name) => env[name]).find(Boolean);
   const given: Variables = { ...env, PROXMOX_VE_API_TOKEN: token };
-  for (let attempt = 1; ; attempt += 1) {
+  const logInOnce = async (attempt: number) => {
     const credentials = attempt === 1 && hasCredentials(given) ? given : await askForLogin(endpoint, dialog);
     if (!credentials) {
       const names = [...variables.slice(0, 1), "PROXMOX_VE_API_TOKEN"].join(" or ");
@@ -114,12 +117,21 @@ async function logIn(
     if (!refusal)
       return { api, get, credentials, account: accountOf(credentials), token: credentials.PROXMOX_VE_API_TOKEN };
     if (!hasStatus(refusal, 400, 401)) throw new Error(`${endpoint}: ${messageOf(refusal)}`);
-    const problem = credentials.PROXMOX_VE_API_TOKEN
-      ? `${endpoint} rejects the token; check its ID and its secret (user@realm!name=<secret>)`
-      : `${endpoint} rejects the user or the password; a user with a second factor must use an API token`;
-    if (!dialog.ask || attempt === 3) throw new Error(problem);
-    dialog.tell(`  ${problem}`);
-  }
+    throw new RejectedLogin(
+      credentials.PROXMOX_VE_API_TOKEN
+        ? `${endpoint} rejects the token; check its ID and its secret (user@realm!name=<secret>)`
+        : `${endpoint} rejects the user or the password; a user with a second factor must use an API token`,
+    );
+  };
+  return pRetry(logInOnce, {
+    retries: dialog.ask ? 2 : 0,
+    minTimeout: 0,
+    shouldRetry({ error }) {
+      if (!(error instanceof RejectedLogin)) return false;
+      dialog.tell(`  ${error.message}`);
+      return true;
+    },
+  });
 }
 
 async function askForLogin(endpoint: string, { ask }: Dialog): Promise<Variables | undefined> {

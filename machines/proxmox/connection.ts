@@ -1,5 +1,6 @@
 /** Requests to one endpoint of Proxmox VE, with the settings of its provider. */
 
+import pRetry from "p-retry";
 import { labHint } from "../../config/command-name.ts";
 import type { HostGroup, ProxmoxServer } from "../../config/host-groups.ts";
 import { hasStatus, RequestError, type RequestFailure } from "../../model/request-error.ts";
@@ -42,14 +43,12 @@ export class Connection {
       throw error;
     });
     const headers = await this.headers;
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await this.send(method, path, headers, new URLSearchParams(parameters).toString());
-      } catch (error) {
-        // Any other request can have been carried out.
-        if (method !== "GET" || attempt === readAttempts || !isBroken(error)) throw error;
-      }
-    }
+    return pRetry(() => this.send(method, path, headers, new URLSearchParams(parameters).toString()), {
+      retries: readAttempts - 1,
+      minTimeout: 0,
+      // Any other request can have been carried out.
+      shouldRetry: ({ error }) => method === "GET" && isBroken(error),
+    });
   }
 
   private async authenticate(): Promise<Headers> {

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import pRetry from "p-retry";
 import { isMocked } from "../sdk-patches/mock-monitor.ts";
 import { readStackResources, type StackResources } from "../sdk-patches/stack-resources.ts";
 
@@ -19,15 +20,13 @@ export function fullStackName(stack: string): string {
 /** Reads the resources of a stack in this project, except those that are about to be deleted. */
 export async function readState(stack: string): Promise<State> {
   const stackName = fullStackName(stack);
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await readStackResources(stackName);
-    } catch (error) {
-      // The metadata of a state in a file backend is empty for a moment whenever the engine writes a checkpoint.
-      if (attempt === readAttempts || !String(error).includes("failed to load checkpoint: EOF")) throw error;
-      await sleep(attempt * 100);
-    }
-  }
+  return pRetry(() => readStackResources(stackName), {
+    retries: readAttempts - 1,
+    minTimeout: 0,
+    // The metadata of a state in a file backend is empty for a moment whenever the engine writes a checkpoint.
+    shouldRetry: ({ error, attemptNumber }) =>
+      String(error).includes("failed to load checkpoint: EOF") && sleep(attemptNumber * 100, true),
+  });
 }
 
 /** Returns the state of the current stack. It is read once in a run, so that it does not contain the run's changes. */

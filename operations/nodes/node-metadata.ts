@@ -2,7 +2,9 @@
  * Sets and removes the taints and labels that a worker must not change itself. An edit first marks the node, and the end
  * of the rollout follows the configuration that the node then runs. So any later `up` finishes an interrupted edit.
  */
+
 import { isDeepStrictEqual } from "node:util";
+import pRetry from "p-retry";
 import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { nodeMetadataPatch } from "../../machines/config/kubelet.ts";
 import { whileAnswering } from "../../machines/tools/idle-timeout.ts";
@@ -205,14 +207,14 @@ async function write(
   patchOf: (node: NodeObject) => NodePatch | undefined,
   known?: NodeObject,
 ): Promise<void> {
-  for (let attempt = 1; ; attempt += 1) {
+  const patchOnce = async (attempt: number): Promise<void> => {
     const object = attempt === 1 && known ? known : await read(name, tools);
     const patch = object && patchOf(object);
-    if (!object || !patch) return;
-    try {
-      return await (await tools.kubectl()).patch(object, patch);
-    } catch (error) {
-      if (!failedWith(error, "conflict") || attempt === attempts) throw error;
-    }
-  }
+    if (object && patch) await (await tools.kubectl()).patch(object, patch);
+  };
+  await pRetry(patchOnce, {
+    retries: attempts - 1,
+    minTimeout: 0,
+    shouldRetry: ({ error }) => failedWith(error, "conflict"),
+  });
 }

@@ -3,6 +3,7 @@
  * Source: github.com/siderolabs/talos, v1.13.9: cmd/talosctl/cmd/talos/upgrade-k8s.go, pkg/cluster/kubernetes/.
  */
 
+import pRetry from "p-retry";
 import { type RunOptions, reasonOf, ToolError, ToolTimeout } from "../../machines/tools/run-tool.ts";
 import { isConnectionError } from "../../machines/tools/tool-errors.ts";
 import { pause } from "../../machines/wait.ts";
@@ -36,19 +37,23 @@ export async function upgradeKubernetes(talosctl: Talosctl, upgrade: KubernetesU
     const step = text.match(/^(updating .*| > "[^"]+": (pre-pulling|waiting for|starting) .*)$/gm)?.at(-1);
     if (step) progress?.(`Kubernetes ${version}: ${step.replace(/^ > /, "")}`);
   };
-  for (let attempt = 1; ; attempt += 1) {
+  const upgradeOnce = async (): Promise<void> => {
     const [node] = holderLast(controlPlanes, await vipHolder(controlPlanes, endpoint, talosctl));
     if (!node) return;
-    try {
-      await runOnce(talosctl, node, version, { ...limits, onOutput });
-      progress?.done?.(`Kubernetes ${version}`);
-      return;
-    } catch (error) {
-      if (attempt === attempts || !isTransient(error, attempt)) throw error;
+    await runOnce(talosctl, node, version, { ...limits, onOutput });
+    progress?.done?.(`Kubernetes ${version}`);
+  };
+  await pRetry(upgradeOnce, {
+    retries: attempts - 1,
+    // The library's own delay would bypass the lab's clock.
+    minTimeout: 0,
+    async shouldRetry({ error, attemptNumber }) {
+      if (!isTransient(error, attemptNumber)) return false;
       log(`repeating the upgrade of Kubernetes: ${messageOf(error)}`);
       await pause(retrySeconds);
-    }
-  }
+      return true;
+    },
+  });
 }
 
 async function runOnce(talosctl: Talosctl, node: NodeAddress, version: string, options: RunOptions): Promise<void> {

@@ -4,6 +4,7 @@
  * Source: github.com/rook/rook, v1.19.8: pkg/operator/k8sutil/node.go (`NodeIsTolerable`).
  */
 
+import pRetry from "p-retry";
 import { stopSignal } from "../../machines/tools/run-tool.ts";
 import { messageOf } from "../../model/message.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
@@ -19,19 +20,13 @@ const writesAtOnce = 10;
 
 /** @throws Error if a node keeps the taint. After a successful run, the next `up` would skip the unchanged stack */
 export async function requireUntainted(tools: Tools): Promise<void> {
-  await removeWithRetries(tools).catch((error: unknown) => {
+  await pRetry(() => (stopSignal()?.aborted ? undefined : removeFromNodes(tools)), {
+    retries: attempts - 1,
+    minTimeout: 0,
+    shouldRetry: ({ error }) => failedWith(error, "conflict"),
+  }).catch((error: unknown) => {
     throw new Error(`cannot remove the taint ${outdatedTaint} from the nodes: ${messageOf(error)}; run \`up\` again`);
   });
-}
-
-async function removeWithRetries(tools: Tools): Promise<void> {
-  for (let attempt = 1; !stopSignal()?.aborted; attempt += 1) {
-    try {
-      return await removeFromNodes(tools);
-    } catch (error) {
-      if (!failedWith(error, "conflict") || attempt === attempts) throw error;
-    }
-  }
 }
 
 async function removeFromNodes({ kubectl }: Tools): Promise<void> {

@@ -1,4 +1,5 @@
 /** Observes the data of storages on a node's system disk while there is no Kubernetes API. Only finds the default folders. */
+import pRetry from "p-retry";
 import { messageOf } from "../../../model/message.ts";
 import { failedWith } from "../../clients/errors.ts";
 import type { NodeAddress, Talosctl } from "../../clients/talosctl.ts";
@@ -20,15 +21,18 @@ export async function readStorageFolders(node: NodeAddress, talosctl: Talosctl):
 
 /** Returns the names in a folder, and none if it does not exist. @throws Error if it cannot be read */
 export async function listFolder(node: NodeAddress, folder: string, talosctl: Talosctl): Promise<string[]> {
-  const list = (attempts: number): Promise<{ stdout: string }> =>
+  const list = (): Promise<{ stdout: string }> =>
     talosctl.call(node, ["list", folder]).catch((error: unknown) => {
-      if (!failedWith(error, "missing-file")) throw error;
-      if (messageOf(error).includes(`${folder}: no such file`)) return { stdout: "" };
-      // The command also fails for an entry that is deleted while Talos reads the folder.
-      if (attempts === 1) throw error;
-      return list(attempts - 1);
+      if (failedWith(error, "missing-file") && messageOf(error).includes(`${folder}: no such file`))
+        return { stdout: "" };
+      throw error;
     });
-  const { stdout } = await list(3);
+  const { stdout } = await pRetry(list, {
+    retries: 2,
+    minTimeout: 0,
+    // The command also fails for an entry that is deleted while Talos reads the folder.
+    shouldRetry: ({ error }) => failedWith(error, "missing-file"),
+  });
   // The output only has a column for the node if the answer names one. A name can contain spaces.
   const [first = "", ...rest] = stdout.split("\n");
   return /^NODE\s+NAME\s*$/.test(first) ? rest.map((line) => line.replace(/^\S+\s+/, "").trimEnd()) : [first, ...rest];
