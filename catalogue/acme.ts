@@ -91,9 +91,3 @@ export function acmeProblems(hostnames: readonly string[], chosen: unknown, path
     return [{ path, message, allowed: `names in ${either(solver.zones)}`, hint }];
   });
 }
-
-/** @deprecated Use {@link untrustedNamesProblem}. */
-export const acmeCannotSign = untrustedNamesProblem;
-
-/** @deprecated Use {@link acmeProblems}. */
-export const acmeRefusals = acmeProblems;

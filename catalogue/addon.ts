@@ -8,7 +8,6 @@ import type { StartCheck } from "../operations/addons/start-check.ts";
 import type { StorageLayout } from "../operations/guards/storage-fit.ts";
 import type { AddonCheck } from "../operations/pending-settings/cluster-view.ts";
 import type { Chart } from "./charts/archive.ts";
-import { type DeprecatedFields, withCurrentFields } from "./plan/addon-fields.compat.ts";
 import type { PodRequests } from "./requests.ts";
 
 export type { Problem } from "../config/problems.ts";
@@ -82,8 +81,6 @@ export interface ProvidedClass {
 export interface Platform {
   /** Settings of the enabled add-ons, by name. */
   settings: Readonly<Record<string, unknown>>;
-  /** @deprecated Use the keys of `settings`. */
-  addons: readonly string[];
   /** Namespaces of the add-ons and of the downstream clusters, sorted. */
   namespaces: readonly string[];
   /** Those of `namespaces` that only have custom add-ons, other than the network plugin. @default none */
@@ -387,9 +384,8 @@ export function deployments(...names: string[]): Workload[] {
 
 /** Creates a catalogue entry and infers the type of its settings. */
 export function defineAddon<Settings extends z.ZodType>(
-  fields: Omit<Addon<Settings>, keyof DeprecatedFields> & DeprecatedFields,
+  addon: Omit<Addon<Settings>, "name">,
 ): Omit<Addon<Settings>, "name"> {
-  const addon = withCurrentFields(fields);
   defined.add(addon);
   return addon;
 }
@@ -407,7 +403,7 @@ export const keptAnnotations = {
 export type Versioned = Pick<Addon, "name" | "chart">;
 
 /** Released defaults store the rule. */
-export type VersionByRule = ((facts: ClusterFacts) => string) & { rule: VersionRule };
+type VersionByRule = ((facts: ClusterFacts) => string) & { rule: VersionRule };
 
 /** Selects a chart version. The keys are the first minor versions that each supports, in ascending order. */
 export function chartVersionFor(

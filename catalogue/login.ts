@@ -16,7 +16,7 @@ export const loginSettings = z.strictObject({
   /** Claim with the groups. @default groups */
   groupsClaim: issuerName.default("groups"),
 });
-export type LoginSettings = z.output<typeof loginSettings>;
+type LoginSettings = z.output<typeof loginSettings>;
 
 /** As `readerGroup`, it stands for all accounts at the issuer. */
 export const everyAccount = "*";

@@ -118,12 +118,3 @@ export function serviceFamilies(serviceSubnets: readonly string[]): { ipFamilyPo
     ipFamilies: serviceSubnets.map((cidr) => (cidr.includes(":") ? "IPv6" : "IPv4")),
   };
 }
-
-/** @deprecated Use {@link replicasOf}. */
-export const copiesOf = replicasOf;
-
-/** @deprecated Use {@link canMoveReplicas}. */
-export const movesOneByOne = canMoveReplicas;
-
-/** @deprecated Use {@link disruptionBudgetOf}. */
-export const budgetOf = disruptionBudgetOf;

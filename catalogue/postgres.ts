@@ -6,7 +6,7 @@
 import type { ClusterFacts, KubernetesObject } from "./addon.ts";
 import { canMoveReplicas, dataCopiesOf } from "./placement.ts";
 
-export interface Postgres {
+interface Postgres {
   name: string;
   namespace: string;
   /** Name of the database, and of the user that owns it. */

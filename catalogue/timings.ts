@@ -37,7 +37,7 @@ export const addonTimings = {
   unobserved: "**only new objects get it, and Orrery does not list the others**",
 } as const;
 
-export interface AddonTiming {
+interface AddonTiming {
   /** Keys below `settings`. @default it is about a derived value */
   settings?: readonly string[];
   /** A value that Orrery derives from the cluster. */

@@ -194,8 +194,6 @@ export interface ClusterFacts {
   defaults?: Defaults;
   /** Deployed versions of a cluster from before versioned defaults, with keys as in `heldCharts`. @default none */
   earlierVersions?: { charts: Readonly<Record<string, string>>; images: Readonly<Record<string, string>> };
-  /** True if a downstream cluster has a Kubernetes before 1.31. @deprecated use `downstreamKubernetes` */
-  hasOldDownstream?: true;
   /** The oldest version of Kubernetes in the releases of its downstream clusters. @default it has none */
   downstreamKubernetes?: string;
   /**

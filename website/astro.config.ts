@@ -2,7 +2,6 @@ import { satteri } from "@astrojs/markdown-satteri";
 import starlight from "@astrojs/starlight";
 import { defineConfig, passthroughImageService } from "astro/config";
 import { base, publicUrl, root, slugOf } from "./addresses.ts";
-import { redirectScript } from "./redirects.ts";
 import { type SidebarGroup, sidebarOf } from "./sidebar.ts";
 
 type SidebarItem = { label: string; slug: string } | { label: string; collapsed: boolean; items: SidebarItem[] };
@@ -21,7 +20,6 @@ export default defineConfig({
   integrations: [
     starlight({
       title: "Orrery",
-      head: [{ tag: "script", attrs: { src: redirectScript } }],
       customCss: ["./src/style.css"],
       expressiveCode: { defaultProps: { frame: "none" } },
       // With the default, a search for a symptom lists short pages above the long page on troubleshooting.

@@ -6,7 +6,6 @@ import { fromMarkdown } from "mdast-util-from-markdown";
 import { gitSync } from "../machines/tools/git.ts";
 import { addressOf, isImage, root, slugOf } from "./addresses.ts";
 import { homePage } from "./home.ts";
-import { writeRedirects } from "./redirects.ts";
 import { withSearchWeights } from "./search.ts";
 import { indexFile } from "./sidebar.ts";
 
@@ -26,7 +25,6 @@ export function writePages(): void {
   const [pages, images] = [join(import.meta.dirname, "src/content/docs"), join(import.meta.dirname, "public")];
   for (const folder of [pages, images]) rmSync(folder, { recursive: true, force: true });
   cpSync(join(import.meta.dirname, "src/favicon.svg"), join(images, "favicon.svg"));
-  writeRedirects(images);
   writePage(join(pages, "index.md"), homePage());
 
   const files = new Set(globSync("docs/**/*.md", { cwd: root }));

@@ -75,6 +75,10 @@ function withDefaults(addon: Addon): Addon {
 export function loadEntry(path: string): Addon {
   const addon = defaultExport(path);
   if (!isAddon(addon)) throw new Error(`${path} must have a default export created with defineAddon`);
+  // Node.js does not check types, and the guards against deletions would overlook these two mistakes.
+  if (Array.isArray(addon.definitions))
+    throw new Error(`${path}: definitions must be an object with API versions as its keys, such as example.net/v1`);
+  if ("leftTo" in addon) throw new Error(`${path}: leftTo is not a field of an add-on; use keptBy`);
   const name = basename(path, extname(path));
   if (!/^[a-z]([a-z0-9-]{0,51}[a-z0-9])?$/.test(name)) {
     throw new Error(`${path}: the name of an add-on must have up to 53 lower-case letters, digits and hyphens`);

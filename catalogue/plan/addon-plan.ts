@@ -97,7 +97,6 @@ export function planAddons(
   const ofPlatform = [...selected.flatMap((one) => (isCustom(one) ? [] : one.addon.namespace.name)), ...downstream];
   const platform = {
     settings: configured,
-    addons: Object.keys(configured),
     namespaces: [...namespaces].sort(),
     customNamespaces: [...namespaces].filter((name) => !ofPlatform.includes(name)),
   };

@@ -1,6 +1,6 @@
 /** The providers of Cluster API. A release names their versions in `charts`, and they are staged like charts. */
 
-import { compareVersions, minorNumber } from "../../config/compatibility.ts";
+import { compareVersions } from "../../config/compatibility.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import {
@@ -83,11 +83,11 @@ export function providerEntry({ name, chart }: Provider): Versioned {
 export function oldestDownstream(
   { downstream }: ClusterConfig,
   { releases }: SharedConfig,
-): Pick<ClusterFacts, "downstreamKubernetes" | "hasOldDownstream"> {
+): Pick<ClusterFacts, "downstreamKubernetes"> {
   const [oldest] = Object.values(downstream?.clusters ?? {})
     .flatMap(({ release = "" }) => releases[release]?.kubernetes ?? [])
     .sort(compareVersions);
-  return oldest ? { downstreamKubernetes: oldest, ...(minorNumber(oldest) < 31 && { hasOldDownstream: true }) } : {};
+  return oldest ? { downstreamKubernetes: oldest } : {};
 }
 
 export function providerNamed(name: string): Provider | undefined {

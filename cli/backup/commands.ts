@@ -15,9 +15,7 @@ import { restoreRecordIn } from "../../operations/restore/restore-record.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { type ClusterCommand, notDeployed, withCluster, withStoredCluster } from "../context/with-cluster.ts";
 import type { Terminal } from "../progress/terminal.ts";
-import { projectFolder } from "../project/folders.ts";
 import { backupStatus } from "./backup-status.ts";
-import { keyFileWarnings } from "./key-file.compat.ts";
 import { proxmoxFor, resumptionOf } from "./resume-downstream.ts";
 import { findSnapshot, readIdentities } from "./snapshot-source.ts";
 
@@ -39,7 +37,6 @@ export interface Drilled extends DrillResult {
 }
 
 export async function backUp(cluster: string, request: ProjectRequest, terminal: Terminal) {
-  for (const warning of keyFileWarnings(projectFolder(request))) terminal.log(`warning: ${warning}`);
   const run = (found: ClusterCommand) => {
     // Without its Secret, the stack has no access to the store. If Git applies the job, the state does not have it.
     const jobs = found.downstream

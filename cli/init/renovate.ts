@@ -6,7 +6,6 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { images } from "../../model/defaults/images.ts";
 import { manifestOf } from "./existing-project.ts";
 import type { Files } from "./new-site.ts";
-import { earlierPatterns } from "./renovate.compat.ts";
 import { chartRule, chartRuleDescription, limitRules } from "./renovate-charts.ts";
 
 const sharedFile = ["/(^|/)Pulumi\\.shared\\.yaml$/"];
@@ -200,9 +199,7 @@ export function completedRenovateFile(folder: string): string | undefined {
     // A later rule overrides an earlier one, so the user's come last.
     ...wanted[key].filter((rule) => !listOf(key).some(isSame(rule))),
     ...listOf(key).map((rule) => {
-      const isStale =
-        [chartRuleDescription, imageRuleDescription].includes(String(valueAt(rule, ["description"]))) ||
-        earlierPatterns.includes(String(valueAt(rule, ["matchStrings"])));
+      const isStale = [chartRuleDescription, imageRuleDescription].includes(String(valueAt(rule, ["description"])));
       const current = wanted.customManagers.find(isSame(rule));
       return isStale && current ? { ...current, ...rule, matchStrings: current.matchStrings } : rule;
     }),

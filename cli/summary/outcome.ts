@@ -33,8 +33,6 @@ export interface StackOutcome extends Plan {
   leftToGit: string[];
   /** Deleted and edited objects of charts that `up --refresh` restores. Absent if there are none. */
   restores?: string[];
-  /** @deprecated Use `leftToGit`. */
-  readonly letGo: string[];
   /** Commits of `up --push`, and the files that differ from the stack file. Absent if no repository was read. */
   git?: { repository: string; pushed: { commit: string; files: string[] }[]; outdated: string[] };
   /** What is going on with a cluster. Absent if nothing is, and in runs of the engine that did not have to ask. */
@@ -80,9 +78,6 @@ export function emptyOutcome(stack: string): StackOutcome {
     adopted: [],
     cleared: [],
     leftToGit: [],
-    get letGo() {
-      return this.leftToGit;
-    },
     moves: [],
   };
 }

@@ -26,9 +26,6 @@ export interface ToleranceResult extends Partial<KubernetesState> {
   alarm?: AlarmError;
 }
 
-/** @deprecated Use `ToleranceResult`. */
-export type Verdict = ToleranceResult;
-
 export interface Change extends Pick<Request, "node" | "interrupts" | "changing"> {
   /** Recent state of etcd. @default read from the nodes */
   etcd?: EtcdHealth[];

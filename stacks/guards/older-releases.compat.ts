@@ -5,10 +5,8 @@
  * this way, because no field would stop only their deployments.
  */
 import type { GuardSettings } from "../../config/overrides.ts";
-import { rollBackTargets } from "../../model/checkout.ts";
 
 /** Returns the outputs of the deletion guard that contain the settings. */
-export function guardSettingsRecord(settings: GuardSettings, env: NodeJS.ProcessEnv = process.env): object {
-  if (rollBackTargets(env).some((target) => target.startsWith("1.3."))) return { guardSettings: settings };
+export function guardSettingsRecord(settings: GuardSettings): object {
   return { settingsOfGuards: settings, guardSettings: { optionalGuards: "this state needs Orrery 1.4 or newer" } };
 }

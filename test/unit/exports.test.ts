@@ -5,14 +5,11 @@ import { dirname, join, resolve } from "node:path";
 const root = resolve(import.meta.dirname, "../..");
 const sources = "stacks,components,catalogue,operations,machines,model,config,cli,lab";
 
-/** Forks import the files at the top of the catalogue by their paths. */
-const published = /^catalogue\/[^/]+$/;
-
-const declaration = /(@deprecated(?:(?!\*\/).)*\*\/\n)?^export (?:async |abstract )?\w+\*? (\w+)/gms;
+const declaration = /^export (?:async |abstract )?\w+\*? (\w+)/gm;
 const namedImport = /\{([^{}]*)\}\s+from\s+"(\.[^"]+)"/g;
 const wholeImport = /(?:\* (?:as \w+ )?from |import\(\s*)"(\.[^"]+)"/g;
 
-/** Returns the exports that no other file imports, as `file name`. Deprecated names stay for earlier programs. */
+/** Returns the exports that no other file imports, as `file name`. */
 function unusedExports(texts: Map<string, string>, isChecked: (file: string) => boolean): string[] {
   const used = new Set<string>();
   for (const [file, text] of texts) {
@@ -23,8 +20,8 @@ function unusedExports(texts: Map<string, string>, isChecked: (file: string) => 
   return [...texts]
     .filter(([file]) => isChecked(file) && !used.has(file))
     .flatMap(([file, text]) =>
-      [...text.replaceAll("\nexport default ", "\n").matchAll(declaration)].flatMap(([, isDeprecated, name]) =>
-        isDeprecated || used.has(`${file} ${name}`) ? [] : `${file} ${name}`,
+      [...text.replaceAll("\nexport default ", "\n").matchAll(declaration)].flatMap(([, name]) =>
+        used.has(`${file} ${name}`) ? [] : `${file} ${name}`,
       ),
     );
 }
@@ -32,7 +29,7 @@ function unusedExports(texts: Map<string, string>, isChecked: (file: string) => 
 describe("exports", () => {
   it("are found if no other file imports them", () => {
     const texts = new Map([
-      ["a/x.ts", "export const used = 1;\n/** @deprecated */\nexport type Old = 1;\nexport async function own() {}"],
+      ["a/x.ts", "export const used = 1;\nexport async function own() {}"],
       ["b/y.ts", 'import { used } from "../a/x.ts";\nimport { own } from "./z.ts";'],
     ]);
     assert.deepEqual(
@@ -41,13 +38,10 @@ describe("exports", () => {
     );
   });
 
-  it("are all imported by another file, or published", () => {
+  it("are all imported by another file", () => {
     const files = globSync(["index.ts", `{${sources},setup,tools,test}/**/*.{ts,js}`], { cwd: root });
     const texts = new Map(files.map((file) => [file, readFileSync(join(root, file), "utf8")]));
     const isSource = (file: string) => file.endsWith(".ts") && sources.split(",").includes(file.split("/")[0]);
-    assert.deepEqual(
-      unusedExports(texts, (file) => isSource(file) && !published.test(file)),
-      [],
-    );
+    assert.deepEqual(unusedExports(texts, isSource), []);
   });
 });

@@ -176,14 +176,4 @@ describe("a site that a team deploys from Git", () => {
     delete process.env.ORRERY_ROLL_BACK_TO;
     assert.equal(await plainUp("shared"), "");
   });
-
-  it("opens an unchanged state for Orrery 1.3 again", async () => {
-    const isClosed = (): boolean =>
-      site.read(".orrery/lab/state/.pulumi/stacks/orrery/shared.json").includes("needs Orrery 1.4");
-    await run("up shared", { skipUpToDate: true });
-    assert.ok(isClosed());
-    process.env.ORRERY_ROLL_BACK_TO = "1.3.0";
-    await run("up shared", { skipUpToDate: true });
-    assert.ok(!isClosed());
-  });
 });

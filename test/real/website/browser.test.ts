@@ -63,17 +63,6 @@ describe("the website in Chromium", () => {
     assert.match(await page.locator("main").innerText(), /Orrery is a Pulumi program.*luna: the change is refused/s);
   });
 
-  for (const [from, to] of [
-    ["/fleet/", "/inspect/"],
-    ["/staging/#canary-nodes", "/upgrade/#canary-nodes"],
-    ["/clusters/#ceph", "/volumes/#ceph"],
-  ]) {
-    it(`redirects ${from}`, async () => {
-      await page.goto(from, { waitUntil: "commit" });
-      await page.waitForURL(to);
-    });
-  }
-
   it("shows the picture of the report in the README, within the width of the text", async () => {
     await page.goto("/overview/");
     const picture = page.locator('main img[src$="report.png"]');

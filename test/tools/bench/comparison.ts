@@ -11,7 +11,7 @@ import { changeImage } from "./upgrade.ts";
 export interface Comparison {
   baselineVersion: string;
   /** Each command has a time for each run. */
-  commands: { what: string; aim?: number; own: CommandTime[]; baseline: CommandTime[] }[];
+  commands: { what: string; own: CommandTime[]; baseline: CommandTime[] }[];
 }
 
 const stack = "c001";
@@ -19,8 +19,6 @@ const stack = "c001";
 interface Step {
   what: string;
   run: (site: Scenario) => Promise<CommandTime>;
-  /** Highest ratio of its CPU time to that of 1.6. @default none */
-  aim?: number;
   /** Whether it needs a new site for each run. @default false */
   changesSite?: boolean;
 }
@@ -31,15 +29,14 @@ const pulumiPreview = ["pulumi", "preview", "--expect-no-changes", "--stack", st
 const steps: Step[] = [
   { what: "first `up`", changesSite: true, run: (site) => measureRun(site, "up", []) },
   { what: "`up`, unchanged", run: (site) => measureRun(site, "up", []) },
-  { what: "`preview`, unchanged", aim: 0.5, run: (site) => measureRun(site, "preview", []) },
-  { what: "`status`", aim: 0.55, run: runStatus },
+  { what: "`preview`, unchanged", run: (site) => measureRun(site, "preview", []) },
+  { what: "`status`", run: runStatus },
   {
     what: "`preview`, changed",
-    aim: 0.65,
     run: (site) => withChange(site, stack, () => measureRun(site, "preview", [])),
   },
   { what: "`outdated`", run: (site) => runCommand(site, ["outdated", "--lab"]) },
-  { what: "plain `pulumi preview`", aim: 0.85, run: runPlainPreview },
+  { what: "plain `pulumi preview`", run: runPlainPreview },
   { what: "`pulumi preview` through `exec`", run: (site) => runCommand(site, ["exec", "--lab", ...pulumiPreview]) },
   {
     what: "`up` with an upgrade of Talos",

@@ -1,15 +1,12 @@
 /** Gives the lab two costs that it normally avoids, and that a default site has: a passphrase, and Pulumi's log files. */
 import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { editOldLab, hasOldLab } from "./default-site.compat.ts";
 
 const passphrase = Buffer.alloc(32).toString("base64url");
 export const passphraseEnv = { PULUMI_CONFIG_PASSPHRASE: passphrase };
 
-/** @param folder in which the package is installed */
-export function useDefaultCosts(folder: string): void {
+export function useDefaultCosts(): void {
   process.env.ORRERY_LAB_DEFAULT_COSTS = "true";
-  if (hasOldLab(folder)) editOldLab(folder, passphrase);
 }
 
 /** The recovery files of a lab save its key as their passphrase, so both must be the same. */

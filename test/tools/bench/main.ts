@@ -101,11 +101,11 @@ async function run(): Promise<void> {
     useShellEnvironment();
     print("installing the package");
     install(folder, tarball || pack(folder));
-    useDefaultCosts(folder);
+    useDefaultCosts();
     // The comparison comes first, so that both packages begin with an empty compile cache.
     const comparison = baseline ? await compareWith(baseline, folder, runs) : undefined;
     if (comparison) console.log(comparisonTable(comparison));
-    if (values.compare) return console.log(`\n${aimsTable(linesOf({ nodes, clusters, comparison }))}`);
+    if (values.compare) return;
     if (values.upgrade) return await upgrades(folder);
     if (values.status)
       return console.log(aimsTable(linesOf({ nodes, clusters, status: await statusCosts(folder, runs) })));
@@ -173,7 +173,6 @@ function compareWith(tarball: string, folder: string, runs: number): Promise<Com
   const other = join(folder, "baseline");
   mkdirSync(other);
   install(other, tarball);
-  useDefaultCosts(other);
   const repeats = values.short ? { sites: 1, runs } : { sites: runs, runs: 1 };
   return compare({ own: folder, baseline: other }, repeats, (what) => print(`comparison: ${what}`));
 }

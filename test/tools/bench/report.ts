@@ -1,7 +1,6 @@
 import type { Comparison } from "./comparison.ts";
 import type { DownstreamPreview } from "./downstream.ts";
 import type { Cost, Measurement } from "./measure.ts";
-import type { CommandTime } from "./measured-run.ts";
 import { bytes, duration, median, slope } from "./numbers.ts";
 import type { CpuParts, PlainPreview } from "./plain-preview.ts";
 import type { RecoveryTime } from "./recovery.ts";
@@ -44,12 +43,10 @@ export function linesOf({
   recovery,
   status,
   validateMs,
-  comparison,
   snapshots = [],
   downstream = [],
 }: Results): Line[] {
   return [
-    ...(comparison ? speedUpLines(comparison) : []),
     ...nodes.flatMap(upgradeLine),
     ...(recovery ? [recoveryLine(recovery)] : []),
     ...unchangedFleetLines(clusters),
@@ -238,17 +235,6 @@ export function comparisonTable({ baselineVersion, commands }: Comparison): stri
   });
   const ratio = `ratio to ${baselineVersion}`;
   return table(["command", "duration", ratio, "CPU time", ratio, `aim: at most ${limit}`], rows);
-}
-
-/** Formats the CPU time of the commands that should be faster than in 1.6. */
-function speedUpLines({ baselineVersion, commands }: Comparison): Line[] {
-  if (!baselineVersion.startsWith("1.6.")) return [];
-  const cpuMs = (times: CommandTime[]): number => median(times.map((time) => time.cpuMs));
-  return commands.flatMap(({ what, aim, own, baseline }) =>
-    aim
-      ? ratioLine(`${what}, in CPU time`, aim, `that of ${baselineVersion}`, [cpuMs(own), cpuMs(baseline)], duration)
-      : [],
-  );
 }
 
 export function aimsTable(lines: Line[]): string {

@@ -7,7 +7,6 @@ import { writeMs } from "../../../lab/tools/talosctl/upgrade.ts";
 import type { WorldRecord } from "../../../lab/world/state.ts";
 import { provenSeconds } from "../../../operations/health/leader-election.ts";
 import { stablePauses } from "../../../operations/health/node-health.ts";
-import { hasOldLab } from "./default-site.compat.ts";
 import { measureRun } from "./measured-run.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -26,9 +25,8 @@ export interface UpgradeTime {
   safetyMs: number;
 }
 
-/** Installs another image on all nodes of a cluster, and measures how long that takes, if the package's lab can. */
-export async function measureUpgrade(scenario: Scenario, stack: string): Promise<UpgradeTime | undefined> {
-  if (hasOldLab(scenario.folder)) return undefined;
+/** Installs another image on all nodes of a cluster, and measures how long that takes. */
+export async function measureUpgrade(scenario: Scenario, stack: string): Promise<UpgradeTime> {
   changeImage(scenario);
   const before = recordsOf(scenario).length;
   await measureRun(scenario, "up", [stack], { ORRERY_LAB_SPEED: "Infinity" });

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { isImage, slugOf } from "../../../website/addresses.ts";
-import { redirects } from "../../../website/redirects.ts";
 import { entriesIn, sidebarOf } from "../../../website/sidebar.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
@@ -106,29 +105,5 @@ describe("README.md and docs", () => {
       ["Get started", "Guides", "Reference", "Development"],
     );
     assert.match(readFileSync(join(root, parts[0].entries[0].file), "utf8"), /npx orrery init ~\/clusters/);
-  });
-
-  function exists(link: string): boolean {
-    const [page = "", anchor] = link.split("#");
-    return existsSync(join(root, page)) && (anchor === undefined || anchors(join(root, page)).has(anchor));
-  }
-
-  it("keeps or redirects the pages and headings that messages and files of earlier releases link to", () => {
-    const links = readFileSync(join(import.meta.dirname, "released-links.txt"), "utf8");
-    const moved = redirects();
-    assert.deepEqual(
-      links
-        .trim()
-        .split("\n")
-        .filter((link) => !exists(link) && !moved.has(link)),
-      [],
-    );
-  });
-
-  it("only redirects what is gone, to something that exists", () => {
-    assert.deepEqual(
-      [...redirects()].filter(([from, to]) => exists(from) || !exists(to)),
-      [],
-    );
   });
 });

@@ -11,6 +11,10 @@ describe("catalogue: a custom file", () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
+  const module = JSON.stringify(import.meta.resolve("../../../../catalogue/addon.ts"));
+  const addonWith = (field: string) =>
+    `import { defineAddon } from ${module};\nexport default defineAddon({ ${field} });\n`;
+
   const cases: [name: string, text: string, message: (path: string) => string][] = [
     [
       "a syntax error",
@@ -28,6 +32,12 @@ describe("catalogue: a custom file", () => {
       'export const name = "own";\n',
       (path) => `${path} must have a default export created with defineAddon`,
     ],
+    [
+      "definitions in a list",
+      addonWith('definitions: [{ group: "example.net", version: "v1", namespaced: ["Example"] }]'),
+      (path) => `${path}: definitions must be an object with API versions as its keys, such as example.net/v1`,
+    ],
+    ["leftTo", addonWith('leftTo: "Talos"'), (path) => `${path}: leftTo is not a field of an add-on; use keptBy`],
   ];
   for (const [name, text, message] of cases) {
     it(`is rejected with its path for ${name}`, () => {

@@ -16,7 +16,7 @@ const read = (file: string): string => readFileSync(join(site, file), "utf8");
 
 const sites = {
   "a new site": () => renovateFiles(site)["renovate.json"],
-  "a site of Orrery 1.1, after init": () => completedRenovateFile(site),
+  "a site whose file lacks rules, after init": () => completedRenovateFile(site),
 };
 
 for (const [title, rules] of Object.entries(sites)) {

@@ -64,18 +64,6 @@ describe("the report of the benchmark", () => {
     ]);
   });
 
-  it("compares the CPU time of everyday commands with that of 1.6", () => {
-    const times = { own: [{ wallMs: 1, cpuMs: 1200 }], baseline: [{ wallMs: 9, cpuMs: 2000 }] };
-    const commands = [
-      { what: "status", aim: 0.55, ...times },
-      { what: "outdated", ...times },
-    ];
-    const lines = (baselineVersion: string) =>
-      linesOf({ nodes: [], clusters: [], comparison: { baselineVersion, commands } });
-    assert.deepEqual(results(lines("1.6.0")), [["status, in CPU time", "0.60 times (1.2 s, 2.0 s)", false]]);
-    assert.deepEqual(lines("1.5.0"), []);
-  });
-
   it("only counts the part of a safety wait that makes an upgrade longer", () => {
     const seconds = {
       "leader.evicted": 1,

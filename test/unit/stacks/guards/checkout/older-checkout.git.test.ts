@@ -130,12 +130,11 @@ describe("a checkout, compared with the deployed one", () => {
     assert.deepEqual([await result(site), await result(stale)], ["allowed", "refused"]);
   });
 
-  it("stores the settings of guards so that Orrery 1.3 stops, unless the user returns to it", () => {
+  it("stores the settings of guards so that Orrery 1.3 stops", () => {
     const settings = { overrides: [], optionalGuards: [{ setting: "protect", value: "true" }] };
-    const [usual, earlier] = [{}, { ORRERY_ROLL_BACK_TO: "1.3.0" }].map((env) => guardSettingsRecord(settings, env));
+    const usual = guardSettingsRecord(settings);
     assert.throws(() => overridesIn({}, usual.guardSettings), /optionalGuards.filter is not a function/);
-    assert.deepEqual(earlier, { guardSettings: settings });
-    for (const outputs of [usual, earlier])
+    for (const outputs of [usual, { guardSettings: settings }])
       assert.deepEqual(storedGuardSettings([{ type: types.deletionGuard, outputs }]), settings);
   });
 });

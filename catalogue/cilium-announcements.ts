@@ -1,2 +1,0 @@
-/** @deprecated Import from `addons/cilium/announcements.ts`. */
-export * from "./addons/cilium/announcements.ts";

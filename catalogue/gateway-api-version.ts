@@ -1,2 +1,0 @@
-/** @deprecated Import from `addons/gateway-api/version.ts`. */
-export * from "./addons/gateway-api/version.ts";

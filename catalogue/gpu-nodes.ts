@@ -1,2 +1,0 @@
-/** @deprecated Import from `extensions.ts`. */
-export { gpuNodes } from "./extensions.ts";

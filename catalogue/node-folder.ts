@@ -1,2 +1,0 @@
-/** @deprecated Import from `common-needs.ts`. */
-export { nodeFolder } from "./common-needs.ts";

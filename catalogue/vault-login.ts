@@ -1,2 +1,0 @@
-/** @deprecated Import from `addons/openbao/vault-login.ts`. */
-export * from "./addons/openbao/vault-login.ts";
