@@ -4,8 +4,8 @@ import type { Deployed } from "../../model/facts.ts";
 import { chartKey, oneOfEachGroup, plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { changedCharts, storedCharts, type VersionOf } from "../../stacks/charts/stored-charts.ts";
 import { announcedSteps } from "../../stacks/guards/upgrades/upgrade-notes.ts";
-import { deliveredIn } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { deliveredIn } from "../../stacks/read/delivered.ts";
 
 /** Returns the steps that `up` would announce. A chart that the state lacks starts at its version in `now`. */
 export function preparations(now: ClusterPlan, then: ClusterPlan, deployed: Deployed | undefined): string[] {

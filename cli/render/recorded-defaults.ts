@@ -2,8 +2,8 @@
 
 import { type Defaults, storedDefaults } from "../../config/defaults.ts";
 import type { ChartsPlan } from "../../stacks/charts/planned-charts.ts";
-import type { Delivered } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
 import { firstLine, type RepositoryPart } from "../../stacks/plan/git-repository.ts";
+import type { Delivered } from "../../stacks/read/delivered.ts";
 import { manifestsOf } from "./write.ts";
 
 type Files = Readonly<Record<string, string>>;

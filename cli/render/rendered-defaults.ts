@@ -12,7 +12,7 @@ import {
 } from "../../stacks/charts/kept-defaults.ts";
 import { storedCharts, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { deliveredIn } from "../../stacks/plan/dns/annotation-prefix.compat.ts";
+import { deliveredIn } from "../../stacks/read/delivered.ts";
 import { closestDefaults } from "./closest-defaults.compat.ts";
 import { type Rendering, recordedDefaults } from "./recorded-defaults.ts";
 import { objectsIn } from "./removed-files.ts";

@@ -5,7 +5,7 @@ import { oldestDefaults } from "../../config/defaults.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { defaultsOf } from "../../model/defaults/defaults.ts";
 import type { ClusterFacts, Deployed, KubernetesObject } from "../../model/facts.ts";
-import { deliveredIn } from "../plan/dns/annotation-prefix.compat.ts";
+import { deliveredIn } from "../read/delivered.ts";
 import { earlierImagesIn } from "./earlier-images.compat.ts";
 import { type ChartsPlan, chartKey, plannedCharts } from "./planned-charts.ts";
 import { isSameVersion, storedCharts, type VersionOf } from "./stored-charts.ts";

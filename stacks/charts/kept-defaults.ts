@@ -4,7 +4,7 @@ import { type Defaults, newestDefaults, oldestDefaults, storedDefaults } from ".
 import type { ClusterConfig } from "../../config/index.ts";
 import type { ClusterFacts, Deployed } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
-import { deliveredIn } from "../plan/dns/annotation-prefix.compat.ts";
+import { deliveredIn } from "../read/delivered.ts";
 import { earlierVersionsIn } from "./earlier-versions.compat.ts";
 import { startedIn } from "./started-defaults.ts";
 import { storedCharts } from "./stored-charts.ts";

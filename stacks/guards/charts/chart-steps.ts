@@ -41,7 +41,7 @@ import {
 } from "../../charts/running-charts.ts";
 import { changedCharts, finishedCharts, isSameVersion, storedCharts } from "../../charts/stored-charts.ts";
 import { sharedStack } from "../../names.ts";
-import { deliveredIn } from "../../plan/dns/annotation-prefix.compat.ts";
+import { deliveredIn } from "../../read/delivered.ts";
 import { checkLater } from "../deferred-check.ts";
 
 const holdBack =

@@ -12,8 +12,8 @@ import { imageSteps } from "../../charts/image-steps.ts";
 import { type ChartsPlan, chartKey, oneOfEachGroup, plannedCharts, versionEdit } from "../../charts/planned-charts.ts";
 import { changedCharts, storedCharts, type VersionOf } from "../../charts/stored-charts.ts";
 import { sharedStack } from "../../names.ts";
-import { deliveredIn } from "../../plan/dns/annotation-prefix.compat.ts";
 import { stepProblem } from "../../plan/guards/upgrades/version-changes.ts";
+import { deliveredIn } from "../../read/delivered.ts";
 
 /** The versions before a change, from the state or from rendered files. */
 export interface EarlierVersions extends Pick<Deployed, "downstream" | "canaries"> {

@@ -10,27 +10,11 @@ import { withContent } from "../../../catalogue/plan/addon-content.ts";
 import { compareVersions } from "../../../config/compatibility.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
-import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
-import { types } from "../../../model/resource-types.ts";
-import { isPartOf } from "../../../model/urn.ts";
 import { objectsOfAddon } from "../../charts/delivered-addons.ts";
+import type { Delivered } from "../../read/delivered.ts";
 import { type DownstreamPlace, withKeptWarnings } from "../kept/warnings.ts";
 
 const newPrefix = "external-dns.kubernetes.io/";
-
-/** Returns the objects and Helm releases of the last `up`, or of the last `render`. */
-export type Delivered = () => readonly Partial<KubernetesObject>[];
-
-export function deliveredIn(deployed: Deployed | undefined): Delivered {
-  return () => [
-    ...(deployed?.resources?.() ?? []).flatMap(({ urn, outputs }) =>
-      isPartOf(urn, types.platformAddons) || isPartOf(urn, types.downstreamClusters) ? [outputs] : [],
-    ),
-    ...Object.entries(deployed?.records?.().values ?? {}).flatMap(([name, values]) =>
-      deployed?.chartOf?.(name)?.isDropped ? { name, values } : [],
-    ),
-  ];
-}
 
 /** Keeps the prefix of such a deployed add-on, until the stack file names one. */
 export function withDeployedPrefix(

@@ -17,7 +17,7 @@ import { valueAt } from "../../../config/schema-tree.ts";
 import { hasDocuments, olderForm } from "../../../machines/config/forms/versions.ts";
 import { type BootstrapConfig, installerVersion } from "../../../model/downstream-talos.ts";
 import type { Deployed } from "../../../model/facts.ts";
-import { type Delivered, deliveredIn } from "../dns/annotation-prefix.compat.ts";
+import { type Delivered, deliveredIn } from "../../read/delivered.ts";
 
 /** Returns the Talos versions for which objects ask for the newer form; undefined if no object configures machines. */
 export function formsIn(objects: ReturnType<Delivered>): string[] | undefined {

@@ -6,7 +6,7 @@ import { chartVersionIn } from "../../../catalogue/delivery/release-inputs.ts";
 import { withContent } from "../../../catalogue/plan/addon-content.ts";
 import { minorOf } from "../../../config/compatibility.ts";
 import { chartIn, objectsOfAddon } from "../../charts/delivered-addons.ts";
-import type { Delivered } from "../dns/annotation-prefix.compat.ts";
+import type { Delivered } from "../../read/delivered.ts";
 import { type DownstreamPlace, withKeptWarnings } from "./warnings.ts";
 
 const name = "cilium";

@@ -5,7 +5,7 @@ import { withContent } from "../../../catalogue/plan/addon-content.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Objects } from "../../charts/delivered-addons.ts";
-import type { Delivered } from "../dns/annotation-prefix.compat.ts";
+import type { Delivered } from "../../read/delivered.ts";
 import { deployedObjects } from "./deployed-objects.ts";
 import type { DownstreamPlace } from "./warnings.ts";
 
