@@ -18,7 +18,7 @@ export interface ClusterCommand extends BackupOptions {
   downstream?: FoundDownstream;
   /** Folder with the cluster's credentials. */
   files: string;
-  /** Folder in which earlier versions saved the snapshots of the lab. @default `folder` */
+  /** Second folder that can contain snapshots of the lab. @default `folder` */
   earlierFolder?: string;
   /** Reads it from the state or the management cluster, so it needs no node. */
   identity: () => Promise<ClusterIdentity>;

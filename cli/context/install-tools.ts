@@ -92,7 +92,7 @@ export async function installTools(
     // Only the CLI can check a token or a bucket, so it is installed first.
     await install([]);
     if (await isLoginAccepted(project, stopped.signal, tools === "optional" ? loginSeconds : undefined)) return true;
-    // A state of an earlier version can be in a folder that only the engine's working directory has.
+    // A state can be in a folder that only the engine's working directory has.
     return existsSync(fileBackend(backendUrl(project), foldersOf(project, false).work)?.folder ?? "");
   }
 

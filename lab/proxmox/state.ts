@@ -177,7 +177,7 @@ export interface ProxmoxState {
   firewall: Record<string, FirewallScope>;
   securityGroups: Record<string, { comment?: string; rules: Properties[] }>;
   pciMappings: Record<string, Properties>;
-  /** Absent in state from earlier versions. */
+  /** A stored lab can lack it. */
   usbMappings?: Record<string, Properties>;
   /** High availability: resources and rules by their IDs. @default none */
   ha?: Record<"resources" | "rules", Record<string, Properties>>;

@@ -36,7 +36,7 @@ export function readProgress(record: string) {
     const { checksum, workers = [], snapshot }: Progress = JSON.parse(text);
     return { ...found, checksum, workers, snapshot };
   } catch {
-    // Earlier versions have only saved the checksum.
+    // A stored record can consist of the checksum alone.
     return { ...found, checksum: text, workers: [] };
   }
 }

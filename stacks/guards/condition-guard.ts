@@ -92,7 +92,7 @@ export class ConditionGuard {
   /** No hook can be added to a resource that leaves the plan, and an upgrade counts as begun before any hook. */
   private intentsOf({ facts, addons, canaries }: Plan, deployed: Deployed): Intent[] {
     const { nodes, release, upgradingTo } = deployed;
-    // States of earlier versions, and of a first `up` that has failed, only have some of the settings.
+    // A state can have only some of the settings, for example after a first `up` that has failed.
     const differs = (key: (typeof systemKeys)[number]) =>
       release?.[key] !== undefined && !isDeepStrictEqual(release[key], JSON.parse(JSON.stringify(facts.release[key])));
     const isUpgrade =

@@ -1,5 +1,5 @@
 /**
- * Boots QEMU machines from the real Tinkerbell. `npm run test:real -- netboot` runs this file in its own network namespace.
+ * Boots QEMU machines from the real Tinkerbell. `npm run test:real -- netboot` gives it its own network namespace.
  * uefi.test.ts has UEFI.
  * @needs etcd kube-apiserver kubectl tinkerbell dnsmasq qemu-system-x86_64 namespaces
  */
