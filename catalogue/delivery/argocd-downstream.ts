@@ -6,10 +6,12 @@
  * annotations of the cluster's Secret), GoTemplate.md (Sprig functions; every string is a separate template),
  * Application-Deletion.md, docs/user-guide/auto_sync.md (`retry.refresh`; a negative limit means none).
  */
+
+import { partOf } from "../../operations/observed/origin.ts";
 import type { AddonPlan, ClusterFacts, KubernetesObject } from "../addon.ts";
 import { namespacesOf } from "../plan/namespaces.ts";
 import { inWave, serverSideDiff } from "./argocd.ts";
-import { isOci, partOf } from "./delivered.ts";
+import { isOci } from "./delivered.ts";
 import { yamlText } from "./manifests.ts";
 import { factAnnotations } from "./sveltos-cluster.ts";
 import {

@@ -8,8 +8,9 @@
  */
 import { annotated } from "../../model/annotated.ts";
 import { isPruneDisabled } from "../../operations/observed/gitops-objects.ts";
+import { partOf } from "../../operations/observed/origin.ts";
 import type { KubernetesObject } from "../addon.ts";
-import { type DeliveredAddon, type DeliveredChart, isOci, partOf } from "./delivered.ts";
+import { type DeliveredAddon, type DeliveredChart, isOci } from "./delivered.ts";
 
 export const engineNamespace = "argocd";
 

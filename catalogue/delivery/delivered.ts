@@ -38,9 +38,6 @@ export function hasChart(addon: DeliveredAddon): addon is DeliveredChart {
   return addon.chart !== undefined;
 }
 
-/** Labels that select an add-on's objects under every engine. */
-export const partOf = { "app.kubernetes.io/part-of": "orrery-platform" } as const;
-
 /**
  * Add-ons of one delivery, in order. Dependencies through an add-on of another delivery are kept, although the engine
  * does not know that add-on.

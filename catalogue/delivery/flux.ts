@@ -5,8 +5,10 @@
  * (it upgrades existing releases of other tools and takes over their objects); source-controller 1.6.2,
  * docs/spec/v1/helmrepositories.md and ocirepositories.md; kustomize-controller 1.6.1, docs/spec/v1/kustomizations.md.
  */
+
+import { partOf } from "../../operations/observed/origin.ts";
 import type { KubernetesObject } from "../addon.ts";
-import { type DeliveredAddon, type DeliveredChart, isOci, partOf } from "./delivered.ts";
+import { type DeliveredAddon, type DeliveredChart, isOci } from "./delivered.ts";
 
 /** Namespace of Flux and its objects, so that a `dependsOn` needs no namespace. */
 export const fluxNamespaceName = "flux-system";

@@ -13,10 +13,10 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { applyDefinitions, liveDefinitions } from "../../operations/addons/definitions.ts";
+import { originOf } from "../../operations/observed/origin.ts";
 import type { LiveObject } from "../../operations/observed/owner-inventory.ts";
 import type { AddonPlan } from "../addon.ts";
 import { archivePath } from "../charts/archive.ts";
-import { applicationOf, releaseIdOf } from "../ownership/owners.ts";
 import { entryOf } from "../versions/upgrade-rules.ts";
 import { type Definition, definitionsIn } from "./chart-definitions.ts";
 
@@ -119,7 +119,8 @@ function obstacleIn(live: LiveObject, { spec }: Definition): string | undefined 
   // The manager of an object that a Pulumi program applies itself has a suffix.
   const isOwn = ({ manager }: { manager: string }): boolean => /^(pulumi-(resource-)?kubernetes|orrery)$/.test(manager);
   const { managedFields = [] } = live.metadata;
-  if (!managedFields.some(isOwn) || releaseIdOf(live) || applicationOf(live)) return "another tool has installed them";
+  const { release, application } = originOf(live);
+  if (!managedFields.some(isOwn) || release || application) return "another tool has installed them";
   // The list of versions, with all schemas, is one field.
   const other = managedFields.find((each) => !isOwn(each) && valueAt(each, ["fieldsV1", "f:spec", "f:versions"]));
   if (other) return `${other.manager} has changed them`;

@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { enforceGuard } from "../../model/guards.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { nameOf } from "../../model/urn.ts";
-import { readVolumes } from "../../operations/clients/persistent-volumes.ts";
+import { readVolumes } from "../../operations/observed/storage/claimed-volumes.ts";
 import { chartKinds } from "../addon.ts";
 import { catalogue } from "../addons/index.ts";
 import { type Context, deletionRiskOf, describeLoss } from "../plan/lost-volumes.ts";

@@ -4,6 +4,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import { readClaims, readStatefulSet, statefulSetNames } from "../../operations/addons/volumes.ts";
 import type { ClaimObject } from "../../operations/clients/objects.ts";
 import { kubeconfigFor, refusalHook, type Step } from "../../operations/hooks/guard-hooks.ts";
+import { originOf } from "../../operations/observed/origin.ts";
 import { catalogue } from "../addons/index.ts";
 import { bytesOf } from "../plan/database-sizes.ts";
 import { partialDeletionHint } from "../plan/lost-volumes.ts";
@@ -57,9 +58,9 @@ export function fixedClaimsHook(name: string, kubeconfig: pulumi.Output<string>)
   return refusalHook("claim-changes", name, problemOf, "preflight");
 }
 
-/** Returns whether a claim is part of a chart, by the annotations of Helm and Argo CD. */
-function isOfChart({ metadata: { annotations = {} } }: ClaimObject): boolean {
-  return "meta.helm.sh/release-name" in annotations || "argocd.argoproj.io/tracking-id" in annotations;
+function isOfChart(claim: ClaimObject): boolean {
+  const { release, application } = originOf(claim);
+  return Boolean(release ?? application);
 }
 
 /** Kubernetes rejects another class for a claim of the chart. */

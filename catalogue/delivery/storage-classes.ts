@@ -1,8 +1,8 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { deleteStorageClasses } from "../../operations/addons/volumes.ts";
-import { readVolumes } from "../../operations/clients/persistent-volumes.ts";
 import { kubeconfigFor, refusalHook, type Step } from "../../operations/hooks/guard-hooks.ts";
+import { readVolumes } from "../../operations/observed/storage/claimed-volumes.ts";
 import { catalogue } from "../addons/index.ts";
 import { isInPool, removedPools } from "../plan/ceph-pool-values.ts";
 import { classChanges } from "../plan/chart-classes.ts";

@@ -8,9 +8,10 @@
 
 import { sha256 } from "../../machines/tools/checksums.ts";
 import { clusterLabel } from "../../model/downstream-names.ts";
+import { partOf } from "../../operations/observed/origin.ts";
 import type { Addon, AddonPlan, AddonTemplate, ClusterFacts, KubernetesObject } from "../addon.ts";
 import { manifestsUrl } from "../charts/archive.ts";
-import { type DeliveredAddon, type DeliveredChart, deliveredBy, hasChart, partOf } from "./delivered.ts";
+import { type DeliveredAddon, type DeliveredChart, deliveredBy, hasChart } from "./delivered.ts";
 import { managementReference } from "./sveltos-cluster.ts";
 import { namespaceOwners, namespaceProfile, withOwners } from "./sveltos-namespaces.ts";
 import { templateText } from "./sveltos-templates.ts";

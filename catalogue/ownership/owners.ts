@@ -13,6 +13,7 @@ import {
   readersIn,
   readerWith,
 } from "../../operations/observed/gitops-objects.ts";
+import { isFromRook, originOf } from "../../operations/observed/origin.ts";
 import {
   type ChartPlace,
   chartsOf,
@@ -21,7 +22,6 @@ import {
   type LiveRelease,
   managersOf,
 } from "../../operations/observed/owner-inventory.ts";
-import { partOf } from "../delivery/delivered.ts";
 import { releaseId } from "./footprints.ts";
 
 interface Knowledge {
@@ -61,7 +61,7 @@ export class Owners {
 
   /** @param addon that plans the object */
   owns(object: LiveObject, addon: string): boolean {
-    const { name, labels = {}, annotations = {} } = object.metadata;
+    const { name, annotations = {} } = object.metadata;
     const release = releaseIdOf(object);
     if (this.hasOwnMark(object) || (release !== undefined && this.ownsRelease(release))) return true;
     // A restore creates a volume or a database before its add-on.
@@ -74,13 +74,13 @@ export class Owners {
     if (isOfOwnRook && isOrphan && this.delivererOf(object) === undefined) return true;
 
     // Argo CD, Flux or Sveltos can apply the rendered files before `up` runs.
-    const application = applicationOf(object);
+    const { application, kustomization } = originOf(object);
     return this.ownDeliverers.some((deliverer) => {
       const [own, charts] = [deliverer.metadata.name, chartsOf(deliverer)];
       const hasObjects = own === `${addon}-objects` || own === `${addon}-before`;
       if (object.kind === "Namespace") return hasObjects || charts.some(({ namespace }) => namespace === name);
       if (deliverer.kind === "Application") return charts.length > 0 && own === application;
-      return hasObjects && (deliverer.kind === "ClusterProfile" || labels["kustomize.toolkit.fluxcd.io/name"] === own);
+      return hasObjects && (deliverer.kind === "ClusterProfile" || kustomization === own);
     });
   }
 
@@ -92,7 +92,8 @@ export class Owners {
   }
 
   private hasOwnMark(object: LiveObject): boolean {
-    return isRendered(object) || this.known.stored.has(idOfObject(object)) || managersOf(object).some(isProvider);
+    const isRendered = originOf(object, this.inventory.deliverers).kind === "orrery";
+    return isRendered || this.known.stored.has(idOfObject(object)) || managersOf(object).some(isProvider);
   }
 
   /** Other Pulumi programs leave the same manager, so a complete release must also have the planned version. */
@@ -105,28 +106,7 @@ export class Owners {
 }
 
 /** Returns the Helm release that has applied an object; undefined if there is none. */
-export function releaseIdOf({ metadata: { annotations = {} } }: LiveObject): string | undefined {
-  const { "meta.helm.sh/release-name": name, "meta.helm.sh/release-namespace": namespace } = annotations;
-  return name === undefined ? undefined : releaseId({ name, namespace });
-}
-
-/** Rook 1.19 creates its CSI drivers and their settings itself, and marks them for a Helm release that does not exist. */
-export function isFromRook(object: LiveObject): boolean {
-  return object.apiVersion.startsWith("csi.ceph.io/") && managersOf(object).includes("rook");
-}
-
-/** Returns the name of the Application that has applied an object; undefined if there is none. */
-export function applicationOf({ metadata }: LiveObject): string | undefined {
-  return metadata.annotations?.["argocd.argoproj.io/tracking-id"]?.split(":")[0];
-}
-
-/** Returns whether an object has the marks that Orrery writes for Argo CD, Flux or Sveltos. */
-export function isRendered({ metadata: { labels = {}, annotations = {} } }: LiveObject): boolean {
-  const options = annotations["argocd.argoproj.io/sync-options"] ?? "";
-  const wave = Number(annotations["argocd.argoproj.io/sync-wave"]);
-  // The two uses of `inWave`: for add-ons, and for downstream clusters.
-  const isInWave =
-    options.endsWith("SkipDryRunOnMissingResource=true") &&
-    ((/^Prune=\w+,Skip/.test(options) && Number.isInteger(wave)) || wave >= 999);
-  return isInWave || Object.entries(partOf).every(([key, value]) => labels[key] === value);
+function releaseIdOf(object: LiveObject): string | undefined {
+  const { release } = originOf(object);
+  return release && releaseId(release);
 }

@@ -6,17 +6,11 @@ import { cli } from "../../config/command-name.ts";
 import { isProvider } from "../../model/field-managers.ts";
 import { idOfObject } from "../../operations/observed/gitops-objects.ts";
 import type { NamespaceContents } from "../../operations/observed/namespace-contents.ts";
+import { isOfAddon, isOfRelease, originOf } from "../../operations/observed/origin.ts";
 import { type ChartPlace, chartsOf, type LiveObject, managersOf } from "../../operations/observed/owner-inventory.ts";
 import { catalogue } from "../addons/index.ts";
 import { shortened } from "../plan/lost-volumes.ts";
 import { releaseId, type StoredObjects, storedIds } from "./footprints.ts";
-import { applicationOf, isFromRook, isRendered, releaseIdOf } from "./owners.ts";
-
-/** Field managers of the clients and tools that people create objects with. An edit, as by `kubectl-patch`, does not count. */
-export const userTools =
-  `kubectl kubectl-autoscale kubectl-client-side-apply kubectl-create kubectl-expose kubectl-run helm flux
-  helm-controller kustomize-controller argocd-controller argocd-application-controller Terraform HashiCorp OpenAPI-Generator
-  Mozilla node-fetch dashboard kapp tanka velero velero-server`.split(/\s+/);
 
 const workloadKinds = ["CronJob", "DaemonSet", "Deployment", "StatefulSet"];
 
@@ -29,6 +23,7 @@ const retainedKeys = ["Secret openbao-unseal", "Secret zitadel-masterkey"];
 interface OwnParts {
   /** IDs of the objects and Helm releases in the state. */
   ids: ReadonlySet<string>;
+  deliverers: readonly LiveObject[];
   /** Names of the stack's add-ons. */
   addons: readonly string[];
   /** Those that are not known to have their chart in another namespace. */
@@ -62,26 +57,26 @@ export function namespaceDeletionProblem(
  * Returns why a namespace in the state is no longer the stack's; undefined if it is. The API server records the managers,
  * whereas a refresh copies the UID and the labels of any namespace with that name.
  */
-export function recreationOf({ live }: NamespaceContents): string | undefined {
-  if (!live || isRendered(live) || managersOf(live).some(isProvider)) return undefined;
-  const tool = managersOf(live).find((manager) => userTools.includes(manager));
+export function recreationOf({ live, deliverers }: NamespaceContents): string | undefined {
+  if (!live) return undefined;
+  const { kind, tool } = originOf(live, deliverers);
+  if (kind === "orrery" || managersOf(live).some(isProvider)) return undefined;
   return tool && `${tool} has created or replaced it, and not this stack`;
 }
 
 /** Returns names such as `Deployment player`. A Helm release stands for its objects. */
 export function userObjectsIn({ namespace, objects, deliverers }: NamespaceContents, stored: StoredObjects): string[] {
   const ids = storedIds(stored);
+  const rendered = deliverers.filter((each) => originOf(each, deliverers).kind === "orrery");
   // After a failed run, the state can have the namespace without its add-on.
   const addons = [
     ...stored.addons,
     ...[...ids].flatMap((id) => (id.startsWith(`${namespace}/`) ? id.slice(namespace.length + 1) : [])),
-    ...deliverers
-      .filter(isRendered)
-      .flatMap(({ metadata: { name } }) => [name, name.replace(/-(objects|before)$/, "")]),
-    ...objects.filter(isInterruptedInstallation).flatMap((record) => releaseOf(record)?.split("/")[1] ?? []),
+    ...rendered.flatMap(({ metadata: { name } }) => [name, name.replace(/-(objects|before)$/, "")]),
+    ...objects.filter(isInterruptedInstallation).flatMap((record) => originOf(record).release?.name ?? []),
     ...catalogue().flatMap(({ name }) => (name === namespace ? name : [])),
   ];
-  const charts = [...stored.outputs, ...deliverers.filter(isRendered)].flatMap((each): Partial<ChartPlace>[] =>
+  const charts = [...stored.outputs, ...rendered].flatMap((each): Partial<ChartPlace>[] =>
     each.apiVersion ? chartsOf(each as LiveObject) : [each as Partial<ChartPlace>],
   );
   const local = addons.filter((name) => {
@@ -89,43 +84,42 @@ export function userObjectsIn({ namespace, objects, deliverers }: NamespaceConte
     return places.length === 0 || places.some((chart) => chart.namespace === namespace);
   });
   const names = objects
-    .filter((object) => !isDerived(object) && isOfUser(object, { ids, addons, local }))
-    .map((object) => (releaseOf(object) ? `Helm release ${releaseOf(object)}` : titleOf(object)));
+    .filter((object) => !isIgnored(object) && isOfUser(object, { ids, deliverers, addons, local }))
+    .map((object) => {
+      const { release } = originOf(object);
+      return release ? `Helm release ${releaseId(release)}` : titleOf(object);
+    });
   return [...new Set(names)].sort();
 }
 
 /** Returns whether the object's fate depends on something else, such as its owner. */
-function isDerived(object: LiveObject): boolean {
-  const { ownerReferences = [], deletionTimestamp, annotations = {}, labels = {} } = object.metadata;
+function isIgnored(object: LiveObject): boolean {
+  const { deletionTimestamp, annotations = {} } = object.metadata;
   return (
-    ownerReferences.length > 0 ||
+    originOf(object).isDerived ||
     deletionTimestamp !== undefined ||
     "helm.sh/hook" in annotations ||
-    // Source: github.com/fluxcd/helm-controller, internal/reconcile/helmchart_template.go: only labels name its owner.
-    (object.kind === "HelmChart" && "helm.toolkit.fluxcd.io/name" in labels) ||
     object.kind === "PersistentVolumeClaim" ||
-    isFromRook(object) ||
     standardObjects.includes(titleOf(object))
   );
 }
 
-function isOfUser(object: LiveObject, { ids, addons, local }: OwnParts): boolean {
-  if (ids.has(idOfObject(object)) || isRendered(object)) return false;
+function isOfUser(object: LiveObject, { ids, deliverers, addons, local }: OwnParts): boolean {
+  const origin = originOf(object, deliverers);
+  if (ids.has(idOfObject(object)) || origin.kind === "orrery") return false;
   const { namespace, labels = {} } = object.metadata;
-  const release = releaseOf(object);
-  if (release) return !ids.has(release) && !local.some((name) => releaseId({ namespace, name }) === release);
-  const application = applicationOf(object);
-  if (application) return !addons.includes(application);
-  const kustomization = labels["kustomize.toolkit.fluxcd.io/name"];
-  if (kustomization) return !addons.some((name) => [`${name}-objects`, `${name}-before`].includes(kustomization));
+  if (origin.release)
+    return !ids.has(releaseId(origin.release)) && !local.some((name) => isOfRelease(origin, { name, namespace }));
+  if (origin.kind !== "user" && origin.kind !== "controller")
+    return !addons.some((name) => isOfAddon(origin, { name }));
 
   const isAddon = (text = ""): boolean => addons.some((name) => `${text.toLowerCase()}-`.startsWith(`${name}-`));
   // The jobs of some charts create Secrets with kubectl.
   if (isAddon(labels["app.kubernetes.io/managed-by"])) return false;
   if (local.includes(labels["app.kubernetes.io/instance"] ?? "")) return false;
+  if (origin.tool) return true;
   // The controller manager writes the status of all workloads.
   const managers = managersOf(object).filter((manager) => manager !== "kube-controller-manager");
-  if (managers.some((manager) => userTools.includes(manager))) return true;
   // Another Pulumi program. A server-side apply has such a suffix, and the provider's Helm has none.
   const isApplied = managers.some((manager) => manager.startsWith("pulumi-kubernetes-"));
   if (isApplied && !retainedKeys.includes(titleOf(object))) return true;
@@ -133,12 +127,6 @@ function isOfUser(object: LiveObject, { ids, addons, local }: OwnParts): boolean
   const isController = (manager: string): boolean => isAddon(manager) || /manager|operator|controller/.test(manager);
   const isHelper = isAddon(object.metadata.name) || object.metadata.name.endsWith("-manager");
   return workloadKinds.includes(object.kind) && !isHelper && !managers.some(isController);
-}
-
-/** Returns the ID of the Helm release that has applied the object, or whose record it is. */
-function releaseOf(object: LiveObject): string | undefined {
-  const { namespace, labels = {} } = object.metadata;
-  return labels.owner === "helm" ? releaseId({ namespace, name: labels.name }) : releaseIdOf(object);
 }
 
 function isInterruptedInstallation(record: LiveObject): boolean {

@@ -3,7 +3,8 @@
  * Source: github.com/rook/rook, deploy/charts/rook-ceph-cluster/templates: cephblockpool.yaml, cephecblockpool.yaml,
  * cephfilesystem.yaml.
  */
-import type { Volume } from "../../operations/clients/persistent-volumes.ts";
+
+import type { Volume } from "../../operations/observed/storage/claimed-volumes.ts";
 import type { Values } from "../addon.ts";
 
 export interface CephPool {

@@ -8,7 +8,7 @@ import { type ClusterConfig, either, type Problem, problemIf, suggestion } from 
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import { truncateList } from "../../model/truncate-list.ts";
-import type { Volume } from "../../operations/clients/persistent-volumes.ts";
+import type { Volume } from "../../operations/observed/storage/claimed-volumes.ts";
 import { providerKinds } from "../../operations/references/rules.ts";
 import { type Addon, type AddonPlan, chartKinds } from "../addon.ts";
 import { addonOfResource } from "../delivery/object-names.ts";

@@ -7,13 +7,13 @@ import { describeLoss, partialDeletionHint } from "../../catalogue/plan/lost-vol
 import { cli } from "../../config/command-name.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { failedWith } from "../../operations/clients/errors.ts";
-import { readVolumes } from "../../operations/clients/persistent-volumes.ts";
 import { clusterRemoval } from "../../operations/downstream/delete-cluster.ts";
 import { kubeconfigFor, type Step } from "../../operations/hooks/guard-hooks.ts";
 import { whenKnown } from "../../operations/hooks/hooks.ts";
 import { statusLog } from "../../operations/hooks/status-log.ts";
 import { enginesWithGit, gitReaders } from "../../operations/observed/gitops-objects.ts";
 import { observe } from "../../operations/observed/observation.ts";
+import { readVolumes } from "../../operations/observed/storage/claimed-volumes.ts";
 import type { DownstreamObjects } from "./cluster-plan.ts";
 import { platformApiVersion } from "./crossplane/definition.ts";
 

@@ -8,6 +8,7 @@ import { objectsIn } from "../charts/manifest.ts";
 import { failedWith } from "../clients/errors.ts";
 import { decodeRecord, readRecords } from "../clients/helm-storage.ts";
 import { readObject, withKubectl } from "../clients/kubectl.ts";
+import { originOf } from "../observed/origin.ts";
 
 /**
  * Returns the Helm release that contains an object. The annotations alone can date from an earlier revision.
@@ -21,8 +22,7 @@ export function releaseContaining(object: KubernetesObject, kubeconfig: Kubeconf
     const live = await readObject<KubernetesObject>(kubectl, ...place).catch((error: unknown) =>
       failedWith(error, "missing-type") ? undefined : Promise.reject(error),
     );
-    const { "meta.helm.sh/release-name": name, "meta.helm.sh/release-namespace": namespace } =
-      live?.metadata?.annotations ?? {};
+    const { name, namespace } = (live?.metadata && originOf(live).release) ?? {};
     if (!name || !namespace) return undefined;
     const [newest] = await readRecords(kubectl, { release: { name, namespace } });
     const objects = objectsIn((newest && decodeRecord(newest).manifest) ?? "");

@@ -12,8 +12,8 @@ import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { type ApplicationObject, engineTypes, resourceTypes } from "../clients/custom-objects.ts";
 import { fieldManager, type Kubectl, listType, readObject, withKubectl } from "../clients/kubectl.ts";
 import { isPruneDisabled, placeOf } from "../observed/gitops-objects.ts";
+import { originOf, trackingAnnotation } from "../observed/origin.ts";
 
-const trackingId = "argocd.argoproj.io/tracking-id";
 /** Requests a comparison with Git. Argo CD removes the annotation when it stores the result. */
 const refresh = "argocd.argoproj.io/refresh";
 const timeoutSeconds = 300;
@@ -103,7 +103,7 @@ export async function narrowApplication(
 async function hasLeftObjects(name: string, kubectl: Kubectl): Promise<boolean> {
   for (const type of [engineTypes.argocd, resourceTypes.cluster]) {
     const objects = await listType<KubernetesObject>(kubectl, type);
-    if (objects.some(({ metadata }) => metadata.annotations?.[trackingId]?.startsWith(`${name}:`))) return true;
+    if (objects.some((each) => originOf(each).application === name)) return true;
   }
   return false;
 }
@@ -171,12 +171,12 @@ async function handOver(application: Application, successor: string, kubectl: Ku
   for (const { object, place } of await prunedObjects(application, kubectl)) {
     if (!isCompared) return unknown;
     left.push(`it still tracks the ${object.kind} ${placeOf(object)}`);
-    const [owner, ...identity] = object.metadata.annotations?.[trackingId]?.split(":") ?? [];
+    const [owner, ...identity] = object.metadata.annotations?.[trackingAnnotation]?.split(":") ?? [];
     if (owner !== metadata.name) continue;
     await kubectl(
       "annotate",
       ...place,
-      `${trackingId}=${[successor, ...identity].join(":")}`,
+      `${trackingAnnotation}=${[successor, ...identity].join(":")}`,
       "--overwrite",
       fieldManager,
     );

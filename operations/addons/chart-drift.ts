@@ -13,6 +13,7 @@ import { maskOf, secretsIn } from "../charts/secrecy.ts";
 import { engineTypes } from "../clients/custom-objects.ts";
 import { failedWith } from "../clients/errors.ts";
 import { listType, readObject, withKubectl } from "../clients/kubectl.ts";
+import { isOfRelease, originOf, releaseAnnotations } from "../observed/origin.ts";
 import type { ReleasePlace } from "./helm-records.ts";
 import { editsOf, isDatabase, riskOf } from "./manual-edits.ts";
 
@@ -76,10 +77,10 @@ export async function driftOfRelease(
       drifted.push({ title, difference: "is missing", data: kind && { kind, ...item }, restore: restorer(original) });
       continue;
     }
-    const owner = live.metadata.annotations?.["meta.helm.sh/release-name"] ?? place.name;
+    const origin = originOf(live);
     // Skip PVCs, which users enlarge manually and which cannot shrink. Also skip an object that another Helm release
     // owns, because two charts can contain the same object.
-    if (isClaim || !isCompared(live) || owner !== place.name) continue;
+    if (isClaim || !isCompared(live) || (origin.release && !isOfRelease(origin, place))) continue;
     const isScaled = valueAt(live.spec, ["replicas"]) !== valueAt(result.spec, ["replicas"]);
     const { fields, reverted } = editsOf(live, result, isScaled && (await isAutoscaled(place, live)));
     if (fields.length === 0) continue;
@@ -169,7 +170,7 @@ async function write(
     ...(live ?? object).metadata,
     managedFields: undefined,
     labels: { ...labels, "app.kubernetes.io/managed-by": "Helm" },
-    annotations: { ...annotations, "meta.helm.sh/release-name": name, "meta.helm.sh/release-namespace": namespace },
+    annotations: { ...annotations, ...releaseAnnotations(name, namespace) },
   };
   await withKubectl(kubeconfig, `cannot restore the ${titleOf(object)}`, async (kubectl, save) => {
     const file = await save("object.json", JSON.stringify({ ...object, metadata }));

@@ -8,13 +8,13 @@ import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { listObjects, patchObject, withKubectl } from "../clients/kubectl.ts";
 import type { ClaimObject } from "../clients/objects.ts";
-import { keptInUpgrades } from "../clients/persistent-volumes.ts";
+import { isOfRelease, originOf } from "../observed/origin.ts";
+import { keptInUpgrades } from "../observed/storage/claimed-volumes.ts";
 import { withOwners } from "./losses.ts";
 import { idOf, isBuiltIn } from "./manifest.ts";
 
 const helmPolicy = "helm.sh/resource-policy";
 const argoOptions = "argocd.argoproj.io/sync-options";
-const argoTracking = "argocd.argoproj.io/tracking-id";
 
 export interface ReleaseOwner {
   name: string;
@@ -24,17 +24,16 @@ export interface ReleaseOwner {
 }
 
 /** Returns whether an upgrade leaves an object that the chart no longer contains. */
-export function isKeptBy({ application }: ReleaseOwner, { kind, metadata }: KubernetesObject): boolean {
-  const { annotations = {} } = metadata;
+export function isKeptBy({ application }: ReleaseOwner, object: KubernetesObject): boolean {
+  const { annotations = {} } = object.metadata;
   if (!application) return annotations[helmPolicy] === "keep";
-  const isUntracked = kind === "CustomResourceDefinition" && !annotations[argoTracking];
+  const isUntracked = object.kind === "CustomResourceDefinition" && !originOf(object).application;
   return isUntracked || /\bPrune=(false|confirm)\b/.test(annotations[argoOptions] ?? "");
 }
 
-function isPartOf(release: ReleaseOwner, { metadata: { annotations = {} } }: KubernetesObject): boolean {
-  if (release.application) return annotations[argoTracking]?.split(":")[0] === release.application;
-  const namespace = annotations["meta.helm.sh/release-namespace"] ?? release.namespace;
-  return annotations["meta.helm.sh/release-name"] === release.name && namespace === release.namespace;
+function isPartOf(release: ReleaseOwner, object: KubernetesObject): boolean {
+  const origin = originOf(object);
+  return release.application ? origin.application === release.application : isOfRelease(origin, release);
 }
 
 /**

@@ -2,7 +2,8 @@
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { readNames, readVolumes, type Volume } from "../clients/persistent-volumes.ts";
+import { readNames } from "../clients/persistent-volumes.ts";
+import { readVolumes, type Volume } from "../observed/storage/claimed-volumes.ts";
 import type { Transition } from "./compare.ts";
 import { readLive } from "./dry-run.ts";
 import { idOf, isBuiltIn, isDefinition } from "./manifest.ts";

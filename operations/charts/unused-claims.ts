@@ -3,7 +3,7 @@ import { leavesOf } from "../../config/leaf-values.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { readVolumes } from "../clients/persistent-volumes.ts";
+import { readVolumes } from "../observed/storage/claimed-volumes.ts";
 import type { Transition } from "./compare.ts";
 import { requestsStorage } from "./losses.ts";
 import { isBuiltIn, isDefinition } from "./manifest.ts";

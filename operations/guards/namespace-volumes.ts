@@ -1,6 +1,6 @@
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { readObject, withKubectl } from "../clients/kubectl.ts";
-import { readVolumes, type Volume } from "../clients/persistent-volumes.ts";
+import { readVolumes, type Volume } from "../observed/storage/claimed-volumes.ts";
 
 /** Returns the bound volumes of a namespace; none if it has another UID, because it is then in another cluster. */
 export async function readNamespaceVolumes(

@@ -142,7 +142,7 @@ export async function readInventory(kubectl: Kubectl, request: InventoryRequest)
   };
 }
 
-export function managersOf({ metadata }: LiveObject | HelmRecord): string[] {
+export function managersOf({ metadata }: Pick<LiveObject, "metadata"> | HelmRecord): string[] {
   return (metadata.managedFields ?? []).map(({ manager }) => manager);
 }
 

@@ -19,7 +19,8 @@ const [ingresses, gateways] = ["ingresses.networking.k8s.io", `gateways.${gatewa
 const workloads = [
   "pods",
   "cronjobs.batch",
-  ...["daemonsets", "deployments", "statefulsets"].map((each) => `${each}.apps`),
+  "rollouts.argoproj.io",
+  ...["daemonsets", "deployments", "replicasets", "statefulsets"].map((each) => `${each}.apps`),
 ];
 const replications = ["replicationsources.volsync.backube", "replicationdestinations.volsync.backube"];
 const databases = "clusters.postgresql.cnpg.io";
@@ -37,7 +38,7 @@ export const namedRules: Record<string, Rule> = {
   ClusterIssuer: byName("cert-manager.io", "issuer", certificates, (user) => issuersOf(user, "ClusterIssuer")),
   ClusterSecretStore: byName("external-secrets.io", "store", secrets, (user) => storesOf(user, "ClusterSecretStore")),
   DeviceResource: byName(undefined, "devices", workloads, (user) =>
-    at(podOf(user), "spec.containers.resources.limits")
+    at(podOf(user), "spec.containers.resources.limits", "spec.initContainers.resources.limits")
       .flatMap((limits) => Object.keys(Object(limits)))
       .map((resource) => resource.split("/")[0]),
   ),
@@ -107,8 +108,9 @@ function local({ metadata }: KubernetesObject, names: unknown[]): string[] {
   return names.map((name) => `${metadata.namespace}/${name}`);
 }
 
-/** Returns a pod, or the template of a workload's pods. A pod that has ended needs nothing. */
+/** Returns a pod, or the template of a workload's pods. A pod that has ended needs nothing, nor does an old revision. */
 function podOf(user: KubernetesObject): unknown {
+  if (user.kind === "ReplicaSet" && valueAt(user.spec, ["replicas"]) === 0) return undefined;
   if (user.kind !== "Pod") return at(user, "spec.template", "spec.jobTemplate.spec.template")[0];
   return /Succeeded|Failed/.test(at(user, "status.phase").join()) ? undefined : user;
 }

@@ -39,14 +39,17 @@ export function liveReader(cluster: RunningCluster, planned: readonly GateNode[]
 function readerOf(cluster: RunningCluster): LiveReader {
   return (types, downstream) =>
     new ClusterTools(cluster, AbortSignal.timeout(timeoutSeconds * 1000)).use(async (tools) => {
-      const { kubectl } = await tools.kubectl();
-      if (!downstream) return readTypes(kubectl, types);
-      return inDownstream(kubectl, downstream, (inside) => readTypes(inside, types)).catch((error: unknown): Live => {
-        // Cluster API has not created it yet.
-        if (error instanceof NoCredentialsError) return new Map();
-        throw error;
-      });
+      return readCluster((await tools.kubectl()).kubectl, types, downstream);
     });
+}
+
+/** A downstream cluster that Cluster API has not created yet has no objects. */
+export async function readCluster(kubectl: Kubectl, types: readonly string[], downstream?: string): Promise<Live> {
+  if (!downstream) return readTypes(kubectl, types);
+  return inDownstream(kubectl, downstream, (inside) => readTypes(inside, types)).catch((error: unknown): Live => {
+    if (error instanceof NoCredentialsError) return new Map();
+    throw error;
+  });
 }
 
 /**

@@ -4,8 +4,8 @@ import { renameHint } from "../../components/downstream-clusters/misnamed-contro
 import { describe } from "../../config/index.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { allowed, type Verdict } from "../../model/verdict.ts";
-import { releaseOf } from "../../operations/clients/persistent-volumes.ts";
 import { type LiveFacts, liveFacts } from "../../operations/guards/live-facts.ts";
+import { releaseOf } from "../../operations/observed/storage/claimed-volumes.ts";
 import { type Hazard, splitHazards } from "../plan/guards/hazards.ts";
 import { possiblePlugins, runningChartProblem } from "../plan/guards/network/cni-change.ts";
 import { schedulingWarnings } from "../plan/guards/settings/immutable-settings.ts";
@@ -42,7 +42,7 @@ const unknownPluginHazards: Check = async ({ config, addons }, deployed, live) =
   if (workloads instanceof Error) return workloads;
   const plugins = workloads.filter((each) => isNetworkObject(each, false));
   return charts
-    .filter(({ addon }) => plugins.some(({ metadata }) => releaseOf(metadata.annotations) === addon))
+    .filter(({ addon }) => plugins.some((each) => releaseOf(each) === addon))
     .map((chart) => ({ problem: runningChartProblem(chart), isNew: true }));
 };
 

@@ -5,6 +5,7 @@
  */
 import { parse } from "yaml";
 import { annotated } from "../../../model/annotated.ts";
+import { groupOf } from "../../../model/facts.ts";
 import type { KubernetesObject } from "../../talos/interface.ts";
 import { destinationOf, onDeleteOf, trackingId } from "../gitops/application.ts";
 import { annotationOf } from "../gitops/tree.ts";
@@ -26,9 +27,9 @@ export const argocd: Engine = {
     const application = key.split("/").at(-1);
     return {
       mark(object) {
-        const { kind, metadata } = object;
+        const { apiVersion, kind, metadata } = object;
         return annotated(object, {
-          [trackingId]: `${application}:apps/${kind}:${metadata.namespace}/${metadata.name}`,
+          [trackingId]: `${application}:${groupOf(apiVersion)}/${kind}:${metadata.namespace}/${metadata.name}`,
         });
       },
       owns: (object) => annotationOf(object, trackingId)?.startsWith(`${application}:`) ?? false,

@@ -7,6 +7,7 @@ import { randomUUID } from "node:crypto";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { type Kubectl, listType } from "../../clients/kubectl.ts";
 import type { NamespacedObject, ObjectCondition } from "../../clients/objects.ts";
+import { originOf } from "../../observed/origin.ts";
 import { mergeInto, placeOf } from "./objects.ts";
 
 type Remediation = { remediation?: { retries?: number; remediateLastFailure?: boolean; strategy?: string } };
@@ -28,13 +29,13 @@ const outdatedAnnotation = "orrery/has-restored-secrets";
 const requestedAt = "reconcile.fluxcd.io/requestedAt";
 
 /** Returns the Helm release that has created an object. */
-export function releaseOf({ metadata }: Pick<KubernetesObject, "metadata">): string | undefined {
-  return metadata.annotations?.["meta.helm.sh/release-name"];
+export function releaseOf(object: Pick<KubernetesObject, "metadata">): string | undefined {
+  return originOf(object).release?.name;
 }
 
 /** Returns whether an object is from the chart of a HelmRelease. */
-export function isFromFlux({ metadata }: Pick<KubernetesObject, "metadata">): boolean {
-  return metadata.labels?.["helm.toolkit.fluxcd.io/name"] !== undefined;
+export function isFromFlux(object: Pick<KubernetesObject, "metadata">): boolean {
+  return originOf(object).helmRelease !== undefined;
 }
 
 export function releaseNameOf({ metadata: { name }, spec: { releaseName, targetNamespace } }: HelmRelease): string {

@@ -1,6 +1,7 @@
 /** Assigns the objects of a cluster to its add-ons. Pure functions. */
 import { valueAt } from "../../../config/schema-tree.ts";
 import { groupOf } from "../../../model/facts.ts";
+import { isOfAddon, originOf } from "../origin.ts";
 import { conditionOf } from "./conditions.ts";
 import { controllerProblem } from "./controller-status.ts";
 import { isNode, isPod, isWorkload, labelOf } from "./readiness.ts";
@@ -55,13 +56,12 @@ export function isOfEngine({ apiVersion }: ObjectName): boolean {
 }
 
 function namedAddon(object: SeenObject, { addons, downstream }: ExpectedPlatform): ExpectedAddon | undefined {
-  const { annotations = {} } = object.metadata;
-  const [release, place] = [annotations["meta.helm.sh/release-name"], annotations["meta.helm.sh/release-namespace"]];
-  const [application] = annotations["argocd.argoproj.io/tracking-id"]?.split(":") ?? [];
+  const origin = originOf(object);
+  // The manifests of an add-on are listed by name.
+  const isOfChart = origin.release !== undefined || origin.application !== undefined;
   return addons.find(
-    ({ name, chart, namespace = place, objects, optional = [], workloads = [] }) =>
-      (chart && release === name && place === namespace) ||
-      (chart && application === (downstream ? `${downstream}-${name}` : name)) ||
+    ({ name, chart, namespace, objects, optional = [], workloads = [] }) =>
+      (chart && isOfChart && isOfAddon(origin, { name, namespace }, downstream)) ||
       [objects, optional, workloads].some((list) => list.some((each) => isSame(each, object))),
   );
 }

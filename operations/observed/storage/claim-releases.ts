@@ -1,7 +1,7 @@
 /** Finds the release of claims that an operator has created for an object of a chart, such as a database. */
-import { releaseOf, type Volume } from "../../clients/persistent-volumes.ts";
 import type { NamespaceContents } from "../namespace-contents.ts";
 import type { LiveObject } from "../owner-inventory.ts";
+import { releaseOf, type Volume } from "./claimed-volumes.ts";
 
 /**
  * Gives each claim the release of its owners, which it is deleted with.
@@ -25,5 +25,5 @@ export async function withOwnerReleases(
 function releaseAbove(owner: { kind: string; name: string } | undefined, objects: LiveObject[]): string | undefined {
   const found = objects.find(({ kind, metadata }) => kind === owner?.kind && metadata.name === owner.name);
   const others = objects.filter((each) => each !== found);
-  return found && (releaseOf(found.metadata.annotations) ?? releaseAbove(found.metadata.ownerReferences?.[0], others));
+  return found && (releaseOf(found) ?? releaseAbove(found.metadata.ownerReferences?.[0], others));
 }

@@ -3,10 +3,11 @@ import { isDeepStrictEqual } from "node:util";
 import type { KubernetesObject } from "../../../catalogue/addon.ts";
 import { catalogue } from "../../../catalogue/addons/index.ts";
 import { type Footprint, type PlannedRelease, releaseId } from "../../../catalogue/ownership/footprints.ts";
-import { type Owners, releaseIdOf } from "../../../catalogue/ownership/owners.ts";
+import type { Owners } from "../../../catalogue/ownership/owners.ts";
 import { refusedStep } from "../../../catalogue/versions/upgrade-rules.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { idOfObject, placeOf } from "../../../operations/observed/gitops-objects.ts";
+import { originOf } from "../../../operations/observed/origin.ts";
 import {
   type ChartPlace,
   chartsOf,
@@ -105,7 +106,7 @@ function ofChart(planned: PlannedRelease, owners: Owners): Conflict[] {
     const isElsewhere = !same.includes(live);
     const obstacle = isElsewhere ? secondDriver(live.metadata.namespace) : delivery(live, owners);
     // The purpose of this add-on is to replace what Talos has deployed.
-    const isOfTalos = keptBy === "Talos" && releaseIdOf(live) === undefined;
+    const isOfTalos = keptBy === "Talos" && !originOf(live).release;
     const isHarmless = isElsewhere && !obstacle && !collides(planned, live.metadata, owners.inventory);
     const isNamed = charts.some((each) => isHarmless || !each.isHarmless);
     return obstacle || (!isNamed && !isOfTalos) ? [{ subject: describe(live), isElsewhere, isHarmless, obstacle }] : [];

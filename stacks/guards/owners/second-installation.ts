@@ -2,7 +2,7 @@
 
 import { catalogue } from "../../../catalogue/addons/index.ts";
 import { type PlannedRelease, releaseId } from "../../../catalogue/ownership/footprints.ts";
-import { applicationOf, releaseIdOf } from "../../../catalogue/ownership/owners.ts";
+import { isOfRelease, originOf } from "../../../operations/observed/origin.ts";
 import type { Inventory, LiveObject } from "../../../operations/observed/owner-inventory.ts";
 
 /** Charts of the catalogue that serve the whole cluster, although they have no definitions and no driver. */
@@ -31,9 +31,9 @@ export function collides(
   { clusterWide, workloads, releases }: Inventory,
 ): boolean {
   const isOfOther = (object: LiveObject): boolean => {
-    const [release, { name, labels = {} }] = [releaseIdOf(object), object.metadata];
-    if (release !== undefined) return release === releaseId(other);
-    return [name, applicationOf(object), labels["app.kubernetes.io/instance"]].includes(other.name);
+    const [origin, { name, labels = {} }] = [originOf(object), object.metadata];
+    if (origin.release) return isOfRelease(origin, other);
+    return [name, origin.application, labels["app.kubernetes.io/instance"]].includes(other.name);
   };
   // Charts that can be installed twice name their objects after the release.
   const getsSameName = ({ metadata }: LiveObject): boolean =>

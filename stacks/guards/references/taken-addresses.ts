@@ -59,7 +59,7 @@ function requestsOf({ name, objects }: Delivered): AddressRequest[] {
 export function holdersOf({ object, address, isShared }: AddressRequest, change: PlatformChange, live: Live): User[] {
   if (isShared) return [];
   const isAddress = (other = ""): boolean => isIP(other) !== 0 && canonicalAddress(other) === address;
-  const fateOf = fates(change);
+  const fateOf = fates(change, live);
   return (live.get("services") ?? []).flatMap((service) => {
     const { ingress = [] } = (service as ServiceObject).status?.loadBalancer ?? {};
     const isOwn = [idOfObject(service), gatewayOf(service)].includes(idOfObject(object));

@@ -20,7 +20,7 @@ import { downstreamChanges } from "./downstream-deliveries.ts";
 import { judge } from "./findings.ts";
 import { editedPools, judgeReassignment } from "./reassigned-addresses.ts";
 import { holdersOf, judgeRequest, newRequests } from "./taken-addresses.ts";
-import { releasesOwning, typesFor, usersOf } from "./users.ts";
+import { applicationType, releasesOwning, typesFor, usersOf } from "./users.ts";
 import { withdrawalsOf } from "./withdrawals.ts";
 
 interface UsedObjectsOptions {
@@ -103,7 +103,7 @@ async function findingsOf(
 async function takenAddresses(change: PlatformChange, read: LiveReader): Promise<Finding[]> {
   const requests = newRequests(change);
   if (requests.length === 0) return [];
-  const live = await observe(() => read(["services"], change.cluster));
+  const live = await observe(() => read(["services", applicationType], change.cluster));
   return requests.flatMap((request) => {
     const holders = live.isKnown ? { ...live, value: holdersOf(request, change, live.value) } : live;
     return judgeRequest(request, holders, change.cluster);

@@ -78,10 +78,18 @@ describe("volume sizes of a StatefulSet", () => {
     });
   }
 
-  for (const annotation of ["meta.helm.sh/release-name", "argocd.argoproj.io/tracking-id"]) {
+  for (const [annotation, value] of [
+    ["meta.helm.sh/release-name", "minio"],
+    ["argocd.argoproj.io/tracking-id", "minio:/PersistentVolumeClaim:minio/minio"],
+  ]) {
     it(`can change for a claim of the chart itself, with the annotation ${annotation}`, async () => {
-      const metadata = { name: "minio", annotations: { [annotation]: "minio" } };
-      const claim = { metadata, spec: { resources: { requests: { storage: "100Gi" } } } };
+      const metadata = { name: "minio", annotations: { [annotation]: value } };
+      const claim = {
+        apiVersion: "v1",
+        kind: "PersistentVolumeClaim",
+        metadata,
+        spec: { resources: { requests: { storage: "100Gi" } } },
+      };
       const values = (size: string) => ({ mode: "standalone", persistence: { size } });
       await change(values("100Gi"), values("200Gi"), JSON.stringify({ items: [claim] }));
     });

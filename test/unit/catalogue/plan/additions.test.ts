@@ -5,7 +5,7 @@ import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { deletionRiskOf } from "../../../../catalogue/plan/lost-volumes.ts";
 import { waitsFor } from "../../../../catalogue/plan/order.ts";
 import { describe as sentence } from "../../../../config/problems.ts";
-import type { Volume } from "../../../../operations/clients/persistent-volumes.ts";
+import type { Volume } from "../../../../operations/observed/storage/claimed-volumes.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { configOf, factsOf } from "../facts.ts";
 

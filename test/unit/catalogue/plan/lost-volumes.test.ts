@@ -3,7 +3,7 @@ import { catalogue } from "../../../../catalogue/addons/index.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { type Deletion, deletionRiskOf, describeLoss } from "../../../../catalogue/plan/lost-volumes.ts";
 import { describe as sentence } from "../../../../config/problems.ts";
-import type { Volume } from "../../../../operations/clients/persistent-volumes.ts";
+import type { Volume } from "../../../../operations/observed/storage/claimed-volumes.ts";
 import { configOf, factsOf } from "../facts.ts";
 
 const volume = (claim: string, more: Partial<Volume> = {}): Volume => {

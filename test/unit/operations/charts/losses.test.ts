@@ -3,7 +3,7 @@ import { decided } from "../../../../model/guards.ts";
 import { isKeptBy, keepClaims } from "../../../../operations/charts/kept-claims.ts";
 import { lossesOf } from "../../../../operations/charts/losses.ts";
 import { unusedClaims } from "../../../../operations/charts/unused-claims.ts";
-import { releaseOf } from "../../../../operations/clients/persistent-volumes.ts";
+import { releaseOf } from "../../../../operations/observed/storage/claimed-volumes.ts";
 import { verdictOf } from "../../../../stacks/guards/charts/release-guard.ts";
 import { lossFinding } from "../../../../stacks/guards/charts/release-refusals.ts";
 import { testGuard, toolReplies } from "../../../support/guards.ts";
@@ -141,6 +141,6 @@ describe("the data that an upgrade deletes", () => {
     };
     assert.equal(isKeptBy({}, claim("data", { annotations })), true);
     assert.equal(isKeptBy({ application: "shop" }, claim("data", { annotations })), false);
-    assert.equal(releaseOf(annotations), "shop");
+    assert.equal(releaseOf(claim("data", { annotations })), "shop");
   });
 });
