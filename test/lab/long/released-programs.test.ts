@@ -1,4 +1,4 @@
-/** Runs the programs in `test/releases` with the current exports. */
+/** Runs the programs in `test/lab/released-programs` with the current exports. */
 import assert from "node:assert/strict";
 import { copyFileSync, globSync } from "node:fs";
 import { type ModuleHooks, registerHooks } from "node:module";
@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 
-const releases = join(import.meta.dirname, "../../releases");
+const releases = join(import.meta.dirname, "../released-programs");
 const filesOf = (pattern: string): string[] => globSync(pattern, { cwd: releases }).sort();
 
 describe("programs of the last release", () => {
