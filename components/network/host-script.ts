@@ -11,6 +11,7 @@ interface HostSettings {
 /**
  * Returns a script for a Proxmox host that adds what the SDN lacks for a cluster. Running it again replaces this cluster's
  * part of the files, and keeps everything else.
+ * Source of the hosts' list and SSH options: github.com/proxmox/pve-cluster: src/pmxcfs/status.c, src/PVE/SSHInfo.pm.
  */
 export function hostScript({ vnet, peer, frr, zone, hostAddresses }: HostSettings): string {
   return `#!/bin/sh
@@ -30,6 +31,21 @@ for file in "$etc"/pve/sdn/*.cfg; do
 done
 [ ! -e "$etc/network/interfaces.new" ] ||
   pending="this host has pending network changes; apply or revert them in System > Network"
+# It also reloads the other hosts over SSH. pvesh does not print their pending changes.
+for member in $(sed -n 's/^ *"\\([^"]*\\)": .*"online": 1, "ip": "\\([^"]*\\)".*/\\1=\\2/p' "$etc/pve/.members" 2>/dev/null); do
+  host=\${member%=*}
+  ! grep -qF "\\"nodename\\": \\"$host\\"" "$etc/pve/.members" || continue
+  set -- -n -o BatchMode=yes -o ConnectTimeout=10 -o "HostKeyAlias=$host"
+  keys=$etc/pve/nodes/$host/ssh_known_hosts
+  [ ! -f "$keys" ] || set -- "$@" -o "UserKnownHostsFile=$keys" -o GlobalKnownHostsFile=none
+  status=0
+  ssh "$@" "root@\${member#*=}" test ! -e /etc/network/interfaces.new || status=$?
+  case $status in
+    0) ;;
+    1) pending="$host has pending network changes; apply or revert them in $host > System > Network" ;;
+    *) pending="cannot check $host for pending network changes; repair SSH between the hosts" ;;
+  esac
+done
 if [ -n "$pending" ]; then
   echo "$pending, then run this script again" >&2
   exit 1

@@ -27,15 +27,12 @@ export async function runningPeers({ sdn }: Settings, api: ProxmoxApi): Promise<
   return all.find(({ controller }) => controller === sdn.controller)?.peers?.split(/[,;\s]+/);
 }
 
-export function zoneWarnings({ sdn, proxmox }: Settings, peers: readonly string[]): string[] {
+export function zoneWarnings({ proxmox }: Settings, peers: readonly string[]): string[] {
   const repeated = Object.entries(proxmox.hosts).flatMap(([host, { addresses }]) =>
     addresses.filter((address) => peers.includes(address)).length > 1 ? host : [],
   );
+  if (repeated.length === 0) return [];
   return [
-    repeated.length > 0 &&
-      `the EVPN has several peer addresses of ${repeated.join(", ")}, so each SDN change restarts FRR there; set sdn.peers to the vxlan-local-tunnelip in /etc/network/interfaces.d/sdn of each host`,
-    (sdn?.exitNodes.length ?? 0) > 1 &&
-      sdn?.primaryExitNode === undefined &&
-      "a connection can enter and leave the zone through different exit nodes, which fails with SNAT or the firewall; set sdn.primaryExitNode",
-  ].filter((warning) => warning !== false);
+    `the EVPN has several peer addresses of ${repeated.join(", ")}, so each SDN change restarts FRR there; set sdn.peers to the vxlan-local-tunnelip in /etc/network/interfaces.d/sdn of each host`,
+  ];
 }

@@ -3,6 +3,11 @@ import type { ClusterConfig } from "../../../config/index.ts";
 import type { Decision } from "../../../model/decisions.ts";
 
 /** @param fix how to get rid of the risk. @returns nothing if the stack file accepts it */
-export function unlessAccepted({ acceptRisks }: ClusterConfig, name: string, risk: string, fix: string): Decision[] {
+export function unlessAccepted(
+  { acceptRisks }: ClusterConfig,
+  name: string,
+  risk: string,
+  fix: Decision["fix"],
+): Decision[] {
   return acceptRisks?.[name] ? [] : [{ risk, fix, accept: { set: { [`acceptRisks.${name}`]: true } } }];
 }

@@ -13,6 +13,7 @@ import {
 } from "./downstream/access-decisions.ts";
 import { volumeDecisions } from "./downstream/shared-disks.ts";
 import { hazardDecisions } from "./hazards.ts";
+import { exitNodeDecisions } from "./network/exit-nodes.ts";
 import type { Guest } from "./proxmox/vm-id-conflicts.ts";
 import { cephSelectorDecisions } from "./storage/ceph-selectors.ts";
 import { volumeOwnerDecisions } from "./storage/csi-vm-id.ts";
@@ -45,6 +46,7 @@ const finders: Finder[] = [
   readerDecisions,
   volumeOwnerDecisions,
   cephSelectorDecisions,
+  exitNodeDecisions,
 ];
 
 export function openDecisions(

@@ -110,10 +110,11 @@ describe("validate", () => {
       editShared((shared) => {
         for (const [index, host] of Object.keys(shared.proxmox.hosts).entries())
           shared.proxmox.hosts[host] = { addresses: [`192.0.2.${index + 1}`] };
-        shared.sdn = { exitNodes: ["pve01", "pve02"] };
+        shared.sdn = { exitNodes: ["pve01"], peers: ["192.0.2.1", "192.0.2.9"] };
+        shared.proxmox.hosts.pve01.addresses.push("192.0.2.9");
       });
       assert.match(warnings(), /^Pulumi.shared.yaml:.*qemu-guest-agent:1 has no digest/m);
-      assert.match(warnings(), /^Pulumi.shared.yaml:.*set sdn.primaryExitNode$/m);
+      assert.match(warnings(), /^Pulumi.shared.yaml:.*several peer addresses of pve01/m);
     });
 
     it("about keys that Orrery ignores", () => {

@@ -24,7 +24,7 @@ describe("script for Proxmox hosts", () => {
     }
   });
 
-  it("changes and applies nothing while the SDN or the host's network has pending changes", () => {
+  it("changes and applies nothing while the SDN or any host's network has pending changes", () => {
     const etc = mkdtempSync(join(tmpdir(), "host-"));
     try {
       for (const folder of ["frr", "pve/sdn", "network/interfaces.d"])
@@ -47,6 +47,25 @@ describe("script for Proxmox hosts", () => {
       write("pve/sdn/vnets.cfg", 200);
       assert.throws(run, /the SDN has changed/);
       write("pve/sdn/.running-config", 300);
+
+      const member = (id: number, online: number) =>
+        `  "pve0${id}": { "id": ${id}, "online": ${online}, "ip": "192.0.2.${id}"}`;
+      const members = [member(1, 1), member(2, 1), member(3, 0)].join(",\n");
+      writeFileSync(join(etc, "pve/.members"), `{\n"nodename": "pve01",\n"nodelist": {\n${members}\n  }\n}\n`);
+      mkdirSync(join(etc, "pve/nodes/pve02"), { recursive: true });
+      write("pve/nodes/pve02/ssh_known_hosts", 0);
+      const answer = (status: number) =>
+        writeFileSync(join(etc, "ssh"), `#!/bin/sh\necho ssh "$@"\nexit ${status}\n`, { mode: 0o755 });
+      answer(0);
+      assert.match(
+        run(),
+        /^ssh -n .*HostKeyAlias=pve02 .*pve02\/ssh_known_hosts .* root@192.0.2.2 test ! -e \/etc\/network\/interfaces.new\nifreload\npvesh\n$/,
+      );
+      answer(1);
+      assert.throws(run, /pve02 has pending network changes/);
+      answer(255);
+      assert.throws(run, /cannot check pve02 for pending network changes/);
+      answer(0);
       write("network/interfaces.new", 0);
       assert.throws(run, /this host has pending network changes/);
     } finally {

@@ -33,11 +33,6 @@ describe("routing in an EVPN zone", () => {
     assert.deepEqual(zoneWarnings(site, evpnPeers(site, hostAddresses)), []);
   });
 
-  it("warns about several exit nodes without a primary one", () => {
-    assert.match(zoneWarnings(siteWith({ primaryExitNode: undefined }), []).join(), /set sdn.primaryExitNode$/);
-    assert.deepEqual(zoneWarnings(siteWith({ primaryExitNode: undefined, exitNodes: ["pve01"] }), []), []);
-  });
-
   it("makes the router prefer the primary exit node", () => {
     assert.deepEqual(textsOf(siteWith()).vyos.match(/neighbor .* (weight|route-map) .*|set ip-next-hop .*/g), [
       "neighbor fd00::1 address-family ipv6-unicast weight '100'",
