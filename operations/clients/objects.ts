@@ -132,7 +132,13 @@ export type BudgetObject = NamespacedObject & {
 };
 
 export type ServiceObject = NamespacedObject & {
-  spec?: { type?: string; clusterIP?: string; clusterIPs?: string[]; externalIPs?: string[] };
+  spec?: {
+    type?: string;
+    clusterIP?: string;
+    clusterIPs?: string[];
+    externalIPs?: string[];
+    selector?: Record<string, string>;
+  };
   status?: { loadBalancer?: { ingress?: { ip?: string }[] } };
 };
 
@@ -163,6 +169,7 @@ export type VolumeObject = ApiObject & {
     csi?: { driver: string; volumeHandle?: string; fsType?: string; volumeAttributes?: Record<string, string> };
     local?: { path: string };
     hostPath?: { path: string };
+    nfs?: { server: string };
     claimRef?: { name: string; namespace: string };
     nodeAffinity?: {
       required?: { nodeSelectorTerms?: { matchExpressions?: Requirement[]; matchFields?: Requirement[] }[] };

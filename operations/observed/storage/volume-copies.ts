@@ -6,7 +6,7 @@ import { listVolumes } from "../../clients/persistent-volumes.ts";
 import { type LabeledNode, type RestrictedVolume, zoneLabel } from "./volume-affinity.ts";
 import { isCephDriver, readCeph } from "./volume-ceph.ts";
 import { longhornDriver, readLonghorn } from "./volume-longhorn.ts";
-import { onOtherServers } from "./volume-servers.ts";
+import { onOtherServers, onOwnServers } from "./volume-servers.ts";
 import {
   type Copy,
   type Holding,
@@ -18,11 +18,14 @@ import {
   type VolumeCopies,
 } from "./volume-types.ts";
 
-/** Drivers whose data is on the hypervisor or on a server. A server in the cluster has its own volume. */
+/** Drivers of file shares, whose server can run in the cluster. */
+const shareDrivers: readonly string[] = ["nfs", "nfs.csi.k8s.io", "smb.csi.k8s.io"];
+
+/** Drivers whose data is on the hypervisor or on a server. */
 export const remoteDrivers: readonly string[] = [
-  ...["csi.proxmox.sinextra.dev", "driver.harvesterhci.io", "nfs.csi.k8s.io", "smb.csi.k8s.io"],
+  ...["csi.proxmox.sinextra.dev", "driver.harvesterhci.io", ...shareDrivers],
   ...["csi.san.synology.com", "csi.truenas.io", "csi.trident.qnap.io", "csi.trident.netapp.io", "csi.hpe.com"],
-  ...["nfs", "iscsi", "fc"],
+  ...["iscsi", "fc"],
 ];
 
 const stateTaint = /^node\.((cloudprovider\.)?kubernetes|cilium)\.io\//;
@@ -54,9 +57,11 @@ export async function readVolumeCopies(kubectl: Kubectl, offline?: readonly stri
   ]);
   const unlocated = parts.flatMap((part) => part.unlocated);
   const remote = await onOtherServers(kubectl, unlocated, nodes);
+  const shares = used.filter(({ driver }) => shareDrivers.includes(driver));
+  const served = await onOwnServers(kubectl, shares, nodes);
   return {
-    holdings: parts.flatMap(({ holdings }) => holdings),
-    unlocated: unlocated.filter((volume) => !remote.has(volume)),
+    holdings: [...parts, served].flatMap(({ holdings }) => holdings),
+    unlocated: [...unlocated.filter((volume) => !remote.has(volume)), ...served.unlocated],
     nodes,
     restricted: claimedVolumes(volumes, claims).flatMap(({ label, driver, spec }) => {
       const affinity = spec.nodeAffinity?.required;
@@ -151,7 +156,7 @@ function usedVolumes(volumes: VolumeObject[], claims: ClaimObject[]): SpecifiedV
         : `${metadata.name} (no claim; delete this PersistentVolume instead)`,
       driver: driverIn(spec),
       handle: handleOf(volume),
-      attributes: spec.csi?.volumeAttributes ?? {},
+      attributes: spec.csi?.volumeAttributes ?? (spec.nfs?.server ? { server: spec.nfs.server } : {}),
       spec,
     };
   });

@@ -8,9 +8,10 @@ import { z } from "zod";
 import { shortName } from "../../../model/node-names.ts";
 import { contains, parseRange } from "../../../model/ranges.ts";
 import { type Kubectl, listObjects } from "../../clients/kubectl.ts";
-import type { DataObject, ServiceObject } from "../../clients/objects.ts";
+import { selects } from "../../clients/label-selector.ts";
+import type { DataObject, PodObject, ServiceObject } from "../../clients/objects.ts";
 import { isCephDriver } from "./volume-ceph.ts";
-import type { StorageNode, UsedVolume } from "./volume-types.ts";
+import { onlyCopy, type StorageNode, type UsedVolume, type VolumeCopies } from "./volume-types.ts";
 
 const cephClusters = z.array(z.object({ clusterID: z.string(), monitors: z.array(z.string()).default([]) }));
 type CephClusters = z.infer<typeof cephClusters>;
@@ -26,6 +27,54 @@ export async function onOtherServers(
   if (served.length === 0) return new Set();
   const isOutside = outsideOf(nodes, await listObjects<ServiceObject>(kubectl, "services", "--all-namespaces"));
   return new Set(served.filter((volume) => serversOf(volume, ceph).map(hostOf).every(isOutside)));
+}
+
+/**
+ * Locates the data of file shares whose server runs in the cluster. A server with a PVC needs nothing, because that volume
+ * is checked itself. Any other keeps the files on its node.
+ */
+export async function onOwnServers(
+  kubectl: Kubectl,
+  shares: UsedVolume[],
+  nodes: StorageNode[],
+): Promise<VolumeCopies> {
+  const found: VolumeCopies = { holdings: [], unlocated: [] };
+  const served = shares.filter((volume) => serversOf(volume, []).length > 0);
+  if (served.length === 0) return found;
+  const services = await listObjects<ServiceObject>(kubectl, "services", "--all-namespaces");
+  const isOutside = outsideOf(nodes, services);
+  const inside = served.filter((volume) => !serversOf(volume, []).map(hostOf).every(isOutside));
+  if (inside.length === 0) return found;
+  const pods = await listObjects<PodObject>(kubectl, "pods", "--all-namespaces");
+  for (const volume of inside) {
+    const hosts = serversOf(volume, []).map(hostOf);
+    const named = services.filter((service) => hosts.some((host) => isAddressOf(service, host)));
+    const servers = pods.filter((pod) => pod.spec.nodeName && named.some((service) => isBehind(service, pod)));
+    if (servers.length === 0) found.unlocated.push(volume);
+    for (const { spec } of servers.filter((pod) => !pod.spec.volumes?.some((each) => each.persistentVolumeClaim))) {
+      const copies = [{ node: spec.nodeName ?? "", isUsable: true }];
+      found.holdings.push({ driver: volume.driver, volumes: [volume.label], copies, harmOf: () => onlyCopy });
+    }
+  }
+  return found;
+}
+
+function isBehind({ metadata, spec }: ServiceObject, pod: PodObject): boolean {
+  const matchLabels = spec?.selector;
+  if (!matchLabels || pod.metadata.namespace !== metadata.namespace) return false;
+  return selects({ matchLabels }, pod.metadata.labels);
+}
+
+function isAddressOf(service: ServiceObject, host: string): boolean {
+  const { name, namespace } = service.metadata;
+  if (isIP(host)) return addressesOf(service).some((address) => contains(parseRange(address), parseRange(host)));
+  return [name, `${name}.${namespace}`].includes(host) || `.${host}.`.includes(`.${name}.${namespace}.svc.`);
+}
+
+function addressesOf({ spec = {}, status }: ServiceObject): string[] {
+  return [spec.clusterIP, spec.clusterIPs, spec.externalIPs, status?.loadBalancer?.ingress?.map(({ ip }) => ip)]
+    .flat()
+    .flatMap((address = "") => (isIP(address) ? address : []));
 }
 
 function serversOf({ attributes }: UsedVolume, ceph: CephClusters): string[] {
@@ -47,11 +96,9 @@ function hostOf(server: string): string {
 
 function outsideOf(nodes: StorageNode[], all: ServiceObject[]): (host: string) => boolean {
   const services = all.filter(({ spec }) => spec?.type !== "ExternalName");
-  const addresses = services.flatMap(({ spec = {}, status }) =>
-    [spec.clusterIP, spec.clusterIPs, spec.externalIPs, status?.loadBalancer?.ingress?.map(({ ip }) => ip)].flat(),
-  );
-  const ranges = ["127.0.0.0/8", "::1", ...nodes.flatMap((node) => node.addresses), ...addresses].flatMap(
-    (each = "") => (isIP(each.replace(/\/\d+$/, "")) ? parseRange(each) : []),
+  const addresses = services.flatMap(addressesOf);
+  const ranges = ["127.0.0.0/8", "::1", ...nodes.flatMap((node) => node.addresses), ...addresses].flatMap((each) =>
+    isIP(each.replace(/\/\d+$/, "")) ? parseRange(each) : [],
   );
   const machines = new Set(["", "localhost", ...nodes.map(({ name }) => shortName(name))]);
   const names = new Set(services.flatMap(({ metadata: { name, namespace } }) => [name, `${name}.${namespace}`]));

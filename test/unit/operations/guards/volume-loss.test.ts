@@ -147,6 +147,24 @@ describe("the loss of volumes with a node", () => {
       },
     ],
   });
+  const share = (server: string, volumes: object[], source: object = { nfs: { server } }, app = "nfs"): Objects => ({
+    ...volume(source),
+    services: [{ metadata: { name: "files", namespace }, spec: { clusterIP: "10.96.0.7", selector: { app: "nfs" } } }],
+    pods: [
+      { metadata: { name: "server", namespace, labels: { app } }, spec: { nodeName: "a", volumes } },
+      { metadata: { name: "other", namespace: "shop", labels: { app: "nfs" } }, spec: { nodeName: "b" } },
+    ],
+  });
+  const onNode = [{ hostPath: { path: "/var/exports" } }];
+  for (const server of ["10.96.0.7", "files.storage", "files.storage.svc.cluster.local"]) {
+    const ofDriver = { csi: { driver: "nfs.csi.k8s.io", volumeAttributes: { server } } };
+    check(`an NFS server at ${server} that exports a folder of the node`, share(server, onNode), onlyCopy);
+    check(`the CSI driver with that server at ${server}`, share(server, onNode, ofDriver), onlyCopy);
+  }
+  check("an NFS server on another node", share("10.96.0.7", onNode), undefined, { node: "b" });
+  check("an NFS server with a PVC", share("10.96.0.7", [...onNode, { persistentVolumeClaim: { claimName: "x" } }]));
+  check("an NFS server in the cluster without a pod", share("10.96.0.7", onNode, undefined, "web"), doubt);
+  check("an NFS server outside the cluster", { ...share("192.0.2.5", onNode), pods: new Error("not needed") });
   const nas = { server: "192.0.2.5" };
   for (const attributes of [
     ...["192.0.2.5", "10.0.0.5", "fd00::5", "nas", "files.example.net"].map((server) => ({ server })),
