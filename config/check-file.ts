@@ -12,7 +12,7 @@ import { leavesOf } from "./leaf-values.ts";
 import { limits } from "./limits.ts";
 import { largestPatch, type PatchReader, tooLarge } from "./patch-sources.ts";
 import type { Problem } from "./problems.ts";
-import { isSecretKey } from "./secret-keys.ts";
+import { isReceiverKey, isSecretKey } from "./secret-keys.ts";
 import { isPlainSecret, withoutNamedSecret } from "./secret-text.ts";
 import { type SharedConfig, sharedSchema } from "./shared.ts";
 import { type ChartFolder, readChartFolder } from "./site-files.ts";
@@ -231,7 +231,8 @@ function strayKeys(config: Record<string, unknown>, file: string): Problem[] {
     const name = key.replace(/^.*:/, "");
     // Elsewhere, a URL without a token in its path can be the user's own, such as that of a dashboard.
     const isOwnUrl = !key.startsWith(`${namespace}:`) && !/^https?:\/\/[^/]+\/.*\w{20}/.test(String(value));
-    if (typeof value !== "object" && value !== "" && isSecretKey(name, isOwnUrl ? "" : String(value)))
+    const isSecret = isSecretKey(name, isOwnUrl ? "" : String(value)) || isReceiverKey(name, config[clusterKey]);
+    if (typeof value !== "object" && value !== "" && isSecret)
       return [{ ...exposedSecret(`${namespace}:${name}`, file), path: key }];
     if (!key.startsWith(`${namespace}:`)) return foreignSecret(key, value, file);
     const place = settingPlace(key.slice(namespace.length + 1));

@@ -1,4 +1,5 @@
 /** The secret keys of a stack file. A plan only has those of its enabled add-ons, because they depend on the settings. */
+import { leavesOf } from "./leaf-values.ts";
 
 const secretKeys = new Set([
   "argocdAgentAuthority",
@@ -42,4 +43,15 @@ export function isSecretKey(name: string, value = ""): boolean {
   // The add-ons of downstream clusters have their own keys, and so does each receiver of alerts.
   const own = name.replace(/^downstream([A-Z])/, (_, first: string) => first.toLowerCase());
   return secretKeys.has(name) || secretKeys.has(own) || (/^alerts[A-Z]/.test(own) && /^https?:/.test(value));
+}
+
+/**
+ * Returns whether a key belongs to a receiver of alerts. Its value is then a secret in any form, such as a short topic.
+ * @param cluster as the stack file has it
+ */
+export function isReceiverKey(name: string, cluster: unknown): boolean {
+  const [, receiver] = /^(?:alerts|downstreamAlerts)([A-Z].*)/.exec(name) ?? [];
+  if (!receiver) return false;
+  const ending = `.alerts.receivers.${receiver}.`.toLowerCase();
+  return leavesOf(cluster, []).some(({ path }) => `${path.join(".")}.`.toLowerCase().includes(ending));
 }

@@ -34,6 +34,19 @@ describe("secret keys in plain text", () => {
     assert.equal(problemsWith(others).length, 4);
   });
 
+  it("include the key of a receiver that the stack file has, whatever its value", () => {
+    const settings = { alerts: { receivers: { chat: { type: "webhook" } } } };
+    const problems = problemsWith({
+      "orrery:cluster": { id: 102, release: "stable", addons: { "kube-prometheus-stack": { settings } } },
+      "site:alertsChat": "https://ntfy.example.net/ops",
+      "site:alertsDashboard": "https://grafana.example.net/list",
+    });
+    assert.deepEqual(
+      problems.map(({ path, message }) => `${path} ${message}`),
+      ["site:alertsChat is a secret in plain text"],
+    );
+  });
+
   it("do not include encrypted values and the user's own keys", () => {
     const written = {
       "orrery:cloudflareToken": { secure: "v1:a" },
