@@ -7,6 +7,7 @@
  */
 import type { ClusterConfig } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import type { Decision } from "../../model/decisions.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { acceptsPods } from "../../model/scheduling.ts";
 import type { AddonPlan, ClusterFacts, KubernetesObject, NodePlan, Values } from "../addon.ts";
@@ -25,6 +26,7 @@ interface Context {
   deployed: Deployed | undefined;
   addon: AddonPlan;
   warnings: Set<string>;
+  decisions: Decision[];
 }
 
 interface Pool {
@@ -48,7 +50,7 @@ export function withHostSpread(
   return addons.map((addon) => {
     const hasData = addon.name === ceph || [...addon.objectsBefore, ...addon.objects].some(isDatabase);
     if (!hasData || !catalogue().some(({ name }) => name === addon.name)) return addon;
-    const context: Context = { facts, config, deployed, addon, warnings: new Set(addon.warnings) };
+    const context: Context = { facts, config, deployed, addon, warnings: new Set(addon.warnings), decisions: [] };
     const spread = <T extends Content>(content: T): T => ({
       ...content,
       values: addon.name === ceph ? spreadCeph(content.values, context) : content.values,
@@ -56,6 +58,7 @@ export function withHostSpread(
       objects: content.objects.map((object) => spreadDatabase(object, context)),
     });
     const result = { ...spread(addon), ...(addon.template && { template: spread(addon.template) }) };
+    if (context.decisions.length > 0) result.decisions = [...(addon.decisions ?? []), ...context.decisions.slice(0, 1)];
     return context.warnings.size > 0 ? { ...result, warnings: [...context.warnings] } : result;
   });
 }
@@ -99,11 +102,28 @@ function spreadCeph(planned: Values, context: Context): Values {
     if (isSpread && !fits) warnings.add(`the pool ${name} needs ${need}; add them, or set \`spreadDataOver: nodes\``);
     const hint = fits ? "set `spreadDataOver: hosts`, which moves its data" : `\`spreadDataOver: hosts\` needs ${need}`;
     if (!isSpread && copies > 1) warnOfSharedHosts(`the pool ${name}`, nodes, hint, context);
+    if (!isSpread && copies > 1 && fits) context.decisions.push(...oneHostDecisions(name, copies, nodes, context));
   }
   const placement = { mon: { podAntiAffinity: apartByZone({ app: "rook-ceph-mon" }) } };
   const had = stored && stored.cephClusterSpec?.placement?.mon !== undefined;
   const isSpread = usesZones(had, context) && (had || zones > 1) && !own.cephClusterSpec?.placement;
   return isSpread ? mergeValues(values, { cephClusterSpec: { placement } }) : values;
+}
+
+/** With fewer nodes on a host than copies, its loss can stop a pool, but loses no data. */
+function oneHostDecisions(pool: string, copies: number, nodes: NodePlan[], { config, deployed }: Context): Decision[] {
+  const name = "replicas-on-one-host";
+  if (!deployed || config.spreadDataOver || config.acceptRisks?.[name]) return [];
+  const [host] =
+    [...Map.groupBy(nodes, ({ vm }) => vm?.host)].find(([each, all]) => each && all.length >= copies) ?? [];
+  if (!host) return [];
+  return [
+    {
+      risk: `the Ceph pool ${pool} can have all its replicas on the host ${host}, whose loss would then lose data`,
+      fix: { set: { spreadDataOver: "hosts" }, note: "Ceph then moves data, and the add-ons' databases restart" },
+      accept: { set: { [`acceptRisks.${name}`]: true } },
+    },
+  ];
 }
 
 /** Returns the pools by the name of their block pool or file system. */

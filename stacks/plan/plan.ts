@@ -18,6 +18,7 @@ import { checkConfigurations } from "../../machines/config/checks/index.ts";
 import { repeatedSettings } from "../../machines/config/repeated-settings.ts";
 import type { PatchContext } from "../../machines/config/types.ts";
 import { withSourcePositions } from "../../machines/tools/source-positions.ts";
+import type { Decision } from "../../model/decisions.ts";
 import type { GuardName } from "../../model/guards.ts";
 import { withPing } from "./backups/ping.ts";
 import { planFacts } from "./cluster-facts.ts";
@@ -25,6 +26,7 @@ import type { ClusterPlan } from "./cluster-plan.ts";
 import { credentialProblems } from "./credentials.ts";
 import { checkedLookups, deadlockProblems, localNameProblems } from "./dns/name-problems.ts";
 import { type Draft, draftOf, type Existing } from "./draft.ts";
+import { unlessAccepted } from "./guards/accepted-risks.ts";
 import { downstreamMachineProblems } from "./guards/downstream/new-machines.ts";
 import { hazardsOf, splitHazards } from "./guards/hazards.ts";
 import { openDecisions } from "./guards/open-decisions.ts";
@@ -141,7 +143,8 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const context = { facts, config, shared, requirements: machineRequirements(chosen), deployed: existing.deployed };
   const imageWarnings = planImages(draft, context);
   const addons = completeAddons(draft, context, chosen, (other) => planAlone(other, draft));
-  const patchWarnings = machines.addressProblems.length === 0 ? checkPatches(draft, context) : [];
+  const { patchWarnings = [], patchDecisions = [] } =
+    machines.addressProblems.length === 0 ? checkPatches(draft, context) : {};
   const downstream = planManagedClusters(draft, { facts, addons, backups }, machines.nodes);
   const plan: ClusterPlan = {
     facts,
@@ -155,7 +158,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const tolerated = checkHazards(draft, plan);
 
   const complete = { ...plan, ...(backups && { backups }), ...withoutEmpty({ tolerated }) };
-  const decisions = openDecisions(complete, draft.known, draft.existing.guests, site.clusters);
+  const decisions = [...openDecisions(complete, draft.known, draft.existing.guests, site.clusters), ...patchDecisions];
 
   const reported = withoutRangeEffects(draft.problems, machines.addressProblems, config);
   return {
@@ -186,11 +189,14 @@ function planAlone(stack: string, { site, shared }: Draft): ClusterPlan | undefi
   return checkCluster(stack, { shared, clusters: { [stack]: site.clusters[stack] as ClusterConfig } }).plan;
 }
 
-/** Checks the machine configurations that the patches produce. @returns warnings */
-function checkPatches(draft: Draft, context: PatchContext): string[] {
-  const { problems, warnings } = checkConfigurations(context, draft.problems);
+/** Checks the machine configurations that the patches produce. */
+function checkPatches(draft: Draft, context: PatchContext): { patchWarnings: string[]; patchDecisions: Decision[] } {
+  const { problems, warnings, risks = [] } = checkConfigurations(context, draft.problems);
   draft.problems.push(...problems);
-  return warnings;
+  const patchDecisions = risks.flatMap(({ risk = "", path, message, hint }) =>
+    unlessAccepted(draft.config, risk, `${path} ${message}`, `${hint}, and replace the nodes that already have it`),
+  );
+  return { patchWarnings: warnings, patchDecisions };
 }
 
 /** Checks that the cluster can resolve the names that it uses. @returns warnings */

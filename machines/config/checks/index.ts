@@ -46,6 +46,8 @@ export const skippedPatchCheck = "patches and volumes are not checked";
 export interface CheckedConfigurations {
   problems: Problem[];
   warnings: string[];
+  /** Those of the warnings that need a decision. @default none */
+  risks?: MachineConfigProblem[];
 }
 
 /** A configuration before it is generated. */
@@ -117,7 +119,9 @@ export function checkCandidates(
     findings.push(...unusedServices(subject, subject.extensions));
   }
   const unique = [...new Map(findings.map((finding) => [`${finding.path} ${finding.message}`, finding])).values()];
+  const risks = unique.filter(({ risk }) => risk);
   return {
+    ...(risks.length > 0 && { risks }),
     problems: unique.filter(({ isWarning }) => !isWarning),
     warnings: unique.filter(({ isWarning }) => isWarning).map(describe),
   };

@@ -26,6 +26,8 @@ export interface Subject {
 export interface MachineConfigProblem extends Problem {
   /** True if the configuration can work with something that the plan does not know. @default false */
   isWarning?: true;
+  /** Name in `acceptRisks`, for a warning that needs a decision. @default it needs none */
+  risk?: string;
 }
 
 export type Check = (subject: Subject) => MachineConfigProblem[];

@@ -42,7 +42,12 @@ export const unencryptedPartitions: Check = (subject) => {
     subject.documents.some((each) => documentId(each) === `VolumeConfig/${label}` && each.encryption !== undefined);
   if (!isEncrypted("EPHEMERAL") && !settingAt(subject.main, "machine.systemDiskEncryption.ephemeral")) return [];
   const message = "moves data out of the encrypted EPHEMERAL to a partition without encryption";
-  const finding = { message, hint: "set encryption in this document too", isWarning: true } as const;
+  const finding = {
+    message,
+    hint: "set encryption in this document too",
+    isWarning: true,
+    risk: "unencrypted-partitions",
+  } as const;
   return ownPartitions(subject.documents)
     .filter((label) => !isEncrypted(label))
     .flatMap((label) => findingAt(subject, "provisioning", finding, `VolumeConfig/${label}`));

@@ -49,6 +49,25 @@ describe("copies of data on different hosts", () => {
     });
   }
 
+  it("need a decision if one host can get all copies of a deployed pool, and there are enough hosts", () => {
+    const second = facts.nodes.find(({ name }) => name === "xwk04") ?? assert.fail();
+    const crowded = [...facts.nodes, { ...second, name: "xwk05" }];
+    const fixes = (stored?: AddonPlan, own = {}, nodes = crowded) =>
+      plan(ceph, stored, own, nodes).decisions?.map(({ fix }) => fix.set);
+    assert.deepEqual(fixes(ceph), [{ spreadDataOver: "hosts" }]);
+    const twoHosts = crowded.filter(({ vm }) => vm?.host !== "pve3");
+    for (const none of [
+      fixes(undefined),
+      fixes(ceph, {}, facts.nodes),
+      fixes(ceph, {}, twoHosts),
+      fixes(ceph, { spreadDataOver: "hosts" }),
+      fixes(ceph, { spreadDataOver: "nodes" }),
+      fixes(ceph, { acceptRisks: { "replicas-on-one-host": true } }),
+    ]) {
+      assert.equal(none, undefined);
+    }
+  });
+
   it("make Rook change an existing pool", () => {
     assert.equal(poolOf(plan(ceph, ceph, { spreadDataOver: "hosts" })).enableCrushUpdates, true);
   });

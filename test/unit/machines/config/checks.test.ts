@@ -447,4 +447,14 @@ describe("a partition for etcd beside an encrypted EPHEMERAL", () => {
     [{ ...etcd, encryption }, [], encrypted],
     [etcd, [], { release: "next" }],
   ]);
+
+  it("needs a decision, until it is encrypted or the risk is accepted", () => {
+    const answers = (patch: object, more = {}) =>
+      planned({ ...encrypted, machine: { ...encrypted.machine, patches: [patch] }, ...more }).plan?.decisions?.map(
+        ({ accept }) => accept.set,
+      );
+    assert.deepEqual(answers(etcd), [{ "acceptRisks.unencrypted-partitions": true }]);
+    assert.equal(answers({ ...etcd, encryption }), undefined);
+    assert.equal(answers(etcd, { acceptRisks: { "unencrypted-partitions": true } }), undefined);
+  });
 });
