@@ -14,7 +14,8 @@ const ownToken = "orrery@pve!pulumi";
 export default defineCommand({
   details: `Only reads the stack files, so it needs no credentials. Run the script as root on one host for each
 endpoint. It creates any missing pools, roles, users and tokens that the stack files use, and prints the secrets of
-the new tokens. Give each token its own user, because a role on a path replaces the roles that the user inherits there.`,
+the new tokens. For proxmox-csi, it reserves the VM ID 9999 with an empty VM.
+Give each token its own user, because a role on a path replaces the roles that the user inherits there.`,
   tools: "none",
   examples: [
     ["Print the script, to read it before you run it on a host", "tokens"],

@@ -5,9 +5,9 @@
 import { imageStorageOf } from "../../config/shared.ts";
 import { withAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { machineStorages } from "../../machines/proxmox/cluster-api-hosts.ts";
-import { offersOf } from "../../stacks/plan/downstream/management.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../stacks/plan/secrets.ts";
+import { downstreamVolumeStorages, volumeStorages } from "../../stacks/plan/volume-storages.ts";
 import type { Need } from "./missing-privileges.ts";
 import { rolePrivileges } from "./roles.ts";
 
@@ -58,21 +58,6 @@ export function placeOf({ config, shared }: ClusterPlan) {
     hosts: hosts ?? Object.keys(shared.proxmox.hosts),
     storage: storage ?? shared.proxmox.diskStorage,
   };
-}
-
-/** Returns the storages of the cluster's own add-on proxmox-csi. */
-export function volumeStorages({ config }: ClusterPlan): string[] {
-  return offersOf(config)["proxmox-csi"]?.storageClasses.map(({ storage }) => storage) ?? [];
-}
-
-/** Returns the storages of that add-on in the downstream clusters that get their token from the stack. */
-function downstreamVolumeStorages({ downstream }: ClusterPlan): string[] {
-  const storages = Object.values(downstream?.addons ?? {})
-    .flat()
-    .filter(({ name, secrets }) => name === "proxmox-csi" && secrets.length > 0)
-    .flatMap(({ values }) => (values.storageClass ?? []) as { storage: string }[])
-    .map(({ storage }) => storage);
-  return [...new Set(storages)];
 }
 
 /** Returns the path on which a role applies to the VMs of a pool, or to all VMs without one. */

@@ -5,10 +5,11 @@ import { imageStorageOf } from "../../config/shared.ts";
 import { bridgeOf } from "../../model/addressing.ts";
 import { shellWord } from "../../model/shell-word.ts";
 import type { Guest } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
-import { error, type Get, type Planned, plannedVms } from "./findings.ts";
+import { downstreamVolumeStorages, volumeStorages } from "../../stacks/plan/volume-storages.ts";
+import { type Diagnosis, error, type Get, type Planned, plannedVms, warning } from "./findings.ts";
 import { type Need, Permissions } from "./missing-privileges.ts";
-import { pathOfPool, placeOf, volumeStorages } from "./pod-tokens.ts";
-import { vmPrivileges } from "./roles.ts";
+import { pathOfPool, placeOf, tokensOf } from "./pod-tokens.ts";
+import { grantCommands, type Role, rolePrivileges, vmPrivileges } from "./roles.ts";
 
 /**
  * @param account `user@realm`, or `user@realm!token`
@@ -32,7 +33,41 @@ export async function checkPrivileges(planned: Planned, get: Get, account: strin
     .map(({ vmId }) => vmId);
   const permissions = new Permissions(get, account);
   const outside = await permissions.checkMembers(planned.files.shared.proxmox.pool, existing, vmPrivileges);
-  return [...(await permissions.check(needs)), ...outside];
+  const excess = await checkImageDeletion(planned, get, permissions, account);
+  return [...(await permissions.check(needs)), ...outside, ...excess];
+}
+
+/**
+ * Reports the role that older token scripts granted on the image storage, if it reaches backups or disks there. The script
+ * does not revoke it, because another site can share the user.
+ */
+async function checkImageDeletion(planned: Planned, get: Get, permissions: Permissions, account: string) {
+  const { proxmox, retiredImages } = planned.files.shared;
+  const user = account.replace(/!.*/, "");
+  const isForPods = Object.values(planned.plans)
+    .flatMap(tokensOf)
+    .some((token) => token.account.startsWith(`${user}!`));
+  if (retiredImages === "remove" || isForPods) return [];
+  const hosts = Object.keys(proxmox.hosts).filter((host) => !proxmox.hosts[host]?.offline);
+  const findings: Diagnosis[] = [];
+  for (const [storage, [host]] of Map.groupBy(hosts, (each) => imageStorageOf(proxmox, each))) {
+    const path = `/storage/${storage}`;
+    // An administrator has these privileges from another role.
+    const missing = await permissions.missing(["Datastore.Allocate", "Permissions.Modify"], path);
+    if (missing.join() !== "Permissions.Modify") continue;
+    // The check of the storages reports a host that does not answer.
+    const listed = await get<{ storage: string; content: string }[]>(`/nodes/${host}/storage`).catch(() => []);
+    if (!listed.some((each) => each.storage === storage && /backup|images|rootdir/.test(each.content))) continue;
+    const roles = await get<Role[]>("/access/roles");
+    const grant = grantCommands([path, "OrreryUploads"], user, rolePrivileges.OrreryUploads ?? [], roles);
+    findings.push(
+      warning(
+        `${account} can read and delete all backups and disks on ${storage}, which only \`images --prune\` and \`retiredImages: remove\` need`,
+        `${grant} && pveum acl delete ${path} --users ${user} --roles OrreryImages`,
+      ),
+    );
+  }
+  return findings;
 }
 
 /** Returns the privileges that Orrery's own token needs. */
@@ -138,6 +173,10 @@ function downstreamNeeds({ plans }: Planned): Need[] {
       const hasOwnPool = templatePool !== plan.shared.proxmox.pool;
       return [
         { ...need, paths: [path, "/vms"], isLater: true },
+        ...downstreamVolumeStorages(plan).map((storage) => ({
+          ...on(`/storage/${storage}`, ["Datastore.Audit"], "check that it holds no backups", "OrreryStorages"),
+          isLater: true,
+        })),
         ...(hasOwnPool ? [on(pathOfPool(templatePool), vmPrivileges, "create VM templates", "OrreryVMs")] : []),
       ];
     });

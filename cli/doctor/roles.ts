@@ -29,6 +29,7 @@ export const rolePrivileges: Record<string, string[]> = {
   // A role on the pool is not enough for tags, because Proxmox VE checks them before the VM joins the pool.
   OrreryGuests: ["VM.Audit", "VM.Config.Options"],
   OrreryDisks: ["Datastore.AllocateSpace", "Datastore.Audit"],
+  OrreryStorages: ["Datastore.Audit"],
   OrreryVolumes: ["VM.Audit", "VM.Config.Disk"],
   OrreryUploads: ["Datastore.AllocateTemplate", "Datastore.Audit"],
   // The privilege that deletes a file also reads and prunes the backups on its storage.

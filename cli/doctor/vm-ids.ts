@@ -1,8 +1,11 @@
 /** Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources` omits guests without `VM.Audit`, `nextid`). */
 import { clusterKey, describe, locate, stackFileName } from "../../config/index.ts";
+import { placeholderCommand, volumeOwnerId } from "../../machines/proxmox/pod-volumes.ts";
 import { hasStatus } from "../../model/request-error.ts";
 import { type Guest, takenVmProblems } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
-import { type Diagnosis, error, type Get, type Planned, plannedVms } from "./findings.ts";
+import { hasPodVolumes } from "../../stacks/plan/guards/storage/csi-vm-id.ts";
+import { type Diagnosis, error, type Get, type Planned, plannedVms, warning } from "./findings.ts";
+import { inStep } from "./steps.ts";
 
 /**
  * Returns the VMs and containers that the credentials can see. Those of a host that sends no status have no name. Such a
@@ -40,5 +43,16 @@ export async function checkVmIds(planned: Planned, get: Get, guests: Guest[]): P
       error(`the VM ID ${vmId} of ${node.name} is used by a guest that the credentials cannot see`, otherId),
     );
   }
+  if (needsPlaceholder(planned) && !guests.some(({ vmId }) => vmId === volumeOwnerId)) {
+    const risk = `a new guest can get the VM ID ${volumeOwnerId}, and its deletion can delete all volumes of proxmox-csi`;
+    findings.push(inStep("tokens", warning(risk, placeholderCommand)));
+  }
   return findings;
+}
+
+/** Returns whether an empty VM must reserve the ID that the volumes of proxmox-csi belong to. */
+export function needsPlaceholder(planned: Planned): boolean {
+  return (
+    Object.values(planned.plans).some(hasPodVolumes) && !plannedVms(planned).some(({ vmId }) => vmId === volumeOwnerId)
+  );
 }

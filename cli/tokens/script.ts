@@ -7,6 +7,7 @@
 
 import { hostGroups } from "../../config/host-groups.ts";
 import { usualTokenVariable } from "../../machines/proxmox/credentials.ts";
+import { placeholderCommand } from "../../machines/proxmox/pod-volumes.ts";
 import { shellWord } from "../../model/shell-word.ts";
 import { type Planned, plannedVms } from "../doctor/findings.ts";
 import { poolsOf } from "../doctor/hosts.ts";
@@ -14,6 +15,7 @@ import type { Need } from "../doctor/missing-privileges.ts";
 import { type PodToken, tokensOf } from "../doctor/pod-tokens.ts";
 import { creationNeeds, ownNeeds } from "../doctor/privileges.ts";
 import { isPropagated, rolePrivileges } from "../doctor/roles.ts";
+import { needsPlaceholder } from "../doctor/vm-ids.ts";
 import { narrowingLines } from "./narrow.ts";
 
 const header = `#!/bin/sh
@@ -72,6 +74,7 @@ export function tokenScript(planned: Planned, account: string): string {
     [header],
     ofPods.length > 0 ? [warnAboutExcess] : [],
     groupNotes(planned),
+    needsPlaceholder(planned) ? [`create ${placeholderCommand}`] : [],
     ...creationLines(planned, tokens, account),
     ...[...Map.groupBy(ofPods, (token) => token.account)].map(([token, uses]) =>
       podTokenLines(token, needsOf(uses), token === account),

@@ -9,7 +9,17 @@ import type { ProxmoxApi } from "./api.ts";
 import { isPodVolume } from "./vms/vm-changes.ts";
 import type { Setting } from "./vms/vm-control.ts";
 
+/**
+ * The plugin's `controllerVmID` cannot change this once it has volumes: it would take them for replicated ones, and fail
+ * to delete them. Source: github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/utils.go (`deleteReplication`).
+ */
 export const volumeOwnerId = 9999;
+
+/** Name of the empty VM that keeps other guests from getting the ID. The plugin ignores a VM with that ID. */
+export const placeholderName = "proxmox-csi-volumes";
+
+/** Proxmox VE refuses to delete a protected VM, to restore a backup over it, and to remove its disks. */
+export const placeholderCommand = `qm create ${volumeOwnerId} --name ${placeholderName} --protection 1 --description 'Reserves the ID of the volumes of proxmox-csi. Deleting this VM can delete them all.'`;
 
 /**
  * Returns the WWN of a pod's volume on a SCSI interface, or the start of all their WWNs.

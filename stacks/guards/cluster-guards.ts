@@ -45,8 +45,8 @@ import { unsignedUpgradeProblems } from "./nodes/secure-boot.ts";
 import { stateVerdict } from "./outdated-state.ts";
 import { takeoverVerdict } from "./owners/ownership.ts";
 import { unfitHostProblem } from "./proxmox/host-requirements.ts";
-import { imageStorageDecisions } from "./proxmox/image-storage-reach.ts";
 import { droppedVmWarnings, unseenVmProblem } from "./proxmox/stale-endpoint-refresh.ts";
+import { storageDecisions } from "./proxmox/storage-reach.ts";
 import { newVmProblem, undeletableVmFindings } from "./proxmox/unavailable-hosts.ts";
 import { removedVms } from "./proxmox/vm-ownership.ts";
 import { chartReader } from "./references/chart-providers.ts";
@@ -176,7 +176,7 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
 
 /** A preview lists the decisions next to its usual result, and a repair does not wait for them. */
 async function checkDecisions({ stack, plan, run, isPreview, warn }: CheckContext): Promise<Verdict> {
-  const ofHosts = await imageStorageDecisions(run.apiContext.api, plan, warn);
+  const ofHosts = await storageDecisions(run.apiContext.api, plan, warn);
   const problem = decisionsProblem(stack, { decisions: [...(plan.decisions ?? []), ...ofHosts] });
   if (!problem) return allowed;
   if (run.isRepair) warn(problem);

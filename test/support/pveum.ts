@@ -17,6 +17,10 @@ const standIn = `pveum() {
   printf '%s\\n' "pveum $*" >>log
   [ "$2" != token ] || printf '%s\\n' "secret of $4!$5"
 }
+qm() {
+  if grep -q "^qm $1 $2 " log; then echo "unable to create VM $2 - VM $2 already exists on node 'pve01'" >&2; return 255; fi
+  printf '%s\\n' "qm $*" >>log
+}
 pvesh() { echo "$GUESTS"; }
 `;
 

@@ -28,7 +28,7 @@ import { previewStack } from "../preview.ts";
 import type { StackRun } from "../stack-run.ts";
 import { dependsOnGit, planClone } from "../status/git-status.ts";
 import { confirmDeployment } from "../up/confirm.ts";
-import { previewedDecisions } from "../up/decisions.ts";
+import { previewedDecisions, withLiveDecisions } from "../up/decisions.ts";
 import { stopIfRefused } from "../verdicts.ts";
 import { filesOnlyInGit, waitForAddons, waitForClusters, waitForSync } from "./git-waits.ts";
 import { withRepository } from "./push-access.ts";
@@ -197,7 +197,9 @@ async function withoutDecisions(
     if (ofGit) outcome.warnings.push(ofGit);
     return plan;
   }
-  const listed = (await previewedDecisions(stack, context, false)) ?? decisionsProblem(stack, ofState);
+  const listed =
+    (await previewedDecisions(stack, context, false)) ??
+    decisionsProblem(stack, await withLiveDecisions(context, ofState, deployed));
   enforceGuard("open-decisions", [listed, ofGit].filter(Boolean).join("\n"));
   return plan;
 }

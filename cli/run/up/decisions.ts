@@ -1,9 +1,41 @@
-/** A refusal for open decisions must list all of them, and only the program asks the hosts. */
+/** A refusal for open decisions must list all of them, including those that only the hosts or the program know. */
 import { aboutStack } from "../../../config/hint-context.ts";
+import { clientOf } from "../../../machines/proxmox/group-access.ts";
+import type { Decision } from "../../../model/decisions.ts";
+import type { Deployed } from "../../../model/facts.ts";
+import { storageDecisions } from "../../../stacks/guards/proxmox/storage-reach.ts";
+import { sharedStack } from "../../../stacks/names.ts";
+import { hasPodVolumes, volumeOwnerDecisions } from "../../../stacks/plan/guards/storage/csi-vm-id.ts";
+import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
 import { verdictsIn } from "../../../stacks/summary/reports.ts";
+import { readGuests } from "../../doctor/vm-ids.ts";
+import { proxmoxOf } from "../../engine/proxmox.ts";
 import { setLabSecrets } from "../../lab/random-secrets.ts";
 import { previewStack } from "../preview.ts";
 import { type RunContext, StackRun } from "../stack-run.ts";
+
+/**
+ * Returns the decisions of a plan, and those that the hosts reveal. A new cluster has no preview before `shared` is
+ * deployed. If the hosts do not answer, the program reports that.
+ */
+export async function withLiveDecisions(
+  { engine, selection }: RunContext,
+  plan: ClusterPlan | undefined,
+  deployed: Deployed,
+): Promise<Pick<ClusterPlan, "decisions">> {
+  if (!plan) return {};
+  const askHosts = async (): Promise<Decision[]> => {
+    const api = await proxmoxOf(engine, sharedStack, plan.shared.proxmox);
+    const ofStorages = await storageDecisions(api, plan, () => {});
+    if (!hasPodVolumes(plan)) return ofStorages;
+    const group = clientOf(api, plan.facts.nodes.find(({ vm }) => vm)?.vm?.host);
+    const guests = await readGuests(selection, (path) => group.call("GET", path));
+    return [...volumeOwnerDecisions(plan, deployed, guests), ...ofStorages];
+  };
+  const live = hasPodVolumes(plan) || plan.config.downstream?.proxmox ? await askHosts().catch(() => []) : [];
+  const { decisions = [] } = plan;
+  return { decisions: [...decisions, ...live.filter(({ risk }) => !decisions.some((each) => each.risk === risk))] };
+}
 
 /** Returns the open decisions that a preview of a deployed cluster lists; undefined if it lists none, or fails before. */
 export function previewedDecisions(

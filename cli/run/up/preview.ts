@@ -27,7 +27,7 @@ import type { StackRun } from "../stack-run.ts";
 import { runningRelease } from "../upgrade/running-versions.ts";
 import { stopIfRefused } from "../verdicts.ts";
 import { setResult } from "./apply.ts";
-import { previewedDecisions } from "./decisions.ts";
+import { previewedDecisions, withLiveDecisions } from "./decisions.ts";
 
 /** Completes the outcome of a stack without changes since its last `up`. Returns false if a node may need a repair. */
 export async function skipIfUpToDate(run: StackRun, stack: EngineStack): Promise<boolean> {
@@ -107,15 +107,21 @@ export async function checkClusters({ context }: StackRun): Promise<void> {
     const kept = keptDefaults(files.clusters[stack], deployed, ofSite);
     return {
       stack,
+      deployed,
       ...checkCluster(stack, files, { guests, kept, deployed: isWaiting ? deployed : { ...deployed, release } }),
     };
   });
   const problems = checked.flatMap((each) => each.problems);
   if (problems.length > 0) throw new ConfigError(problems);
-  if (checked.some(({ plan }) => plan?.decisions)) {
+  const open = await Promise.all(
+    checked.map(async ({ stack, plan, deployed }) => ({
+      stack,
+      problem: decisionsProblem(stack, await withLiveDecisions(context, plan, deployed)),
+    })),
+  );
+  if (open.some(({ problem }) => problem)) {
     const lists: string[] = [];
-    for (const { stack, plan } of checked)
-      lists.push((await previewedDecisions(stack, context, true)) ?? decisionsProblem(stack, plan));
+    for (const { stack, problem } of open) lists.push((await previewedDecisions(stack, context, true)) ?? problem);
     enforceGuard("open-decisions", lists.filter(Boolean).join("\n"));
   }
   if (context.request.push) await requirePushAccess(context, Object.keys(plans));

@@ -10,20 +10,26 @@ describe("an image storage that also holds disks, with downstream clusters", () 
   const site = new TestSite([]);
   const write = (stack: string, config: object) =>
     writeFileSync(join(site.folder, `Pulumi.${stack}.yaml`), stringify({ config }));
-  const refusal = async () => (await site.run("up x")).stacks.at(-1)?.failure?.causes[0]?.message ?? "";
+  const refusal = async () =>
+    (await site.run("up x")).stacks.map(({ failure }) => failure?.causes[0]?.message ?? "").join("\n");
   const vms = () => Object.values(site.world().parts.proxmox?.vms ?? {});
 
   before(() => {
     const shared = homeShared();
     shared.proxmox.storages.local.content.push("images");
     write("shared", { "orrery:shared": shared });
-    write("x", { "orrery:cluster": homeCluster({ network: ownRanges, workers: 1 }, { network: lan }) });
+    const cluster = homeCluster({ network: ownRanges, workers: 1 }, { network: lan });
+    // The stack files alone reveal this second decision.
+    cluster.downstream.addons = { ...cluster.downstream.addons, "proxmox-csi": true };
+    cluster.addons = { ...cluster.addons, "external-secrets": true };
+    write("x", { "orrery:cluster": cluster });
   });
   after(() => site.remove());
 
-  it("is refused before the first VM, and passes once it is accepted", async () => {
+  it("is refused before the first VM together with the other decisions, and passes once it is accepted", async () => {
     const text = await refusal();
     assert.match(text, /Cluster API's token can read and delete the VM disks on local/);
+    assert.match(text, /x needs 2 decisions/);
     assert.deepEqual(vms(), []);
     answerDecisions(site.folder, text, "accept");
     await site.succeed("up x");

@@ -61,7 +61,7 @@ async function findings(changes: Record<string, unknown> = {}, withoutRole = "",
     const asked = new URLSearchParams(query).get("path");
     // A member of a pool has its privileges.
     const source = String(answers[`${path}?path=${asked}`] ?? asked);
-    if (asked) return { [asked]: documented(source, withoutRole) };
+    if (asked) return { [asked]: { ...documented(source, withoutRole), ...(answers[`also ${asked}`] as object) } };
     const answer = answers[path.replace(/pve0\d/, "*")];
     if (answer instanceof Error) throw answer;
     return answer;
@@ -87,6 +87,33 @@ describe("doctor", () => {
     const answers = { "/nodes": [host("pve01"), { node: "pve02", status: "offline" }] };
     assert.deepEqual(await findings(answers, "", { files, plans }), []);
     assert.deepEqual(await checkAddresses(plans.sol, [], async () => "silent"), []);
+  });
+
+  it("reports a token that can delete the backups on the image storage without needing that", async () => {
+    const older = { "also /storage/local": { "Datastore.Allocate": 1 } };
+    assert.deepEqual(await findings(older), [
+      "warning: orrery@pve!pulumi can read and delete all backups and disks on local, which only `images --prune` and `retiredImages: remove` need; " +
+        "pveum acl modify /storage/local --users orrery@pve --roles OrreryUploads && pveum acl delete /storage/local --users orrery@pve --roles OrreryImages",
+    ]);
+    assert.deepEqual(await findings({ ...older, "/nodes/*/storage": [{ ...local, content: "iso" }, lvm] }), []);
+    assert.deepEqual(
+      await findings({ "also /storage/local": { "Datastore.Allocate": 1, "Permissions.Modify": 1 } }),
+      [],
+    );
+    const pruning = planned();
+    pruning.files.shared.retiredImages = "remove";
+    assert.deepEqual(await findings(older, "", pruning), []);
+  });
+
+  it("reports that no VM reserves the ID of the volumes of proxmox-csi", async () => {
+    const site = planned();
+    site.plans.sol.addons = [{ name: "proxmox-csi", secrets: [] }];
+    assert.match(
+      (await findings({}, "", site)).join(),
+      /^warning: a new guest can get the VM ID 9999.*; qm create 9999 /,
+    );
+    const placeholder = { type: "qemu", vmid: 9999, node: "pve01", name: "proxmox-csi-volumes" };
+    assert.deepEqual(await findings({ "/cluster/resources": [placeholder] }, "", site), []);
   });
 
   it("names missing privileges and the command that grants them", async () => {

@@ -2,7 +2,7 @@
 import type { AddonPlan, ClusterFacts } from "../../../../catalogue/addon.ts";
 import type { ClusterConfig } from "../../../../config/index.ts";
 import type { Problem } from "../../../../config/problems.ts";
-import { lostGrantHint, volumeOwnerId as ownerId } from "../../../../machines/proxmox/pod-volumes.ts";
+import { lostGrantHint, volumeOwnerId as ownerId, placeholderName } from "../../../../machines/proxmox/pod-volumes.ts";
 import type { Decision } from "../../../../model/decisions.ts";
 import type { Deployed } from "../../../../model/facts.ts";
 import { unlessAccepted } from "../accepted-risks.ts";
@@ -24,7 +24,7 @@ export function volumeOwnerHazards(
   deployed?: Deployed,
 ): { problem: Problem; isNew: boolean; onlyWarns: true }[] {
   const node = plan.facts.nodes.find(({ vm }) => vm?.vmId === ownerId);
-  if (!node || !hasVolumes(plan)) return [];
+  if (!node || !hasPodVolumes(plan)) return [];
   const isNew = deployed !== undefined && !node.isKept && deployed.nodes.get(node.name)?.vmId !== ownerId;
   const hint = isNew
     ? "choose another vmId"
@@ -35,7 +35,7 @@ export function volumeOwnerHazards(
 /** Warns if this run removes the node with the ID. */
 export function volumeOwnerWarnings(plan: Planned, deployed: Deployed): string[] {
   const isRemoved = isNode(deployed) && volumeOwnerHazards(plan).length === 0;
-  return isRemoved && hasVolumes(plan) ? [`the node with the VM ID ${ownerId} is removed; ${lostGrantHint()}`] : [];
+  return isRemoved && hasPodVolumes(plan) ? [`the node with the VM ID ${ownerId} is removed; ${lostGrantHint()}`] : [];
 }
 
 /** Refuses volumes while any other guest has the ID, which can be a node of another stack. */
@@ -44,8 +44,8 @@ export function volumeOwnerDecisions(
   deployed: Deployed | undefined,
   guests: readonly Guest[],
 ): Decision[] {
-  const guest = guests.find(({ vmId }) => vmId === ownerId);
-  if (!guest || !deployed || !hasVolumes(plan) || isNode(deployed) || volumeOwnerHazards(plan).length > 0) return [];
+  const guest = guests.find(({ vmId, name }) => vmId === ownerId && name !== placeholderName);
+  if (!guest || !deployed || !hasPodVolumes(plan) || isNode(deployed) || volumeOwnerHazards(plan).length > 0) return [];
   const risk = `the ${guest.kind} "${guest.name}" on host ${guest.host} ${danger}`;
   return unlessAccepted(plan.config, `vm-${ownerId}`, risk, `clone it to another ID; ${byHand}; ${lostGrantHint()}`);
 }
@@ -54,6 +54,6 @@ function isNode({ nodes }: Deployed): boolean {
   return [...nodes.values()].some(({ vmId }) => vmId === ownerId);
 }
 
-function hasVolumes({ addons, downstream }: Planned): boolean {
+export function hasPodVolumes({ addons, downstream }: Planned): boolean {
   return [addons, ...Object.values(downstream?.addons ?? {})].flat().some(({ name }) => name === "proxmox-csi");
 }

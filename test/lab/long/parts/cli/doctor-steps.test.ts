@@ -57,7 +57,10 @@ describe("doctor, on the way through docs/platform.md", function () {
       ],
       "/nodes/*/network": [{ iface: "vmbr0", type: "bridge", active: 1 }],
       "/nodes/*/apt/versions": did("hosts") ? [{ Package: "frr-pythontools", CurrentState: "Installed" }] : [],
-      "/cluster/resources": did("deploy") ? vms : [],
+      "/cluster/resources": [
+        ...(did("deploy") ? vms : []),
+        ...(tokenCommands.includes("qm create 9999") ? [{ type: "qemu", vmid: 9999, node: "pve01" }] : []),
+      ],
     }[path.replace(/pve0\d/, "*")];
   }
 

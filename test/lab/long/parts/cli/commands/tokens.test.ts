@@ -39,6 +39,15 @@ describe("tokens", () => {
     assert.deepEqual([third.status, third.stdout, third.stderr], [0, "", ""]);
   });
 
+  it("reserves the VM ID of the volumes of proxmox-csi with a protected VM", () => {
+    assert.match(runTokenScript(script).commands, /^qm create 9999 --name proxmox-csi-volumes --protection 1 /m);
+    const withoutCsi = scriptOf(({ clusters: { sol } }) => {
+      sol.addons = {};
+      delete sol.downstream;
+    });
+    assert.doesNotMatch(withoutCsi, /qm create/);
+  });
+
   it("adds no entry where a user has the privileges, unless they do not propagate", () => {
     const all = [...rolesIn(runTokenScript(script).commands).values()].flat();
     const run = (flag: number) =>

@@ -32,5 +32,10 @@ describe("the VM ID of the volumes of proxmox-csi", () => {
     assert.equal(verdict({ ...csi, acceptRisks: { "vm-9999": true } }), "");
   });
 
+  it("needs none for the VM that reserves it", () => {
+    const placeholder = { ...guests[0], name: "proxmox-csi-volumes" };
+    assert.deepEqual(volumeOwnerDecisions(check(csi).plan, deployedIn({}), [placeholder]), []);
+  });
+
   it("lets the node that has it leave", () => assert.equal(verdict(csi, deploy(node)), ""));
 });

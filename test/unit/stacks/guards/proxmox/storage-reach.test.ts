@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { imageStorageDecisions } from "../../../../../stacks/guards/proxmox/image-storage-reach.ts";
+import { storageDecisions } from "../../../../../stacks/guards/proxmox/storage-reach.ts";
+import { check as planned } from "../../plan/images/site.ts";
 
 describe("the image storage that Cluster API's token needs", () => {
   async function check(
@@ -12,13 +13,13 @@ describe("the image storage that Cluster API's token needs", () => {
       return Object.entries(content).map(([storage, types]) => ({ storage, content: types }));
     };
     const plan = {
-      config: { downstream: { proxmox: { tokenId: "capmox@pve!capi", ...access } } },
+      config: { ...planned({}).plan.config, downstream: { proxmox: { tokenId: "capmox@pve!capi", ...access } } },
       shared: {
         proxmox: { hosts: { down: {}, pve1: {}, ...hosts }, storages: { local: { shared } }, imageStorage: "local" },
       },
       downstream: { templates },
     };
-    const decisions = await imageStorageDecisions({ call } as never, plan as never, (text) => warnings.push(text));
+    const decisions = await storageDecisions({ call } as never, plan as never, (text) => warnings.push(text));
     return { decisions, warnings };
   }
   const stock = { local: "iso,vztmpl,backup" };
@@ -57,5 +58,42 @@ describe("the image storage that Cluster API's token needs", () => {
       decisions: [],
       warnings: ["cannot check whether the image storage local also holds backups or disks: no route to host"],
     });
+  });
+});
+
+describe("the storages of proxmox-csi", () => {
+  async function check(content: Record<string, string>, storages: string[], more = {}, downstream?: object) {
+    const storageClasses = storages.map((storage, index) => ({ name: `class${index}`, storage }));
+    const csi = { "proxmox-csi": { settings: { url: "https://pve.example.net", storageClasses } } };
+    const { plan } = planned({ ...(storages.length > 0 && { addons: csi }), ...more });
+    if (downstream) {
+      plan.config.downstream = { proxmox: {}, addons: {}, clusters: {} };
+      plan.downstream = { templates: [], addons: { media: [{ name: "proxmox-csi", secrets: [{}], ...downstream }] } };
+    }
+    const call = async () => Object.entries(content).map(([storage, types]) => ({ storage, content: types }));
+    const warnings: string[] = [];
+    const decisions = await storageDecisions({ call } as never, plan, (text) => warnings.push(text));
+    return [...decisions.map(({ fix, accept }) => [/`(.*)`/.exec(String(fix))?.[1], accept.set]), ...warnings];
+  }
+  const content = { "nas.1": "iso,backup,images", lvm: "images,rootdir", local: "backup" };
+  const decision = ["pvesm set nas.1 --content images,iso", { "acceptRisks.csi-backups-nas-1": true }];
+
+  it("need one decision each if they can hold backups", async () => {
+    assert.deepEqual(await check(content, ["lvm", "nas.1", "nas.1"]), [decision]);
+  });
+
+  it("include those of downstream clusters that get the token", async () => {
+    const values = { storageClass: [{ storage: "nas.1" }] };
+    assert.deepEqual(await check(content, [], {}, { values }), [decision]);
+    assert.deepEqual(await check(content, [], {}, { values, secrets: [] }), []);
+  });
+
+  it("pass without backups, and if the risk is accepted", async () => {
+    assert.deepEqual(await check(content, ["lvm"]), []);
+    assert.deepEqual(await check(content, ["nas.1"], { acceptRisks: { "csi-backups-nas-1": true } }), []);
+  });
+
+  it("are reported as unknown if no host lists them", async () => {
+    assert.match((await check({}, ["lvm"])).join(), /^cannot check whether the storage lvm of proxmox-csi also holds/);
   });
 });

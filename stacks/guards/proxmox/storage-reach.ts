@@ -1,5 +1,5 @@
 /**
- * Cluster API uploads a machine's configuration to the image storage, and deletes it afterwards. That needs
+ * Cluster API deletes a machine's configuration from the image storage, and proxmox-csi deletes volumes. That needs
  * `Datastore.Allocate`, which also reads and deletes every disk and backup on the storage. Only Proxmox VE knows whether
  * it holds any.
  * Source: github.com/proxmox/pve-storage, 9.1.7: src/PVE/Storage.pm (`check_volume_access`).
@@ -12,19 +12,51 @@ import type { Decision } from "../../../model/decisions.ts";
 import { shellWord } from "../../../model/shell-word.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import type { ClusterPlan } from "../../plan/cluster-plan.ts";
+import { unlessAccepted } from "../../plan/guards/accepted-risks.ts";
+import { downstreamVolumeStorages, volumeStorages } from "../../plan/volume-storages.ts";
 
 const exposed: Record<string, string> = { backup: "backups", images: "VM disks", rootdir: "container disks" };
 
 const separate = "orrery-iso";
 
-type Plan = Pick<ClusterPlan, "config" | "shared" | "downstream">;
+type Plan = Pick<ClusterPlan, "config" | "shared" | "downstream" | "facts">;
+type Warn = (text: string) => void;
 
-/** Returns a decision if Cluster API's token needs a storage with more than images. A host that is down is skipped. */
-export async function imageStorageDecisions(
-  api: Client,
-  plan: Plan,
-  warn: (text: string) => void,
-): Promise<Decision[]> {
+/** Returns a decision for each token of pods that reaches more than it needs. A host that is down is skipped. */
+export async function storageDecisions(api: Client, plan: Plan, warn: Warn): Promise<Decision[]> {
+  return [...(await imageStorageDecisions(api, plan, warn)), ...(await volumeStorageDecisions(api, plan, warn))];
+}
+
+async function volumeStorageDecisions(api: Client, plan: Plan, warn: Warn): Promise<Decision[]> {
+  const { config, shared, facts } = plan;
+  const uses = [
+    ...volumeStorages(plan).map((storage) => ({ storage, hosts: facts.nodes.flatMap(({ vm }) => vm?.host ?? []) })),
+    ...downstreamVolumeStorages(plan).map((storage) => ({
+      storage,
+      hosts: config.downstream?.proxmox ? machineHosts(config.downstream, shared).hosts : [],
+    })),
+  ];
+  const decisions: Decision[] = [];
+  for (const [storage, group] of Map.groupBy(uses, (use) => use.storage)) {
+    // A dot would separate the keys of the printed line.
+    const name = `csi-backups-${storage.replace(/[^\w-]/g, "-")}`;
+    const hosts = [...new Set(group.flatMap((use) => use.hosts))].filter(
+      (host) => !shared.proxmox.hosts[host]?.offline,
+    );
+    if (config.acceptRisks?.[name] || hosts.length === 0) continue;
+    const content = await observe(() => contentOf(api, storage, hosts));
+    if (!content.isKnown)
+      warn(`cannot check whether the storage ${storage} of proxmox-csi also holds backups: ${content.reason}`);
+    if (!content.isKnown || !content.value.includes("backup")) continue;
+    const others = content.value.filter((type) => type !== "backup").join() || "images";
+    const risk = `the token of proxmox-csi can read and delete the backups on ${storage}, because it needs Datastore.Allocate there`;
+    const fix = `move these backups and their jobs to another storage, then run \`pvesm set ${shellWord(storage)} --content ${others}\` on a host`;
+    decisions.push(...unlessAccepted(config, name, risk, fix));
+  }
+  return decisions;
+}
+
+async function imageStorageDecisions(api: Client, plan: Plan, warn: Warn): Promise<Decision[]> {
   const { downstream } = plan.config;
   const { proxmox } = plan.shared;
   if (!downstream?.proxmox || downstream.proxmox.allowMixedImageStorage || !plan.downstream?.templates.length)

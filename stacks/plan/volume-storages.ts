@@ -1,0 +1,18 @@
+/** The storages that the tokens of proxmox-csi reach. */
+import type { ClusterPlan } from "./cluster-plan.ts";
+import { offersOf } from "./downstream/management.ts";
+
+/** Returns the storages of the cluster's own add-on proxmox-csi. */
+export function volumeStorages({ config }: Pick<ClusterPlan, "config">): string[] {
+  return offersOf(config)["proxmox-csi"]?.storageClasses.map(({ storage }) => storage) ?? [];
+}
+
+/** Returns the storages of that add-on in the downstream clusters that get their token from the stack. */
+export function downstreamVolumeStorages({ downstream }: Pick<ClusterPlan, "downstream">): string[] {
+  const storages = Object.values(downstream?.addons ?? {})
+    .flat()
+    .filter(({ name, secrets }) => name === "proxmox-csi" && secrets.length > 0)
+    .flatMap(({ values }) => (values.storageClass ?? []) as { storage: string }[])
+    .map(({ storage }) => storage);
+  return [...new Set(storages)];
+}
