@@ -3,16 +3,28 @@ import { channel } from "node:diagnostics_channel";
 import { types } from "./resource-types.ts";
 import { errorOf, type ReportedVerdict, refusedIf, stopsRun, type Verdict } from "./verdict.ts";
 
-/** The meaning of a guard's verdicts before a push. Argo CD and Flux apply a commit without asking any guard. */
+/** The meaning of a guard's verdicts. A push needs its own, because Argo CD and Flux apply a commit without any guard. */
 interface Policy {
   /** With `waitsForGit`, a refusal stops `up`, but neither `render` nor a push, because the commit resolves it. */
   refusal: "stops" | "waitsForGit";
-  /** A missing answer never permits the guarded step. With `askedAgain`, a push can precede that step. */
-  unknown: "stops" | "askedAgain";
+  /**
+   * A missing answer never permits the guarded step. For a guard of the plan, it also stops these:
+   * - `stopsPreview`: a push, `up` before its first change, and a preview.
+   * - `stops`: a push, and `up` before its first change.
+   * - `stopsPush`: a push. `up` starts, and its step waits for the answer.
+   * - `askedAgain`: nothing, because the step checks again.
+   *
+   * For a hook, `up` always starts, so only the effect on a push applies.
+   */
+  unknown: "stopsPreview" | "stops" | "stopsPush" | "askedAgain";
 }
 
 /** Nothing is pushed unless the guard allows the change. Use it if a commit alone can do the harm, and if in doubt. */
 const strict: Policy = { refusal: "stops", unknown: "stops" };
+/** Like `strict`, for a deletion whose preview must fail without an answer. */
+const proven: Policy = { refusal: "stops", unknown: "stopsPreview" };
+/** A step of `up` waits for the answer, but Argo CD and Flux would not. */
+const awaited: Policy = { refusal: "stops", unknown: "stopsPush" };
 /** The harm needs a step of `up`, which can also be the repair of the system that does not answer. */
 const atStep: Policy = { refusal: "stops", unknown: "askedAgain" };
 /** The guard refuses a step of `up` until Argo CD or Flux has applied the commit. */
@@ -127,7 +139,7 @@ export const guardGroups = {
       [types.network],
       fails(atStep, "overwriting a VLAN or another line of a router's administrator"),
     ),
-    "router-script": fails(strict, "removing a router's configuration with a script that also deletes other lines"),
+    "router-script": fails(proven, "removing a router's configuration with a script that also deletes other lines"),
     owners: affecting(addons, fails(atStep, "taking over another tool's software"), ["create", "update"]),
     "joining-control-planes": fails(
       strict,
@@ -144,11 +156,11 @@ export const guardGroups = {
     ),
     storage: affecting(
       [...nodes, ...addons],
-      fails(strict, "a set of nodes that cannot hold all Longhorn or Ceph replicas, or cannot use a volume"),
+      fails(atStep, "a set of nodes that cannot hold all Longhorn or Ceph replicas, or cannot use a volume"),
     ),
     disks: affecting(
       nodes,
-      fails(strict, "deleting a disk that may be in use or is not the node's, or a VM that has migrated"),
+      fails(proven, "deleting a disk that may be in use or is not the node's, or a VM that has migrated"),
       ["delete"],
     ),
     "install-disks": affecting(
@@ -156,7 +168,7 @@ export const guardGroups = {
       warns(atStep, "installing to a disk that is not empty, or on the wrong machine"),
       ["create"],
     ),
-    "user-volumes": affecting(addons, fails(strict, "a new storage add-on on a user volume that has failed"), [
+    "user-volumes": affecting(addons, fails(awaited, "a new storage add-on on a user volume that has failed"), [
       "create",
     ]),
     "running-nodes": ends(strict, "deploying while the cluster has VMs that are missing from the state"),
@@ -281,7 +293,7 @@ export function waitsForGit(verdict: ReportedVerdict): boolean {
 
 /** Returns whether a verdict is a missing answer that must stop a push. A loss that a setting allows does not. */
 export function needsAnswerBeforePush(verdict: ReportedVerdict): boolean {
-  return verdict.kind === "unknown" && !verdict.losesData && policyOf(verdict).unknown === "stops";
+  return verdict.kind === "unknown" && !verdict.losesData && policyOf(verdict).unknown !== "askedAgain";
 }
 
 /** Receives `{ guard, verdict }` for each decision. The tests use it to confirm that a guard has run. */

@@ -1,4 +1,5 @@
 /** Connects a stack to each group of hosts, after it has checked that no endpoint leads to the wrong hosts. */
+
 import * as pulumi from "@pulumi/pulumi";
 import { orrery } from "../config/command-name.ts";
 import { hostGroups } from "../config/host-groups.ts";
@@ -14,7 +15,7 @@ import {
   storedGroups,
   suffixOf,
 } from "../machines/proxmox/stored-groups.ts";
-import { enforceGuard } from "../model/guards.ts";
+import { enforceFindings, refusals } from "../model/findings.ts";
 import { isOfFamily, types } from "../model/resource-types.ts";
 import { nameOf } from "../model/urn.ts";
 import type { State } from "../operations/hooks/read-state.ts";
@@ -44,7 +45,7 @@ export async function connectGroups(shared: SharedConfig, state: State): Promise
     return { groups, former: [] };
   }
   const check = named.length > 0 ? await checkEndpoints(new ProxmoxApi(shared.proxmox)) : undefined;
-  enforceGuard("endpoints", check?.problems.map(describeEndpointProblem).join("\n"), pulumi.RunError);
+  enforceFindings("endpoints", refusals(check?.problems.map(describeEndpointProblem).join("\n")), pulumi.RunError);
   const left = stored.filter((old) => !named.some(({ name }) => name === old.name));
   const former = await Promise.all(left.map((old) => formerGroup(old, shared, resources)));
   const removed = new Set(
@@ -69,7 +70,7 @@ export async function connectGroups(shared: SharedConfig, state: State): Promise
  */
 export async function formerGroup(old: StoredGroup, shared: SharedConfig, resources: Resource[]) {
   const api = new ProxmoxApi({ insecure: old.insecure }, undefined, [old]);
-  enforceGuard("former-endpoints", await formerProblem(old, shared, resources, api), pulumi.RunError);
+  enforceFindings("former-endpoints", refusals(await formerProblem(old, shared, resources, api)), pulumi.RunError);
   return { suffix: suffixOf(old), api };
 }
 

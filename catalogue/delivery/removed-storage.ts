@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { enforceGuard } from "../../model/guards.ts";
+import { enforceFindings, refusals } from "../../model/findings.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { nameOf } from "../../model/urn.ts";
 import { readVolumes } from "../../operations/observed/storage/claimed-volumes.ts";
@@ -21,7 +21,7 @@ export async function refuseRemovedStorage(
   urns: readonly string[],
   kubeconfig: KubeconfigText,
 ): Promise<void> {
-  enforceGuard("removed-storage", await removalProblem(context, urns, kubeconfig), pulumi.RunError);
+  enforceFindings("removed-storage", refusals(await removalProblem(context, urns, kubeconfig)), pulumi.RunError);
 }
 
 async function removalProblem(

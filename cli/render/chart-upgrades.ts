@@ -1,6 +1,7 @@
 /** Checks the charts whose version or values a commit changes. */
+
 import { isDeepStrictEqual } from "node:util";
-import { stopsRun } from "../../model/verdict.ts";
+import { isRefusal } from "../../model/findings.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { keyOf, type PlannedRelease, plannedReleases } from "../../stacks/charts/changed-releases.ts";
 import { checkOffline } from "../../stacks/guards/charts/offline-check.ts";
@@ -33,7 +34,7 @@ export async function checkChartUpgrades(
     });
     if (!findings.isKnown || !findings.value) unchecked.push(release);
     if (findings.isKnown)
-      for (const each of findings.value ?? []) (stopsRun(each) ? refusals : warnings).push(each.text);
+      for (const each of findings.value ?? []) (isRefusal(each) ? refusals : warnings).push(each.text);
     else
       warnings.push(
         `add-on ${keyOf(release)} could not be checked: ${findings.reason}; to protect its claims, run \`up\` before you push`,

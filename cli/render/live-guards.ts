@@ -1,4 +1,5 @@
 /** Applies the guards of `up` to a commit. They need the state and the running cluster. */
+
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { lossReader, lossVerdict } from "../../catalogue/delivery/deletion-hook.ts";
 import { repositoryFolders } from "../../catalogue/delivery/repository-folders.ts";
@@ -6,9 +7,10 @@ import { deployedNamespaces, withDeployedNamespaces } from "../../catalogue/plan
 import { deletionRiskOf } from "../../catalogue/plan/lost-volumes.ts";
 import type { UncheckedRelease } from "../../model/chart-changes.ts";
 import { type Deployed, groupOf, type KubernetesObject } from "../../model/facts.ts";
+import { conclude, textsOf } from "../../model/findings.ts";
 import { decided, waitsForGit } from "../../model/guards.ts";
 import { messageOf } from "../../model/message.ts";
-import { type ReportedVerdict, stopsRun, type Verdict } from "../../model/verdict.ts";
+import { allowed, type ReportedVerdict, stopsRun, type Verdict } from "../../model/verdict.ts";
 import { keepClaims } from "../../operations/charts/kept-claims.ts";
 import { readClustersWith } from "../../operations/downstream/pause.ts";
 import { downstreamKubeconfig } from "../../operations/downstream/running-cluster.ts";
@@ -70,8 +72,10 @@ export async function usedObjectsVerdict(
   project: string,
   warn: (text: string) => void,
 ): Promise<Verdict> {
-  const options = { isPreview: true, warn, inGit: objectsInGit(plan), readChart: chartReader(project) };
-  return decided("used-objects", await checkUsedObjects(plan, deployed, options));
+  const options = { inGit: objectsInGit(plan), readChart: chartReader(project) };
+  const findings = await checkUsedObjects(plan, deployed, options);
+  for (const text of textsOf(findings, "warning")) warn(text);
+  return conclude("used-objects", findings, true)[0]?.verdict ?? allowed;
 }
 
 export function objectsInGit(plan: Pick<RenderPlan, "facts" | "addons" | "earlier" | "generated">): InGit {

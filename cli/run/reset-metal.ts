@@ -1,10 +1,10 @@
 import { readFile } from "node:fs/promises";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import type { NodePlan } from "../../model/facts.ts";
+import { enforceFindings } from "../../model/findings.ts";
 import { splitOffline } from "../../model/offline.ts";
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf } from "../../model/urn.ts";
-import { enforce } from "../../model/verdict.ts";
 import { MetalReplacement } from "../../operations/nodes/metal-replacement.ts";
 import { gateNodesOf } from "../../operations/nodes/running-cluster.ts";
 import { checkJoiningControlPlanes } from "../../stacks/guards/nodes/joining-control-planes.ts";
@@ -43,7 +43,10 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
   // For the program, a node that still answers does not join.
   const access = stack.deployed.isBootstrapped ? await talosconfig() : undefined;
   if (access)
-    enforce(await checkJoiningControlPlanes(run.stack, plan, { ...stack.deployed, talosconfig: () => access }, name));
+    enforceFindings(
+      "joining-control-planes",
+      await checkJoiningControlPlanes(run.stack, plan, { ...stack.deployed, talosconfig: () => access }, name),
+    );
   const isNew = !stack.deployed.isBootstrapped;
   const replacement = new MetalReplacement({
     ...config.rollout,

@@ -3,9 +3,11 @@
  * Source: github.com/siderolabs/cluster-api-control-plane-provider-talos: controllers/scale.go (deletes the node of a
  * control plane without waiting for its drain); longhorn.io/docs, "Settings": node drain policy.
  */
+
 import { cli, downstreamCli } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { rolloutSetting } from "../../config/rollout.ts";
+import { textsOf } from "../../model/findings.ts";
 import { allowed, refused, unknown, type Verdict } from "../../model/verdict.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
@@ -95,7 +97,9 @@ export async function machineDeletionVerdict(
     ].join("; ");
     return seen.isKnown ? refused(text) : unknown(text);
   }
-  const stranded = seen.isKnown ? strandedByDeletions(seen.value, deletions, trustedVolumeDrivers).refusals : [];
+  const stranded = seen.isKnown
+    ? textsOf(strandedByDeletions(seen.value, deletions, trustedVolumeDrivers), "refusal")
+    : [];
   if (stranded.length > 0) {
     const causes = [...new Set(deletions.map(({ cause }) => cause))].join("; ");
     const start = `\`up\` will not delete machines of the cluster ${cluster} (${causes}): `;

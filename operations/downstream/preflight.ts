@@ -5,10 +5,12 @@
  * the host in `proxmoxNode`, even for a VM that is gone), internal/service/vmservice/find.go (follows a moved VM, unless its
  * machine is being deleted).
  */
+
 import { type Rollout, rolloutSetting } from "../../config/rollout.ts";
 import type { Client } from "../../machines/proxmox/group-access.ts";
 import { readInventory } from "../../machines/proxmox/vms/vm-inventory.ts";
 import type { WarningLog } from "../../model/effects.ts";
+import { textsOf } from "../../model/findings.ts";
 import { decided } from "../../model/guards.ts";
 import { refusedIf, type Verdict } from "../../model/verdict.ts";
 import type { NamespacedObject } from "../clients/objects.ts";
@@ -52,10 +54,8 @@ export async function runPreflight(view: ManagementView, preflight: PreflightReq
   const read = async () => {
     const seen = await observe(() => view.volumes(cluster));
     hasAnswered = seen.isKnown;
-    const stranded = seen.isKnown
-      ? strandedByDeletions(seen.value, deletions, preflight.trustedVolumeDrivers)
-      : undefined;
-    for (const warning of stranded?.warnings ?? []) preflight.log(`in the cluster ${cluster}, ${warning}`);
+    const stranded = seen.isKnown ? strandedByDeletions(seen.value, deletions, preflight.trustedVolumeDrivers) : [];
+    for (const warning of textsOf(stranded, "warning")) preflight.log(`in the cluster ${cluster}, ${warning}`);
     return seen;
   };
   const loss = await machineDeletionVerdict(cluster, deletions, read, preflight);

@@ -1,5 +1,5 @@
 /** Checks the node affinity of volumes against the machines that Cluster API deletes. Pure functions. */
-import type { StorageFit } from "../guards/storage-fit.ts";
+import { type Finding, warnings } from "../../model/findings.ts";
 import { type ServingNode, strandedVolumes } from "../guards/stranded-volumes.ts";
 import { canUse, describePlace, type RestrictedVolume } from "../observed/storage/volume-affinity.ts";
 import type { NodeVolumes } from "../observed/storage/volume-copies.ts";
@@ -13,7 +13,7 @@ export function strandedByDeletions(
   { restricted, nodes }: Pick<NodeVolumes, "restricted" | "nodes">,
   deletions: readonly MachineDeletion[],
   trustedVolumeDrivers: readonly string[] | undefined,
-): StorageFit {
+): Finding[] {
   const nodesIn = ({ machines }: MachineDeletion): ServingNode[] =>
     nodes.filter(({ name }) => machines.some(({ node }) => node === name));
   const after = ({ affinity }: RestrictedVolume): ServingNode[] => {
@@ -36,5 +36,5 @@ export function strandedByDeletions(
     ([place, same]) =>
       `the pods of ${same.map(({ label }) => label).join(", ")} only start again if a new machine is ${place}, where their volumes are`,
   );
-  return { refusals: fit.refusals, warnings: [...fit.warnings, ...risks] };
+  return [...fit, ...warnings(...risks)];
 }

@@ -3,7 +3,6 @@
 import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { listAt } from "../../machines/config/patches/stack-patches.ts";
 import type { Deployed, KubernetesObject } from "../../model/facts.ts";
-import { messageOf } from "../../model/message.ts";
 import type { StartCheck } from "../addons/start-check.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
@@ -12,30 +11,30 @@ import { resourceTypes } from "../clients/custom-objects.ts";
 import { listObjects, listType } from "../clients/kubectl.ts";
 import type { NodeObject } from "../clients/objects.ts";
 import { clusterInState } from "../observed/deployed-nodes.ts";
+import { type Observation, observe } from "../observed/observation.ts";
 import { type Osd, readOsds } from "../observed/storage/osd-disks.ts";
 import { type PlacedReplica, readReplicasOn } from "../observed/storage/replica-disks.ts";
 import { claimsBoundTo, readVolumeCopies } from "../observed/storage/volume-copies.ts";
 
-/** Each function returns an error if the cluster does not answer. */
 export interface LiveFacts {
   /** Pod ranges of each registered node. */
-  podRanges: () => Promise<Record<string, string[]> | Error>;
+  podRanges: () => Promise<Observation<Record<string, string[]>>>;
   /** Pod ranges in the configuration of a control plane. */
-  podSubnets: () => Promise<string[] | Error>;
+  podSubnets: () => Promise<Observation<string[]>>;
   /** DaemonSets and Deployments of all namespaces. */
-  workloads: () => Promise<KubernetesObject[] | Error>;
+  workloads: () => Promise<Observation<KubernetesObject[]>>;
   /** OSDs of Rook in all namespaces. */
-  osds: () => Promise<Osd[] | Error>;
+  osds: () => Promise<Observation<Osd[]>>;
   /** Longhorn replicas on a node. */
-  replicas: (node: string) => Promise<PlacedReplica[] | Error>;
+  replicas: (node: string) => Promise<Observation<PlacedReplica[]>>;
   /** Claims whose volumes only exist on a control plane. */
-  claimsOnControlPlanes: () => Promise<string[] | Error>;
+  claimsOnControlPlanes: () => Promise<Observation<string[]>>;
   /** @param offline names of nodes */
-  volumeCopies: (offline: readonly string[]) => Promise<Awaited<ReturnType<typeof readVolumeCopies>> | Error>;
+  volumeCopies: (offline: readonly string[]) => Promise<Observation<Awaited<ReturnType<typeof readVolumeCopies>>>>;
   /** Why the software of an add-on does not work. */
-  startReasons: (start: StartCheck, namespace: string) => Promise<string[] | Error>;
+  startReasons: (start: StartCheck, namespace: string) => Promise<Observation<string[]>>;
   /** Downstream control planes that Cluster API knows by another name than etcd does. */
-  misnamedMachines: () => Promise<string[] | Error>;
+  misnamedMachines: () => Promise<Observation<string[]>>;
 }
 
 export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: number): LiveFacts {
@@ -44,9 +43,7 @@ export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: numb
   const reader =
     <T>(read: (tools: Tools) => Promise<T>) =>
     () =>
-      new ClusterTools(cluster, AbortSignal.timeout(timeoutSeconds * 1000))
-        .use(read)
-        .catch((error: unknown) => new Error(messageOf(error)));
+      observe(() => new ClusterTools(cluster, AbortSignal.timeout(timeoutSeconds * 1000)).use(read));
   return {
     podRanges: reader(async ({ kubectl }) => {
       const found = await listObjects<NodeObject>((await kubectl()).kubectl, "nodes");

@@ -1,43 +1,51 @@
-/** Collects the verdicts on the plan of a stack, so that one refusal does not hide another. */
+/** Runs the guards of the plan of a stack, and collects their verdicts, so that one refusal does not hide another. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { annotateErrorsIn } from "../../config/annotations.ts";
-import { decided, type GuardName, guards, reasonsIn } from "../../model/guards.ts";
+import { meaningOf, type WarningLog } from "../../model/effects.ts";
+import { type Conclusion, conclude, type Finding } from "../../model/findings.ts";
+import { type GuardName, guards, reasonsIn } from "../../model/guards.ts";
 import { messageOf } from "../../model/message.ts";
-import { errorOf, stopsRun, type Verdict } from "../../model/verdict.ts";
-import { verdictLog } from "../hooks/guard-hooks.ts";
-import { sendReport } from "../hooks/hooks.ts";
+import { errorOf, stopsRun } from "../../model/verdict.ts";
+import { hookLog, sendReport } from "../hooks/hooks.ts";
 import { type PassedRefusal, passedRefusals } from "../hooks/passed-refusals.ts";
 import { failAfterPlan } from "../sdk-patches/late-failure.ts";
 import { previewsWholeUpdate, rejectUnlessDestroyed, warnOfEarlyEnd } from "./rejection.ts";
-
-/** Limits a refusal to the resources of some add-ons, by the beginnings of their names. Only `--target` notices it. */
-export type Narrow = (prefixes: PassedRefusal["prefixes"]) => void;
 
 export class PlanVerdicts {
   private readonly stack: string;
   private readonly refusals: PassedRefusal[] = [];
   private readonly errors: unknown[] = [];
-  private readonly report = verdictLog();
+  private readonly isPreview: boolean;
+  private readonly warn: WarningLog;
 
-  constructor(stack: string) {
+  constructor(stack: string, { isPreview = pulumi.runtime.isDryRun(), warn = hookLog("warn") } = {}) {
     this.stack = stack;
+    this.isPreview = isPreview;
+    this.warn = warn;
   }
 
   /** Runs a guard and records its verdict. An error is kept for {@link enforce}, so that the other guards still run. */
-  async ask(guard: GuardName, check: (narrow: Narrow) => Verdict | Promise<Verdict>): Promise<void> {
+  async ask(guard: GuardName, check: () => Finding[] | Promise<Finding[]>): Promise<void> {
     try {
-      let prefixes: PassedRefusal["prefixes"];
-      const verdict = decided(
-        guard,
-        await check((some) => {
-          prefixes = some;
-        }),
-      );
-      if (stopsRun(verdict)) this.refusals.push({ ...verdict, guard, prefixes });
-      else this.report(verdict);
+      const findings = await check();
+      for (const { kind, text, effects, allowedBy } of findings)
+        if (kind === "warning" && !allowedBy) this.warn(text, effects && { effects });
+      for (const conclusion of conclude(guard, findings, this.isPreview)) this.record(guard, conclusion);
     } catch (error) {
       this.errors.push(error);
+    }
+  }
+
+  private record(guard: GuardName, { verdict, causes }: Conclusion): void {
+    if (verdict.kind === "allowed") return;
+    if (stopsRun(verdict) && !(this.isPreview && guards[guard].preview === "warns")) {
+      const isLimited = causes.every(({ prefixes }) => prefixes);
+      const prefixes = isLimited ? causes.flatMap((each) => each.prefixes ?? []) : undefined;
+      this.refusals.push({ ...verdict, guard, prefixes });
+    } else {
+      const effects = [meaningOf(verdict), ...causes].flatMap((each) => each.effects ?? []);
+      this.warn(verdict.text, { verdict, effects: [...new Set(effects)] });
     }
   }
 
@@ -74,8 +82,8 @@ export class PlanVerdicts {
 }
 
 /** Like {@link PlanVerdicts}, for a guard that runs alone. */
-export async function enforceOnPlan(stack: string, guard: GuardName, verdict: Verdict): Promise<void> {
+export async function enforceOnPlan(stack: string, guard: GuardName, findings: Finding[]): Promise<void> {
   const verdicts = new PlanVerdicts(stack);
-  await verdicts.ask(guard, () => verdict);
+  await verdicts.ask(guard, () => findings);
   await verdicts.enforce();
 }

@@ -1,6 +1,7 @@
 /** Decides whether the copies of data fit a set of nodes: the planned ones, or those that run. Pure functions. */
 
 import { isDeepStrictEqual } from "node:util";
+import { type Finding, refusals, warnings } from "../../model/findings.ts";
 import { controlPlaneTaint } from "../../model/scheduling.ts";
 import { truncateList } from "../../model/truncate-list.ts";
 import type { Harm, Holding, Spread, StorageNode, Toleration } from "../observed/storage/volume-types.ts";
@@ -35,11 +36,6 @@ export interface FitPlan {
   reboots: boolean;
 }
 
-export interface StorageFit {
-  refusals: string[];
-  warnings: string[];
-}
-
 /** Data that needs more nodes than it can get. */
 export interface Shortage {
   /** Nodes that can have a copy. */
@@ -61,12 +57,16 @@ const guide = "docs/volumes.md#too-few-nodes";
 /** Number of volumes that a message names. */
 const named = 5;
 
-export function storageFit(holdings: readonly Holding[], plan: FitPlan): StorageFit {
-  const findings = holdings.flatMap((holding) => findingsOf(holding, plan));
-  return {
-    refusals: describeFindings(findings.filter(({ isRefused }) => isRefused)),
-    warnings: [...layoutWarnings(plan), ...describeFindings(findings.filter(({ isRefused }) => !isRefused))],
-  };
+export function storageFit(holdings: readonly Holding[], plan: FitPlan): Finding[] {
+  const misfits = holdings.flatMap((holding) => findingsOf(holding, plan));
+  return [...warnings(...layoutWarnings(plan)), ...misfitFindings(misfits)];
+}
+
+export function misfitFindings(misfits: readonly StorageMisfit[]): Finding[] {
+  return [
+    ...refusals(...describeFindings(misfits.filter(({ isRefused }) => isRefused))),
+    ...warnings(...describeFindings(misfits.filter(({ isRefused }) => !isRefused))),
+  ];
 }
 
 export function unchangedNodes(nodes: readonly StorageNode[], offline: readonly string[]): FitNode[] {

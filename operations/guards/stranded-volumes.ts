@@ -2,10 +2,12 @@
  * Decides whether a change leaves a PVC without a node that matches the affinity of its volume. The data survives that,
  * so no hint advises deleting it. Pure functions.
  */
+
 import { rolloutSetting } from "../../config/rollout.ts";
+import type { Finding } from "../../model/findings.ts";
 import { controlPlaneTaint } from "../../model/scheduling.ts";
 import { canUse, describePlace, type LabeledNode, type RestrictedVolume } from "../observed/storage/volume-affinity.ts";
-import { describeFindings, type StorageFit } from "./storage-fit.ts";
+import { misfitFindings } from "./storage-fit.ts";
 
 export interface ServingNode extends LabeledNode {
   /** Keys of the taints that keep pods away. */
@@ -38,12 +40,8 @@ function bestRank(nodes: readonly ServingNode[]): number {
 }
 
 /** Refuses to take the last working node from a volume, and warns if it has none already. */
-export function strandedVolumes(volumes: readonly RestrictedVolume[], change: NodeChange): StorageFit {
-  const findings = volumes.flatMap((volume) => findingOf(volume, change) ?? []);
-  return {
-    refusals: describeFindings(findings.filter(({ isRefused }) => isRefused)),
-    warnings: describeFindings(findings.filter(({ isRefused }) => !isRefused)),
-  };
+export function strandedVolumes(volumes: readonly RestrictedVolume[], change: NodeChange): Finding[] {
+  return misfitFindings(volumes.flatMap((volume) => findingOf(volume, change) ?? []));
 }
 
 function findingOf(volume: RestrictedVolume, change: NodeChange) {

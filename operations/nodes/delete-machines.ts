@@ -9,11 +9,11 @@ import { requireDeletable } from "../../machines/proxmox/vms/vm-lock.ts";
 import { ownershipOf, type VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { requireWithin } from "../../machines/wait.ts";
 import type { Deployed } from "../../model/facts.ts";
+import { type Finding, textsOf } from "../../model/findings.ts";
 import { decided } from "../../model/guards.ts";
 import { allowed, enforce, refused, refusedIf } from "../../model/verdict.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
-import { type DeletedDisk, refusalsIn } from "../observed/deleted-disks.ts";
 import { describeMissing, findMachine } from "../observed/find-machine.ts";
 import { unprovenProblem } from "../observed/owned-vms.ts";
 import { VmDeletions } from "../observed/vm-deletions.ts";
@@ -41,7 +41,7 @@ export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
   const found: Vm[] = [];
   const problems: string[] = [];
   const deletions = new VmDeletions(api, machines.allowDataLoss);
-  const disks: Promise<DeletedDisk[]>[] = [];
+  const disks: Promise<Finding[]>[] = [];
   for (const known of vms) {
     const refusal = `the VM of ${known.name} was not deleted`;
     const ownership = ownershipOf(known, inventory);
@@ -60,7 +60,7 @@ export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
       problems.push(`${refusal}, because it is protected; run \`qm set ${vm.vmId} --protection 0\` on ${vm.host}`);
     found.push({ ...vm, node: known.name });
   }
-  problems.push(...refusalsIn((await Promise.all(disks)).flat()));
+  problems.push(...textsOf((await Promise.all(disks)).flat(), "refusal", "unknown"));
   enforce(decided("new-keys-vms", refusedIf(problems.join("\n"))));
   for (const vm of found) await requireDeletable(api, vm, `the VM of ${vm.node} was not deleted`, log);
   return found;

@@ -3,6 +3,7 @@
  * each volume with the VM's ID that its configuration refers to, and on request all others with that ID. Pure functions.
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`destroy_vm`).
  */
+
 import { describeDisk, storageOf, unusedVolumes, volumesIn } from "../../machines/proxmox/vms/attached-disks.ts";
 import { at, firmwareBytes, isLeftByMove, provenDisks } from "../../machines/proxmox/vms/disk-ownership.ts";
 import type { ConfiguredGuest } from "../../machines/proxmox/vms/guest-configs.ts";
@@ -10,18 +11,9 @@ import { isPodVolume } from "../../machines/proxmox/vms/vm-changes.ts";
 import type { VmAddress, VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
 import { describeGuest } from "../../machines/proxmox/vms/vm-ownership.ts";
 import type { Deployed } from "../../model/facts.ts";
+import { type Finding, finding } from "../../model/findings.ts";
 import { foreignDisks } from "./vm-devices.ts";
 import { ownDisksOf, storedDisks } from "./vm-records.ts";
-
-export interface DeletedDisk {
-  message: string;
-  /** False for a disk that only causes a warning, such as the source of a move to another storage. */
-  isRefused: boolean;
-}
-
-export function refusalsIn(disks: readonly DeletedDisk[]): string[] {
-  return disks.flatMap(({ message, isRefused }) => (isRefused ? message : []));
-}
 
 export interface DeletedVm extends VmAddress {
   name: string;
@@ -44,7 +36,7 @@ export function disksDeletedWith(
   sizes: VolumeSizes,
   deployed: Deployed,
   cause: Cause,
-): DeletedDisk[] {
+): Finding[] {
   const known = ownDisksOf(deployed, name);
   // A command that runs no program has the record of the last `up`.
   const stored = storedDisks(deployed, name);
@@ -56,30 +48,29 @@ export function disksDeletedWith(
   const subject = `the ${cause} of ${name}`;
   const attached = foreignDisks(config, own)
     .filter(isDeleted)
-    .map((disk): DeletedDisk => {
+    .map((disk): Finding => {
       const former = at(own, disk);
       const origin = former
         ? `which was attached by hand in the place of the node's disk of ${former.sizeGiB} GiB`
         : "which was attached by hand";
       const message = `${subject} would delete ${describeDisk(disk)}, ${origin}; to keep it, ${reassign}; otherwise, detach and remove it in Proxmox VE`;
-      return { message, isRefused: true };
+      return finding.refusal(message);
     });
   const unused = unusedVolumes(config)
     .filter(isDeleted)
-    .map(({ key, volume }): DeletedDisk => {
+    .map(({ key, volume }): Finding => {
       const bytes = sizes.get(volume);
       const sizeGiB = bytes && Math.floor(bytes / 1024 ** 3);
       const former = own.find((disk) => disk.volume === volume && disk.sizeGiB === sizeGiB);
       const disk = `the detached disk ${key} (${volume}${sizeGiB ? `, ${sizeGiB} GiB` : ""})`;
       if ((bytes && isLeftByMove(volume, bytes, record)) || (former && cause === "deletion"))
-        return { message: `${subject} also deletes ${disk}; to keep it, first ${reassign}`, isRefused: false };
+        return finding.warning(`${subject} also deletes ${disk}; to keep it, first ${reassign}`, {
+          effects: ["data-loss"],
+        });
       const origin = former
         ? `which was its disk ${former.interface} and can still have its data`
         : "which can have been added by hand";
-      return {
-        message: `${subject} would delete ${disk}, ${origin}; remove it in Proxmox VE, or ${reassign}`,
-        isRefused: true,
-      };
+      return finding.refusal(`${subject} would delete ${disk}, ${origin}; remove it in Proxmox VE, or ${reassign}`);
     });
   return [...attached, ...unused];
 }

@@ -11,10 +11,14 @@ export interface Unknown {
   cause?: unknown;
 }
 
+export function known<T>(value: T): Observation<T> {
+  return { isKnown: true, value };
+}
+
 /** Asks a running system. A failed request means "unknown", never "absent". */
 export async function observe<T>(ask: () => Promise<T>): Promise<Observation<T>> {
   try {
-    return { isKnown: true, value: await ask() };
+    return known(await ask());
   } catch (error) {
     const unknown: Unknown = { isKnown: false, reason: messageOf(error) };
     return Object.defineProperty(unknown, "cause", { value: error });

@@ -1,4 +1,5 @@
 /** Observes what the deletion of a VM would take with it. The plan, the hooks and the commands all ask this class. */
+
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import type { Client } from "../../machines/proxmox/group-access.ts";
@@ -15,9 +16,9 @@ import {
 import { describeGuest } from "../../machines/proxmox/vms/vm-ownership.ts";
 import type { VmValues } from "../../machines/proxmox/vms/vm-volumes.ts";
 import type { Deployed } from "../../model/facts.ts";
+import { type Finding, finding, refusals } from "../../model/findings.ts";
 import {
   type Cause,
-  type DeletedDisk,
   type DeletedVm,
   deletes,
   disksDeletedWith,
@@ -61,7 +62,7 @@ export class VmDeletions {
   }
 
   /** Only judges a VM that is ours or lost. Its ownership decides about any other. */
-  async findings({ claim, ownership }: OwnedVm, deletion: Deletion): Promise<DeletedDisk[]> {
+  async findings({ claim, ownership }: OwnedVm, deletion: Deletion): Promise<Finding[]> {
     const { stored, isRefreshed } = deletion;
     const { name, vmId } = claim;
     const guest = ownership.kind === "own" ? ownership.guest : undefined;
@@ -72,20 +73,22 @@ export class VmDeletions {
     if (host === undefined || !(guest || (isMissing && deletesUnreferenced))) return [];
     if (guest && stored && !isRefreshed && (stored.nodeName ?? host) !== host) {
       const refresh = `${cliWithoutStack("pulumi")} refresh -s ${hintedStack()}`;
-      return [refusal(`cannot delete the VM of ${name}, because it was moved to ${host}; run \`${refresh}\` first`)];
+      return [
+        finding.refusal(`cannot delete the VM of ${name}, because it was moved to ${host}; run \`${refresh}\` first`),
+      ];
     }
     const found = await observe(() =>
       this.read({ name, vmId, host, config: guest?.config ?? {}, deletesUnreferenced }, deletion),
     );
     if (found.isKnown) return found.value;
     return [
-      refusal(
+      finding.unknown(
         `cannot check which volumes are deleted with the VM of ${name}: ${found.reason}; fix the cause, then try again`,
       ),
     ];
   }
 
-  private async read(vm: DeletedVm, { deployed, cause }: Deletion): Promise<DeletedDisk[]> {
+  private async read(vm: DeletedVm, { deployed, cause }: Deletion): Promise<Finding[]> {
     this.reading ??= readGuests(this.api).finally(() => {
       this.reading = undefined;
     });
@@ -115,12 +118,11 @@ export class VmDeletions {
     // An interrupted deletion, or the loss of its host, can leave the disks of a VM without their configuration.
     const left = attachedDisks(vm.config).length === 0 ? ownDisksOf(deployed, vm.name) : [];
     const known = [...lent, ...left].flatMap(({ volume }) => volume ?? []);
-    const problems = [
-      ...lent.map(({ problem }) => problem),
-      ...unreferencedProblems(vm, sizes, known),
-      ...this.unreadProblem(vm, unread),
+    return [
+      ...disksDeletedWith(vm, sizes, deployed, cause),
+      ...refusals(...lent.map(({ problem }) => problem), ...unreferencedProblems(vm, sizes, known)),
+      ...this.unreadFindings(vm, unread),
     ];
-    return [...disksDeletedWith(vm, sizes, deployed, cause), ...problems.map(refusal)];
   }
 
   /** Only lists the storages that a decision needs. An unused disk on one that the token cannot see stays unproven. */
@@ -138,13 +140,15 @@ export class VmDeletions {
     return new Map((await Promise.all(lists)).flat().map(({ volid, size }) => [volid, size]));
   }
 
-  private unreadProblem({ name, vmId }: DeletedVm, [first, ...others]: readonly ConfiguredGuest[]): string[] {
+  private unreadFindings({ name, vmId }: DeletedVm, [first, ...others]: readonly ConfiguredGuest[]): Finding[] {
     const entry = `${name}/volumes`;
     if (!first || this.allowDataLoss.includes(entry)) return [];
     const more = others.length > 0 ? `, or one of ${others.length} more,` : "";
     return [
-      `cannot check whether ${describeGuest(first)}${more} uses a volume that is deleted with the VM of ${name}: ${first.problem}; ` +
-        `try again when it answers, or if \`grep -rl vm-${vmId}- /etc/pve/nodes\` on a host only finds ${vmId}.conf, set \`allowDataLoss: [${entry}]\``,
+      finding.unknown(
+        `cannot check whether ${describeGuest(first)}${more} uses a volume that is deleted with the VM of ${name}: ${first.problem}; ` +
+          `try again when it answers, or if \`grep -rl vm-${vmId}- /etc/pve/nodes\` on a host only finds ${vmId}.conf, set \`allowDataLoss: [${entry}]\``,
+      ),
     ];
   }
 }
@@ -161,8 +165,4 @@ async function readGuests(api: Client, earlier?: readonly ConfiguredGuest[]): Pr
   const guests = [...inventory.guests.flatMap((guest) => known(guest) ?? []), ...read];
   const hasFailure = read.some(({ config, host }) => !config && !isHostOffline(inventory, host));
   return hasFailure && !earlier ? readGuests(api, guests) : { inventory, guests };
-}
-
-function refusal(message: string): DeletedDisk {
-  return { message, isRefused: true };
 }

@@ -5,6 +5,7 @@ import type { ReleaseOptions } from "../../catalogue/delivery/release-options.ts
 import { ConfigError, type StackFiles } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
 import type { Deployed, SharedFacts } from "../../model/facts.ts";
+import { refusals } from "../../model/findings.ts";
 import { type GuardName, guards } from "../../model/guards.ts";
 import type { Confirmed, Located } from "../../model/observed.ts";
 import { refused } from "../../model/verdict.ts";
@@ -161,7 +162,7 @@ function planner(
       if (reported.has(guard)) continue;
       reported.add(guard);
       const own = problems.filter((_, index) => refusedBy[index] === guard);
-      await enforceOnPlan(stack, guard, refused(new ConfigError(own).message));
+      await enforceOnPlan(stack, guard, refusals(new ConfigError(own).message));
     }
     return plan;
   };

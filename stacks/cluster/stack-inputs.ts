@@ -1,10 +1,11 @@
 /** Reads what a cluster finds outside of its own stack: the outputs of `shared`, and the guests on the hosts. */
+
 import { RunError, type StackReference } from "@pulumi/pulumi";
 import type { StackFiles } from "../../config/index.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { readInventory, silentHost } from "../../machines/proxmox/vms/vm-inventory.ts";
 import type { SharedFacts } from "../../model/facts.ts";
-import { enforceGuard } from "../../model/guards.ts";
+import { enforceFindings, refusals } from "../../model/findings.ts";
 import type { Observed } from "../../model/observed.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import type { OwnedVm } from "../../operations/observed/owned-vms.ts";
@@ -40,7 +41,7 @@ export async function readStackInputs(
     ownVms,
   }: Pick<ClusterRun, "deployed" | "groups" | "ownVms" | "afterShared" | "afterRefresh">,
 ): Promise<StackInputs & { reference: StackReference }> {
-  enforceGuard("misread-vms", misreadProblem(stack, deployed, files.shared.proxmox), RunError);
+  enforceFindings("misread-vms", refusals(misreadProblem(stack, deployed, files.shared.proxmox)), RunError);
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
   const reference = sharedReference();
   const [outputs, listed] = await Promise.all([

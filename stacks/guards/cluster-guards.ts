@@ -4,18 +4,16 @@ import { join } from "node:path";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import type { Warning, WarningLog } from "../../model/effects.ts";
 import type { SharedFacts } from "../../model/facts.ts";
+import { type Finding, refusals, warnings } from "../../model/findings.ts";
 import type { GuardName } from "../../model/guards.ts";
 import type { Confirmed, Located } from "../../model/observed.ts";
 import { onlineNodes } from "../../model/offline.ts";
-import { allowed, refused, refusedIf, type Verdict } from "../../model/verdict.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
 import { liveFacts } from "../../operations/guards/live-facts.ts";
-import { type Narrow, PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
-import { verdictLog } from "../../operations/hooks/guard-hooks.ts";
+import { PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
 import { hookLog, reportFix } from "../../operations/hooks/hooks.ts";
 import { passedRefusals } from "../../operations/hooks/passed-refusals.ts";
 import { hasLostEtcd } from "../../operations/nodes/etcd/lost-etcd.ts";
-import { refusalsIn } from "../../operations/observed/deleted-disks.ts";
 import { unprovenProblem } from "../../operations/observed/owned-vms.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import type { ForcedReleases } from "../charts/changed-releases.ts";
@@ -28,23 +26,23 @@ import { clusterWarnings, versionWarnings } from "../cluster/warnings.ts";
 import { pendingFixes } from "../fixes/pending-fixes.ts";
 import { provideCharts } from "../plan/charts.ts";
 import { decisionsProblem } from "../plan/guards/open-decisions.ts";
-import { settingsVerdict } from "../plan/guards/settings/settings-verdict.ts";
+import { settingsRefusal } from "../plan/guards/settings/settings-verdict.ts";
 import { keptDiskWarnings } from "../plan/guards/storage/disk-changes.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { unstartedWarnings } from "./addons/unstarted-addons.ts";
 import { rehearsalProblem } from "./backups/rehearsal-isolation.ts";
-import { chartStepRefusal } from "./charts/chart-steps.ts";
+import { checkChartSteps } from "./charts/chart-steps.ts";
 import { ReleaseGuard } from "./charts/release-guard.ts";
 import { checkLiveHazards } from "./live-hazards.ts";
 import { checkRemovedRouters, checkRouterLines } from "./network/router-lines.ts";
-import { installProblem } from "./nodes/install-disks.ts";
+import { checkInstallDisks } from "./nodes/install-disks.ts";
 import { checkJoiningControlPlanes } from "./nodes/joining-control-planes.ts";
-import { offlineProblem } from "./nodes/offline-nodes.ts";
+import { checkOfflineNodes } from "./nodes/offline-nodes.ts";
 import { checkRunningNodes } from "./nodes/running-nodes.ts";
 import { unsignedUpgradeProblems } from "./nodes/secure-boot.ts";
-import { stateVerdict } from "./outdated-state.ts";
-import { takeoverVerdict } from "./owners/ownership.ts";
-import { unfitHostProblem } from "./proxmox/host-requirements.ts";
+import { checkState } from "./outdated-state.ts";
+import { checkOwners } from "./owners/ownership.ts";
+import { checkHostRequirements } from "./proxmox/host-requirements.ts";
 import { droppedVmWarnings, unseenVmProblem } from "./proxmox/stale-endpoint-refresh.ts";
 import { storageDecisions } from "./proxmox/storage-reach.ts";
 import { newVmProblem, undeletableVmFindings } from "./proxmox/unavailable-hosts.ts";
@@ -54,10 +52,10 @@ import { checkUsedObjects } from "./references/used-objects.ts";
 import { deletedDisks } from "./storage/disks-deleted-with-vm.ts";
 import { checkStorageFit } from "./storage/node-requirements.ts";
 import { leftDiskWarnings, observeRemovedDisks } from "./storage/removed-disk-use.ts";
-import { volumeVerdict } from "./storage/user-volumes.ts";
+import { checkUserVolumes } from "./storage/user-volumes.ts";
 import { type PlannedCanaries, returnProblem } from "./upgrades/canaries.ts";
 import { versionsInState } from "./upgrades/irreversible-steps.ts";
-import { unpausedUpgradeVerdict } from "./upgrades/unpaused-canaries.ts";
+import { checkUnpausedUpgrade } from "./upgrades/unpaused-canaries.ts";
 import { announcedSteps } from "./upgrades/upgrade-notes.ts";
 
 /** The purpose of a run, which selects its guards. A preview has the kind of the run that it previews. */
@@ -81,42 +79,40 @@ interface CheckContext {
   warn: WarningLog;
 }
 
-type PlanGuard = (context: CheckContext, releases: ReleaseGuard, narrow: Narrow) => Verdict | Promise<Verdict>;
+type PlanGuard = (context: CheckContext, releases: ReleaseGuard) => Finding[] | Promise<Finding[]>;
 
 const planGuards = {
-  state: ({ plan, deployed, guests }) => stateVerdict(plan, deployed, guests),
+  state: ({ plan, deployed, guests }) => checkState(plan, deployed, guests),
   conditions: ({ run, plan, canaries, deployed }) => run.conditions.check({ ...plan, canaries }, deployed),
   "open-decisions": checkDecisions,
-  rehearsal: ({ plan }) => refusedIf(rehearsalProblem(plan)),
-  canaries: ({ deployed, plan, canaries }) => refusedIf(returnProblem(deployed, plan.facts, canaries)),
-  hosts: (context) => refusedIf(placementProblem(context)),
+  rehearsal: ({ plan }) => refusals(rehearsalProblem(plan)),
+  canaries: ({ deployed, plan, canaries }) => refusals(returnProblem(deployed, plan.facts, canaries)),
+  hosts: (context) => refusals(placementProblem(context)),
   "removed-vms": checkRemovedVms,
-  "unfit-hosts": async ({ run, plan, deployed, guests }) =>
-    refusedIf(await unfitHostProblem(run.apiContext.api, plan.shared, onlineNodes(plan.facts.nodes), deployed, guests)),
+  "unfit-hosts": ({ run, plan, deployed, guests }) =>
+    checkHostRequirements(run.apiContext.api, plan.shared, onlineNodes(plan.facts.nodes), deployed, guests),
   "unpaused-upgrade": ({ stack, plan, deployed, published }) =>
-    unpausedUpgradeVerdict(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic),
-  "offline-nodes": async (context) => refusedIf(await offlineProblem(context)),
+    checkUnpausedUpgrade(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic),
+  "offline-nodes": checkOfflineNodes,
   "secure-boot": checkSecureBoot,
-  "router-lines": ({ plan, run, warn }) => checkRouterLines(plan, run.apiContext.state, warn),
-  "router-script": ({ plan, run, warn }) => checkRemovedRouters(plan, run.apiContext.state, warn),
-  owners: ({ stack, plan, deployed }) => takeoverVerdict(stack, plan, deployed),
+  "router-lines": ({ plan, run }) => checkRouterLines(plan, run.apiContext.state),
+  "router-script": ({ plan, run }) => checkRemovedRouters(plan, run.apiContext.state),
+  owners: ({ stack, plan, deployed }) => checkOwners(stack, plan, deployed),
   "joining-control-planes": ({ stack, plan, deployed, run }) =>
     checkJoiningControlPlanes(stack, plan, deployed, run.emptiedNode),
-  "chart-versions": async ({ stack, plan, deployed, warn }) =>
-    refusedIf(await chartStepRefusal(stack, plan, deployed, warn)),
-  hazards: checkHazards,
-  "used-objects": (context, _, narrow) => checkReferences(context, narrow),
+  "chart-versions": ({ stack, plan, deployed }) => checkChartSteps(stack, plan, deployed),
+  hazards: ({ stack, plan, deployed, isPreview }) => checkLiveHazards(stack, plan, deployed, isPreview),
+  "used-objects": checkReferences,
   storage: checkStorage,
-  disks: async (context) => refusedIf(await diskProblem(context)),
+  disks: checkDisks,
   // A preview reports the disk, or this refusal, with the step of each node.
-  "install-disks": async ({ plan, deployed, isPreview }) =>
-    isPreview || isMocked() ? allowed : refusedIf(await installProblem(plan.facts, deployed)),
-  "user-volumes": ({ plan, deployed }) => volumeVerdict(plan, deployed),
+  "install-disks": ({ plan, deployed, isPreview }) =>
+    isPreview || isMocked() ? [] : checkInstallDisks(plan.facts, deployed),
+  "user-volumes": ({ plan, deployed }) => checkUserVolumes(plan, deployed),
   "running-nodes": findUnfinishedVms,
   charts: ({ plan, run, deployed }) => provideCharts(plan, run.folder, storedCharts(deployed)),
-  "chart-changes": ({ releases, run }, guard, narrow) =>
+  "chart-changes": ({ releases, run }, guard) =>
     guard.check(releases, {
-      narrow,
       memory: run.chartChecks,
       hasUnknownSteps: Boolean(run.isRefreshed || run.recovery || run.own),
       awaitsCompose: run.compose !== undefined,
@@ -142,12 +138,12 @@ export type ComposedCheck = (hasOwnResources: boolean) => Promise<void>;
  * @returns the check that is left, if any
  */
 export async function checkPlan(kind: RunKind, context: CheckContext): Promise<ComposedCheck | undefined> {
-  const verdicts = new PlanVerdicts(context.stack);
+  const verdicts = new PlanVerdicts(context.stack, context);
   const releases = new ReleaseGuard(context.stack, context.plan, context.deployed, context.run.folder);
   for (const name of guardsOf[kind]) {
     // The last guards start VMs, and download and render charts. A refused update must do none of this.
     if (name === "running-nodes" || name === "chart-changes") await verdicts.enforce();
-    await verdicts.ask(name, (narrow) => planGuards[name](context, releases, narrow));
+    await verdicts.ask(name, () => planGuards[name](context, releases));
     // After a refusal of these two, the others would ask the wrong cluster, or one that is stopped.
     if (name === "state" || name === "conditions")
       await verdicts.enforce(Boolean(context.run.conditions.destroyProblem));
@@ -169,20 +165,15 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
   const { postponed } = releases;
   if (postponed) passedRefusals().watch();
   return (
-    postponed &&
-    ((hasOwnResources) => verdicts.ask("chart-changes", (narrow) => postponed(hasOwnResources, narrow)).then(conclude))
+    postponed && ((hasOwnResources) => verdicts.ask("chart-changes", () => postponed(hasOwnResources)).then(conclude))
   );
 }
 
-/** A preview lists the decisions next to its usual result, and a repair does not wait for them. */
-async function checkDecisions({ stack, plan, run, isPreview, warn }: CheckContext): Promise<Verdict> {
+/** A repair does not wait for the decisions. */
+async function checkDecisions({ stack, plan, run, warn }: CheckContext): Promise<Finding[]> {
   const ofHosts = await storageDecisions(run.apiContext.api, plan, warn);
   const problem = decisionsProblem(stack, { decisions: [...(plan.decisions ?? []), ...ofHosts] });
-  if (!problem) return allowed;
-  if (run.isRepair) warn(problem);
-  else if (isPreview) verdictLog()({ ...refused(problem), guard: "open-decisions" });
-  else return refused(problem);
-  return allowed;
+  return run.isRepair ? warnings(problem) : refusals(problem);
 }
 
 function placementProblem({ run, plan, deployed }: CheckContext): string | undefined {
@@ -191,74 +182,53 @@ function placementProblem({ run, plan, deployed }: CheckContext): string | undef
   return unseenVmProblem(nodes, deployed, silent) ?? newVmProblem(nodes, deployed);
 }
 
-function checkRemovedVms({ plan, deployed, owned, warn }: CheckContext): Verdict {
-  const { problems, warnings } = undeletableVmFindings(plan.facts.nodes, deployed, plan.shared.proxmox);
-  for (const warning of warnings) warn(warning);
+function checkRemovedVms({ plan, deployed, owned }: CheckContext): Finding[] {
+  const ofHosts = undeletableVmFindings(plan.facts.nodes, deployed, plan.shared.proxmox);
   // A program can create further clusters, whose nodes are not in this plan.
   const leaving = deployed.clusterNames.length > 1 ? [] : removedVms(owned, plan);
-  return refusedIf([...problems, ...leaving.flatMap((vm) => unprovenProblem(vm, "deleted") ?? [])].join("\n"));
+  return [...ofHosts, ...refusals(...leaving.map((vm) => unprovenProblem(vm, "deleted")))];
 }
 
-async function checkSecureBoot({ stack, plan, confirmed, canaries }: CheckContext): Promise<Verdict> {
-  if (!confirmed) return allowed;
+async function checkSecureBoot({ stack, plan, confirmed, canaries }: CheckContext): Promise<Finding[]> {
+  if (!confirmed) return [];
   const problems = await unsignedUpgradeProblems(plan, confirmed);
   if (canaries) problems.push(...(await unsignedUpgradeProblems({ ...plan, facts: canaries.facts }, confirmed)));
-  return settingsVerdict(stack, problems);
-}
-
-async function checkHazards({ stack, plan, deployed, isPreview, warn }: CheckContext): Promise<Verdict> {
-  const { verdict, warnings } = await checkLiveHazards(stack, plan, deployed, isPreview);
-  for (const warning of warnings) warn(warning);
-  return verdict;
+  return settingsRefusal(stack, problems);
 }
 
 /** Before etcd is restored, no add-on changes. The run after the restore can ask the cluster. */
-async function checkReferences(
-  { plan, deployed, isPreview, warn, run }: CheckContext,
-  narrow: Narrow,
-): Promise<Verdict> {
-  if (run.recovery?.awaitsEtcd) return allowed;
-  const options = {
-    isPreview,
-    warn,
-    narrow,
-    isRecovery: run.recovery !== undefined,
-    readChart: chartReader(run.folder),
-  };
-  const verdict = await checkUsedObjects(plan, deployed, options);
-  return verdict.kind !== "allowed" && (await hasLostEtcd(plan.facts, deployed)) ? allowed : verdict;
+async function checkReferences({ plan, deployed, run }: CheckContext): Promise<Finding[]> {
+  if (run.recovery?.awaitsEtcd) return [];
+  const options = { isRecovery: run.recovery !== undefined, readChart: chartReader(run.folder) };
+  const findings = await checkUsedObjects(plan, deployed, options);
+  const notes = findings.filter(({ kind }) => kind === "warning");
+  return notes.length < findings.length && (await hasLostEtcd(plan.facts, deployed)) ? notes : findings;
 }
 
-async function checkStorage({ plan, deployed, published, isPreview, warn }: CheckContext): Promise<Verdict> {
+function checkStorage({ plan, deployed, published, isPreview }: CheckContext): Promise<Finding[]> {
   const live = liveFacts(plan.facts.name, deployed, isPreview ? 15 : 60);
-  const fit = await checkStorageFit(plan, deployed, published.images[plan.facts.releaseName]?.schematic, live);
-  for (const warning of fit.warnings) warn(warning);
-  return refusedIf(fit.refusals.join("\n"));
+  return checkStorageFit(plan, deployed, published.images[plan.facts.releaseName]?.schematic, live);
 }
 
 async function warnOfUnstarted({ plan, deployed, isPreview, warn }: CheckContext): Promise<void> {
   if (!isPreview) for (const warning of await unstartedWarnings(plan, deployed)) warn(warning);
 }
 
-async function diskProblem({ run, plan, deployed, owned, warn }: CheckContext): Promise<string> {
+async function checkDisks({ run, plan, deployed, owned }: CheckContext): Promise<Finding[]> {
   const { api } = run.apiContext;
-  const removed = removedVms(owned, plan);
-  const disks = [
-    ...(await deletedDisks(run.ownVms.deletions, removed, deployed, run.afterRefresh === true)),
+  return [
+    ...warnings(...keptDiskWarnings(deployed, plan.facts.nodes), ...(await leftDiskWarnings(api, plan, deployed))),
+    ...(await deletedDisks(run.ownVms.deletions, removedVms(owned, plan), deployed, run.afterRefresh === true)),
     ...(await observeRemovedDisks(api, plan, deployed)),
   ];
-  for (const warning of keptDiskWarnings(deployed, plan.facts.nodes)) warn(warning);
-  for (const warning of await leftDiskWarnings(api, plan, deployed)) warn(warning);
-  for (const { message, isRefused } of disks) if (!isRefused) warn(message, { effects: ["data-loss"] });
-  return refusalsIn(disks).join("\n");
 }
 
 /** Later checks read the result from `leftovers`. */
-async function findUnfinishedVms({ stack, plan, deployed, guests, run, isPreview }: CheckContext): Promise<Verdict> {
+async function findUnfinishedVms({ stack, plan, deployed, guests, run, isPreview }: CheckContext): Promise<Finding[]> {
   const start = isPreview ? undefined : (vm: UnfinishedVm) => run.leftovers.start(vm);
-  const { verdict, unfinished } = await checkRunningNodes(stack, plan, deployed, guests, start, run.groups);
+  const { findings, unfinished } = await checkRunningNodes(stack, plan, deployed, guests, start, run.groups);
   run.leftovers.vms = unfinished;
-  return verdict;
+  return findings;
 }
 
 async function warnOfSettings(context: CheckContext): Promise<void> {

@@ -6,11 +6,11 @@ import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import { isHeld } from "../../machines/proxmox/vms/vm-holds.ts";
 import { type Canaries, hasCanaries } from "../../model/canaries.ts";
 import type { Deployed } from "../../model/facts.ts";
+import { type Finding, refusals } from "../../model/findings.ts";
 import type { MaybeObserved, Observed } from "../../model/observed.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { failureMessage } from "../../model/reports.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
-import { refusedIf, type Verdict } from "../../model/verdict.ts";
 import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
 import { type Action, refusalOf } from "../../operations/conditions/table.ts";
 import { refusalHook, type Step } from "../../operations/hooks/guard-hooks.ts";
@@ -66,12 +66,12 @@ export class ConditionGuard {
     return this.problemOf(["upgrade"]);
   }
 
-  /** Returns the verdict on what the plan shows. */
-  check(plan: Plan, deployed: Observed): Verdict {
+  /** Checks what the plan shows. */
+  check(plan: Plan, deployed: Observed): Finding[] {
     this.read(deployed);
     const intents: Intent[] = this.purpose.destroying ? [["destroy"]] : this.intentsOf(plan, deployed);
     const problem = intents.map((intent) => this.problemOf(intent)).find(Boolean);
-    return refusedIf(problem);
+    return refusals(problem);
   }
 
   private read(deployed: MaybeObserved): void {

@@ -1,11 +1,13 @@
 /** Repeats a check during `up`, if the cluster has not answered before. That run can be the one that repairs it. */
+
 import * as pulumi from "@pulumi/pulumi";
 import { requireCredential } from "../../model/credentials.ts";
+import { type Finding, textsOf } from "../../model/findings.ts";
 import type { GuardName } from "../../model/guards.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { isOfFamily } from "../../model/resource-types.ts";
 import { refusalHook } from "../../operations/hooks/guard-hooks.ts";
-import { whenKnown } from "../../operations/hooks/hooks.ts";
+import { hookLog, whenKnown } from "../../operations/hooks/hooks.ts";
 
 interface LateCheck {
   /** Also a part of the name of the hook. */
@@ -13,14 +15,20 @@ interface LateCheck {
   event: "beforeCreate" | "beforeUpdate";
   /** Selects the resources of Kubernetes that wait for the result. */
   appliesTo: (urn: string) => boolean;
-  /** Runs once, with the kubeconfig of the provider. */
-  problemOf: (kubeconfig: KubeconfigText) => Promise<string | undefined>;
+  /** Runs once, with the kubeconfig of the provider. No check follows, so an unknown refuses the step. */
+  check: (kubeconfig: KubeconfigText) => Promise<Finding[]>;
 }
 
-export function checkLater(cluster: string, { name: check, event, appliesTo, problemOf }: LateCheck): void {
+export function checkLater(cluster: string, { name: guard, event, appliesTo, check }: LateCheck): void {
   let kubeconfig: pulumi.Input<string> | undefined;
   let problem: Promise<string | undefined> | undefined;
-  const hook = refusalHook(check, `${cluster}-late-${check}`, async ({ urn }) => {
+  const warn = hookLog("warn");
+  const problemOf = async (access: KubeconfigText): Promise<string> => {
+    const findings = await check(access);
+    for (const text of textsOf(findings, "warning")) warn(text);
+    return [...new Set(textsOf(findings, "refusal", "unknown"))].join("\n");
+  };
+  const hook = refusalHook(guard, `${cluster}-late-${guard}`, async ({ urn }) => {
     if (!appliesTo(urn)) return undefined;
     problem ??= whenKnown(pulumi.output(kubeconfig)).then((text) => problemOf(requireCredential(text, "kubeconfig")));
     return problem;

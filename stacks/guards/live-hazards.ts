@@ -1,49 +1,54 @@
 /** Changes whose harm depends on the running cluster. Each check only queries it if the plan can cause that harm. */
+
 import { isNetworkObject } from "../../catalogue/plan/network-installers.ts";
 import { renameHint } from "../../components/downstream-clusters/misnamed-control-planes.ts";
 import { describe } from "../../config/index.ts";
 import type { Deployed } from "../../model/facts.ts";
-import { allowed, type Verdict } from "../../model/verdict.ts";
+import { type Finding, finding, warnings } from "../../model/findings.ts";
 import { type LiveFacts, liveFacts } from "../../operations/guards/live-facts.ts";
+import { known, type Observation } from "../../operations/observed/observation.ts";
 import { releaseOf } from "../../operations/observed/storage/claimed-volumes.ts";
 import { type Hazard, splitHazards } from "../plan/guards/hazards.ts";
 import { possiblePlugins, runningChartProblem } from "../plan/guards/network/cni-change.ts";
 import { schedulingWarnings } from "../plan/guards/settings/immutable-settings.ts";
-import { settingsVerdict } from "../plan/guards/settings/settings-verdict.ts";
+import { settingsRefusal } from "../plan/guards/settings/settings-verdict.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { podFamilyHazards } from "./network/pod-ip-families.ts";
 
-type Check = (plan: ClusterPlan, deployed: Deployed, live: LiveFacts) => Promise<Hazard[] | Error>;
+type Check = (plan: ClusterPlan, deployed: Deployed, live: LiveFacts) => Promise<Observation<Hazard[]>>;
 
 const firstWorkerHazards: Check = async ({ config, facts }, deployed, live) => {
-  if (facts.podsOnControlPlanes || schedulingWarnings(deployed, config, facts.nodes).length === 0) return [];
+  if (facts.podsOnControlPlanes || schedulingWarnings(deployed, config, facts.nodes).length === 0) return known([]);
   const claims = await live.claimsOnControlPlanes();
-  if (claims instanceof Error) return claims;
+  if (!claims.isKnown) return claims;
   const problem = {
     path: "machine.scheduleOnControlPlanes",
-    message: `becomes false with the first workers, so the pods of ${claims.join(", ")} could not start again: their volumes are on control plane nodes`,
+    message: `becomes false with the first workers, so the pods of ${claims.value.join(", ")} could not start again: their volumes are on control plane nodes`,
     hint: "set it to true, or to false to confirm the change",
   };
-  return claims.length > 0 ? [{ problem, isNew: true }] : [];
+  return known(claims.value.length > 0 ? [{ problem, isNew: true }] : []);
 };
 
 const renameHazards: Check = async ({ config }, { downstreamAccess }, live) => {
-  if (!downstreamAccess?.hasMachineNames || config.downstream?.proxmox?.controlPlaneNames !== "vm") return [];
+  if (!downstreamAccess?.hasMachineNames || config.downstream?.proxmox?.controlPlaneNames !== "vm") return known([]);
   const machines = await live.misnamedMachines();
-  if (machines instanceof Error) return machines;
-  const message = `would make Cluster API remove ${machines.join(", ")} from etcd too early, because the provider reports other names`;
+  if (!machines.isKnown) return machines;
+  const message = `would make Cluster API remove ${machines.value.join(", ")} from etcd too early, because the provider reports other names`;
   const problem = { path: "downstream.proxmox.controlPlaneNames", message, hint: renameHint };
-  return machines.length > 0 ? [{ problem, isNew: true }] : [];
+  return known(machines.value.length > 0 ? [{ problem, isNew: true }] : []);
 };
 
 const unknownPluginHazards: Check = async ({ config, addons }, deployed, live) => {
   const charts = possiblePlugins(deployed, config, addons);
-  const workloads = charts.length > 0 ? await live.workloads() : [];
-  if (workloads instanceof Error) return workloads;
-  const plugins = workloads.filter((each) => isNetworkObject(each, false));
-  return charts
-    .filter(({ addon }) => plugins.some((each) => releaseOf(each) === addon))
-    .map((chart) => ({ problem: runningChartProblem(chart), isNew: true }));
+  if (charts.length === 0) return known([]);
+  const workloads = await live.workloads();
+  if (!workloads.isKnown) return workloads;
+  const plugins = workloads.value.filter((each) => isNetworkObject(each, false));
+  return known(
+    charts
+      .filter(({ addon }) => plugins.some((each) => releaseOf(each) === addon))
+      .map((chart) => ({ problem: runningChartProblem(chart), isNew: true })),
+  );
 };
 
 const checks: Record<string, Check> = {
@@ -53,21 +58,23 @@ const checks: Record<string, Check> = {
   "the names of downstream control plane nodes before they are replaced": renameHazards,
 };
 
-/** Refuses a run that would do harm, and an `up` that cannot check that. A preview can run without access to the cluster. */
 export async function checkLiveHazards(
   stack: string,
   plan: ClusterPlan,
   deployed: Deployed,
   isPreview: boolean,
   live: LiveFacts = liveFacts(plan.facts.name, deployed, isPreview ? 15 : 60),
-): Promise<{ verdict: Verdict; warnings: string[] }> {
-  if (!deployed.isBootstrapped) return { verdict: allowed, warnings: [] };
-  const found = Object.entries(checks).map(async ([subject, check]): Promise<Hazard[]> => {
-    const result = await check(plan, deployed, live);
-    if (!(result instanceof Error)) return result;
-    const hint = "make this change while the cluster is available";
-    return [{ problem: { path: "", message: `cannot check ${subject}: ${result.message}`, hint }, isNew: !isPreview }];
-  });
-  const { refused, tolerated } = splitHazards((await Promise.all(found)).flat());
-  return { verdict: settingsVerdict(stack, refused), warnings: tolerated.map(describe) };
+): Promise<Finding[]> {
+  if (!deployed.isBootstrapped) return [];
+  const found = await Promise.all(
+    Object.entries(checks).map(async ([subject, check]) => ({ subject, seen: await check(plan, deployed, live) })),
+  );
+  const { refused, tolerated } = splitHazards(found.flatMap(({ seen }) => (seen.isKnown ? seen.value : [])));
+  const hint = "make this change while the cluster is available";
+  const unknowns = found.flatMap(({ subject, seen }) =>
+    seen.isKnown
+      ? []
+      : finding.unknown(describe({ path: "", message: `cannot check ${subject}: ${seen.reason}`, hint })),
+  );
+  return [...settingsRefusal(stack, refused), ...warnings(...tolerated.map(describe)), ...unknowns];
 }

@@ -3,8 +3,8 @@
 import { cli, cliWithoutStack, settingsPlace } from "../../config/command-name.ts";
 import { hostOfEndpoint } from "../../model/endpoint.ts";
 import type { Deployed } from "../../model/facts.ts";
+import { type Finding, refusals } from "../../model/findings.ts";
 import { shortName } from "../../model/node-names.ts";
-import { allowed, refused, type Verdict } from "../../model/verdict.ts";
 import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
 import { membersAt, type Ownership, ownershipOf } from "../../operations/guards/state-owner.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
@@ -15,28 +15,28 @@ const hint = () =>
   `\`${cliWithoutStack("pulumi")} whoami --verbose\` shows the backend in use; log in to the one that has the current state, or restore that state with \`${cli("pulumi")} stack import\``;
 
 /** Refuses a state with which Pulumi would change another cluster, or create a second one next to the running one */
-export async function stateVerdict({ facts }: ClusterPlan, deployed: Deployed, guests: Guest[]): Promise<Verdict> {
+export async function checkState({ facts }: ClusterPlan, deployed: Deployed, guests: Guest[]): Promise<Finding[]> {
   const { talosconfig, isBootstrapped, nodes } = deployed;
-  if (!talosconfig || !isBootstrapped) return allowed;
+  if (!talosconfig || !isBootstrapped) return [];
   const cluster = { ...clusterInState(deployed, facts.name), talos: facts.release.talos };
   const answers = await ownershipOf(cluster, controlPlanesOf(cluster.nodes));
   const namesOf = (wanted: string) => [...answers].flatMap(([name, ownership]) => (ownership === wanted ? name : []));
-  if (namesOf("own").length > 0) return allowed;
+  if (namesOf("own").length > 0) return [];
   const rejection = rejectionIn(answers, facts.name);
-  if (rejection) return refused(rejection);
+  if (rejection) return refusals(rejection);
 
   const isLost = facts.nodes.some(
     ({ name, role, vm }) =>
       role === "controlplane" && (vm ? !guests.some(({ vmId }) => vmId === vm.vmId) : answers.get(name) === "empty"),
   );
-  if (!isLost && namesOf("empty").length === 0) return allowed;
+  if (!isLost && namesOf("empty").length === 0) return [];
   const vms = guests.filter(({ isOff, tags = [] }) => !isOff && hasTags(tags, facts.name)).map(({ name }) => name);
   const members = await membersAt(cluster, hostOfEndpoint(facts.addresses.endpoint));
   const known = [...nodes.keys(), ...facts.nodes.map(({ name }) => name)];
   const isKnown = (name: string) => known.some((each) => each === name || shortName(each) === name);
   const others = [...new Set([...vms, ...members])].filter((name) => !isKnown(name)).sort();
-  if (others.length === 0) return allowed;
-  return refused(
+  if (others.length === 0) return [];
+  return refusals(
     `the state of this stack is older than cluster ${facts.name}, which runs on control plane nodes that neither the state nor ${settingsPlace()} has ` +
       `(${others.join(", ")}); nothing was changed; do not bootstrap it again; ${hint()}, and use the current stack file`,
   );

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { ApiContext } from "../../components/network/api-resources.ts";
 import { type SharedConfig, type StackFiles, sharedKey, stackFileName } from "../../config/index.ts";
 import { ConfigError, describe, locate, type Problem } from "../../config/problems.ts";
-import { refusedIf } from "../../model/verdict.ts";
+import { refusals } from "../../model/findings.ts";
 import { enforceOnPlan, PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
 import { watchRefusals } from "../../operations/hooks/strict-preview.ts";
 import { sharedStack } from "../names.ts";
@@ -12,13 +12,8 @@ import type { Purpose } from "../options.ts";
 import { splitHazards } from "../plan/guards/hazards.ts";
 import type { ProxmoxGroups } from "../proxmox-groups.ts";
 import { isEmpty } from "../read/deployed.ts";
-import {
-  foreignVmsVerdict,
-  lostResourcesVerdict,
-  type Proxmox,
-  usedGroupsVerdict,
-} from "./shared/dependent-clusters.ts";
-import { foreignControllerVerdict } from "./shared/foreign-controller.ts";
+import { checkForeignVms, checkLostResources, checkUsedGroups, type Proxmox } from "./shared/dependent-clusters.ts";
+import { checkForeignController } from "./shared/foreign-controller.ts";
 import { sdnRemovalProblem } from "./shared/foreign-users.ts";
 import { extensionHazards, repeatedDevices } from "./shared/repeated-entries.ts";
 
@@ -33,16 +28,16 @@ export async function checkSharedPlan(
   if (!correctsState && !importing) watchRefusals();
   const { state } = context;
   const verdicts = new PlanVerdicts(sharedStack);
-  if (isEmpty(state)) await verdicts.ask("foreign-vms", () => foreignVmsVerdict(files.clusters, stacks, proxmox));
+  if (isEmpty(state)) await verdicts.ask("foreign-vms", () => checkForeignVms(files.clusters, stacks, proxmox));
   // Stop here if the state is the wrong one. The other guards would report Orrery's own objects as foreign.
   await verdicts.enforce();
   if (destroying) return;
-  await verdicts.ask("used-hosts", () => usedGroupsVerdict(files, proxmox, stacks));
+  await verdicts.ask("used-hosts", () => checkUsedGroups(files, proxmox, stacks));
   await verdicts.ask("used-resources", async () => {
-    const ofClusters = await lostResourcesVerdict(state, files, proxmox, stacks);
-    return ofClusters.kind === "allowed" ? refusedIf(await sdnRemovalProblem(files.shared, context)) : ofClusters;
+    const ofClusters = await checkLostResources(state, files, proxmox, stacks);
+    return ofClusters.length === 0 ? refusals(await sdnRemovalProblem(files.shared, context)) : ofClusters;
   });
-  if (!importing) await verdicts.ask("foreign-controller", () => foreignControllerVerdict(files.shared, context));
+  if (!importing) await verdicts.ask("foreign-controller", () => checkForeignController(files.shared, context));
   await verdicts.enforce();
 }
 
@@ -55,5 +50,5 @@ export async function checkRepeatedEntries(
   const { refused, tolerated } = splitHazards(extensionHazards(config.releases, published));
   for (const problem of located([...tolerated, ...repeatedDevices(config)])) pulumi.log.warn(describe(problem));
   const problem = refused.length > 0 ? new ConfigError(located(refused)).message : undefined;
-  await enforceOnPlan(sharedStack, "extensions", refusedIf(problem));
+  await enforceOnPlan(sharedStack, "extensions", refusals(problem));
 }

@@ -34,5 +34,5 @@ function table(group: Record<string, GuardEntry>): string {
 function effectOnPush({ preview, refusal, unknown }: GuardEntry): string {
   if (!preview) return "not checked";
   if (refusal === "waitsForGit") return "pushes first";
-  return unknown === "stops" ? "must pass" : "blocked if refused";
+  return unknown === "askedAgain" ? "blocked if refused" : "must pass";
 }

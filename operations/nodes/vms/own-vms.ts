@@ -2,6 +2,7 @@
  * Checks before each step of the engine that a VM is still ours, and records the VMs that a run creates or changes. The
  * plan has checked them too, but an update can take hours.
  */
+
 import * as pulumi from "@pulumi/pulumi";
 import { type Client, clientOf } from "../../../machines/proxmox/group-access.ts";
 import { haComment } from "../../../machines/proxmox/ha/anti-affinity.ts";
@@ -13,6 +14,7 @@ import { type Inventory, readInventory } from "../../../machines/proxmox/vms/vm-
 import { identityIn } from "../../../machines/proxmox/vms/vm-ownership.ts";
 import { addressOf, type VmValues } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import type { Deployed } from "../../../model/facts.ts";
+import { textsOf } from "../../../model/findings.ts";
 import { decided } from "../../../model/guards.ts";
 import { types } from "../../../model/resource-types.ts";
 import { chainOf } from "../../../model/urn.ts";
@@ -22,7 +24,6 @@ import type { NewVms } from "../../guards/deployed-stack.ts";
 import { afterUp } from "../../hooks/after-up.ts";
 import { refusalHook } from "../../hooks/guard-hooks.ts";
 import { hookLog, resourceHook, whenRegistered } from "../../hooks/hooks.ts";
-import { refusalsIn } from "../../observed/deleted-disks.ts";
 import { type Observation, observe } from "../../observed/observation.ts";
 import { type ObservedVms, type OwnedVm, observeOwnership } from "../../observed/owned-vms.ts";
 import { claimOf, type StackClaim, stackClaims, vmIdIn, type WantedVm } from "../../observed/vm-claims.ts";
@@ -155,7 +156,9 @@ export class OwnVms implements NewVms {
 
   private async volumeProblem(vm: OwnedVm, stored: VmValues = {}): Promise<string> {
     const { deletions, deployed } = this;
-    return refusalsIn(await deletions.findings(vm, { cause: "deletion", deployed, stored })).join("\n");
+    return textsOf(await deletions.findings(vm, { cause: "deletion", deployed, stored }), "refusal", "unknown").join(
+      "\n",
+    );
   }
 
   private async ruleProblem({ urn, name }: Pick<Step, "urn" | "name">): Promise<string | undefined> {

@@ -262,7 +262,7 @@ async function usedDisk(node: string, update: VmUpdate, gates: VmGates): Promise
   const interfaces = removedDataDisks(update);
   if (interfaces.length === 0) return undefined;
   const uses = await gates.diskUse({ node, interfaces, config: update.config });
-  const reason = uses.flatMap(({ refusal }) => refusal ?? []).join("\n");
+  const reason = uses.flatMap(({ objection }) => objection?.text ?? []).join("\n");
   return reason ? { part: "disks", reason } : undefined;
 }
 

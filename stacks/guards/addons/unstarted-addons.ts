@@ -12,8 +12,8 @@ export async function unstartedWarnings({ addons, facts }: ClusterPlan, deployed
     const { start } = catalogue().find((entry) => entry.name === name) ?? {};
     if (!start || !deployed.chartOf?.(name)) return [];
     const found = await liveFacts(facts.name, deployed, 15).startReasons(start, namespace.name);
-    if (found instanceof Error) return [`cannot check whether ${start.name} runs: ${found.message}`];
-    return found.map((reason) => `at the start of this run, ${start.name} ${start.harm}: ${reason}`);
+    if (!found.isKnown) return [`cannot check whether ${start.name} runs: ${found.reason}`];
+    return found.value.map((reason) => `at the start of this run, ${start.name} ${start.harm}: ${reason}`);
   });
   return (await Promise.all(warnings)).flat();
 }

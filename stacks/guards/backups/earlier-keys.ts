@@ -1,10 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { orrery } from "../../../config/command-name.ts";
+import { refusals, warnings } from "../../../model/findings.ts";
 import { types } from "../../../model/resource-types.ts";
-import { allowed, refused } from "../../../model/verdict.ts";
 import { earlierKeysIn, earlierKeysName } from "../../../operations/backup/earlier-keys.ts";
 import { enforceOnPlan } from "../../../operations/guards/plan-verdicts.ts";
-import { hookLog } from "../../../operations/hooks/hooks.ts";
 import type { ClusterRun } from "../../cluster/run.ts";
 
 /** Has no effect, except that the state keeps its outputs. */
@@ -21,6 +20,6 @@ export async function keepEarlierKeys(stack: string, { deployed, destroying, rec
   if (!record || destroying) return;
   new EarlierKeysRecord({ ...record, passwords: pulumi.secret(record.passwords) });
   const text = `cluster ${stack} is getting new keys; to finish that, run ${orrery(`recover ${stack} --new-keys --key <file>`)}`;
-  await enforceOnPlan(stack, "unfinished-keys", record.step === "deleting" ? refused(text) : allowed);
-  if (record.step === "building" && !recovery) hookLog("warn")(text);
+  const reminders = record.step === "building" && !recovery ? warnings(text) : [];
+  await enforceOnPlan(stack, "unfinished-keys", record.step === "deleting" ? refusals(text) : reminders);
 }

@@ -1,6 +1,6 @@
 import type { StackReference } from "@pulumi/pulumi";
 import { keysIn } from "../../../config/public-keys.ts";
-import { refusedIf } from "../../../model/verdict.ts";
+import { refusals, warnings } from "../../../model/findings.ts";
 import {
   type KeyHistory,
   type KeySettings,
@@ -8,7 +8,6 @@ import {
   retiredProblem,
 } from "../../../operations/backup/retired-keys.ts";
 import { enforceOnPlan } from "../../../operations/guards/plan-verdicts.ts";
-import { hookLog } from "../../../operations/hooks/hooks.ts";
 
 /**
  * Refuses a key that this stack or `shared` has retired, and returns the retired keys of this stack.
@@ -23,8 +22,6 @@ export async function checkRetiredKeys(
   const ofSite = settings && shared ? keysIn((await shared.getOutputDetails("retiredKeys")).value) : [];
   const isDeployed = (key: string): boolean => history.deployed.includes(key);
   const problem = retiredProblem([...history.retired, ...ofSite.filter((key) => !isDeployed(key))], settings);
-  await enforceOnPlan(stack, "retired-key", refusedIf(problem));
-  const warning = !problem && retiredProblem(ofSite, settings);
-  if (warning) hookLog("warn")(warning);
+  await enforceOnPlan(stack, "retired-key", problem ? refusals(problem) : warnings(retiredProblem(ofSite, settings)));
   return retiredAfter(history, settings);
 }

@@ -19,6 +19,7 @@ import {
   stackFileName,
 } from "../../../config/index.ts";
 import type { Deployed } from "../../../model/facts.ts";
+import { type Finding, finding, isRefusal, refusals, textsOf, warnings } from "../../../model/findings.ts";
 import { types } from "../../../model/resource-types.ts";
 import { isPartOf } from "../../../model/urn.ts";
 import { observe } from "../../../operations/observed/observation.ts";
@@ -145,16 +146,11 @@ export function startedCharts(plan: ChartsPlan, deployed: Deployed): Record<stri
 }
 
 /**
- * Returns why a chart cannot go from its running version to the planned one.
+ * Refuses a chart that cannot go from its running version to the planned one.
  * Only asks the cluster if `up` changes a chart. Without an answer, each version in the state counts.
- * @param warn receives the manual upgrades and rollbacks that `up` reverts
+ * Warns about the manual upgrades and rollbacks that `up` reverts.
  */
-export async function chartStepRefusal(
-  stack: string,
-  plan: ChartsPlan,
-  deployed: Deployed,
-  warn: (text: string) => void,
-): Promise<string | undefined> {
+export async function checkChartSteps(stack: string, plan: ChartsPlan, deployed: Deployed): Promise<Finding[]> {
   const [stored, finished] = [storedCharts(deployed), finishedCharts(deployed)];
   const platform = deployed.resources?.().findLast(({ type }) => type === types.platformAddons);
   const started = (platform?.outputs.startedCharts ?? {}) as Record<string, string>;
@@ -181,7 +177,7 @@ export async function chartStepRefusal(
       isPartOf(urn, isDownstream ? types.downstreamClusters : types.platformAddons),
     );
 
-  const refusalWith = (running?: ChartsByCluster): string | undefined => {
+  const findingsWith = (running?: ChartsByCluster): Finding[] => {
     const found = (each: PlannedChart) => {
       const charts = running?.get(each.cluster);
       return charts?.isKnown && isChanged(each) ? charts.value(each.addon, planOf(each)?.namespace.name) : undefined;
@@ -195,47 +191,50 @@ export async function chartStepRefusal(
       ...chartStepProblems(stack, plan, runningOf, contents),
       ...imageStepProblems(plan, deliveredIn(deployed)()),
     ];
-    if (problems.length > 0) return new ConfigError(problems).message;
-    for (const each of changed) {
+    if (problems.length > 0) return refusals(new ConfigError(problems).message);
+    return changed.flatMap((each) => {
       const { version = "", isDeployed } = found(each) ?? {};
       if (!isDeployed || [...inState(each), each.chart.version].some((known) => isSameVersion(known, version)))
-        continue;
-      warn(
+        return [];
+      return warnings(
         `add-on ${chartKey(each)}: the cluster runs ${version} instead of ${stored(each)}, and \`up\` replaces it with ${each.chart.version}; to keep it, set ${each.clusterPath}.version to ${version}`,
       );
-    }
-    return undefined;
+    });
   };
 
-  if (changed.length === 0) return refusalWith();
+  if (changed.length === 0) return findingsWith();
   const live = await observeCharts(plan.facts.name, deployed, changed);
-  const refusal = refusalWith(live);
+  const findings = findingsWith(live);
   const silent = [...live].flatMap(([cluster = plan.facts.name, charts]) =>
     charts.isKnown ? [] : `the versions of ${cluster} are from the state, because it does not answer: ${charts.reason}`,
   );
-  if (refusal) return [refusal, ...silent].join("\n");
+  if (findings.some(isRefusal)) return refusals(...textsOf(findings, "refusal"), ...silent);
   const unchecked = changed.filter(({ addon, cluster }) => hasUpgradeRule(addon) && !live.get(cluster)?.isKnown);
   // Sveltos delivers the chart whenever the cluster returns, so there is no later step to check.
   for (const each of unchecked.filter(({ cluster }) => cluster))
-    warn(`add-on ${chartKey(each)}: the running version is unknown, because ${each.cluster} does not answer`);
+    findings.push(
+      finding.warning(
+        `add-on ${chartKey(each)}: the running version is unknown, because ${each.cluster} does not answer`,
+      ),
+    );
   if (!pulumi.runtime.isDryRun() && unchecked.some(({ cluster }) => !cluster)) {
-    checkBeforeUpdate(plan.facts.name, (own) => refusalWith(new Map([...live, ...own])));
+    checkBeforeUpdate(plan.facts.name, (own) => findingsWith(new Map([...live, ...own])));
   }
-  return undefined;
+  return findings;
 }
 
-function checkBeforeUpdate(cluster: string, refusalWith: (running: ChartsByCluster) => string | undefined): void {
+function checkBeforeUpdate(cluster: string, findingsWith: (running: ChartsByCluster) => Finding[]): void {
   checkLater(cluster, {
     name: "chart-versions",
     event: "beforeUpdate",
     appliesTo: (urn) => isPartOf(urn, types.platformAddons) && urn.includes(types.helmRelease),
-    problemOf: async (kubeconfig) => {
+    check: async (kubeconfig) => {
       const live = await observe(() =>
         runningCharts(inventoryWith(kubeconfig, "cannot read the versions of the charts")),
       );
       return live.isKnown
-        ? refusalWith(new Map([[undefined, live]]))
-        : `${live.reason}; run \`up\` again when Kubernetes answers`;
+        ? findingsWith(new Map([[undefined, live]]))
+        : [finding.unknown(`${live.reason}; run \`up\` again when Kubernetes answers`)];
     },
   });
 }

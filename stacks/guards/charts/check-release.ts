@@ -1,4 +1,5 @@
 /** Finds out what one new or changed release does to its cluster. */
+
 import { isDeepStrictEqual } from "node:util";
 import { parse } from "yaml";
 import { generatesValues, usesLookup } from "../../../catalogue/charts/template-texts.ts";
@@ -6,8 +7,8 @@ import { entryOf } from "../../../catalogue/versions/upgrade-rules.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { findHelm } from "../../../machines/tools/helm.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
+import { finding, isRefusal } from "../../../model/findings.ts";
 import { messageOf } from "../../../model/message.ts";
-import { refused, stopsRun, unknown } from "../../../model/verdict.ts";
 import { deployedManifest } from "../../../operations/charts/deployed-manifest.ts";
 import { differences } from "../../../operations/charts/differences.ts";
 import type { HelmOutput } from "../../../operations/charts/helm.ts";
@@ -24,10 +25,10 @@ import type { Objection, ReleaseCheck, ReleaseCluster, ReleaseContext } from "./
  */
 export async function checkRelease(release: ChangedRelease, context: ReleaseContext): Promise<ReleaseCheck> {
   const check = await inspect(release, context);
-  if (!release.isUnrecorded || !check.findings.some(stopsRun)) return check;
+  if (!release.isUnrecorded || !check.findings.some(isRefusal)) return check;
   // It is unknown whether this release has changed, so refusals become warnings. The cluster may already run these
   // settings, made valid by the user's own patches in Git.
-  const findings = check.findings.map((each) => (stopsRun(each) ? unknown(each.text) : each));
+  const findings = check.findings.map((each) => (isRefusal(each) ? finding.unknown(each.text) : each));
   return { ...check, findings, isComplete: false };
 }
 
@@ -52,7 +53,7 @@ async function inspect(release: ChangedRelease, context: ReleaseContext): Promis
     if (output.error !== undefined) {
       const other = hasSecrets ? (await again(otherValues)).error : undefined;
       const error = other === undefined ? mask(output.error) : withoutDerived(mask(output.error), other);
-      const refusal = refused(renderRefusal(context.stack, release, error));
+      const refusal = finding.refusal(renderRefusal(context.stack, release, error));
       if (isAnswered) lookupRefusal = refusal;
       if (doubt) throw new Error(`${doubt}; for now, Helm reports: ${error}`);
       return { findings: [refusal], isComplete: false };

@@ -4,8 +4,8 @@ import { entryOf } from "../../../catalogue/versions/upgrade-rules.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { ChartObject, ReleaseChanges } from "../../../model/chart-changes.ts";
 import { groupOf, type KubernetesObject } from "../../../model/facts.ts";
+import { finding } from "../../../model/findings.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
-import { refused } from "../../../model/verdict.ts";
 import { compareObjects, type Rejection, type Transition } from "../../../operations/charts/compare.ts";
 import { readLive } from "../../../operations/charts/dry-run.ts";
 import { isKeptBy } from "../../../operations/charts/kept-claims.ts";
@@ -77,7 +77,7 @@ export async function compareRelease(
   const objections: Objection[] = [
     ...gaps.map(
       (text): Objection => ({
-        refusal: refused(refusalOf(context.stack, release.path, text, hint)),
+        refusal: finding.refusal(refusalOf(context.stack, release.path, text, hint)),
         doubt: text,
         reads: "kinds",
       }),

@@ -2,7 +2,7 @@
 
 import { findHelm } from "../../../machines/tools/helm.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
-import { type ReportedVerdict, refused } from "../../../model/verdict.ts";
+import { type Finding, finding } from "../../../model/findings.ts";
 import { isKeptBy } from "../../../operations/charts/kept-claims.ts";
 import { possibleLosses } from "../../../operations/charts/losses.ts";
 import { hookEvents, idOf, normalized, objectsIn } from "../../../operations/charts/manifest.ts";
@@ -25,7 +25,7 @@ export async function checkOffline(
   before: RequestedChart,
   context: Pick<ReleaseContext, "stack" | "folder" | "allowDataLoss">,
   isLab?: boolean,
-): Promise<ReportedVerdict[] | undefined> {
+): Promise<Finding[] | undefined> {
   const versions: KubernetesObject[][] = [];
   for (const side of [{ version: release.chart.version, values: release.values }, before]) {
     const archive = await realArchiveOf({ ...release.chart, version: side.version }, context.folder, isLab);
@@ -35,7 +35,7 @@ export async function checkOffline(
     const { output, doubt } = await renderRelease(release, side.values, { helm, archive, isUpgrade: true });
     if (output.error !== undefined) {
       if (doubt || side === before) throw new Error(`cannot render ${side.version}: ${inOneLine(output.error)}`);
-      return [refused(renderRefusal(context.stack, release, output.error))];
+      return [finding.refusal(renderRefusal(context.stack, release, output.error))];
     }
     const objects = objectsIn(output.manifest).filter((object) => hookEvents(object).length === 0);
     versions.push(objects.map((object) => normalized(object, release.namespace)));

@@ -1,7 +1,8 @@
 /** The inputs and the result of the check of a release. */
+
 import type { ChartObject, ReleaseChanges } from "../../../model/chart-changes.ts";
+import type { Finding } from "../../../model/findings.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
-import type { Refused, ReportedVerdict } from "../../../model/verdict.ts";
 import type { ChangedRelease } from "../../charts/changed-releases.ts";
 
 export interface ReleaseCluster {
@@ -27,7 +28,7 @@ export interface ReleaseContext {
 export interface ReleaseCheck {
   /** Absent if the chart is only a placeholder of the lab, or if it is refused because Helm cannot render it. */
   changes?: ReleaseChanges;
-  findings: ReportedVerdict[];
+  findings: Finding[];
   /** Whether it is known which data the release loses. */
   isComplete: boolean;
   /** Errors that the rest of the run may resolve. @default none */
@@ -45,7 +46,7 @@ export type CheckedRelease = ReleaseCheck & { release: ChangedRelease };
 
 /** An error with which the cluster has answered. */
 export interface Objection {
-  refusal: Refused;
+  refusal: Finding;
   /** The entry of `unchecked` that the refusal replaces. */
   doubt: string;
   /** The answer depends on the installed kinds, what a template looks up, the rules of admission, or any object. */

@@ -1,21 +1,21 @@
 /** Checks all new and changed releases of a stack before its first change. */
+
 import * as pulumi from "@pulumi/pulumi";
 import { engineNamespace } from "../../../catalogue/delivery/argocd.ts";
 import { leavesOf } from "../../../config/leaf-values.ts";
 import { keysIn } from "../../../config/secret-text.ts";
 import { stoppedBy } from "../../../machines/tools/run-tool.ts";
 import type { Deployed } from "../../../model/facts.ts";
+import { type Finding, finding, isRefusal } from "../../../model/findings.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { messageOf } from "../../../model/message.ts";
 import { types } from "../../../model/resource-types.ts";
 import { isPartOf } from "../../../model/urn.ts";
-import { allowed, type ReportedVerdict, refused, stopsRun, type Verdict } from "../../../model/verdict.ts";
 import { mapConcurrently } from "../../../model/worker-pool.ts";
 import { readApis, readAppliedSource, requireAnswer } from "../../../operations/charts/cluster-apis.ts";
 import { keepClaims } from "../../../operations/charts/kept-claims.ts";
 import { maskOf } from "../../../operations/charts/secrecy.ts";
 import { downstreamKubeconfig, NoCredentialsError } from "../../../operations/downstream/running-cluster.ts";
-import type { Narrow } from "../../../operations/guards/plan-verdicts.ts";
 import { reportChartChanges } from "../../../operations/hooks/chart-report.ts";
 import { hookLog, sendReport } from "../../../operations/hooks/hooks.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
@@ -53,8 +53,6 @@ interface CheckOptions {
   hasUnknownSteps?: boolean;
   /** Whether the function `compose` can still add such resources. @default false */
   awaitsCompose?: boolean;
-  /** @default a refusal is about all add-ons */
-  narrow?: Narrow;
 }
 
 export class ReleaseGuard {
@@ -64,8 +62,8 @@ export class ReleaseGuard {
   private readonly clusters = new Map<string | undefined, Promise<ReleaseCluster | undefined>>();
   private checked: CheckedRelease[] = [];
 
-  /** Set if the verdict depends on whether `compose` adds resources, which can resolve an objection of the cluster. */
-  postponed?: (hasOwnResources: boolean, narrow?: Narrow) => Promise<Verdict>;
+  /** Set if the findings depend on whether `compose` adds resources, which can resolve an objection of the cluster. */
+  postponed?: (hasOwnResources: boolean) => Promise<Finding[]>;
 
   /** @param folder of the project */
   constructor(stack: string, plan: ChartsPlan, deployed: Deployed, folder: string) {
@@ -84,10 +82,10 @@ export class ReleaseGuard {
   }
 
   /** Reports the changes. It changes nothing in a cluster. */
-  async check(forced?: ForcedReleases, options: CheckOptions = {}): Promise<Verdict> {
-    const { memory, hasUnknownSteps = false, awaitsCompose = false, narrow } = options;
+  async check(forced?: ForcedReleases, options: CheckOptions = {}): Promise<Finding[]> {
+    const { memory, hasUnknownSteps = false, awaitsCompose = false } = options;
     // A site's unit tests must download neither charts nor Helm.
-    if (isMocked()) return allowed;
+    if (isMocked()) return [];
     const { secrets } = this.context;
     // Skip releases with a missing secret. A later check fails the run, and prints the command that sets the secret.
     const releases = changedReleases(this.plan, this.deployed, secrets, forced).filter(({ values }) =>
@@ -96,12 +94,12 @@ export class ReleaseGuard {
     const checked = await checkAll(releases, this.context, memory);
     if (!pulumi.runtime.isDryRun()) memory?.clear();
     if (hasUnknownSteps || !awaitsCompose || !checked.some(({ objections }) => objections?.length))
-      return this.decide(checked, hasUnknownSteps, narrow);
-    this.postponed = (hasOwnResources, later) => this.decide(checked, hasOwnResources, later);
-    return allowed;
+      return this.decide(checked, hasUnknownSteps);
+    this.postponed = (hasOwnResources) => this.decide(checked, hasOwnResources);
+    return [];
   }
 
-  private async decide(checked: CheckedRelease[], hasUnknownSteps: boolean, narrow?: Narrow): Promise<Verdict> {
+  private async decide(checked: CheckedRelease[], hasUnknownSteps: boolean): Promise<Finding[]> {
     this.checked = settled(checked, () => runChanges(this.plan, this.deployed, this.context.secrets, hasUnknownSteps));
     for (const each of this.checked) each.findings.push(...(await this.findingsWithoutAnswer(each)));
     const changes = this.checked.flatMap((each) => each.changes ?? []);
@@ -116,10 +114,9 @@ export class ReleaseGuard {
       if (source !== "release")
         sendReport({ kind: "unchecked-release", release: { name, namespace, application, cluster } });
     }
-    const stopped = this.checked.filter(({ findings }) => findings.some(stopsRun)).map(({ release }) => release);
-    if (stopped.every(({ cluster }) => !cluster))
-      narrow?.(stopped.map(({ name }) => `${this.plan.facts.name}-${name}`));
-    return verdictOf(this.checked.flatMap(({ findings }) => findings));
+    return this.checked.flatMap(({ release: { cluster, name }, findings }) =>
+      findings.map((each) => (cluster ? each : { ...each, prefixes: [`${this.plan.facts.name}-${name}`] })),
+    );
   }
 
   /** Checks the unchanged releases in a new order. @param changed keys of those that are already checked */
@@ -157,7 +154,7 @@ export class ReleaseGuard {
    * Checks a release offline if its downstream cluster is unreachable. The check cannot be postponed: Sveltos applies
    * the upgrade as soon as the cluster is back, without another `up`.
    */
-  private async findingsWithoutAnswer({ release, changes, isComplete }: CheckedRelease): Promise<ReportedVerdict[]> {
+  private async findingsWithoutAnswer({ release, changes, isComplete }: CheckedRelease): Promise<Finding[]> {
     if (!release.cluster || release.isFresh || !changes || isComplete) return [];
     if ((await observe(() => this.reach(release.cluster))).isKnown) return [];
     const objects = (this.deployed.resources?.() ?? []).map(({ outputs }) => outputs);
@@ -175,14 +172,14 @@ export class ReleaseGuard {
       name: "chart-changes",
       event: "beforeUpdate",
       appliesTo: (urn) => isPartOf(urn, types.platformAddons),
-      problemOf: async (kubeconfig) => {
+      check: async (kubeconfig) => {
         const checked = await checkAll(releases, { ...this.context, reach: async () => clusterWith(kubeconfig) });
-        const verdict = verdictOf(checked.flatMap(({ findings }) => findings));
-        if (stopsRun(verdict)) return verdict.text;
+        const refused = checked.flatMap(({ findings }) => findings.filter(isRefusal));
+        if (refused.length > 0) return refused;
         const open = checked.flatMap(({ release, isComplete }) => (isComplete ? [] : release));
         return keepClaims(kubeconfig, open).then(
-          () => undefined,
-          (error: unknown) => `${messageOf(error)}; run \`up\` again when Kubernetes answers`,
+          () => [],
+          (error: unknown) => [finding.unknown(`${messageOf(error)}; run \`up\` again when Kubernetes answers`)],
         );
       },
     });
@@ -213,7 +210,7 @@ export class ReleaseGuard {
 }
 
 function needsProtection({ release, isComplete, findings }: CheckedRelease): boolean {
-  return !release.isFresh && (!isComplete || findings.some(stopsRun));
+  return !release.isFresh && (!isComplete || findings.some(isRefusal));
 }
 
 /** @param management access to the cluster in which Argo CD runs */
@@ -236,14 +233,6 @@ async function checkAll(
     // `renew` would keep the manifests in memory.
     return { ...check, renew: undefined, release };
   });
-}
-
-export function verdictOf(findings: readonly ReportedVerdict[]): Verdict {
-  // Downstream clusters report the same mistake in their common settings.
-  const textOf = (some: readonly ReportedVerdict[]): string => [...new Set(some.map(({ text }) => text))].join("\n");
-  const refusals = findings.filter(stopsRun);
-  if (refusals.length > 0) return refused(textOf(refusals));
-  return findings[0] ? { ...findings[0], text: textOf(findings) } : allowed;
 }
 
 /**

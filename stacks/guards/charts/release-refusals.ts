@@ -1,11 +1,12 @@
 /** Messages that say why a Helm release is refused, and how the user can proceed. */
+
 import { engineNamespace } from "../../../catalogue/delivery/argocd.ts";
 import { pauseStep } from "../../../catalogue/delivery/release-inputs.ts";
 import { chartData, claimDeletionSteps, describeLoss, describeObjects } from "../../../catalogue/plan/lost-volumes.ts";
 import { cli } from "../../../config/command-name.ts";
 import { groupOf, type KubernetesObject } from "../../../model/facts.ts";
+import { type Finding, finding } from "../../../model/findings.ts";
 import { shellWord } from "../../../model/shell-word.ts";
-import { type Refused, type ReportedVerdict, refused } from "../../../model/verdict.ts";
 import type { Denial, Rejection } from "../../../operations/charts/compare.ts";
 import type { Loss } from "../../../operations/charts/losses.ts";
 import { hookEvents, isBuiltIn, titleOf } from "../../../operations/charts/manifest.ts";
@@ -18,16 +19,16 @@ export function lossFinding(
   release: PlannedRelease,
   { object, isDeleted, volumes, instances }: Loss,
   { stack, allowDataLoss }: { stack: string; allowDataLoss: readonly string[] },
-): ReportedVerdict {
+): Finding {
   const entry = chartData(release.name, object, release.cluster);
   const lost = instances.length > 0 ? describeObjects(object.metadata.name, instances) : describeLoss(volumes);
   const effect = volumes.length + instances.length > 0 ? `: ${lost}` : ", which can have data";
   const change = `the upgrade of add-on ${keyOf(release)} ${isDeleted ? "deletes" : "scales down"} ${titleOf(object)}${effect}`;
   if (allowDataLoss.includes(entry))
-    return { kind: "overridden", setting: "allowDataLoss", text: change, losesData: true };
+    return finding.warning(change, { allowedBy: "allowDataLoss", effects: ["data-loss"] });
   const keep = keepingStep(release, { object, isDeleted, volumes, instances });
   const hint = `to keep the data, ${keep}revert the change; or permanently delete the data with \`allowDataLoss: [${entry}]\``;
-  return refused(refusalOf(stack, release.path, change, hint));
+  return finding.refusal(refusalOf(stack, release.path, change, hint));
 }
 
 /** Refuses an upgrade after which an application would start without its data. */
@@ -35,13 +36,13 @@ export function unusedClaimFinding(
   release: PlannedRelease,
   { namespace, name, user }: UnusedClaim,
   { stack, allowDataLoss }: { stack: string; allowDataLoss: readonly string[] },
-): ReportedVerdict {
+): Finding {
   const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name } };
   const entry = chartData(release.name, claim, release.cluster);
   const change = `after the upgrade of add-on ${keyOf(release)}, no pod uses the PVC ${namespace}/${name}, which has the data of ${user.kind} ${user.metadata.name}`;
-  if (allowDataLoss.includes(entry)) return { kind: "overridden", setting: "allowDataLoss", text: change };
+  if (allowDataLoss.includes(entry)) return finding.warning(change, { allowedBy: "allowDataLoss" });
   const hint = `keep the earlier names and volumes in the values, or name the PVC there, often as \`existingClaim\`; or start without this data with \`allowDataLoss: [${entry}]\``;
-  return refused(refusalOf(stack, release.path, change, hint));
+  return finding.refusal(refusalOf(stack, release.path, change, hint));
 }
 
 function keepingStep(
@@ -61,14 +62,14 @@ function commandFor(verb: string, object: KubernetesObject): string {
   return `${cli("kubectl")} ${verb} ${type} ${shellWord(name)}${namespace ? ` --namespace ${namespace}` : ""}`;
 }
 
-export function rejectionRefusal(stack: string, release: PlannedRelease, rejection: Rejection | Denial): Refused {
+export function rejectionRefusal(stack: string, release: PlannedRelease, rejection: Rejection | Denial): Finding {
   const { object, reason, isImmutable } = rejection;
   const subject = `${titleOf({ ...object, metadata: object })} of add-on ${keyOf(release)}`;
   const message = `Kubernetes ${isImmutable ? "cannot change" : "rejects"} ${subject}: ${reason}`;
   const hint = isImmutable
     ? `revert the change, or ${replacementSteps(release, rejection)}`
     : `correct the values or the chart${"reads" in rejection ? ", or first remove the cause in the cluster" : ""}`;
-  return refused(refusalOf(stack, release.path, message, hint));
+  return finding.refusal(refusalOf(stack, release.path, message, hint));
 }
 
 function replacementSteps({ cluster, application, source }: PlannedRelease, { object }: Rejection): string {

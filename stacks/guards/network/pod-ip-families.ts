@@ -4,46 +4,48 @@
  * Source: github.com/kubernetes/kubernetes, pkg/controller/nodeipam/ipam/range_allocator.go (`AllocateOrOccupyCIDR`);
  * github.com/cilium/cilium ("required IPv6 PodCIDR not available").
  */
+
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed, Family } from "../../../model/facts.ts";
 import { familyOf } from "../../../model/ranges.ts";
 import type { LiveFacts } from "../../../operations/guards/live-facts.ts";
+import { known, type Observation } from "../../../operations/observed/observation.ts";
 import type { Hazard } from "../../plan/guards/hazards.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 
 const path = "network.podSubnets";
 const manual = 'follow "Add an address family" in docs/networks.md';
 
-/** Returns an error if the run enables a family in Cilium, and the nodes cannot be checked. */
+/** The result is unknown if the run enables a family in Cilium, and the nodes cannot be checked. */
 export async function podFamilyHazards(
   { facts, addons, config }: ClusterPlan,
   deployed: Deployed,
   live: LiveFacts,
-): Promise<Hazard[] | Error> {
+): Promise<Observation<Hazard[]>> {
   // The first family cannot change.
   const [, range] = facts.addresses.podSubnets;
-  if (range === undefined) return [];
+  if (range === undefined) return known([]);
   const family = familyOf(range);
   const cilium = addons.find(({ name }) => name === "cilium");
   if (!cilium) {
     const canBeAdded = config.network.mode === "external" && !config.allowNetworkPluginChange;
-    return canBeAdded ? otherPluginHazards(range, live) : [];
+    return known(canBeAdded ? await otherPluginHazards(range, live) : []);
   }
-  if (!needsRange(cilium.values, family)) return [];
+  if (!needsRange(cilium.values, family)) return known([]);
   const before = deployed.chartOf?.("cilium")?.values;
   const isEnabling = before !== undefined && !needsRange(before, family);
   // The other modes always have both families.
-  if (!isEnabling && config.network.mode !== "external") return [];
+  if (!isEnabling && config.network.mode !== "external") return known([]);
   const nodes = await live.podRanges();
-  if (nodes instanceof Error) return isEnabling ? nodes : [];
+  if (!nodes.isKnown) return isEnabling ? nodes : known([]);
   const lacking = facts.nodes.flatMap(({ name }) => {
-    const families = nodes[name]?.map(familyOf);
+    const families = nodes.value[name]?.map(familyOf);
     return families && !families.includes(family) && (isEnabling || families.length > 0) ? name : [];
   });
-  if (lacking.length === 0) return [];
+  if (lacking.length === 0) return known([]);
   const message = `Cilium cannot start on ${lacking.join(", ")}, because only nodes that register again get a part of this range`;
   const hint = `set addons.cilium.values.${family}.enabled to false, and ${manual}`;
-  return [{ problem: { path, value: range, message, hint }, isNew: isEnabling || before === undefined }];
+  return known([{ problem: { path, value: range, message, hint }, isNew: isEnabling || before === undefined }]);
 }
 
 function needsRange(values: unknown, family: Family): boolean {
@@ -53,7 +55,7 @@ function needsRange(values: unknown, family: Family): boolean {
 /** Orrery does not know whether another plugin uses the ranges of the nodes. */
 async function otherPluginHazards(range: string, live: LiveFacts): Promise<Hazard[]> {
   const running = await live.podSubnets();
-  if (running instanceof Error || running.length !== 1) return [];
+  if (!running.isKnown || running.value.length !== 1) return [];
   const message =
     "only nodes that register again get a part of this range, and the network plugin can fail on the others";
   const hint = `set allowNetworkPluginChange: true, and ${manual}`;

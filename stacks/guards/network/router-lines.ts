@@ -1,4 +1,5 @@
 /** Asks the routers before the first change whether a run would overwrite or delete lines that Orrery has not written. */
+
 import * as pulumi from "@pulumi/pulumi";
 import { routerSteps } from "../../../components/network/router.ts";
 import {
@@ -19,10 +20,9 @@ import {
 import { routerCommand, routerScript } from "../../../components/network/router-script.ts";
 import { conflictCode } from "../../../components/network/router-target.ts";
 import type { ToolResult } from "../../../machines/tools/run-tool.ts";
-import type { WarningLog } from "../../../model/effects.ts";
+import { type Finding, finding, refusals, textsOf, warnings } from "../../../model/findings.ts";
 import { messageOf } from "../../../model/message.ts";
 import { nameOf } from "../../../model/urn.ts";
-import { allowed, refused, refusedIf, unknown, type Verdict } from "../../../model/verdict.ts";
 import { isUnreachable, type RouterConnection, runOnRouter } from "../../../operations/clients/router-ssh.ts";
 import { deletionLog, hookLog } from "../../../operations/hooks/hooks.ts";
 import type { State } from "../../../operations/hooks/read-state.ts";
@@ -30,41 +30,46 @@ import { downstreamRouterOf, routerKey, routerOf } from "../../plan/network/rout
 import type { ClusterPlan } from "../../plan/plan.ts";
 
 /** Runs the check of each script that `up` would apply. Without an answer, `up` starts, because the script checks again. */
-export async function checkRouterLines(plan: ClusterPlan, state: State, warn: WarningLog): Promise<Verdict> {
+export async function checkRouterLines(plan: ClusterPlan, state: State): Promise<Finding[]> {
   const steps = plannedSteps(plan);
   const privateKey = steps.length > 0 ? new pulumi.Config("orrery").get(routerKey) : undefined;
   // A later check reports a missing key.
-  if (privateKey === undefined) return allowed;
+  if (privateKey === undefined) return [];
   const stored = storedRouters(state);
-  const [conflicts, failures]: [string[], string[]] = [[], []];
+  const findings: Finding[] = [];
   for (const step of steps) {
     const { host } = step.config;
     const script = nextScript(step, privateKey, stored.get(step.name));
     if (script === stored.get(step.name)?.script) continue;
     const answer = await ask({ ...step.config, privateKey }, "check-apply", () => script);
-    if (answer.code === 0) warnOfNotes(host, answer, warn);
+    if (answer.code === 0) findings.push(...notesIn(host, answer));
     else if (answer.code === conflictCode)
-      conflicts.push(`cannot configure the router ${host}: ${answer.stdout.trim()}`);
-    else failures.push(`cannot check the router ${host} for conflicts until \`up\` configures it: ${reasonIn(answer)}`);
+      findings.push(finding.refusal(`cannot configure the router ${host}: ${answer.stdout.trim()}`));
+    else
+      findings.push(
+        finding.unknown(
+          `cannot check the router ${host} for conflicts until \`up\` configures it: ${reasonIn(answer)}`,
+        ),
+      );
   }
-  if (conflicts.length > 0) return refused(conflicts.join("\n"));
-  return failures.length > 0 ? unknown(failures.join("\n")) : allowed;
+  return findings;
 }
 
 /** Checks the stored scripts that `up` would run to remove a configuration. */
-export async function checkRemovedRouters(plan: ClusterPlan, state: State, warn: WarningLog): Promise<Verdict> {
+export async function checkRemovedRouters(plan: ClusterPlan, state: State): Promise<Finding[]> {
   const steps = plannedSteps(plan);
-  const problems: string[] = [];
+  const findings: Finding[] = [];
   const removed: StoredRouter[] = [];
   for (const [name, stored] of storedRouters(state)) {
     const step = steps.find((each) => each.name === name);
     if (step && !isReplaced(step, stored)) continue;
     removed.push(stored);
     if (!step && pulumi.runtime.isDryRun()) deletionLog()({ what: deletionText(stored), impact: "none" }, stored.urn);
+    const found = await removalFindings(stored, removed, plan.config.allowDataLoss);
     // The next script decides what stays of a replaced configuration.
-    problems.push(...(await removalProblems(stored, removed, plan.config.allowDataLoss, step ? () => {} : warn)));
+    findings.push(...found.filter(({ kind }) => !step || kind !== "warning"));
   }
-  return refusedIf(problems.join("\n"));
+  return findings;
 }
 
 /** Returns a function that returns why the stack must not be destroyed. It asks each router once. */
@@ -79,7 +84,10 @@ export function destroyedRoutersCheck(
       removed.push(stored);
       if (pulumi.runtime.isDryRun())
         hookLog("info")(`the router ${stored.connection.host} loses ${deletionText(stored)}`);
-      problems.push(...(await removalProblems(stored, removed, allowDataLoss, hookLog("warn"))));
+      const warn = hookLog("warn");
+      const found = await removalFindings(stored, removed, allowDataLoss);
+      for (const text of textsOf(found, "warning")) warn(text);
+      problems.push(...textsOf(found, "refusal", "unknown"));
     }
     return problems.join("\n") || undefined;
   };
@@ -88,37 +96,45 @@ export function destroyedRoutersCheck(
 }
 
 /** @param removed the configurations that the run removes, up to this one */
-async function removalProblems(
+async function removalFindings(
   stored: StoredRouter,
   removed: readonly StoredRouter[],
   allowDataLoss: readonly string[],
-  warn: WarningLog,
-): Promise<string[]> {
+): Promise<Finding[]> {
   const { urn, connection, plan, script } = stored;
   const { host } = connection;
   const answer = await ask(connection, "check-remove", () => (plan.deletesPaths ? deletionProbe(stored) : script));
   const removal = `an earlier Orrery version has stored the script that removes the cluster from the router ${host}`;
   if (!plan.deletesPaths) {
     if (answer.code !== 0) return [];
-    warnOfNotes(host, answer, warn);
+    const notes = notesIn(host, answer);
     const lines = isOutdated(stored) ? await wronglyDeleted(stored, removed) : [];
-    if (lines.length === 0) return [];
+    if (lines.length === 0) return notes;
     const list = lines.map((line) => `  ${line}\n`).join("");
     return [
-      `${removal}, and it would delete lines that your own settings need:\n${list}to keep them, ${updateScriptHint}`,
+      ...notes,
+      finding.refusal(
+        `${removal}, and it would delete lines that your own settings need:\n${list}to keep them, ${updateScriptHint}`,
+      ),
     ];
   }
   if (answer.code === 0) {
     const lines = foreignLines(stored, answer.stdout).map((line) => `  ${line}\n`);
     if (lines.length === 0) return [];
-    return [`${removal}, and it would also delete these lines:\n${lines.join("")}to keep them, ${updateScriptHint}`];
+    return refusals(
+      `${removal}, and it would also delete these lines:\n${lines.join("")}to keep them, ${updateScriptHint}`,
+    );
   }
   const setting = nameOf(urn).endsWith("-downstream-router") ? "downstream.network.router" : "network.router";
   if (isUnreachable(answer) && allowDataLoss.includes(setting)) return [];
   const hint = isUnreachable(answer)
     ? "retry when it responds, or see docs/router.md#a-router-that-no-longer-exists"
     : updateScriptHint;
-  return [`${removal}, and Orrery cannot check whether it would delete other lines: ${reasonIn(answer)}; ${hint}`];
+  return [
+    finding.unknown(
+      `${removal}, and Orrery cannot check whether it would delete other lines: ${reasonIn(answer)}; ${hint}`,
+    ),
+  ];
 }
 
 /** Returns the lines that the current script would keep, and that the stored one deletes. */
@@ -163,8 +179,8 @@ function reasonIn({ code, stderr }: ToolResult): string {
   return stderr.trim().split("\n").at(-1) || `its script has failed with exit code ${code}`;
 }
 
-function warnOfNotes(host: string, { stdout }: ToolResult, warn: WarningLog): void {
-  if (stdout.trim() !== "") warn(`the router ${host} keeps lines that differ from the plan:\n${stdout.trim()}`);
+function notesIn(host: string, { stdout }: ToolResult): Finding[] {
+  return warnings(stdout.trim() && `the router ${host} keeps lines that differ from the plan:\n${stdout.trim()}`);
 }
 
 /** A deletion only calls the hooks that an earlier `up` has stored, so the program lists its lines. */

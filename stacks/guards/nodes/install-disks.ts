@@ -1,19 +1,20 @@
 import type { ClusterFacts, Deployed } from "../../../model/facts.ts";
+import { type Finding, refusals } from "../../../model/findings.ts";
 import { onlineNodes } from "../../../model/offline.ts";
 import { previewInstallation } from "../../../operations/configuration/first-configuration.ts";
 import { gateNodesOf } from "../../../operations/nodes/running-cluster.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 
-/** Returns why new bare-metal machines must not be installed. Those that do not answer yet are checked at their step. */
-export async function installProblem(facts: ClusterFacts, deployed: Deployed): Promise<string> {
+/** Refuses new bare-metal machines that must not be installed. Those that do not answer yet are checked at their step. */
+export async function checkInstallDisks(facts: ClusterFacts, deployed: Deployed): Promise<Finding[]> {
   const isRecorded = (node: string): boolean => deployed.nodes.get(node)?.address !== undefined;
   const nodes = onlineNodes(gateNodesOf(facts)).filter(
     ({ name, installDisk }) => installDisk && (!deployed.isBootstrapped || !isRecorded(name)),
   );
-  if (nodes.length === 0) return "";
+  if (nodes.length === 0) return [];
   const cluster = { ...clusterInState(deployed), talos: facts.release.talos };
   const changes = await Promise.all(
     nodes.map((node) => previewInstallation(node, cluster, { isRecorded: isRecorded(node.name) })),
   );
-  return changes.flatMap((change) => change?.refusal?.error ?? []).join("\n");
+  return refusals(...changes.map((change) => change?.refusal?.error));
 }

@@ -3,6 +3,7 @@
  * configuration for the whole cluster, and the gate has no previous configuration of such a node.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/k8s/manifest_apply.go.
  */
+
 import { stringify } from "yaml";
 import { machineRequirements } from "../../../catalogue/plan/addon-plan.ts";
 import { installerOf } from "../../../components/talos-image/image-plan.ts";
@@ -14,9 +15,9 @@ import { put } from "../../../machines/config/forms/paths.ts";
 import { isWritten, type Plain, settingAt, stackPatches } from "../../../machines/config/patches/stack-patches.ts";
 import { printedConfiguration } from "../../../machines/config/printed-configuration.ts";
 import type { Deployed } from "../../../model/facts.ts";
-import { allowed, type Verdict } from "../../../model/verdict.ts";
+import type { Finding } from "../../../model/findings.ts";
 import { askDeployed } from "../../../operations/nodes/query-nodes.ts";
-import { settingsVerdict } from "../../plan/guards/settings/settings-verdict.ts";
+import { settingsRefusal } from "../../plan/guards/settings/settings-verdict.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 
 interface Component {
@@ -45,9 +46,9 @@ export async function checkJoiningControlPlanes(
   plan: ClusterPlan,
   deployed: Deployed,
   replaced?: string,
-): Promise<Verdict> {
+): Promise<Finding[]> {
   const { config, facts } = plan;
-  if (!deployed.isBootstrapped || !hasOtherCni(config) || config.allowNetworkPluginChange) return allowed;
+  if (!deployed.isBootstrapped || !hasOtherCni(config) || config.allowNetworkPluginChange) return [];
   const roleOf = (name: string) =>
     deployed.nodes.get(name)?.role ?? facts.nodes.find((node) => node.name === name)?.role;
   const names = [...deployed.nodes.keys()].filter((name) => roleOf(name) === "controlplane");
@@ -55,7 +56,7 @@ export async function checkJoiningControlPlanes(
     talosctl.machineConfiguration(node, { timeoutSeconds: 10 }),
   );
   const problems = joiningProblems(plan, running, replaced);
-  return settingsVerdict(stack, problems);
+  return settingsRefusal(stack, problems);
 }
 
 /** @param running configurations of the control planes that answer. `up` can install any other one */

@@ -1,12 +1,12 @@
 /** Checks an upgrade without the offline nodes, and the return of nodes that were offline. */
+
 import { correctionHint, orrery, settingsPlace, stackFileCommand } from "../../../config/command-name.ts";
 import { whileAnswering } from "../../../machines/tools/idle-timeout.ts";
 import type { Canaries } from "../../../model/canaries.ts";
-import { meaningOf, type WarningLog } from "../../../model/effects.ts";
 import type { Versions } from "../../../model/facts.ts";
+import { type Finding, finding, refusals, warnings } from "../../../model/findings.ts";
 import type { Located } from "../../../model/observed.ts";
 import { offlineNames, splitOffline } from "../../../model/offline.ts";
-import { refused, unknown } from "../../../model/verdict.ts";
 import { controlPlanesOf, type GateNode } from "../../../operations/clients/cluster-nodes.ts";
 import { createdIn, gateNodesOf } from "../../../operations/nodes/running-cluster.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
@@ -23,40 +23,38 @@ interface Context {
   canaries?: Canaries;
   run: { emptiedNode?: string; correctsState?: boolean };
   isPreview: boolean;
-  warn: WarningLog;
 }
 
 /** Time for a machine that was just started to answer. */
 const bootSeconds = 180;
 
 /**
- * Returns why an update cannot proceed with nodes that are offline or returning.
+ * Checks whether an update can proceed with nodes that are offline or returning.
  * A preview reports the refusals and continues, because `replace` needs it, and is their way out.
  */
-export async function offlineProblem(context: Context): Promise<string | undefined> {
-  const { deployed, run, isPreview, warn } = context;
-  if (!deployed.isBootstrapped || run.emptiedNode !== undefined) return undefined;
+export async function checkOfflineNodes(context: Context): Promise<Finding[]> {
+  const { deployed, run, isPreview } = context;
+  if (!deployed.isBootstrapped || run.emptiedNode !== undefined) return [];
   const checks = [
     () => upgradeProblems(context),
     ...returningNodes(context).map((node) => () => returnProblems(node, context)),
   ];
-  if (!isPreview) return (await Promise.all(checks.map((check) => check()))).flat().join("\n");
-  if (!run.correctsState) warnOfRefresh(context);
+  if (!isPreview) return refusals(...(await Promise.all(checks.map((check) => check()))).flat());
   // Previews often run without access to the nodes.
   const found = await Promise.all(checks.map((check) => whileAnswering(check).catch(() => undefined)));
-  // `up` repeats the checks before its first change, and then waits for a machine that boots.
-  for (const problem of found.flatMap((problems) => problems ?? []))
-    warn(problem, meaningOf({ ...refused(problem, { isProvisional: true }), guard: "offline-nodes" }));
-  const verdict = unknown("cannot check the nodes that are or were offline; `up` does");
-  if (found.includes(undefined)) warn(verdict.text, { verdict, effects: ["unknown"] });
-  return undefined;
+  const doubt = finding.unknown("cannot check the nodes that are or were offline; `up` does", { effects: ["unknown"] });
+  return [
+    ...(run.correctsState ? [] : refreshWarnings(context)),
+    // `up` repeats the checks before its first change, and then waits for a machine that boots.
+    ...found.flatMap((problems) => problems?.map((text) => finding.refusal(text, { isProvisional: true })) ?? doubt),
+  ];
 }
 
 /** A program can read no inputs from its state, so only the provider knows whether a refresh has dropped them. */
-function warnOfRefresh({ stack, plan, deployed, warn }: Context): void {
+function refreshWarnings({ stack, plan, deployed }: Context): Finding[] {
   const names = offlineNames(splitOffline(plan.facts.nodes)).filter((name) => deployed.nodes.get(name)?.address);
-  if (names.length === 0) return;
-  warn(
+  if (names.length === 0) return [];
+  return warnings(
     `if Pulumi reports "Missing machine configuration input" for ${names.join(", ")}, ` +
       `a refresh has dropped an input that offline nodes need; ${correctionHint(stack)}`,
   );

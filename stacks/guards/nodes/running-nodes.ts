@@ -5,18 +5,18 @@ import { overrideKey } from "../../../machines/nodes/node-settings.ts";
 import type { GroupProvider } from "../../../machines/proxmox/group-providers.ts";
 import type { UnfinishedVm } from "../../../machines/proxmox/leftovers.ts";
 import type { Deployed, NodePlan } from "../../../model/facts.ts";
+import type { Finding } from "../../../model/findings.ts";
 import { onlineNodes } from "../../../model/offline.ts";
-import { allowed, type Verdict } from "../../../model/verdict.ts";
 import { classifyNodes } from "../../../operations/observed/deployed-nodes.ts";
 import { type Guest, unknownVms, wrongBackendHint } from "../../plan/guards/proxmox/vm-id-conflicts.ts";
-import { settingsVerdict } from "../../plan/guards/settings/settings-verdict.ts";
+import { settingsRefusal } from "../../plan/guards/settings/settings-verdict.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 
 /**
  * Compares a plan with the running nodes.
  * @param start starts a VM that is off; undefined in a preview
  * @param groups of hosts. @default all hosts have the same endpoint
- * @returns the verdict, and the VMs that an interrupted `up` has created, but that are neither in the state nor configured
+ * @returns the findings, and the VMs that an interrupted `up` has created, but that are neither in the state nor configured
  */
 export async function checkRunningNodes(
   stack: string,
@@ -25,20 +25,20 @@ export async function checkRunningNodes(
   guests: Guest[],
   start: ((vm: UnfinishedVm) => Promise<void>) | undefined,
   groups: readonly GroupProvider[] = [],
-): Promise<{ verdict: Verdict; unfinished: UnfinishedVm[] }> {
+): Promise<{ findings: Finding[]; unfinished: UnfinishedVm[] }> {
   const unknown = unknownVms(onlineNodes(nodes), guests, deployed);
-  if (unknown.length === 0) return { verdict: allowed, unfinished: [] };
+  if (unknown.length === 0) return { findings: [], unfinished: [] };
   const vms = guests.flatMap((guest) => {
     const node = unknown.find(({ name, vm }) => name === guest.node && vm?.vmId === guest.vmId);
     return node ? { ...guest, name: node.name } : [];
   });
   const off = vms.filter(({ isOff }) => isOff);
   const misplaced = otherGroupProblems(unknown, off, groups);
-  if (misplaced.length > 0) return { verdict: settingsVerdict(stack, misplaced), unfinished: [] };
+  if (misplaced.length > 0) return { findings: settingsRefusal(stack, misplaced), unfinished: [] };
   // A preview starts no VM, and cannot ask one that is off.
   const asked = start ? unknown : unknown.filter(({ name }) => !off.some((vm) => vm.name === name));
   const found = await classifyNodes(release.talos, deployed, asked, start && (() => Promise.all(off.map(start))));
-  if (!found) return { verdict: allowed, unfinished: [] };
+  if (!found) return { findings: [], unfinished: [] };
   const { foreign, stages } = found;
   const unfinished = vms.filter(({ name }) => (stages.get(name) ?? "maintenance") === "maintenance");
   // `up` deletes one unfinished VM for each node, in any group.
@@ -63,8 +63,8 @@ export async function checkRunningNodes(
       hint: "to keep the data, first reassign those disks to another VM in Proxmox VE; delete the VMs on their hosts, then run `up` again",
     }),
   ];
-  if (problems.length > 0) return { verdict: settingsVerdict(stack, problems), unfinished: [] };
-  return { verdict: allowed, unfinished: unfinished.map(({ name, vmId, host }) => ({ name, vmId, host })) };
+  if (problems.length > 0) return { findings: settingsRefusal(stack, problems), unfinished: [] };
+  return { findings: [], unfinished: unfinished.map(({ name, vmId, host }) => ({ name, vmId, host })) };
 }
 
 /** The planned group would accept the ID, so that two VMs would have the addresses of a node. */

@@ -3,24 +3,16 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Footprint, newFootprints, objectOf } from "../../../catalogue/ownership/footprints.ts";
 import { downstreamData } from "../../../catalogue/plan/lost-volumes.ts";
-import {
-  ConfigError,
-  clusterKey,
-  describe,
-  locate,
-  type Problem,
-  problemIf,
-  stackFileName,
-} from "../../../config/index.ts";
+import { describe, type Problem, problemIf } from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
+import { type Finding, finding, warnings } from "../../../model/findings.ts";
 import { types } from "../../../model/resource-types.ts";
 import { isPartOf } from "../../../model/urn.ts";
-import { allowed, refusedIf, unknown, type Verdict } from "../../../model/verdict.ts";
-import { hookLog } from "../../../operations/hooks/hooks.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { inventoryOf, inventoryWith } from "../../../operations/observed/owner-inventory.ts";
+import { settingsRefusal } from "../../plan/guards/settings/settings-verdict.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 import { storedObjects } from "../../read/stored-objects.ts";
 import { checkLater } from "../deferred-check.ts";
@@ -44,36 +36,36 @@ export function ownershipQuestion(plan: ClusterPlan, deployed: Pick<Deployed, "r
  * Refuses to take over Helm releases and objects that Orrery has not created.
  * Only queries the cluster if the plan has a Helm release or an object that the state does not have.
  */
-export async function takeoverVerdict(stack: string, plan: ClusterPlan, deployed: Deployed): Promise<Verdict> {
-  if (!deployed.isBootstrapped) return allowed;
-  const warn = hookLog("warn");
-  const refusalIn = ({ refusals, warnings }: Omit<Findings, "foreign">): string | undefined => {
-    for (const warning of warnings) warn(describe(warning));
-    return refusals.length > 0
-      ? new ConfigError(locate(refusals, stackFileName(stack), clusterKey)).message
-      : undefined;
-  };
+export async function checkOwners(stack: string, plan: ClusterPlan, deployed: Deployed): Promise<Finding[]> {
+  if (!deployed.isBootstrapped) return [];
+  const findingsIn = (found: Findings): Finding[] => [
+    ...warnings(...found.warnings.map(describe)),
+    ...settingsRefusal(stack, found.refusals),
+  ];
   const lost = uninstalledEngines(plan, deployed);
-  if (lost.length > 0) return refusedIf(refusalIn({ refusals: lost, warnings: [] }));
+  if (lost.length > 0) return settingsRefusal(stack, lost);
   const question = ownershipQuestion(plan, deployed);
-  if (question.footprints.length === 0) return allowed;
+  if (question.footprints.length === 0) return [];
 
   const cluster = clusterInState(deployed, plan.facts.name);
   const found = await observe(() => findForeign(inventoryOf(cluster, 30), question));
-  if (found.isKnown) return refusedIf(refusalIn(found.value));
-  if (pulumi.runtime.isDryRun()) return unknown(`cannot check ${subject}, so \`up\` checks it: ${found.reason}`);
+  if (found.isKnown) return findingsIn(found.value);
+  if (pulumi.runtime.isDryRun())
+    return [finding.unknown(`cannot check ${subject}, so \`up\` checks it: ${found.reason}`)];
 
   // This run can be the one that repairs the cluster, or renews its credentials.
   checkLater(plan.facts.name, {
     name: "owners",
     event: "beforeCreate",
     appliesTo: (urn) => isPartOf(urn, types.platformAddons) || isPartOf(urn, types.downstreamClusters),
-    problemOf: async (kubeconfig) => {
+    check: async (kubeconfig) => {
       const later = await observe(() => findForeign(inventoryWith(kubeconfig, `cannot check ${subject}`), question));
-      return later.isKnown ? refusalIn(later.value) : `${later.reason}; run \`up\` again when Kubernetes answers`;
+      return later.isKnown
+        ? findingsIn(later.value)
+        : [finding.unknown(`${later.reason}; run \`up\` again when Kubernetes answers`)];
     },
   });
-  return allowed;
+  return [];
 }
 
 /** All objects of a downstream cluster are in its namespace. */

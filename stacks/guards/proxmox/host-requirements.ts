@@ -1,24 +1,26 @@
 /** Finds what would make Proxmox VE refuse new objects after `up` has created others. It reports unreadable hosts itself. */
+
 import { settingsPlace } from "../../../config/command-name.ts";
 import type { SharedConfig } from "../../../config/index.ts";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { haHost, isManaged } from "../../../machines/proxmox/ha/anti-affinity.ts";
 import { freeingHint, isDriveOf, volumesOn } from "../../../machines/proxmox/leftover-volumes.ts";
 import type { Deployed, NodePlan } from "../../../model/facts.ts";
+import { type Finding, refusals } from "../../../model/findings.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import type { Guest } from "../../plan/guards/proxmox/vm-id-conflicts.ts";
 
 /**
- * Returns why the hosts cannot run the planned VMs; undefined if they can.
+ * Refuses planned VMs that the hosts cannot run.
  * Only new VMs and new members of high availability cause requests.
  */
-export async function unfitHostProblem(
+export async function checkHostRequirements(
   api: ProxmoxApi,
   { proxmox }: SharedConfig,
   planned: readonly NodePlan[],
   { nodes }: Pick<Deployed, "nodes">,
   guests: readonly Guest[],
-): Promise<string | undefined> {
+): Promise<Finding[]> {
   const joining = planned.filter((node) => isManaged(node) && !nodes.get(node.name)?.haSettings);
   const created = planned.flatMap(({ name, vm }) => {
     if (!vm || nodes.get(name)?.vmId !== undefined || guests.some(({ vmId }) => vmId === vm.vmId)) return [];
@@ -28,7 +30,7 @@ export async function unfitHostProblem(
     [proxmox.storages[storage]?.shared ? api.of(host).hosts[0] : host, storage].join("/"),
   );
   const found = [haProblems(api, joining), ...[...places.values()].map((vms) => leftoverProblems(api, vms))];
-  return (await Promise.all(found)).flat().join("\n") || undefined;
+  return refusals(...(await Promise.all(found)).flat());
 }
 
 /** Rules and the option `failback` came with pve-ha-manager 5. Source: github.com/proxmox/pve-ha-manager, debian/changelog. */

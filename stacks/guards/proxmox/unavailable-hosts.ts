@@ -1,9 +1,11 @@
 /** Reports what `up` does not do while hosts are offline or in maintenance, or VMs are shut down. Pure functions. */
+
 import { orrery } from "../../../config/command-name.ts";
 import type { SharedConfig } from "../../../config/index.ts";
 import { overrideKey } from "../../../machines/nodes/node-settings.ts";
 import type { Warning } from "../../../model/effects.ts";
 import type { NodePlan } from "../../../model/facts.ts";
+import { type Finding, refusals, warnings } from "../../../model/findings.ts";
 import type { Observed } from "../../../model/observed.ts";
 import { undeletableVms } from "../../../model/offline.ts";
 
@@ -46,25 +48,24 @@ export function newVmProblem(nodes: readonly NodePlan[], deployed: Observed): st
   return problems.length > 0 ? problems.join("\n") : undefined;
 }
 
-/** Returns the messages about the VMs of removed nodes whose hosts are down. */
+/** Checks the VMs of removed nodes whose hosts are down. */
 export function undeletableVmFindings(
   nodes: readonly NodePlan[],
   deployed: Observed,
   { hosts }: SharedConfig["proxmox"],
-): { problems: string[]; warnings: string[] } {
+): Finding[] {
   const vms = undeletableVms(nodes, deployed);
   const waiting = vms.filter(({ host }) => hosts[host]?.offline);
-  return {
-    problems: vms
-      .filter((vm) => !waiting.includes(vm))
-      .map(
-        ({ name, host }) =>
-          `cannot delete the VM of ${name}, because host ${host} is offline; to remove the node now and its VM later, ` +
-          `set \`proxmox.hosts.${host}.offline: true\` in orrery:shared; if the host is lost, see docs/lost-nodes.md#a-host-is-lost`,
-      ),
-    warnings: waiting.map(
-      ({ name, vmId, host }) =>
-        `VM ${vmId} of the removed node ${name} stays on ${host}, which is offline; as soon as the host is back, remove its \`offline\` and run \`up\`, which deletes the VM`,
-    ),
-  };
+  const problems = vms
+    .filter((vm) => !waiting.includes(vm))
+    .map(
+      ({ name, host }) =>
+        `cannot delete the VM of ${name}, because host ${host} is offline; to remove the node now and its VM later, ` +
+        `set \`proxmox.hosts.${host}.offline: true\` in orrery:shared; if the host is lost, see docs/lost-nodes.md#a-host-is-lost`,
+    );
+  const notes = waiting.map(
+    ({ name, vmId, host }) =>
+      `VM ${vmId} of the removed node ${name} stays on ${host}, which is offline; as soon as the host is back, remove its \`offline\` and run \`up\`, which deletes the VM`,
+  );
+  return [...refusals(...problems), ...warnings(...notes)];
 }

@@ -1,11 +1,11 @@
 /** The steps of a cluster's program that compare its VMs with their records. */
+
 import { RunError } from "@pulumi/pulumi";
 import { deviceEntries } from "../../../machines/proxmox/vms/host-devices.ts";
 import { hostDevices } from "../../../machines/proxmox/vms/vm-arguments.ts";
 import { templateDisk } from "../../../machines/proxmox/vms/vm-template.ts";
 import type { Deployed } from "../../../model/facts.ts";
-import { enforceGuard } from "../../../model/guards.ts";
-import { refusedIf } from "../../../model/verdict.ts";
+import { enforceFindings, refusals } from "../../../model/findings.ts";
 import { enforceOnPlan } from "../../../operations/guards/plan-verdicts.ts";
 import { sendReport } from "../../../operations/hooks/hooks.ts";
 import type { OwnVms } from "../../../operations/nodes/vms/own-vms.ts";
@@ -22,9 +22,9 @@ type Owned = readonly OwnedVm<StackClaim>[];
 export async function guardLostVms(stack: string, deployed: Deployed, owned: Owned, isDestroy: boolean): Promise<void> {
   const decisions = owned.map((vm) => decideVm(vm, stack, isDestroy));
   if (decisions.some(({ action }) => action !== "keep"))
-    enforceGuard("state", await earlierClusterProblem(deployed, stack), RunError);
-  enforceGuard("reused-vms", reusedIdProblem(decisions, stack), RunError);
-  await enforceOnPlan(stack, "lost-vms", refusedIf(twinProblem(decisions)));
+    enforceFindings("state", refusals(await earlierClusterProblem(deployed, stack)), RunError);
+  enforceFindings("reused-vms", refusals(reusedIdProblem(decisions, stack)), RunError);
+  await enforceOnPlan(stack, "lost-vms", refusals(twinProblem(decisions)));
 }
 
 /** Returns the cluster with the records that this run stores first, and that its guards use. */

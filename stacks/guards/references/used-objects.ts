@@ -5,8 +5,6 @@
 
 import type { Deployed } from "../../../model/facts.ts";
 import type { Finding } from "../../../model/findings.ts";
-import { allowed, refused, unknown, type Verdict } from "../../../model/verdict.ts";
-import type { Narrow } from "../../../operations/guards/plan-verdicts.ts";
 import { gateNodesOf } from "../../../operations/nodes/running-cluster.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { observe } from "../../../operations/observed/observation.ts";
@@ -24,13 +22,8 @@ import { applicationType, releasesOwning, typesFor, usersOf } from "./users.ts";
 import { withdrawalsOf } from "./withdrawals.ts";
 
 interface UsedObjectsOptions {
-  /** A preview can run without access to the cluster. */
-  isPreview: boolean;
-  warn: (text: string) => void;
   /** Whether `recover` has started the run. @default false */
   isRecovery?: boolean;
-  /** @default a refusal is about all add-ons */
-  narrow?: Narrow;
   /** @default Git does not change */
   inGit?: InGit;
   /** @default asks the running clusters */
@@ -45,12 +38,14 @@ type Plan = Pick<ClusterPlan, "addons" | "config" | "facts" | "downstream">;
 
 type WithCharts = (change: PlatformChange, owners: readonly string[]) => Promise<PlatformChange>;
 
-export async function checkUsedObjects(plan: Plan, deployed: Deployed, options: UsedObjectsOptions): Promise<Verdict> {
-  if (!deployed.isBootstrapped) return allowed;
+export async function checkUsedObjects(
+  plan: Plan,
+  deployed: Deployed,
+  options: UsedObjectsOptions,
+): Promise<Finding[]> {
+  if (!deployed.isBootstrapped) return [];
   const {
-    isPreview,
     isRecovery = false,
-    warn,
     inGit,
     readChart,
     read = liveReader(clusterInState(deployed, plan.facts.name), gateNodesOf(plan.facts)),
@@ -65,16 +60,10 @@ export async function checkUsedObjects(plan: Plan, deployed: Deployed, options: 
       reassignedAddresses(change, read),
     ]),
   );
-  const texts = (...kinds: Finding["kind"][]): string[] =>
-    findings.flat().flatMap(({ kind, text }) => (kinds.includes(kind) ? text : []));
-  for (const text of texts("warning")) warn(text);
-  const problem = texts("refusal", "unknown").join("\n");
-  if (!problem) return allowed;
-  const addons = findings
-    .flat()
-    .flatMap((each: Traced) => (each.kind === "warning" ? [] : (each.addons ?? [undefined])));
-  if (!addons.includes(undefined)) options.narrow?.(addons.map((addon) => `${plan.facts.name}-${addon}`));
-  return isPreview && texts("refusal").length === 0 ? unknown(problem) : refused(problem);
+  return findings.flat().map(({ addons, ...found }: Traced) => ({
+    ...found,
+    prefixes: addons?.map((addon) => `${plan.facts.name}-${addon}`),
+  }));
 }
 
 async function findingsOf(

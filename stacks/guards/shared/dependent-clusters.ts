@@ -7,9 +7,9 @@ import type { ClusterConfig, SharedConfig, StackFiles } from "../../../config/in
 import type { Client } from "../../../machines/proxmox/group-access.ts";
 import { blindSpot, mediaIn, readReferences } from "../../../machines/proxmox/guest-references.ts";
 import { filesInDrivesOf } from "../../../machines/proxmox/vms/vm-drive.ts";
+import { type Finding, refusals } from "../../../model/findings.ts";
 import { messageOf } from "../../../model/message.ts";
 import { types } from "../../../model/resource-types.ts";
-import { allowed, refused, type Verdict } from "../../../model/verdict.ts";
 import { sharedStack } from "../../names.ts";
 import { type Guest, nodesWithVms, vmsOf, wrongBackendHint } from "../../plan/guards/proxmox/vm-id-conflicts.ts";
 import type { ConnectedGroup, ProxmoxGroups } from "../../proxmox-groups.ts";
@@ -33,20 +33,20 @@ const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
  * state. Destroying this one later would delete both.
  * @param stacks all cluster stacks with a file. If a program defines a cluster, its VMs are found by the stack's name
  */
-export async function foreignVmsVerdict(
+export async function checkForeignVms(
   clusters: Clusters,
   stacks: readonly string[],
   proxmox: Proxmox,
-): Promise<Verdict> {
-  if (stacks.length === 0) return allowed;
+): Promise<Finding[]> {
+  if (stacks.length === 0) return [];
   const guests = await listGuests(proxmox.groups);
   const others = guests.filter(({ tags = [] }) => tags.some((tag) => stacks.includes(tag) && !(tag in clusters)));
   const names = [
     ...Object.entries(clusters).flatMap(([stack, config]) => nodesWithVms(config, config.name ?? stack, guests)),
     ...(await ownVmsIn(others, proxmox.api)),
   ];
-  if (names.length === 0) return allowed;
-  return refused(
+  if (names.length === 0) return [];
+  return refusals(
     `VMs of clusters exist (${names.join(", ")}), but the state of stack "${sharedStack}" is empty: wrong backend? ${wrongBackendHint()}`,
   );
 }
@@ -56,12 +56,12 @@ export async function foreignVmsVerdict(
  * Sources: github.com/proxmox/pve-network, src/PVE/Network/SDN/Zones.pm (`generate_etc_network_config`): other hosts
  * have no bridges of the zone. github.com/proxmox/qemu-server: a VM does not start without the image in its drive.
  */
-export async function lostResourcesVerdict(
+export async function checkLostResources(
   state: State,
   { clusters, shared }: StackFiles,
   proxmox: Proxmox,
   stacks: readonly string[],
-): Promise<Verdict> {
+): Promise<Finding[]> {
   const { hosts, storages } = shared.proxmox;
   const resources = Object.values(state);
   const { zone } = storedSdn(state);
@@ -95,28 +95,28 @@ export async function lostResourcesVerdict(
       what === "network" && isRenamed
         ? `restore \`sdn.zone: ${zone.id}\``
         : `deploy their clusters first, which moves them: ${commands}`;
-    return refused(`VMs on ${[...new Set(removed)].join(", ")} would lose their ${what} (${names}); ${hint}`);
+    return refusals(`VMs on ${[...new Set(removed)].join(", ")} would lose their ${what} (${names}); ${hint}`);
   }
-  return allowed;
+  return [];
 }
 
 /** Keeps the images and the firewall of a group that has left the stack file while clusters have VMs there. */
-export async function usedGroupsVerdict(
+export async function checkUsedGroups(
   { clusters, shared }: StackFiles,
   { former }: ProxmoxGroups,
   stacks: readonly string[],
-): Promise<Verdict> {
+): Promise<Finding[]> {
   const removed = former.flatMap(({ api }) => api.hosts).filter((host) => !shared.proxmox.hosts[host]);
-  if (removed.length === 0) return allowed;
+  if (removed.length === 0) return [];
   const states = await Promise.all(Object.keys(clusters).map(readStateOf));
   for (const state of [...states, ...(await statesOfPrograms(clusters, stacks))]) {
     const vms = vmsOf(deployedIn(state)).filter(({ host }) => removed.includes(host));
     if (vms.length === 0) continue;
-    return refused(
+    return refusals(
       `${vms[0]?.host} is no longer in proxmox.hosts, but still has the VMs of ${vms.map(({ name }) => name).join(", ")}; add it again until these nodes are removed`,
     );
   }
-  return allowed;
+  return [];
 }
 
 /**

@@ -2,14 +2,15 @@
  * Keeps the program away from an administrator's EVPN controller. A controller has no comment, so only the time of its
  * creation tells it from one that an interrupted `up` has left, and only its zone from one that has taken its name.
  */
-import * as pulumi from "@pulumi/pulumi";
+
 import { type ApiContext, outputsOf } from "../../../components/network/api-resources.ts";
 import { existingObjects } from "../../../components/network/sdn-objects.ts";
 import { storedSdn } from "../../../components/network/stored-sdn.ts";
 import { cliWithoutStack, orrery } from "../../../config/command-name.ts";
 import type { SharedConfig } from "../../../config/index.ts";
+import { type Finding, finding, refusals } from "../../../model/findings.ts";
 import { types } from "../../../model/resource-types.ts";
-import { allowed, refused, refusedIf, type Verdict } from "../../../model/verdict.ts";
+import { observe } from "../../../operations/observed/observation.ts";
 import { sharedStack } from "../../names.ts";
 import { evpnPeers } from "../../shared/evpn-routing.ts";
 
@@ -26,29 +27,25 @@ interface ListedController {
  * Runs before any resource is registered, because the Orrery CLI adopts a matching object whose creation has failed.
  * @returns a refusal if the controller of the stack file exists, and is neither Orrery's nor a leftover
  */
-export async function foreignControllerVerdict(config: SharedConfig, context: ApiContext): Promise<Verdict> {
+export async function checkForeignController(config: SharedConfig, context: ApiContext): Promise<Finding[]> {
   const { sdn } = config;
   const stored = storedSdn(context.state).controller;
   if (stored) {
     const isUnchanged = stored.asn === sdn?.asn && isSameSet(stored.peers, evpnPeers(config, stored.peers));
-    return foreignControllerProblem(config, context).then(refusedIf, (error) => {
-      // A run without changes does not need Proxmox VE.
-      if (isUnchanged || pulumi.runtime.isDryRun()) return allowed;
-      throw new pulumi.RunError(error.message);
-    });
+    const problem = await observe(() => foreignControllerProblem(config, context));
+    if (problem.isKnown) return refusals(problem.value);
+    // A run without changes does not need Proxmox VE.
+    return isUnchanged ? [] : [unchecked(problem.reason)];
   }
-  if (!sdn) return allowed;
-  const all = await context.api.call<ListedController[]>("GET", "/cluster/sdn/controllers?pending=1").catch((error) => {
-    // Previews often run without access to Proxmox VE.
-    if (pulumi.runtime.isDryRun()) return [];
-    throw new pulumi.RunError(error.message);
-  });
-  const found = all.find(({ controller, state }) => controller === sdn.controller && state !== "deleted");
-  if (!found) return allowed;
+  if (!sdn) return [];
+  const all = await observe(() => context.api.call<ListedController[]>("GET", "/cluster/sdn/controllers?pending=1"));
+  if (!all.isKnown) return [unchecked(all.reason)];
+  const found = all.value.find(({ controller, state }) => controller === sdn.controller && state !== "deleted");
+  if (!found) return [];
   // The finalizer is created after this check and before the controller, and nothing is applied before that is recorded.
   const hasStarted = outputsOf(context, types.sdnApplier, "sdn-finalizer") !== undefined;
-  if (hasStarted && found.state === "new" && Number(found.pending?.asn) === sdn.asn) return allowed;
-  return refused(
+  if (hasStarted && found.state === "new" && Number(found.pending?.asn) === sdn.asn) return [];
+  return refusals(
     `the SDN controller ${sdn.controller} already exists, and Orrery did not create it with this state; Proxmox VE allows only one EVPN controller, so delete it or remove \`sdn\`. If the state was lost, run \`${orrery("import shared")}\``,
   );
 }
@@ -80,6 +77,10 @@ export async function foreignControllerProblem(
   }
   const forget = `${cliWithoutStack("pulumi")} state delete '${controller.urn}' --target-dependents -s ${sharedStack}`;
   return `the SDN controller ${controller.id} is no longer Orrery's: Orrery's zone is gone, and it has ASN ${asn} and the peers ${peers.join(", ")}; to leave it alone, run \`${forget}\`, and remove \`sdn\``;
+}
+
+function unchecked(reason: string): Finding {
+  return finding.unknown(`cannot check whether the SDN controller is Orrery's: ${reason}`);
 }
 
 function isSameSet(one: readonly string[], other: readonly string[]): boolean {

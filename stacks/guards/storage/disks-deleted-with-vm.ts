@@ -1,6 +1,6 @@
 /** Names what the VMs of removed nodes and templates would take with them, apart from their attached disks. */
+import { type Finding, finding } from "../../../model/findings.ts";
 import type { Observed } from "../../../model/observed.ts";
-import type { DeletedDisk } from "../../../operations/observed/deleted-disks.ts";
 import type { OwnedVm } from "../../../operations/observed/owned-vms.ts";
 import type { VmDeletions } from "../../../operations/observed/vm-deletions.ts";
 import { storedVm } from "../../../operations/observed/vm-records.ts";
@@ -11,8 +11,8 @@ export async function deletedDisks(
   removed: readonly OwnedVm[],
   deployed: Observed,
   isRefreshed: boolean,
-): Promise<DeletedDisk[]> {
-  const found = removed.map(async (vm): Promise<DeletedDisk[]> => {
+): Promise<Finding[]> {
+  const found = removed.map(async (vm): Promise<Finding[]> => {
     const { claim, ownership } = vm;
     const stored = storedVm(deployed, claim.name) ?? {};
     if (ownership.kind !== "unknown")
@@ -20,7 +20,7 @@ export async function deletedDisks(
     const { live } = deployed.nodes.get(claim.name) ?? {};
     if (!live || live.isOffline) return [];
     const message = `cannot read which disks are deleted with the VM of ${claim.name}: ${ownership.reason}; remove the node when ${live.host} answers`;
-    return [{ message, isRefused: true }];
+    return [finding.unknown(message)];
   });
   return (await Promise.all(found)).flat();
 }

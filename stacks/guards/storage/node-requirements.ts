@@ -1,11 +1,13 @@
 /** Asks whether the storage fits the planned nodes. Only queries the cluster if the plan can make a difference. */
+
 import { catalogue } from "../../../catalogue/addons/index.ts";
 import { patchesAllowPods } from "../../../machines/config/patches/patched-scheduling.ts";
 import type { Deployed, NodePlan } from "../../../model/facts.ts";
+import { type Finding, finding } from "../../../model/findings.ts";
 import { offlineNames, splitOffline } from "../../../model/offline.ts";
 import { controlPlaneTaint, keepsPodsAway } from "../../../model/scheduling.ts";
 import type { LiveFacts } from "../../../operations/guards/live-facts.ts";
-import { type FitNode, type FitPlan, type StorageFit, storageFit } from "../../../operations/guards/storage-fit.ts";
+import { type FitNode, type FitPlan, storageFit } from "../../../operations/guards/storage-fit.ts";
 import { strandedVolumes } from "../../../operations/guards/stranded-volumes.ts";
 import type { StorageNode } from "../../../operations/observed/storage/volume-types.ts";
 import { schedulingWarnings } from "../../plan/guards/settings/immutable-settings.ts";
@@ -22,17 +24,17 @@ export async function checkStorageFit(
   deployed: Deployed,
   schematic: string | undefined,
   live: Pick<LiveFacts, "volumeCopies">,
-): Promise<StorageFit> {
+): Promise<Finding[]> {
   const storages = storagesOf(plan, deployed);
   // The state does not have the labels, so any run can be the one that changes them.
   const canRelabel = plan.facts.nodes.some((node) => setsTopology(node, plan));
   const isAsked = deployed.isBootstrapped && (storages.length > 0 || canRelabel || canLoseNodes(plan, deployed));
   const seen = isAsked ? await live.volumeCopies(offlineNames(splitOffline(plan.facts.nodes))) : undefined;
-  const { holdings = [], nodes: running = [], restricted = [] } = seen instanceof Error || !seen ? {} : seen;
+  const { holdings = [], nodes: running = [], restricted = [] } = seen?.isKnown ? seen.value : {};
   const nodes = plan.facts.nodes.map((node) => fitNode(node, plan, running));
   const fit = storageFit(holdings, { nodes, storages, reboots: beginsReboots(plan, deployed, schematic) });
-  if (seen instanceof Error && (storages.length > 0 || hasHostVolumes(plan)) && canLoseNodes(plan, deployed))
-    fit.warnings.push(`cannot check whether the storage fits the planned nodes: ${seen.message}`);
+  if (seen?.isKnown === false && (storages.length > 0 || hasHostVolumes(plan)) && canLoseNodes(plan, deployed))
+    fit.push(finding.unknown(`cannot check whether the storage fits the planned nodes: ${seen.reason}`));
   const after = plan.facts.nodes.map((node, index) => {
     const labeled = plannedLabels(node, plan, running, deployed);
     return { ...labeled, taints: nodes[index]?.taints ?? [], isReady: !node.isOffline };
@@ -45,7 +47,7 @@ export async function checkStorageFit(
     trustedVolumeDrivers: plan.config.rollout.trustedVolumeDrivers,
     isReserved: plan.config.machine.scheduleOnControlPlanes === false,
   });
-  return { refusals: [...fit.refusals, ...stranded.refusals], warnings: [...fit.warnings, ...stranded.warnings] };
+  return [...fit, ...stranded];
 }
 
 function hasHostVolumes({ addons }: ClusterPlan): boolean {

@@ -2,10 +2,10 @@
 
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { unusedVolumes } from "../../../machines/proxmox/vms/attached-disks.ts";
+import { type Finding, finding } from "../../../model/findings.ts";
 import type { Observed } from "../../../model/observed.ts";
 import { onlineNodes } from "../../../model/offline.ts";
 import { observeDiskUse } from "../../../operations/nodes/vms/disk-use.ts";
-import type { DeletedDisk } from "../../../operations/observed/deleted-disks.ts";
 import { foreignDisks, observeConfig } from "../../../operations/observed/vm-devices.ts";
 import { entryOf, removedFrom } from "../../plan/guards/storage/removed-disks.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
@@ -15,8 +15,8 @@ export async function observeRemovedDisks(
   api: Pick<ProxmoxApi, "call">,
   { facts }: Pick<ClusterPlan, "facts">,
   deployed: Observed,
-): Promise<DeletedDisk[]> {
-  const found = onlineNodes(facts.nodes).map(async (node): Promise<DeletedDisk[]> => {
+): Promise<Finding[]> {
+  const found = onlineNodes(facts.nodes).map(async (node): Promise<Finding[]> => {
     const removed = removedFrom(node, deployed);
     if (removed.length === 0) return [];
     const { vmId, live } = deployed.nodes.get(node.name) ?? {};
@@ -29,14 +29,14 @@ export async function observeRemovedDisks(
     return removed.flatMap((disk) => {
       const use = uses.find((each) => each.interface === disk.interface);
       if (!use) return [];
-      if (use.refusal) return { message: use.refusal, isRefused: true };
+      if (use.objection) return use.objection;
       const contents = !use.contents
         ? ""
         : use.contents.length > 0
           ? `, contains ${use.contents.join(", ")}`
           : ", empty";
       const message = `the disk ${disk.interface} of ${node.name} (${disk.sizeGiB} GiB on ${disk.storage}${contents}) is deleted with its data`;
-      return { message, isRefused: false };
+      return finding.warning(message, { effects: ["data-loss"] });
     });
   });
   return (await Promise.all(found)).flat();

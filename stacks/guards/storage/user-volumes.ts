@@ -1,13 +1,14 @@
 /** Keeps new storage add-ons away from user volumes that are not ready. Their data would land on the system disk. */
+
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { catalogue } from "../../../catalogue/addons/index.ts";
 import { documentsOf } from "../../../machines/config/configuration-diff.ts";
 import { type Plain, settingAt } from "../../../machines/config/patches/stack-patches.ts";
 import { plannedVolumes, volumesOfAddon } from "../../../machines/config/planned-volumes.ts";
 import type { Deployed, NodePlan } from "../../../model/facts.ts";
+import { type Finding, finding, refusals } from "../../../model/findings.ts";
 import { onlineNodes } from "../../../model/offline.ts";
 import { nameOf } from "../../../model/urn.ts";
-import { allowed, refused, unknown, type Verdict } from "../../../model/verdict.ts";
 import { askDeployed } from "../../../operations/nodes/query-nodes.ts";
 import { describeVolumeCause, volumeCausesOf } from "../../../operations/observed/platform/volume-causes.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
@@ -40,9 +41,9 @@ function isInstalled(cluster: string, addon: AddonPlan, { chartOf, outputs, urns
 }
 
 /** Refuses a new add-on whose volume has failed, unless the same run can repair it. */
-export async function volumeVerdict(plan: Plan, deployed: Deployed): Promise<Verdict> {
-  if (!deployed.isBootstrapped) return allowed;
-  let verdict = allowed;
+export async function checkUserVolumes(plan: Plan, deployed: Deployed): Promise<Finding[]> {
+  if (!deployed.isBootstrapped) return [];
+  const findings: Finding[] = [];
   for (const { addon, volumes } of volumeNeeds(plan, deployed)) {
     const nodes = plan.facts.nodes.filter((node) => volumes.has(node.name) && keepsDisks(node, deployed));
     const names = nodes.map(({ name }) => name);
@@ -54,14 +55,16 @@ export async function volumeVerdict(plan: Plan, deployed: Deployed): Promise<Ver
     });
     const failed = names.flatMap((name) => answers.get(name) ?? []).filter(({ state }) => state === "failed");
     if (failed.length > 0)
-      return refused(`cannot install add-on ${addon.name}: ${failed.map(describeVolumeCause).join("\n")}`);
+      return refusals(`cannot install add-on ${addon.name}: ${failed.map(describeVolumeCause).join("\n")}`);
     const open = names.filter((name) => answers.get(name)?.length !== 0);
     if (open.length > 0)
-      verdict = unknown(
-        `add-on ${addon.name} waits for the user volumes of ${open.join(", ")}, which are not known to be ready`,
+      findings.push(
+        finding.unknown(
+          `add-on ${addon.name} waits for the user volumes of ${open.join(", ")}, which are not known to be ready`,
+        ),
       );
   }
-  return verdict;
+  return findings;
 }
 
 /** Devices that are passed through can be disks. */

@@ -45,8 +45,8 @@ export async function pauseAtCanaries(
   staged?: Hold,
 ): Promise<Pause> {
   const pause = await planPause(stack, files, available, deployed, staged);
-  decided("canary-pause", pause.problems.length > 0 ? refused(new ConfigError(pause.problems).message) : allowed);
-  return pause;
+  const verdict = pause.problems.length > 0 ? refused(new ConfigError(pause.problems).message) : allowed;
+  return decided("canary-pause", verdict).kind === "allowed" ? { ...pause, problems: [] } : pause;
 }
 
 async function planPause(

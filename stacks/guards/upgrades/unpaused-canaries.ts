@@ -2,29 +2,30 @@
  * Guards an upgrade that cannot pause at its canaries.
  * A pause plans the cluster with its previous release, which only a successful `up` records.
  */
+
 import { installerOf } from "../../../components/talos-image/image-plan.ts";
 import { keptInstaller } from "../../../machines/config/kept-nodes.ts";
 import type { Deployed, NodePlan } from "../../../model/facts.ts";
-import { allowed, type Verdict } from "../../../model/verdict.ts";
+import type { Finding } from "../../../model/findings.ts";
 import { runsInstaller } from "../../../operations/observed/configured-versions.ts";
 import { contentOf, systemDifference } from "../../../operations/observed/running-differences.ts";
 import { runningSystems } from "../../../operations/observed/running-release.ts";
-import { settingsVerdict } from "../../plan/guards/settings/settings-verdict.ts";
+import { settingsRefusal } from "../../plan/guards/settings/settings-verdict.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 
 /**
  * Refuses to upgrade other nodes than the canaries after an import, or after a first `up` that has failed.
  * @param schematic of the planned release
  */
-export async function unpausedUpgradeVerdict(
+export async function checkUnpausedUpgrade(
   stack: string,
   { config, facts: { nodes, release } }: ClusterPlan,
   deployed: Deployed,
   schematic: string | undefined,
-): Promise<Verdict> {
+): Promise<Finding[]> {
   const { canaries = [] } = config.rollout;
   const before = deployed.release;
-  if (canaries.length === 0 || !deployed.isBootstrapped || !before || before.since) return allowed;
+  if (canaries.length === 0 || !deployed.isBootstrapped || !before || before.since) return [];
   const { talos, kubernetes } = release;
   // The same `up` must be able to continue with a node whose installation has failed.
   const isRepeated =
@@ -44,11 +45,11 @@ export async function unpausedUpgradeVerdict(
     return [`${node.name} ${systemDifference(running, expected)?.text ?? "runs another image"}`];
   };
   const changes = nodes.filter(({ name }) => deployed.nodes.get(name)?.address !== undefined).flatMap(changeOf);
-  if (changes.length === 0) return allowed;
+  if (changes.length === 0) return [];
   const problem = {
     path: "rollout.canaries",
     message: `cannot pause the upgrade, because no successful \`up\` has recorded the cluster's current release: ${changes.join("; ")}`,
     hint: "first run `up` with the release that these nodes run, or remove the setting to upgrade all nodes",
   };
-  return settingsVerdict(stack, [problem]);
+  return settingsRefusal(stack, [problem]);
 }

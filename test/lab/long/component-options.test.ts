@@ -5,9 +5,9 @@ import { Command } from "@pulumi/command/local/command.js";
 import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
 import { output, StackReference, secret } from "@pulumi/pulumi";
 import { parse } from "yaml";
+import { finding } from "../../../model/findings.ts";
 import { types } from "../../../model/resource-types.ts";
 import { nameOf } from "../../../model/urn.ts";
-import { refused } from "../../../model/verdict.ts";
 import { projectFolder } from "../../../setup/places.js";
 import { commandRun } from "../../../stacks/command-run.ts";
 import { Cluster, Network, PlatformAddons, program, TalosCluster, TalosImage } from "../../../stacks/public.ts";
@@ -141,7 +141,7 @@ describe("the resource options of the four components", () => {
 
   it("refuse a chart that the cluster objects to, unless compose adds a resource that could help", async () => {
     // The lab has no API server that could object.
-    const objections = [{ refusal: refused("the cluster lacks the kind"), doubt: "doubt", reads: "kinds" }];
+    const objections = [{ refusal: finding.refusal("the cluster lacks the kind"), doubt: "doubt", reads: "kinds" }];
     const changes = { addon: "cilium", namespace: "kube-system", version: "1", objects: [], images: [], restarts: [] };
     const check = { findings: [], isComplete: true, objections, changes: { ...changes, hooks: [], unchecked: [] } };
     const chartChecks = { checked: async () => check, clear() {} };

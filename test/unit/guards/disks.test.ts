@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
-import { decided } from "../../../model/guards.ts";
-import { refusedIf } from "../../../model/verdict.ts";
-import { installProblem } from "../../../stacks/guards/nodes/install-disks.ts";
-import { volumeVerdict } from "../../../stacks/guards/storage/user-volumes.ts";
-import { testGuard, toolReplies } from "../../support/guards.ts";
+import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { testGuard, toolReplies, withHooks } from "../../support/guards.ts";
+import { checkUp } from "../../support/plan-guards.ts";
 import { document, planned } from "../machines/config/planned.ts";
 
 describe("the guards of disks", () => {
@@ -15,13 +13,18 @@ describe("the guards of disks", () => {
       nodes: { userVolumes: [{ name: "bulk", diskMatch: "!system_disk", minSizeGiB: 100 }] },
       addons: { openebs: { settings: { path: "/var/mnt/bulk/local" } } },
     }).plan ?? assert.fail();
+  function up(deployed: object): Promise<void> {
+    const plan = planOf();
+    plan.addons = plan.addons.filter(({ name }) => name === "openebs");
+    return withHooks(() => checkUp(plan, { ...deployedIn({}), ...deployed }));
+  }
 
   testGuard("install-disks", /would erase \/dev\/sda/, async (isHarmful) => {
     replies.set(/machinestatus/, { spec: { stage: "maintenance" } });
     replies.set(/get disks/, { spec: { dev_path: "/dev/sda", size: 1e12, transport: "sata" } });
     replies.set(/discoveredvolumes/, { spec: { dev_path: "/dev/sda", name: isHarmful ? "xfs" : "" } });
     replies.set(/blockdevices/, "");
-    return decided("install-disks", refusedIf(await installProblem(planOf().facts, { nodes: new Map() } as never)));
+    return up({});
   });
 
   for (const harmless of [{ phase: "ready" }, { match: "disk.rotational" }, { chartOf: () => ({}) }]) {
@@ -41,7 +44,7 @@ describe("the guards of disks", () => {
           talosconfig: () => "context: x",
           ...state,
         };
-        return decided("user-volumes", await volumeVerdict(planOf(), deployed as never));
+        return up(deployed);
       });
     });
   }

@@ -1,41 +1,33 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { CustomResource, ProviderResource } from "@pulumi/pulumi";
-import { archivePath, packChart } from "../../../catalogue/charts/archive.ts";
-import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
+import { refusals } from "../../../model/findings.ts";
 import { types } from "../../../model/resource-types.ts";
 import { urnOf } from "../../../model/urn.ts";
-import { refused } from "../../../model/verdict.ts";
 import { rehearsalVariable } from "../../../operations/backup/rehearsal.ts";
 import { PlanVerdicts } from "../../../operations/guards/plan-verdicts.ts";
-import { OwnVms } from "../../../operations/nodes/vms/own-vms.ts";
 import { keepEarlierKeys } from "../../../stacks/guards/backups/earlier-keys.ts";
 import { checkRetiredKeys } from "../../../stacks/guards/backups/retired-keys.ts";
-import { checkPlan } from "../../../stacks/guards/cluster-guards.ts";
-import { ConditionGuard } from "../../../stacks/guards/condition-guard.ts";
+import { lossFinding } from "../../../stacks/guards/charts/release-refusals.ts";
 import { checkRepeatedEntries } from "../../../stacks/guards/shared-guards.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
-import { apiWith, testGuard, toolReplies, withHooks } from "../../support/guards.ts";
+import { testGuard, toolReplies, withHooks } from "../../support/guards.ts";
 import { runMocked } from "../../support/mocks.ts";
+import { chartChecksWith, checkUp } from "../../support/plan-guards.ts";
 import { replyTo, restoreNetwork } from "../catalogue/charts/server.ts";
+import { planOf, service, stateOf } from "../stacks/guards/references/site.ts";
 import { check, deploy, machine, sharedWith } from "../stacks/plan/images/site.ts";
 
 describe("the guards of a cluster's plan", () => {
   const replies = toolReplies();
   const worker = { workers: { wk: { count: 1 } } };
   const rook = urnOf({ project: "orrery", stack: "x" }, [types.platformAddons, types.helmRelease], "x-rook-ceph");
-  let folder: string;
   let started: string[];
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "orrery-guards-"));
     started = [];
     replyTo({});
   });
   afterEach(() => {
     restoreNetwork();
-    rmSync(folder, { recursive: true });
     delete process.env[rehearsalVariable];
   });
 
@@ -55,32 +47,22 @@ describe("the guards of a cluster's plan", () => {
     updatesChart = false,
     decisions = undefined,
     isRepair = false,
+    chartFindings = [],
   }): Promise<void> {
     const deployed = { ...deploy(before), talosconfig: () => "context: x", ...state };
     for (const [name, changes] of Object.entries(nodes)) Object.assign(deployed.nodes.get(name), changes);
     const { plan } = check(next, release);
     plan.decisions = decisions;
     plan.addons = plan.addons.filter(({ name }) => name === addon);
-    for (const { chart } of hasChart ? plan.addons : [])
-      writeAtomically(join(folder, archivePath(chart)), packChart(chart.name, chart.version));
     const leftovers = { vms: [], start: async ({ name }) => started.push(name) };
-    const run = {
-      folder,
-      isRepair,
-      leftovers,
-      ownVms: new OwnVms(apiWith(api), deployed, []),
-      groups: [],
-      apiContext: { api: apiWith(api), state: {} },
-      conditions: new ConditionGuard("x", {}, {}),
-    };
-    const published = { releases: plan.shared.releases, images: {} };
+    const run = { isRepair, leftovers, chartChecks: chartChecksWith(chartFindings) };
     const owned = removedVm
       ? [{ claim: { name: "xwk01", vmId: 50_021, host: "pve", isStored: true }, ownership: removedVm }]
       : [];
-    const context = { stack: "x", plan, run, owned, deployed, confirmed: deployed, guests, published, warn() {} };
-    if (!updatesChart) return withHooks(() => checkPlan("up", { ...context, isPreview }));
+    const guard = () => checkUp(plan, deployed, { api, run, owned, guests, isPreview, hasCharts: hasChart });
+    if (!updatesChart) return withHooks(guard);
     const program = async (watch: () => void): Promise<void> => {
-      await checkPlan("up", context);
+      await guard();
       watch();
       new ProviderResource("kubernetes", "x-kubernetes", { kubeconfig: "current-context: x" });
       new CustomResource(types.helmRelease, "x-rook-ceph", {});
@@ -299,6 +281,23 @@ describe("the guards of a cluster's plan", () => {
     up({ next: { addons: { reloader: true } }, addon: "reloader", hasChart: !isHarmful }),
   );
 
+  testGuard("chart-changes", /deletes PersistentVolumeClaim shop\/data/, (isHarmful) => {
+    const object = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data", namespace: "shop" } };
+    const allowDataLoss = [`reloader/persistentvolumeclaim/${isHarmful ? "other" : "data"}`];
+    const loss = { object, isDeleted: true, volumes: [], instances: [] };
+    const found = lossFinding({ name: "reloader", path: "addons.reloader" }, loss, { stack: "x", allowDataLoss });
+    return up({ next: { addons: { reloader: true } }, addon: "reloader", chartFindings: [found] });
+  });
+
+  testGuard("used-objects", /Service home\/broker/, (isHarmful) => {
+    const [before, next] = ["220", "210"].map((last) => planOf({}, `192.168.7.200-192.168.7.${last}`));
+    const pools = before.addons.flatMap(({ objects }) => objects).filter(({ kind }) => kind.endsWith("IPPool"));
+    replies.set(/get ciliumloadbalancerippool/, pools);
+    replies.set(/get service/, [service("home/broker", isHarmful ? "192.168.7.211" : "192.168.7.210")]);
+    const deployed = { ...deploy({}), ...stateOf(before), ...credentials };
+    return withHooks(() => checkUp(next, deployed));
+  });
+
   it("name all refusals together, and start no VM after one", async () => {
     runsPlugin("custom");
     const next = { ...joining.next, ...onSecondHost };
@@ -316,7 +315,7 @@ describe("the guards of a cluster's plan", () => {
     const program = async (): Promise<void> => {
       const verdicts = new PlanVerdicts("x");
       await verdicts.ask("storage", () => Promise.reject(new Error("no answer")));
-      await verdicts.ask("disks", () => refused("a disk"));
+      await verdicts.ask("disks", () => refusals("a disk"));
       await verdicts.enforce();
     };
     await assert.rejects(runMocked(program), { message: "a disk\nno answer" });

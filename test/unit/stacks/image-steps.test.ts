@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { renderStack } from "../../../cli/render/render-stack.ts";
 import { types } from "../../../model/resource-types.ts";
-import { chartStepRefusal } from "../../../stacks/guards/charts/chart-steps.ts";
+import { checkChartSteps } from "../../../stacks/guards/charts/chart-steps.ts";
 import { irreversibleSteps } from "../../../stacks/guards/upgrades/irreversible-steps.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { defaultsSite } from "../../support/defaults-site.ts";
+import { problemIn } from "../../support/findings.ts";
 
 describe("the images of servers with data", () => {
   const site = defaultsSite();
@@ -52,7 +53,7 @@ describe("the images of servers with data", () => {
     const urn = `urn:pulumi:a::orrery::${types.platformAddons}$kubernetes:apps/v1:Deployment::a`;
     const resources = objects().map((outputs) => ({ urn, type: "", outputs }));
     const refusal = () =>
-      chartStepRefusal("a", site.plan("a"), { ...deployedIn({}), resources: () => resources }, () => {});
+      checkChartSteps("a", site.plan("a"), { ...deployedIn({}), resources: () => resources }).then(problemIn);
     assert.equal(await refusal(), undefined);
     site.release({ defaults: "v1.4" });
     assert.match(await refusal(), downgrades);

@@ -5,10 +5,11 @@ import { types } from "../../../model/resource-types.ts";
 import { earlierVersionsOfStaging } from "../../../stacks/charts/earlier-versions.compat.ts";
 import { keptDefaults, siteDefaults } from "../../../stacks/charts/kept-defaults.ts";
 import { startedDefaults } from "../../../stacks/charts/started-defaults.ts";
-import { chartStepRefusal } from "../../../stacks/guards/charts/chart-steps.ts";
+import { checkChartSteps } from "../../../stacks/guards/charts/chart-steps.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { holdRelease } from "../../../stacks/staging/hold-release.ts";
 import { defaultsSite } from "../../support/defaults-site.ts";
+import { problemIn } from "../../support/findings.ts";
 
 describe("the defaults of a cluster", () => {
   const site = defaultsSite();
@@ -125,7 +126,7 @@ describe("the defaults of a cluster", () => {
       const objects = site.plan("a").addons.flatMap((each) => [...each.objectsBefore, ...each.objects]);
       site.release({ defaults: "v1.4" });
       const resources = () => objects.map((outputs) => ({ urn, outputs }));
-      return chartStepRefusal("a", site.plan("a"), { ...site.deployed.get("a"), resources }, () => {});
+      return checkChartSteps("a", site.plan("a"), { ...site.deployed.get("a"), resources }).then(problemIn);
     };
     assert.equal(await refusalAfter("v1.4"), undefined);
     assert.match(String(await refusalAfter("v1.5")), /the CSI drivers are missing/);

@@ -1,12 +1,14 @@
-/** Turns the problems of a cluster's stack file into verdicts. */
+/** Turns the problems of a cluster's stack file into findings. */
+
 import { ConfigError, clusterKey, locate, type Problem, stackFileName } from "../../../../config/index.ts";
+import { type Finding, refusals } from "../../../../model/findings.ts";
 import { decided, type GuardName } from "../../../../model/guards.ts";
-import { allowed, refused, type Verdict } from "../../../../model/verdict.ts";
+import { refusedIf } from "../../../../model/verdict.ts";
 
 /** @param problems with paths that are relative to `orrery:cluster` */
-export function settingsVerdict(stack: string, problems: Problem[]): Verdict {
-  if (problems.length === 0) return allowed;
-  return refused(new ConfigError(locate(problems, stackFileName(stack), clusterKey)).message);
+export function settingsRefusal(stack: string, problems: Problem[]): Finding[] {
+  if (problems.length === 0) return [];
+  return refusals(new ConfigError(locate(problems, stackFileName(stack), clusterKey)).message);
 }
 
 /** Records which guard has found a problem. Planning reports these problems together with invalid settings. */
@@ -19,7 +21,8 @@ export class SettingsGuards {
   }
 
   readonly by = (guard: GuardName<"settings">, problems: Problem[]): Problem[] => {
-    decided(guard, settingsVerdict(this.stack, problems));
+    const [refusal] = settingsRefusal(this.stack, problems);
+    if (decided(guard, refusedIf(refusal?.text)).kind === "allowed") return [];
     for (const problem of problems) this.guardOf.set(problem, guard);
     return problems;
   };

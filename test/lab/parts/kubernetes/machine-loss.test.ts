@@ -6,6 +6,7 @@ import { plannedDeletions } from "../../../../components/downstream-clusters/mac
 import { deletionsAt } from "../../../../components/downstream-clusters/machines-hook.ts";
 import { StepInputs } from "../../../../components/downstream-clusters/step-inputs.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
+import { textsOf } from "../../../../model/findings.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 import {
   describeMachineDeletion,
@@ -112,8 +113,10 @@ describe("the volumes on downstream machines that a change deletes", () => {
     const [one, two] = [on("pve01", "pve01", "pve02"), on("pve01", "pve02", "pve02")];
     const warnings = async (changes: Changes, objects: Objects) => {
       assert.equal(await judge(changes, objects), "allowed");
-      return strandedByDeletions(await readDownstreamVolumes(management, "media"), await deletions(changes), [])
-        .warnings;
+      return textsOf(
+        strandedByDeletions(await readDownstreamVolumes(management, "media"), await deletions(changes), []),
+        "warning",
+      );
     };
     assert.match(
       await judge({ workers: 2 }, one),

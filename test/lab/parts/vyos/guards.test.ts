@@ -3,16 +3,19 @@ import * as pulumi from "@pulumi/pulumi";
 import { vyosPlan } from "../../../../components/network/router.ts";
 import { configureRouter } from "../../../../components/network/router-command.ts";
 import { routerScript } from "../../../../components/network/router-script.ts";
-import { decided } from "../../../../model/guards.ts";
+import { textsOf } from "../../../../model/findings.ts";
 import {
   checkRemovedRouters,
   checkRouterLines,
   destroyedRoutersCheck,
 } from "../../../../stacks/guards/network/router-lines.ts";
 import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
+import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { testGuard, withHooks } from "../../../support/guards.ts";
 import { logged } from "../../../support/logged.ts";
 import { runMocked } from "../../../support/mocks.ts";
+import { checkUp } from "../../../support/plan-guards.ts";
 import { processOf, replaceTools } from "../../../support/processes.ts";
 import { earlierScript, routerConfig, routerState, simulatedRouter } from "../../../support/routers.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
@@ -29,14 +32,21 @@ describe("the guards of a router", () => {
   const plan = vyosPlan({ ...planOf().facts, hostAddresses: [], router: routerConfig });
   const earlier = routerState(earlierScript(plan));
 
-  async function checkLines(state = {}, warn = (_: string) => {}) {
+  async function checkLines(state = {}) {
     const { result } = await runMocked(() => {
       pulumi.runtime.setConfig("orrery:routerKey", "key");
-      return checkRouterLines(planOf(), state, warn).finally(() => pulumi.runtime.setAllConfig({}));
+      return checkRouterLines(planOf(), state).finally(() => pulumi.runtime.setAllConfig({}));
     });
     return result;
   }
-  const checkRemoved = (next, state = earlier) => checkRemovedRouters(next, state, () => {});
+  const checkRemoved = (next, state = earlier) => checkRemovedRouters(next, state);
+  function up(network: object, state = {}): Promise<void> {
+    const planned = planCluster("x", { shared, clusters: { x: planOf(network).config } });
+    return withHooks(() => {
+      pulumi.runtime.setConfig("orrery:routerKey", "key");
+      return checkUp(planned, deployedIn({}), { state }).finally(() => pulumi.runtime.setAllConfig({}));
+    });
+  }
   async function deployEarlier(hasForeignLine: boolean): Promise<void> {
     await lab.apply(earlierScript(plan));
     if (hasForeignLine) await lab.edit(`set ${address}`);
@@ -45,9 +55,7 @@ describe("the guards of a router", () => {
   testGuard("router-lines", /cannot configure the router 10.0.0.1: the router already uses/, async (isHarmful) => {
     if (isHarmful) await lab.edit(`set ${address}`);
     const before = lab.lines();
-    const verdict = decided("router-lines", await checkLines());
-    assert.deepEqual(lab.lines(), before);
-    return verdict;
+    await up({ router: "edge" }).finally(() => assert.deepEqual(lab.lines(), before));
   });
 
   for (const network of [{}, { router: "edge", vlanId: 500 }]) {
@@ -57,9 +65,7 @@ describe("the guards of a router", () => {
       async (isHarmful) => {
         await deployEarlier(isHarmful);
         const before = lab.lines();
-        const verdict = decided("router-script", await checkRemoved(planOf(network)));
-        assert.deepEqual(lab.lines(), before);
-        return verdict;
+        await up(network, earlier).finally(() => assert.deepEqual(lab.lines(), before));
       },
     );
   }
@@ -83,10 +89,10 @@ describe("the guards of a router", () => {
 
   it("do not need a router that stays as it is, or whose script decides for itself", async () => {
     lab.router().port = 2222;
-    assert.deepEqual(await checkLines(earlier), { kind: "allowed" });
-    assert.deepEqual(await checkRemoved(planOf()), { kind: "allowed" });
+    assert.deepEqual(await checkLines(earlier), []);
+    assert.deepEqual(await checkRemoved(planOf()), []);
     assert.equal(await destroyedRoutersCheck(routerState(routerScript(plan)), [])(), undefined);
-    assert.equal((await checkLines()).kind, "unknown");
+    assert.equal((await checkLines())[0].kind, "unknown");
   });
 
   /** Lets a function answer in the place of the router. */
@@ -102,12 +108,12 @@ describe("the guards of a router", () => {
     ["fails", { code: 1, stdout: "usage" }, false],
   ] as const) {
     it(`${isWarned ? "warn" : "do not warn"} about the lines of a router that ${situation}`, async () => {
-      const warnings: string[] = [];
-      const warn = (text: string) => void warnings.push(text);
-      await answering(reply, async () => {
-        await checkLines({}, warn);
-        assert.deepEqual(await checkRemovedRouters(planOf({}), current, warn), { kind: "allowed" });
-      });
+      const findings = await answering(reply, async () => [
+        ...(await checkLines()),
+        ...(await checkRemoved(planOf({}), current)),
+      ]);
+      assert.deepEqual(textsOf(findings, "refusal"), []);
+      const warnings = textsOf(findings, "warning");
       const warning = "the router 10.0.0.1 keeps lines that differ from the plan:\na line";
       assert.deepEqual(warnings, isWarned ? [warning, warning] : []);
     });
@@ -128,16 +134,16 @@ describe("the guards of a router", () => {
     const [[urn, step]] = Object.entries(earlier);
     const state = { [urn.replace("x-router", "x-downstream-router")]: step };
     lab.router().port = 2222;
-    assert.equal((await checkRemoved(planOf(undefined, ["network.router"]), state)).kind, "refused");
-    assert.equal((await checkRemoved(planOf(undefined, ["downstream.network.router"]), state)).kind, "allowed");
+    assert.equal((await checkRemoved(planOf(undefined, ["network.router"]), state))[0].kind, "unknown");
+    assert.deepEqual(await checkRemoved(planOf(undefined, ["downstream.network.router"]), state), []);
   });
 
   it("run no script of 1.7 without an answer, unless the router is unreachable and given up", async () => {
     const givenUp = planOf({}, ["network.router"]);
     lab.router().user = "other";
-    assert.match((await checkRemoved(givenUp)).text, /Permission denied.*updateScript/);
+    assert.match((await checkRemoved(givenUp))[0].text, /Permission denied.*updateScript/);
     lab.router().port = 2222;
     assert.match(await destroyedRoutersCheck(earlier, [])(), /No route to host.*no-longer-exists/);
-    assert.deepEqual(await checkRemoved(givenUp), { kind: "allowed" });
+    assert.deepEqual(await checkRemoved(givenUp), []);
   });
 });

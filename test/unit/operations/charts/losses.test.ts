@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
-import { decided } from "../../../../model/guards.ts";
 import { isKeptBy, keepClaims } from "../../../../operations/charts/kept-claims.ts";
 import { lossesOf } from "../../../../operations/charts/losses.ts";
 import { unusedClaims } from "../../../../operations/charts/unused-claims.ts";
 import { releaseOf } from "../../../../operations/observed/storage/claimed-volumes.ts";
-import { verdictOf } from "../../../../stacks/guards/charts/release-guard.ts";
 import { lossFinding } from "../../../../stacks/guards/charts/release-refusals.ts";
-import { testGuard, toolReplies } from "../../../support/guards.ts";
+import { toolReplies } from "../../../support/guards.ts";
 
 describe("the data that an upgrade deletes", () => {
   const replies = toolReplies();
@@ -30,13 +28,18 @@ describe("the data that an upgrade deletes", () => {
       ...instances,
     ]);
 
-  testGuard("chart-changes", /deletes PersistentVolumeClaim shop\/data: 1 claim would lose/, async (isHarmful) => {
+  it("is refused, unless allowDataLoss names it", async () => {
     replies.set(/get persistentvolumeclaims/, [claim("data")]);
-    const allowDataLoss = [`shop/persistentvolumeclaim/${isHarmful ? "other" : "data"}`];
-    const findings = (await lossesOf("", [{ live: claim("data") }])).map((loss) =>
-      lossFinding({ name: "shop", path: "addons.shop" }, loss, { stack: "x", allowDataLoss }),
+    const [loss] = await lossesOf("", [{ live: claim("data") }]);
+    const [refusal, allowed] = ["other", "data"].map((name) =>
+      lossFinding({ name: "shop", path: "addons.shop" }, loss, {
+        stack: "x",
+        allowDataLoss: [`shop/persistentvolumeclaim/${name}`],
+      }),
     );
-    return decided("chart-changes", verdictOf(findings));
+    assert.match(refusal.text, /deletes PersistentVolumeClaim shop\/data: 1 claim would lose/);
+    assert.equal(refusal.kind, "refusal");
+    assert.deepEqual([allowed.kind, allowed.allowedBy, allowed.effects], ["warning", "allowDataLoss", ["data-loss"]]);
   });
 
   it("can be kept with an annotation, unless Helm or the check would ignore that", () => {

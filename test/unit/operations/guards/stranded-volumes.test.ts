@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
+import { observe } from "../../../../operations/observed/observation.ts";
 import { canUse } from "../../../../operations/observed/storage/volume-affinity.ts";
 import { readVolumeCopies } from "../../../../operations/observed/storage/volume-copies.ts";
 import type { ClusterView } from "../../../../operations/pending-settings/cluster-view.ts";
 import { strandedFindings } from "../../../../operations/pending-settings/stranded-claims.ts";
 import { checkStorageFit } from "../../../../stacks/guards/storage/node-requirements.ts";
+import { linesOf } from "../../../support/findings.ts";
 import { check, deploy } from "../../stacks/plan/images/site.ts";
 
 type Values = Record<string, unknown>;
@@ -91,10 +93,10 @@ describe("a volume that only some nodes can use", () => {
     const kubectl = async (_: string, type = "") => JSON.stringify({ items: objects[type] ?? [] });
     const { plan, problems } = check(after);
     assert.deepEqual(problems, []);
-    const { refusals, warnings } = await checkStorageFit(plan, deploy(before), undefined, {
-      volumeCopies: (offline) => readVolumeCopies(kubectl, offline),
+    const findings = await checkStorageFit(plan, deploy(before), undefined, {
+      volumeCopies: (offline) => observe(() => readVolumeCopies(kubectl, offline)),
     });
-    return [...refusals.map((text) => `refused: ${text}`), ...warnings].join("\n");
+    return linesOf(findings);
   }
 
   const [both, one] = [site({ a: "pve", b: "pve2" }), site({ a: "pve" })];

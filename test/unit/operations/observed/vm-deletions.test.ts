@@ -43,7 +43,9 @@ async function findings({
 }
 
 const wordsFor = async (situation: object) =>
-  (await findings(situation)).map(({ isRefused }) => (isRefused ? "refused" : "warned")).join();
+  (await findings(situation))
+    .map(({ kind }) => ({ refusal: "refused", warning: "warned", unknown: "unknown" })[kind])
+    .join();
 
 describe("a disk that would be deleted with its VM", () => {
   const moved = { scsi1: ours(0, 100, "tank"), unused0: volume(1) };
@@ -179,10 +181,10 @@ describe("the deletion of a VM", () => {
     it(`is ${problem ? "refused" : "allowed"} if ${situation}`, async () => {
       const found = await findings(scene);
       assert.deepEqual(
-        found.map(({ isRefused }) => isRefused),
-        problem ? [true] : [],
+        found.map(({ kind }) => kind),
+        problem ? [found[0].text.startsWith("cannot check") ? "unknown" : "refusal"] : [],
       );
-      if (problem) assert.match(found[0].message, problem);
+      if (problem) assert.match(found[0].text, problem);
     });
   }
 });

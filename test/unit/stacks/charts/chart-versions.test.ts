@@ -31,7 +31,7 @@ import { chartKey, plannedCharts } from "../../../../stacks/charts/planned-chart
 import { runningCharts } from "../../../../stacks/charts/running-charts.ts";
 import { holdCharts, stagedChanges, waitingCharts } from "../../../../stacks/charts/staged-charts.ts";
 import { chartChanges, versionsIn } from "../../../../stacks/charts/stored-charts.ts";
-import { chartStepProblems, chartStepRefusal } from "../../../../stacks/guards/charts/chart-steps.ts";
+import { chartStepProblems, checkChartSteps } from "../../../../stacks/guards/charts/chart-steps.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { versionProblems } from "../../../../stacks/plan/guards/upgrades/version-changes.ts";
 import { keptWarningsOf } from "../../../../stacks/plan/kept/warnings.ts";
@@ -39,6 +39,7 @@ import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../../../stacks/plan/release-charts.ts";
 import { deployedIn } from "../../../../stacks/read/deployed.ts";
 import { isSameRelease } from "../../../../stacks/staging/release-record.ts";
+import { problemIn } from "../../../support/findings.ts";
 import { platformAddons, platformConfig } from "../../../support/platform.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
@@ -265,13 +266,13 @@ describe("limits of charts", () => {
       ["add-on media/capsule: version 0.13.1 supports Kubernetes 1.31 to 1.35, not 1.36.8; for that, use version 0.14"],
     );
     assert.match(
-      (await chartStepRefusal("sol", plan, deployedIn({}), () => {})) ?? "",
+      (await checkChartSteps("sol", plan, deployedIn({})).then(problemIn)) ?? "",
       /downstream.clusters.media.addons.rook-ceph.chart.version: does not work in cluster media/,
     );
     rejectHarmfulCommit("sol", plan, {}, {});
 
     const inGit = planOf(platformConfig({ delivery: "git", clusters: { media: { ...media, release: "stable" } } }));
-    assert.equal(await chartStepRefusal("sol", inGit, deployedIn({}), () => {}), undefined);
+    assert.equal(await checkChartSteps("sol", inGit, deployedIn({})).then(problemIn), undefined);
     assert.throws(() => rejectHarmfulCommit("sol", inGit, {}, {}), /does not work in cluster media/);
     rejectHarmfulCommit("sol", inGit, filesOf(inGit), {});
   });
@@ -322,7 +323,7 @@ describe("limits of charts", () => {
   it("refuse a Rook without CSI drivers, unless the cluster has it or follows a hint", async () => {
     const broken = { addons: { "rook-ceph": at("1.20.6") } };
     const refusalOf = (cluster: object, deployed = deployedIn({})) =>
-      chartStepRefusal("sol", planOf(cluster), deployed, () => {});
+      checkChartSteps("sol", planOf(cluster), deployed).then(problemIn);
     const refusal = /addons.rook-ceph.chart.version: does not work in cluster sol: pods cannot mount volumes/;
     assert.match((await refusalOf(broken)) ?? "", refusal);
     assert.match((await refusalOf(broken, stateOf(planOf({ addons: { "rook-ceph": true } })))) ?? "", refusal);
@@ -520,7 +521,7 @@ describe("upgrade paths of charts", () => {
   it("the state decides if the cluster does not answer", async () => {
     const [before, next] = [at("1.10.0"), true].map((entry) => planOf({ addons: { "rook-ceph": entry } }));
     assert.match(
-      (await chartStepRefusal("sol", next, stateOf(before), () => {})) ?? "",
+      (await checkChartSteps("sol", next, stateOf(before)).then(problemIn)) ?? "",
       /has rook-ceph v1.10.0.*\n.*does not answer/,
     );
   });

@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { packChart } from "../../../../catalogue/charts/archive.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
-import { enforce } from "../../../../model/verdict.ts";
 import { exampleFolder } from "../../../../setup/places.js";
 import { provideCharts, releasedCharts } from "../../../../stacks/plan/charts.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { obey } from "../../../support/findings.ts";
 import { replyTo, restoreNetwork } from "../../catalogue/charts/server.ts";
 
 describe("charts of a cluster's releases", () => {
@@ -39,7 +39,7 @@ describe("charts of a cluster's releases", () => {
     const folder = mkdtempSync(join(tmpdir(), "orrery-vendor-"));
     const plan = planCluster("luna", files);
     const addons = plan.addons.filter(({ name }) => name === "cert-manager");
-    const provide = () => provideCharts({ ...plan, addons }, folder, () => "v1.21.1").then(enforce);
+    const provide = () => provideCharts({ ...plan, addons }, folder, () => "v1.21.1").then(obey);
     replyTo({});
     try {
       await assert.rejects(provide(), /or copy the archive to \S+\.tgz$/);

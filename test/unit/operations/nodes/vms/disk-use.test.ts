@@ -47,7 +47,8 @@ describe("a data disk that leaves its VM", () => {
   const attached = { isKnown: true, value: { scsi1: "tank:vm-1-disk-1", scsi2: "tank:vm-1-disk-2" } };
   const observe = ({ interfaces = ["scsi1"], config = attached as object, state = {} } = {}) =>
     observeDiskUse("v1.13.9", stateWith(state), { node: "wk", interfaces, config: config as never });
-  const verdict = async (options = {}) => (await observe(options)).map(({ refusal }) => refusal ?? "allowed").join();
+  const verdict = async (options = {}) =>
+    (await observe(options)).map(({ objection }) => objection?.text ?? "allowed").join();
 
   it("stays until its OSD is purged, which leaves the label", async () => {
     setDisks(["bluestore", "bluestore"]);
@@ -255,7 +256,7 @@ describe("a data disk that leaves its VM", () => {
     const asked: unknown[] = [];
     const diskUse = async ({ interfaces }) => {
       asked.push(interfaces);
-      return [{ interface: "scsi1", refusal: "it is in use" }];
+      return [{ interface: "scsi1", objection: { kind: "refusal", text: "it is in use" } }];
     };
     let result: unknown;
     await runMocked(async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { clusterSchema } from "../../../../../config/cluster.ts";
-import { refused } from "../../../../../model/verdict.ts";
+import { finding } from "../../../../../model/findings.ts";
 import { settled } from "../../../../../stacks/guards/charts/api-rejections.ts";
 import { runChanges } from "../../../../../stacks/guards/charts/run-changes.ts";
 
@@ -15,7 +15,7 @@ describe("an error with which the cluster has answered", () => {
     const check = {
       release: { name: "shop", namespace: "shop", source, neighbors },
       changes: { objects: claim ? [claim] : [], unchecked: ["doubt"] },
-      objections: [{ refusal: refused("no"), doubt: "doubt", reads, object: claim }],
+      objections: [{ refusal: finding.refusal("no"), doubt: "doubt", reads, object: claim }],
       findings: [],
       isComplete: reads !== "lookup",
     };

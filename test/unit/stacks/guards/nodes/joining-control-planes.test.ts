@@ -64,8 +64,9 @@ describe("a control plane that joins an imported cluster", () => {
         talosconfig: () => "talosconfig",
       };
       const verdict = async (changed: Partial<typeof lacking.config>, state = deployed) =>
-        (await checkJoiningControlPlanes("old", { ...lacking, config: { ...lacking.config, ...changed } }, state)).kind;
-      assert.equal(await verdict({}), "refused");
+        (await checkJoiningControlPlanes("old", { ...lacking, config: { ...lacking.config, ...changed } }, state))[0]
+          ?.kind ?? "allowed";
+      assert.equal(await verdict({}), "refusal");
       assert.equal(await verdict({}, { ...deployed, isBootstrapped: undefined }), "allowed");
       assert.equal(await verdict({ provided: [] }), "allowed");
       assert.equal(await verdict({ allowNetworkPluginChange: true }), "allowed");

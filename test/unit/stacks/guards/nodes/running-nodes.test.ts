@@ -29,9 +29,9 @@ describe("checkRunningNodes", () => {
     wanted = plan,
   ): Promise<string[]> {
     const state = { nodes: new Map(), clusterNames: ["luna"], hasSecrets: true, urns: [], ...deployed };
-    const { verdict, unfinished: vms } = await checkRunningNodes("luna", wanted, state, guests, start, groups);
+    const { findings, unfinished: vms } = await checkRunningNodes("luna", wanted, state, guests, start, groups);
     unfinished = vms.map(({ name }) => name);
-    return verdict.kind === "refused" ? verdict.text.split("\n").slice(1) : [];
+    return findings.flatMap(({ text }) => text.split("\n").slice(1));
   }
 
   describe("for VMs that are not in the state", () => {

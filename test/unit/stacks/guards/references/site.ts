@@ -1,9 +1,11 @@
 /** Runs the guard of used objects on the state that a plan leaves, with given live objects. */
+
 import assert from "node:assert/strict";
 import { archivePath } from "../../../../../catalogue/charts/archive.ts";
 import { objectResourceName } from "../../../../../catalogue/delivery/object-names.ts";
 import { clusterObjects, sharedObjects } from "../../../../../components/downstream-clusters/cluster-plan.ts";
 import { groupOf } from "../../../../../model/facts.ts";
+import { conclude, textsOf } from "../../../../../model/findings.ts";
 import { types } from "../../../../../model/resource-types.ts";
 import { urnOf } from "../../../../../model/urn.ts";
 import { checkUsedObjects } from "../../../../../stacks/guards/references/used-objects.ts";
@@ -88,19 +90,14 @@ export function listing(objects: readonly object[], wanted: readonly string[]) {
 /** @param users an error for a cluster that does not answer */
 export async function judge(before: ClusterPlan, after: ClusterPlan, users: object[] | Error, options: object = {}) {
   const { state = stateOf(before), provided = before.addons.flatMap(({ objects }) => objects), ...rest } = options;
-  const [warnings, asked] = [[], []];
+  const asked = [];
   const read = async (wanted: string[], cluster?: string) => {
     asked.push(cluster ?? "own");
     if (users instanceof Error) throw users;
     return listing([...provided, ...users], wanted);
   };
-  const warn = (text: string) => warnings.push(text);
-  const verdict = await checkUsedObjects(after, state, {
-    isPreview: false,
-    warn,
-    read,
-    readChart: async () => [],
-    ...rest,
-  });
+  const findings = await checkUsedObjects(after, state, { read, readChart: async () => [], ...rest });
+  const [{ verdict } = { verdict: { kind: "allowed" } }] = conclude("used-objects", findings, rest.isPreview ?? false);
+  const warnings = textsOf(findings, "warning");
   return { verdict, refusal: verdict.kind === "refused" ? verdict.text : "", warnings, asked };
 }

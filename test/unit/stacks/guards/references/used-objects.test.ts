@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { decided } from "../../../../../model/guards.ts";
-import { testGuard } from "../../../../support/guards.ts";
 import { judge, object, planOf, route, service, stateOf } from "./site.ts";
 
 describe("the guard of used objects", () => {
@@ -11,11 +9,6 @@ describe("the guard of used objects", () => {
   const envoy = (gateway?: object) => ({ "cert-manager": true, "envoy-gateway": { settings: { gateway } } });
   const own = (...manifests: object[]) => ({ shop: { namespace: "shop", manifests } });
   const manifest = ({ status: _, ...rest }) => JSON.parse(JSON.stringify(rest));
-
-  testGuard("used-objects", /Service home\/broker/, async (isHarmful) => {
-    const user = service("home/broker", isHarmful ? "192.168.7.211" : "192.168.7.210");
-    return decided("used-objects", (await judge(planOf(), planOf({}, short), [user])).verdict);
-  });
 
   describe("for a smaller range", () => {
     it("names the Service, its address and the override", async () => {

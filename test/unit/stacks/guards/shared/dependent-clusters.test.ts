@@ -3,17 +3,17 @@ import { Provider } from "@muhlba91/pulumi-proxmoxve/provider.js";
 import { messageOf } from "../../../../../model/message.ts";
 import { types } from "../../../../../model/resource-types.ts";
 import { urnOf } from "../../../../../model/urn.ts";
-import { enforce } from "../../../../../model/verdict.ts";
 import {
-  foreignVmsVerdict,
+  checkForeignVms,
+  checkLostResources,
+  checkUsedGroups,
   keepUnknownImages,
-  lostResourcesVerdict,
   neededFiles,
   type Proxmox,
   problemOfUsers,
-  usedGroupsVerdict,
 } from "../../../../../stacks/guards/shared/dependent-clusters.ts";
 import { checkSharedPlan } from "../../../../../stacks/guards/shared-guards.ts";
+import { obey } from "../../../../support/findings.ts";
 import { apiWith, testGuard } from "../../../../support/guards.ts";
 import { runMocked } from "../../../../support/mocks.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
@@ -123,7 +123,7 @@ describe("clusters that use the stack shared", () => {
 
   it("keep a host with its own endpoint if a program defines them", async () => {
     const groups = { former: [{ api: { hosts: ["attic"] } }] };
-    const check = () => usedGroupsVerdict({ shared: testShared(), clusters }, groups, ["app"]).then(enforce);
+    const check = () => checkUsedGroups({ shared: testShared(), clusters }, groups, ["app"]).then(obey);
     await assert.rejects(
       checked(check, [], ["app"]),
       /attic is no longer in proxmox.hosts, but still has the VMs of terracp01/,
@@ -137,7 +137,7 @@ describe("clusters that use the stack shared", () => {
   it("prevent the creation of a second shared stack from an empty state", async () => {
     const refusal = (vms: object[]) =>
       checked(async (proxmox) => {
-        await foreignVmsVerdict(clusters, ["luna", "sol", "terra", "home"], proxmox).then(enforce);
+        await checkForeignVms(clusters, ["luna", "sol", "terra", "home"], proxmox).then(obey);
         return "accepted";
       }, vms);
     assert.equal(await refusal([vm(102_011, "web"), foreign]), "accepted");
@@ -169,8 +169,8 @@ describe("clusters that use the stack shared", () => {
       const { pve01: _, ...hosts } = shared.proxmox.hosts;
       const files = { shared: { ...shared, proxmox: { ...shared.proxmox, hosts } }, clusters: {} };
       const refusal = (proxmox: Proxmox) =>
-        lostResourcesVerdict({ zone }, files, proxmox, [])
-          .then(enforce)
+        checkLostResources({ zone }, files, proxmox, [])
+          .then(obey)
           .then(() => undefined, messageOf);
       const message = `VMs on pve01 would lose their network (${guest.name}); deploy their clusters first, which moves them: pulumi up -s <stack>`;
       assert.equal(await checked(refusal, [guest]), isKept ? message : undefined);
@@ -192,8 +192,8 @@ describe("clusters that use the stack shared", () => {
       [[], live],
     ]) {
       const refusal = (proxmox: Proxmox) =>
-        lostResourcesVerdict(state, files, { ...proxmox, api: client }, stacks)
-          .then(enforce)
+        checkLostResources(state, files, { ...proxmox, api: client }, stacks)
+          .then(obey)
           .then(() => "accepted", messageOf);
       assert.match(await checked(refusal, [terracp01], stacks), /would lose their boot image \(terracp01\)/);
     }
@@ -221,8 +221,8 @@ describe("clusters that use the stack shared", () => {
       file.datastoreId = storage;
       return checked(
         async (proxmox) => {
-          await lostResourcesVerdict(state, files, proxmox, [])
-            .then(enforce)
+          await checkLostResources(state, files, proxmox, [])
+            .then(obey)
             .catch(({ message }) => assert.fail(message));
           return "accepted";
         },

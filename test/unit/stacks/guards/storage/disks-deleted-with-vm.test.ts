@@ -19,8 +19,8 @@ describe("the disks of a removed node", () => {
       const removed = [{ claim: { name: "wk", vmId: 100 }, ownership }];
       const found = await deletedDisks(new VmDeletions(apiWith(), []), removed, deployed, false);
       assert.deepEqual(
-        found.map((each) => each.isRefused),
-        isRefused ? [true] : [],
+        found.map((each) => each.kind),
+        isRefused ? [ownership.kind === "unknown" ? "unknown" : "refusal"] : [],
       );
     });
   }

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { describeUnmet, LastingError } from "../../../../../machines/wait.ts";
 import { Recovery } from "../../../../../operations/health/recovery.ts";
+import { observe } from "../../../../../operations/observed/observation.ts";
 import { readVolumeCopies } from "../../../../../operations/observed/storage/volume-copies.ts";
 import { checkStorageFit } from "../../../../../stacks/guards/storage/node-requirements.ts";
+import { linesOf } from "../../../../support/findings.ts";
 import { agent, check, deploy } from "../../plan/images/site.ts";
 
 type Values = Record<string, unknown>;
@@ -90,11 +92,13 @@ describe("the fit of the storage to the planned nodes", () => {
     };
     const { plan, problems } = check({ ...before, ...changes }, { extensions, talos });
     assert.deepEqual(problems, []);
-    const { refusals, warnings } = await checkStorageFit(plan, deployed, undefined, {
+    const findings = await checkStorageFit(plan, deployed, undefined, {
       volumeCopies: async (offline) =>
-        objects instanceof Error ? objects : readVolumeCopies(kubectlOf(objects), offline),
+        observe(() =>
+          objects instanceof Error ? Promise.reject(objects) : readVolumeCopies(kubectlOf(objects), offline),
+        ),
     });
-    return [...refusals.map((text) => `refused: ${text}`), ...warnings].join("\n");
+    return linesOf(findings);
   }
   const pool = (count: number, more = {}) => ({ workers: { wk: { count, dataDisksGiB: [100], ...more } } });
   const offline = { overrides: { xwk03: { offline: true } } };

@@ -3,21 +3,17 @@ import talosBackup from "../../../../../catalogue/addons/talos-backup/talos-back
 import { type Access, checkClusters } from "../../../../../cli/doctor/clusters.ts";
 import type { Deployed } from "../../../../../model/facts.ts";
 import { types } from "../../../../../model/resource-types.ts";
-import { enforce } from "../../../../../model/verdict.ts";
 import { isMisnamedMachine, type LiveFacts } from "../../../../../operations/guards/live-facts.ts";
+import { known } from "../../../../../operations/observed/observation.ts";
 import { checkLiveHazards } from "../../../../../stacks/guards/live-hazards.ts";
 import { hazardsOf } from "../../../../../stacks/plan/guards/hazards.ts";
 import { decisionsProblem } from "../../../../../stacks/plan/guards/open-decisions.ts";
 import { deployedIn } from "../../../../../stacks/read/deployed.ts";
 import { ownBackupSettings } from "../../../../support/backup-settings.ts";
+import { obey } from "../../../../support/findings.ts";
 import { check, deploy } from "../images/site.ts";
 
 type Values = Record<string, unknown>;
-
-function obey({ verdict, warnings }): string[] {
-  enforce(verdict);
-  return warnings;
-}
 
 function running(changes: Values): Deployed {
   const { addons } = check(changes).plan;
@@ -190,8 +186,9 @@ describe("harmful settings", () => {
 });
 
 describe("changes that depend on the running cluster", () => {
-  const up = (before: Values, next: Values, live: Partial<LiveFacts>, isPreview = false) =>
-    checkLiveHazards("x", check(next).plan, running(before), isPreview, live as LiveFacts).then(obey);
+  const findingsOf = (before: Values, next: Values, live: Partial<LiveFacts>) =>
+    checkLiveHazards("x", check(next).plan, running(before), false, live as LiveFacts);
+  const up = (...args: Parameters<typeof findingsOf>) => findingsOf(...args).then(obey);
   const lists = {
     ipv4: ["192.168.7.0/24", "192.168.7.1", "10.244.0.0/16", "10.96.0.0/16"],
     ipv6: ["fd00:7::/64", "fd00:7::1", "fd00:244::/56", "fd00:96::/112"],
@@ -211,14 +208,14 @@ describe("changes that depend on the running cluster", () => {
   ] as const) {
     const [single, dual] = [withFamilies(first), withFamilies(first, second)];
     const held = { ...dual, addons: { cilium: { values: { [second]: { enabled: false } } } } };
-    const old = { podRanges: async () => ({ xcp01: [lists[first][2]] }) };
+    const old = { podRanges: async () => known({ xcp01: [lists[first][2]] }) };
 
     it(`give Cilium ${second} only when all nodes have a range`, async () => {
       for (const before of [single, held])
         await assert.rejects(up(before, dual, old), new RegExp(`values.${second}.enabled to false`));
       assert.deepEqual(await up(single, held, old), []);
       assert.deepEqual(
-        await up(held, dual, { podRanges: async () => ({ xcp01: [lists[first][2], lists[second][2]] }) }),
+        await up(held, dual, { podRanges: async () => known({ xcp01: [lists[first][2], lists[second][2]] }) }),
         [],
       );
     });
@@ -229,15 +226,15 @@ describe("changes that depend on the running cluster", () => {
     });
 
     it(`need the cluster only in the \`up\` that adds ${second}`, async () => {
-      const down = { podRanges: async () => new Error("no route") };
+      const down = { podRanges: async () => ({ isKnown: false, reason: "no route" }) };
       await assert.rejects(up(single, dual, down), /cannot check the pod ranges.*no route/);
-      assert.match((await up(single, dual, down, true)).join(), /cannot check/);
+      assert.equal((await findingsOf(single, dual, down))[0].kind, "unknown");
       assert.deepEqual(await up(dual, dual, down), []);
     });
 
     it(`need a confirmation to give another plugin ${second}`, async () => {
       const other = { provided: ["cni"], addons: { cilium: false } };
-      const live = { podSubnets: async () => [lists[first][2]] };
+      const live = { podSubnets: async () => known([lists[first][2]]) };
       const add = (more = {}) => up({ ...single, ...other }, { ...dual, ...other, ...more }, live);
       await assert.rejects(add(), /set allowNetworkPluginChange/);
       assert.deepEqual(await add({ allowNetworkPluginChange: true }), []);
@@ -247,7 +244,11 @@ describe("changes that depend on the running cluster", () => {
   it("do not strand the volumes of control planes when the first workers join", async () => {
     const single = withFamilies("ipv4");
     const add = (claims: string[], machine = {}) =>
-      up(single, { ...single, workers: { wk: { count: 1 } }, machine }, { claimsOnControlPlanes: async () => claims });
+      up(
+        single,
+        { ...single, workers: { wk: { count: 1 } }, machine },
+        { claimsOnControlPlanes: async () => known(claims) },
+      );
     await assert.rejects(add(["shop/data"]), /the pods of shop\/data could not start again/);
     assert.deepEqual(await add([]), []);
     for (const scheduleOnControlPlanes of [true, false])
@@ -264,7 +265,7 @@ describe("changes that depend on the running cluster", () => {
         spec: { infrastructureRef: { kind: "ProxmoxMachine" } },
         status: { nodeRef: { name: "one" }, addresses: [{ type: "Hostname", address }] },
       });
-      const live = { misnamedMachines: async () => (isMisnamed ? ["one"] : []) } as LiveFacts;
+      const live = { misnamedMachines: async () => known(isMisnamed ? ["one"] : []) } as LiveFacts;
       return checkLiveHazards("x", check({ ...single, downstream }).plan, deployed, false, live).then(obey);
     };
     await assert.rejects(rename("vm"), /remove one from etcd too early/);

@@ -4,9 +4,10 @@ import { engineObjectsOf } from "../../../../../../catalogue/delivery/engine-obj
 import { objectResourceName } from "../../../../../../catalogue/delivery/object-names.ts";
 import type { KubernetesObject } from "../../../../../../model/facts.ts";
 import { types } from "../../../../../../model/resource-types.ts";
-import { enforce } from "../../../../../../model/verdict.ts";
 import type { LiveFacts } from "../../../../../../operations/guards/live-facts.ts";
+import { known } from "../../../../../../operations/observed/observation.ts";
 import { checkLiveHazards } from "../../../../../../stacks/guards/live-hazards.ts";
+import { obey } from "../../../../../support/findings.ts";
 import { check, deploy } from "../../images/site.ts";
 
 const chart = { repository: "https://charts.example.net", name: "tigera-operator", version: "v3.31.2" };
@@ -93,11 +94,8 @@ describe("the running network plugin", () => {
       const metadata = { name: "agent", annotations: { "meta.helm.sh/release-name": release } };
       const found: KubernetesObject[] = [{ apiVersion: "apps/v1", kind: "DaemonSet", metadata, spec }];
       return checkLiveHazards("x", check(next).plan, deployed, false, {
-        workloads: async () => found,
-      } as LiveFacts).then(({ verdict, warnings }) => {
-        enforce(verdict);
-        return warnings;
-      });
+        workloads: async () => known(found),
+      } as LiveFacts).then(obey);
     };
     await assert.rejects(up(withOwn({}), "net"), /addons\.net: is the network plugin/);
     assert.deepEqual(await up(withOwn({}), "other"), []);

@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import { conclude, enforceFindings, finding, refusals, warnings } from "../../../model/findings.ts";
+
+describe("the conclusion from findings", () => {
+  const [no, doubt, note] = [finding.refusal("no"), finding.unknown("doubt"), finding.warning("note")];
+  const verdicts = (guard, findings, isPreview = false) =>
+    conclude(guard, findings, isPreview).map((each) => each.verdict);
+  const words = (...args: Parameters<typeof verdicts>) =>
+    verdicts(...args)
+      .map(({ kind, text }) => `${kind} ${text}`)
+      .join();
+
+  for (const [guard, inPreview, inUp, withRefusal] of [
+    ["disks", "refused doubt", "refused doubt", "refused doubt\nno"],
+    ["used-objects", "unknown doubt", "refused doubt", "refused doubt\nno"],
+    ["user-volumes", "unknown doubt", "unknown doubt", "refused no"],
+    ["router-lines", "unknown doubt", "unknown doubt", "refused no"],
+  ]) {
+    it(`follows the policy of ${guard} for an unknown`, () => {
+      assert.equal(words(guard, [note, doubt], true), inPreview);
+      assert.equal(words(guard, [note, doubt]), inUp);
+      for (const isPreview of [true, false]) {
+        assert.equal(words(guard, [doubt, note, no], isPreview), withRefusal);
+        assert.equal(words(guard, [note], isPreview), "");
+      }
+    });
+  }
+
+  it("names the guard, and each reason once", () => {
+    assert.deepEqual(verdicts("hosts", refusals("a", undefined, "b", "", "a")), [
+      { guard: "hosts", kind: "refused", text: "a\nb" },
+    ]);
+    assert.deepEqual(warnings("note", undefined, ""), [note]);
+  });
+
+  it("lets `up` start after provisional refusals, and keeps the unknowns next to them", () => {
+    const waiting = ["a", "b"].map((text) => finding.refusal(text, { isProvisional: true }));
+    assert.equal(words("offline-nodes", [...waiting, doubt], true), "refused a,refused b,unknown doubt");
+    enforceFindings("offline-nodes", [...waiting, doubt]);
+  });
+
+  it("reports an allowed loss of data, whichever finding comes first", () => {
+    const unused = finding.warning("unused", { allowedBy: "allowDataLoss" });
+    const lost = finding.warning("lost", { allowedBy: "allowDataLoss", effects: ["data-loss"] });
+    const overridden = { guard: "chart-changes", kind: "overridden", setting: "allowDataLoss" };
+    assert.deepEqual(verdicts("chart-changes", [unused]), [{ ...overridden, text: "unused" }]);
+    assert.deepEqual(verdicts("chart-changes", [doubt, unused, lost]).at(-1), {
+      ...overridden,
+      text: "unused\nlost",
+      losesData: true,
+    });
+  });
+
+  it("is enforced with the error of the caller", () => {
+    assert.throws(() => enforceFindings("endpoints", [doubt], RangeError), new RangeError("doubt"));
+    enforceFindings("endpoints", [note]);
+  });
+});
