@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { distance } from "fastest-levenshtein";
@@ -9,7 +9,7 @@ import { cli } from "./command-name.ts";
 import { aboutSettingsOf } from "./hint-context.ts";
 import { isObject } from "./is-object.ts";
 import { leavesOf } from "./leaf-values.ts";
-import { limits } from "./limits.ts";
+import { firstProblems, limits } from "./limits.ts";
 import { largestPatch, type PatchReader, tooLarge } from "./patch-sources.ts";
 import type { Problem } from "./problems.ts";
 import { isReceiverKey, isSecretKey } from "./secret-keys.ts";
@@ -17,6 +17,7 @@ import { isPlainSecret, withoutNamedSecret } from "./secret-text.ts";
 import { type SharedConfig, sharedSchema } from "./shared.ts";
 import { type ChartFolder, readChartFolder } from "./site-files.ts";
 import { joinSplitSecrets } from "./split-secrets.ts";
+import { EncodingError, notUtf8, readText } from "./text-file.ts";
 import { readYaml, type YamlText } from "./yaml-text.ts";
 
 interface CheckedFile {
@@ -42,7 +43,7 @@ export function checkFile(path: string, file: string): CheckedFile {
 }
 
 function checkCached(path: string, file: string): CheckedFile {
-  const { text, problem } = readText(path);
+  const { text, problem } = readYamlFile(path);
   if (text === undefined) return { problems: [{ file, path: "", message: problem ?? "cannot be read" }] };
   const known = parsed.get(path);
   const read = (name: string) => readPatchFile(join(dirname(path), name));
@@ -60,16 +61,18 @@ function checkCached(path: string, file: string): CheckedFile {
       (name) => patchFiles.set(name, read(name)).get(name) ?? {},
       (name) => chartFolders.set(name, readChart(name)).get(name) ?? {},
     );
-  const asWritten = check(readYaml(text));
+  const yaml = readYaml(text);
+  const asWritten = check(yaml);
   // The join only changes the messages of a refused file, and never whether a file is valid.
-  const joined = asWritten.problems.length === 0 ? asWritten : check(readYaml(text, joinSplitSecrets));
+  const rejoined =
+    asWritten.problems.length > 0 && yaml.content !== undefined ? readYaml(text, joinSplitSecrets) : yaml;
+  const joined = isDeepStrictEqual(rejoined.content, yaml.content) ? asWritten : check(rejoined);
   const checked = joined.problems.length > 0 ? joined : asWritten;
-  const result = { ...checked, patchFiles, chartFolders };
+  const result = { ...checked, problems: firstProblems(checked.problems), patchFiles, chartFolders };
   parsed.set(path, { text, result });
   return result;
 }
 
-const notUtf8 = "is not UTF-8 text; save it as UTF-8";
 const unreadable: Record<string, string> = {
   EISDIR: "is a folder, not a file",
   EACCES: "cannot be read: permission denied",
@@ -78,16 +81,17 @@ const unreadable: Record<string, string> = {
   ELOOP: "is a link to itself",
 };
 
-function readText(path: string): { text?: string; problem?: string } {
+/** Returns the text of a YAML file, or the reason why it cannot be read. */
+export function readYamlFile(path: string): { text?: string; problem?: string } {
   try {
     const { size } = statSync(path);
     if (size > limits.fileBytes) return { problem: `has ${size} bytes; a stack file can have ${limits.fileBytes}` };
-    const text = new TextDecoder("utf-8", { fatal: true }).decode(readFileSync(path));
+    const text = readText(path);
     if (/\r(?!\n)/.test(text)) return { problem: "has line endings that YAML does not support; save it with LF" };
-    return text.includes("\0") ? { problem: notUtf8 } : { text };
+    return { text };
   } catch (error) {
     const { code = "", message } = error as NodeJS.ErrnoException;
-    if (code === "ERR_ENCODING_INVALID_ENCODED_DATA") return { problem: notUtf8 };
+    if (error instanceof EncodingError) return { problem: notUtf8 };
     return { problem: unreadable[code] ?? `cannot be read: ${message}` };
   }
 }
@@ -96,7 +100,7 @@ export function readPatchFile(path: string): ReturnType<PatchReader> {
   if (!existsSync(path)) return { problem: "does not exist" };
   const found = statSync(path);
   if (!found.isFile()) return { problem: "is not a file" };
-  return found.size > largestPatch ? { problem: tooLarge } : readText(path);
+  return found.size > largestPatch ? { problem: tooLarge } : readYamlFile(path);
 }
 
 function checkYaml(yaml: YamlText, file: string, readPatch: PatchReader, readChart: ChartReader): CheckedFile {

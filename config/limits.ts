@@ -1,5 +1,7 @@
 /** Size limits of a stack file. They are far above what clusters need, and keep every check quick. */
+
 import { type Document, isMap, isScalar, isSeq, visit } from "yaml";
+import type { Problem } from "./problem.ts";
 
 export const limits = {
   fileBytes: 8 * 2 ** 20,
@@ -9,6 +11,12 @@ export const limits = {
   keyCharacters: 1000,
   entries: 2000,
   depth: 64,
+  /** Parts of the YAML syntax, each of which needs a few hundred bytes of memory. A usual line has about six. */
+  tokens: 2_000_000,
+  /** The library searches all anchors and aliases for each alias. */
+  aliases: 2000,
+  /** Problems that are reported for one file. */
+  problems: 100,
 };
 
 /** A problem at a position in the text of a file. */
@@ -19,8 +27,24 @@ export interface TextProblem {
   hint?: string;
 }
 
-/** Returns the first value that exceeds a limit. */
-export function exceededLimit(document: Document.Parsed): TextProblem | undefined {
+export function tooDeep(depth: number): { message: string; allowed: string } {
+  return { message: "is nested too deeply", allowed: `at most ${depth} levels` };
+}
+
+/** Returns the first problems of a file, and one with their total number. */
+export function firstProblems(problems: Problem[]): Problem[] {
+  // The count is a problem too, so a second call changes nothing.
+  if (problems.length <= limits.problems + 1) return problems;
+  const file = problems[0]?.file;
+  const message = `has ${problems.length} problems; only the first ${limits.problems} are shown`;
+  return [...problems.slice(0, limits.problems), { ...(file && { file }), path: "", message }];
+}
+
+/**
+ * Returns the first value that exceeds a limit.
+ * @param omitted numbers of entries that the parser has left out, by the offset of their object or list
+ */
+export function exceededLimit(document: Document.Parsed, omitted: Map<number, number>): TextProblem | undefined {
   let found: TextProblem | undefined;
   visit(document, {
     Node(key, node, ancestors) {
@@ -35,13 +59,13 @@ export function exceededLimit(document: Document.Parsed): TextProblem | undefine
       }
       if (!isMap(node) && !isSeq(node)) return undefined;
       if (node.items.length > limits.entries) {
-        return report(
-          `${isMap(node) ? "an object" : "a list"} has ${node.items.length} entries`,
-          `at most ${limits.entries}`,
-        );
+        const count = node.items.length + (omitted.get(node.range?.[0] ?? 0) ?? 0);
+        return report(`${isMap(node) ? "an object" : "a list"} has ${count} entries`, `at most ${limits.entries}`);
       }
       const depth = ancestors.filter((ancestor) => isMap(ancestor) || isSeq(ancestor)).length;
-      return depth >= limits.depth ? report("is nested too deeply", `at most ${limits.depth} levels`) : undefined;
+      if (depth < limits.depth) return undefined;
+      const { message, allowed } = tooDeep(limits.depth);
+      return report(message, allowed);
     },
   });
   return found;

@@ -1,10 +1,10 @@
 /** Parses files with Kubernetes objects. */
-import { type Document, parseAllDocuments, visit } from "yaml";
+import { type Document, visit } from "yaml";
 import { type Manifest, manifest } from "./addons.ts";
 import { isObject } from "./is-object.ts";
 import { problemsOf } from "./issues.ts";
 import type { Problem } from "./problems.ts";
-import { documentProblems } from "./yaml-text.ts";
+import { readDocuments } from "./yaml-text.ts";
 
 export interface ParsedManifests {
   objects?: Manifest[];
@@ -13,8 +13,7 @@ export interface ParsedManifests {
 
 /** @param name of the file, for messages */
 export function parseManifests(text: string, name: string): ParsedManifests {
-  const documents = parseAllDocuments(text, { merge: true, logLevel: "error" }) as Document.Parsed[];
-  const [invalid] = documents.flatMap((document) => documentProblems(document, text));
+  const { documents, invalid } = readDocuments(text);
   if (invalid) {
     const { path, message, allowed, line = 1, column = 1 } = invalid;
     const hint = text.includes("{{") ? "templates belong in a chart" : invalid.hint;

@@ -1,9 +1,9 @@
 /** Reads patches that a stack file names as files or contains as text, so that all later checks see their documents. */
-import { type Document, isPair, isScalar, parseAllDocuments, visit } from "yaml";
+import { type Document, isPair, isScalar, visit } from "yaml";
 import { isObject } from "./is-object.ts";
 import { type Problem, pathOf, problemIf } from "./problems.ts";
 import { sitePath } from "./site-files.ts";
-import { documentProblems } from "./yaml-text.ts";
+import { readDocuments } from "./yaml-text.ts";
 
 /** Largest patch in bytes. A manifest with all of Argo CD has about 1.5 MiB. */
 export const largestPatch = 2 * 1024 * 1024;
@@ -89,20 +89,19 @@ function readEntry(entry: unknown, read: PatchReader): Read {
   if (Buffer.byteLength(typeof entry === "string" ? entry : (JSON.stringify(entry) ?? "")) > largestPatch) {
     return { problem: { message: tooLarge, hint: "load large manifests with cluster.extraManifests" } };
   }
-  return typeof entry === "string" ? readText(entry) : documentsIn([entry], "");
+  return typeof entry === "string" ? parsePatch(entry) : documentsIn([entry], "");
 }
 
 function readFile(name: unknown, read: PatchReader): Read {
   const { path, problem: refused } = sitePath(name);
   if (refused) return { problem: refused };
   const { text, problem } = read(path);
-  return text === undefined ? { problem: { message: `${path} ${problem}` } } : readText(text, path);
+  return text === undefined ? { problem: { message: `${path} ${problem}` } } : parsePatch(text, path);
 }
 
-function readText(text: string, file?: string): Read {
+function parsePatch(text: string, file?: string): Read {
   const source = file === undefined ? "" : `${file} `;
-  const parsed = parseAllDocuments(text, { merge: true, logLevel: "error" }) as Document.Parsed[];
-  const [first] = parsed.flatMap((document) => documentProblems(document, text));
+  const { documents: parsed, invalid: first } = readDocuments(text);
   if (first) {
     const hint = /\{[{%]/.test(text) ? "Orrery does not render templates; write the values themselves" : first.hint;
     const { path, message, allowed, line = 1, column = 1 } = first;

@@ -1,12 +1,16 @@
 /** Finds the line and column of a problem in the files that the user edits, and not in the engine's copies of them. */
-import { readFileSync, statSync } from "node:fs";
+
+import { statSync } from "node:fs";
 import { join } from "node:path";
-import { type Document, isAlias, isMap, isNode, isScalar, isSeq, type Node, type Pair, parseAllDocuments } from "yaml";
+import { type Document, isAlias, isMap, isNode, isScalar, isSeq, type Node, type Pair } from "yaml";
+import { lineAndColumn } from "./lines.ts";
 import type { Position, Problem } from "./problem.ts";
 import { withRecentResults } from "./recent-results.ts";
 import { withoutNamedSecret } from "./secret-text.ts";
 import { sitePath } from "./site-files.ts";
-import { restoredYaml } from "./stack-yaml.ts";
+import { parseStackFile } from "./stack-yaml.ts";
+import { EncodingError, readText } from "./text-file.ts";
+import { parseDocuments } from "./yaml-documents.ts";
 
 /** The last node that a path leads to. */
 interface Reached {
@@ -17,9 +21,7 @@ interface Reached {
   rest: string;
 }
 
-const documentsIn = withRecentResults(
-  (text) => parseAllDocuments(text, { logLevel: "error", uniqueKeys: false }) as Document.Parsed[],
-);
+const documentsIn = withRecentResults((text) => parseDocuments(text).documents);
 
 /**
  * Returns the position of a wrong value, or else of its key. A missing key has that of its nearest parent, and a value
@@ -32,25 +34,21 @@ export function positionOf(problem: Problem, folder: string): Position | undefin
   if (file === undefined || text === undefined) return undefined;
   if (source) return source;
   if (line !== undefined) return { file, line, column };
-  const restored = restoredYaml(text);
-  const [document] = path === "" ? [] : documentsIn(restored);
+  if (path === "") return { file, line: 1, column: 1 };
+  const { text: restored, documents } = parseStackFile(text);
+  const [document] = documents;
   if (!document) return { file, line: 1, column: 1 };
   const reached = follow(document, path === "config" ? ".config" : `.config.${path}`);
   return inPatchFile(problem, reached, folder) ?? { file, ...lineAndColumn(restored, offsetOf(problem, reached)) };
 }
 
-export function lineAndColumn(text: string, offset: number): Omit<Position, "file"> {
-  const before = text.slice(0, offset).split("\n");
-  return { line: before.length, column: (before.at(-1) ?? "").length + 1 };
-}
-
-/** Omits the byte order mark, which editors do not count as a column. */
 function textOf(folder: string, file: string): string | undefined {
   try {
     const path = join(folder, file);
-    return statSync(path).isFile() ? new TextDecoder().decode(readFileSync(path)) : undefined;
-  } catch {
-    return undefined;
+    return statSync(path).isFile() ? readText(path) : undefined;
+  } catch (error) {
+    // Such a file has one problem, which is at its start.
+    return error instanceof EncodingError ? "" : undefined;
   }
 }
 

@@ -1,7 +1,9 @@
 /** Files and folders next to a stack file that it names. */
+
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { isAbsolute, join, matchesGlob, posix } from "node:path";
 import type { Problem } from "./problem.ts";
+import { readText } from "./text-file.ts";
 
 /** Largest chart in bytes, and the most files in it. Helm stores a chart in a Secret of 1 MiB, after compressing it. */
 const chartLimits = { bytes: 16 * 2 ** 20, files: 5000 };
@@ -63,7 +65,7 @@ function filesIn(folder: string, rules: readonly string[]): Map<string, Buffer> 
 /** Source: helm.sh/docs/chart_template_guide/helm_ignore_file. Helm always ignores hidden templates. */
 function ignoreRules(folder: string): string[] {
   const file = join(folder, ".helmignore");
-  const lines = existsSync(file) ? readFileSync(file, "utf8").split("\n") : [];
+  const lines = existsSync(file) ? readText(file).split("\n") : [];
   const rules = lines.map((line) => line.trim()).filter((line) => line !== "" && !line.startsWith("#"));
   const unsupported = rules.find((rule) => rule.startsWith("!") || rule.includes("**"));
   if (unsupported) throw new Error(`has the rule ${unsupported} in .helmignore, where ! and ** are not supported`);

@@ -3,11 +3,14 @@
  * each value. Source: github.com/pulumi/pulumi, v3.279.0: sdk/go/common/util/yamlutil/edit.go.
  */
 
-import { Document, isCollection, isScalar, parseDocument, type ScalarTag, type ToStringOptions, visit } from "yaml";
+import { Document, isCollection, isScalar, Lexer, type ScalarTag, type ToStringOptions, visit } from "yaml";
 import { goText } from "./go-yaml.ts";
 import { leavesOf } from "./leaf-values.ts";
+import { exceededLimit, limits, type TextProblem } from "./limits.ts";
+import { lineAndColumn } from "./lines.ts";
 import { withRecentResults } from "./recent-results.ts";
-import { parseYaml } from "./yaml-errors.ts";
+import { parseDocuments, repeatedKeys } from "./yaml-documents.ts";
+import { documentContent } from "./yaml-errors.ts";
 
 /**
  * The CLI shortens text with several lines that starts with white space, or fails on it, in any style. In a working copy,
@@ -15,21 +18,46 @@ import { parseYaml } from "./yaml-errors.ts";
  */
 const mark = "(orrery:text)";
 
-/** Returns standard YAML with the values that the user wrote. */
-export function restoredYaml(text: string): string {
-  return withIndentedQuotes(text).replaceAll(`"${mark}`, '"');
+/** A command reads all files in each of its phases: of each of 255 stacks, the file, that without secrets, and the copy. */
+const cachedTexts = 3 * 255;
+
+interface ParsedStackFile {
+  /** Standard YAML with the values that the user wrote. All offsets refer to it. */
+  text: string;
+  /** Empty if a limit is exceeded. */
+  documents: Document.Parsed[];
+  exceeded?: TextProblem;
 }
 
-/** Merge keys are resolved here: written again, they would be keys like others. */
-export function parseStackYaml(text: string): ReturnType<typeof parseYaml> {
-  return parseYaml(restoredYaml(text), { merge: true });
+/** The only parser of stack files. Callers share the documents, and must clone one to change it. */
+export const parseStackFile: (source: string) => ParsedStackFile = withRecentResults((source) => {
+  const text = withoutMarks(withIndentedQuotes(source));
+  const { documents, omitted, stopped } = parseDocuments(text, limits);
+  const exceeded = (documents[0] && exceededLimit(documents[0], omitted)) ?? stopped;
+  return { text, documents: exceeded ? [] : documents, exceeded };
+}, cachedTexts);
+
+/** Removes the marks of a working copy from its YAML, or from the JSON that Pulumi passes to the program. */
+export function withoutMarks(text: string): string {
+  return text.replaceAll(`"${mark}`, '"');
 }
 
 /**
- * Like {@link parseStackYaml}, for callers that do not change the result. A command reads all files in each of its phases,
- * so this keeps three texts for each of 255 stacks: the file, the file without secrets, and the working copy.
+ * Returns the content of a stack file. Merge keys are resolved: written again, they would be keys like others.
+ * @throws Error without any part of the text
  */
-export const stackContent: typeof parseStackYaml = withRecentResults(parseStackYaml, 3 * 255);
+export function parseStackYaml(source: string): ReturnType<typeof documentContent> {
+  const { text, documents, exceeded } = parseStackFile(source);
+  const [document, second] = documents;
+  const fault =
+    exceeded?.offset ??
+    (document && (document.errors[0]?.pos ?? repeatedKeys(document)[0]?.range ?? second?.range)?.[0]);
+  if (fault !== undefined) throw new Error(`invalid YAML in line ${lineAndColumn(text, fault).line}`);
+  return document ? documentContent(document) : null;
+}
+
+/** Like {@link parseStackYaml}, for callers that do not change the result. */
+export const stackContent: typeof parseStackYaml = withRecentResults(parseStackYaml, cachedTexts);
 
 /** If text in single quotes ends with a line break, the CLI puts the closing quote in column 1, which YAML 1.2 forbids. */
 export function withIndentedQuotes(text: string): string {
@@ -37,7 +65,10 @@ export function withIndentedQuotes(text: string): string {
   for (const { index } of text.matchAll(/(?<=\n\r?\n)'/g)) {
     const at = index + result.length - text.length;
     const before = result.slice(0, at);
-    if (!parseDocument(before).errors.some(({ message }) => message.startsWith("Missing closing 'quote"))) continue;
+    let last = "";
+    for (const lexeme of new Lexer().lex(before)) last = lexeme;
+    // Only a text without its closing quote includes the line breaks at the end.
+    if (!last.startsWith("'")) continue;
     const lastLine = before.trimEnd().split("\n").at(-1) ?? "";
     result = `${before}${" ".repeat(lastLine.length)}${result.slice(at)}`;
   }
@@ -63,9 +94,9 @@ export function stackYaml(content: unknown, source: string): string {
     compat: "yaml-1.1",
     customTags: [writtenNumber],
   });
-  const original = parseDocument(restoredYaml(source), { uniqueKeys: false });
+  const [original] = parseStackFile(source).documents;
   for (const { leaf, path } of leavesOf(content)) {
-    const node = typeof leaf === "number" && original.getIn(path, true);
+    const node = typeof leaf === "number" && original?.getIn(path, true);
     if (!isScalar(node) || node.value !== leaf) continue;
     Object.assign(document.getIn(path, true) as object, { value: Symbol(), source: node.source });
   }

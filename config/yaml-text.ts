@@ -1,11 +1,12 @@
-import { type Document, isMap, isScalar, type Node, parseAllDocuments, visit, type YAMLError } from "yaml";
+import { type Document, isMap, isScalar, type Node, visit, type YAMLError } from "yaml";
 import { describeCharacter, oddCharacters } from "./characters.ts";
-import { exceededLimit, type TextProblem } from "./limits.ts";
-import { lineAndColumn } from "./positions.ts";
+import { firstProblems, type TextProblem } from "./limits.ts";
+import { lineAndColumn } from "./lines.ts";
 import type { Problem } from "./problems.ts";
 import { unreadableForPulumi } from "./pulumi-yaml.ts";
 import { withoutNamedSecret } from "./secret-text.ts";
-import { restoredYaml } from "./stack-yaml.ts";
+import { parseStackFile } from "./stack-yaml.ts";
+import { parseDocuments, repeatedKeys } from "./yaml-documents.ts";
 import { yamlReason } from "./yaml-errors.ts";
 
 export interface YamlText {
@@ -21,21 +22,17 @@ export interface YamlText {
  * @param edit changes a document without errors before its content is read
  */
 export function readYaml(source: string, edit?: (document: Document.Parsed) => void): YamlText {
-  const text = restoredYaml(source);
+  const { text, documents, exceeded } = parseStackFile(source);
   const nothing = { written: () => undefined };
   const conflict = text.match(/^(<{7}|={7}|>{7})( |$)/m);
   if (conflict) {
     const hint = "resolve the conflict and remove the lines with <<<<<<<, ======= and >>>>>>>";
     return { ...nothing, problems: [{ ...placeOf(text, conflict.index), message: "is a merge conflict", hint }] };
   }
-  // The library compares each key with all others.
-  const options = { merge: true, logLevel: "error", uniqueKeys: false } as const;
-  const [document, second] = parseAllDocuments(text, options) as Document.Parsed[];
+  if (exceeded) return { ...nothing, problems: [placed(exceeded, text)] };
+  const [document, second] = documents;
   if (!document) return { ...nothing, problems: [] };
-  const placed = ({ offset, ...rest }: TextProblem): Problem => ({ ...placeOf(text, offset), ...rest });
-  const exceeded = exceededLimit(document);
-  if (exceeded) return { ...nothing, problems: [placed(exceeded)] };
-  const problems = syntaxProblems(document, text);
+  let problems = syntaxProblems(document, text);
   // A file of another tool is reported as such.
   const isOther = isMap(document.contents) && !document.has("config");
   if (problems.length === 0 && second && !isOther) {
@@ -46,18 +43,19 @@ export function readYaml(source: string, edit?: (document: Document.Parsed) => v
       hint: "remove the line ---, or move the second document to another file",
     });
   }
-  if (problems.length === 0) problems.push(...aliasProblems(document, text));
-  if (problems.length > 0) return { ...nothing, problems: withCharacters(problems, text) };
+  if (problems.length === 0) problems = aliasProblems(document, text);
+  if (problems.length > 0) return { ...nothing, problems: withCharacters(firstProblems(problems), text) };
   const unreadable = isOther ? undefined : unreadableForPulumi(document, text);
-  if (unreadable) return { ...nothing, problems: [placed(unreadable)] };
-  edit?.(document);
+  if (unreadable) return { ...nothing, problems: [placed(unreadable, text)] };
+  const edited = edit ? (document.clone() as Document.Parsed) : document;
+  edit?.(edited);
   try {
     const written = (path: readonly PropertyKey[]) => {
-      const node = document.getIn(path, true);
+      const node = edited.getIn(path, true);
       if (!isScalar(node)) return undefined;
       return node.value === null && node.comment ? `#${node.comment}` : node.source;
     };
-    return { content: document.toJS(), problems, written };
+    return { content: edited.toJS(), problems, written };
   } catch (error) {
     // Nested aliases can expand to more than the available memory; the library stops before that.
     const message = `cannot be read: ${error instanceof Error ? error.message : error}`;
@@ -65,10 +63,15 @@ export function readYaml(source: string, edit?: (document: Document.Parsed) => v
   }
 }
 
-/** Returns the syntax errors of one document in a text. */
-export function documentProblems(document: Document.Parsed, text: string): Problem[] {
-  const problems = syntaxProblems(document, text);
-  return withCharacters(problems.length > 0 ? problems : aliasProblems(document, text), text);
+/** Parses a text with patches or manifests, and returns its first syntax error. */
+export function readDocuments(text: string): { documents: Document.Parsed[]; invalid?: Problem } {
+  const { documents, stopped } = parseDocuments(text);
+  if (stopped) return { documents: [], invalid: placed(stopped, text) };
+  for (const document of documents) {
+    const problem = syntaxProblems(document, text)[0] ?? aliasProblems(document, text)[0];
+    if (problem) return { documents, invalid: withCharacters([problem], text)[0] };
+  }
+  return { documents };
 }
 
 /**
@@ -113,6 +116,10 @@ function withCharacters(problems: Problem[], text: string): Problem[] {
   });
 }
 
+function placed({ offset, ...rest }: TextProblem, text: string): Problem {
+  return { ...placeOf(text, offset), ...rest };
+}
+
 /** Formats a position in a text: `line 4, column 5`. */
 function placeOf(text: string, position = 0): Pick<Problem, "path" | "line" | "column"> {
   const { line, column } = lineAndColumn(text, position);
@@ -130,20 +137,13 @@ function syntaxProblems(document: Document.Parsed, text: string): Problem[] {
 }
 
 function duplicateKeys(document: Document.Parsed, text: string): Problem[] {
-  const problems: Problem[] = [];
-  visit(document, {
-    Map(_key, { items }) {
-      const seen = new Set<string>();
-      for (const { key } of items) {
-        if (!isScalar(key) || !key.range) continue;
-        const name = String(key.source ?? key.value);
-        const message = `the key ${withoutNamedSecret(text.slice(key.range[0], key.range[1]))} is set twice in the same object`;
-        if (seen.has(name)) problems.push({ ...placeOf(text, key.range[0]), message, hint: "remove one of the two" });
-        seen.add(name);
-      }
-    },
+  // After a syntax error, such as a tab, keys end up in the wrong object.
+  const firstError = document.errors[0]?.pos[0] ?? text.length;
+  const keys = repeatedKeys(document).filter(({ range }) => range[0] <= firstError);
+  return keys.map(({ range: [start, end] }) => {
+    const message = `the key ${withoutNamedSecret(text.slice(start, end))} is set twice in the same object`;
+    return { ...placeOf(text, start), message, hint: "remove one of the two" };
   });
-  return problems;
 }
 
 /** Quotes no value, because it can be a secret. */
@@ -151,7 +151,7 @@ function syntaxProblem(error: YAMLError, text: string): Problem {
   const { code, message } = error;
   const [start] = error.pos;
   const place = placeOf(text, start);
-  const rest = text.slice(start).split("\n")[0] ?? "";
+  const rest = text.slice(start).split("\n", 1)[0] ?? "";
   switch (code) {
     case "TAB_AS_INDENT":
       return { ...place, message: "is indented with a tab", allowed: "spaces" };

@@ -3,6 +3,7 @@
 import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { type Document, isMap, parseDocument } from "yaml";
+import { readText } from "../../config/text-file.ts";
 import { documentContent } from "../../config/yaml-errors.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { messageOf } from "../../model/message.ts";
@@ -27,7 +28,7 @@ function requireRegular(path: string): void {
 /** @throws UsageError if the file is not a YAML mapping. The message contains no part of the file, which has keys. */
 export function readConfig(path: string): Document {
   requireRegular(path);
-  const document = parseDocument(existsSync(path) ? readFileSync(path, "utf8") : "");
+  const document = parseDocument(existsSync(path) ? readText(path) : "");
   try {
     if (documentContent(document) === null || isMap(document.contents)) return document;
     throw new Error("expected keys and values");

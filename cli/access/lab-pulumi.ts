@@ -1,5 +1,6 @@
 /** Pulumi's commands for configuration and stacks in the lab, where the CLI only has copies of the stack files. */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parseDocument } from "yaml";
@@ -7,6 +8,7 @@ import { isObject } from "../../config/is-object.ts";
 import { leavesOf } from "../../config/leaf-values.ts";
 import { stackFileName, stackFilesIn } from "../../config/load.ts";
 import { parseStackYaml, withIndentedQuotes } from "../../config/stack-yaml.ts";
+import { readText } from "../../config/text-file.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Folders } from "../project/folders.ts";
 
@@ -57,13 +59,13 @@ export function labArguments(
  * @throws UsageError if a change cannot be kept
  */
 export async function keepingSettings({ project, work }: Folders, run: () => Promise<number>): Promise<number> {
-  const read = (file: string): Config => configOf(readFileSync(join(work, file), "utf8"));
+  const read = (file: string): Config => configOf(readText(join(work, file)));
   const copies = stackFilesIn(work).map((file) => ({ file, before: read(file) }));
   const code = await run();
   for (const { file, before } of copies) {
     const path = join(project, file);
     if (!existsSync(path) || !existsSync(join(work, file))) continue;
-    const source = readFileSync(path, "utf8");
+    const source = readText(path, { keepMark: true });
     const edited = withSettings(file, source, before, read(file));
     if (edited === source) continue;
     writeFileSync(path, edited);

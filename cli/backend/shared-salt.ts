@@ -3,11 +3,13 @@
  * the state of `shared`. The stacks already share their passphrase, and each secret has its own random nonce.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/secrets/passphrase/manager.go (`NewPromptingPassphraseSecretsManager`).
  */
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+
+import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { stackFileName, stackFilesIn } from "../../config/load.ts";
 import { stackContent } from "../../config/stack-yaml.ts";
+import { readText } from "../../config/text-file.ts";
 import type { ExportedState } from "../state/format.ts";
 import { saltOf } from "../state/passphrase.ts";
 import { fitsSalt } from "./any-salt.ts";
@@ -46,7 +48,7 @@ async function addSalt({ name, folder, readShared }: NewStack): Promise<(() => v
   if (!salt || !(await fitsSalt(passphrase, salt))) return undefined;
 
   const file = join(folder, stackFileName(name));
-  const text = readFileSync(file, "utf8");
+  const text = readText(file, { keepMark: true });
   const content = stackContent(text);
   if (engineKeys.some((key) => key in content)) return undefined;
   const line = `${text.endsWith("\n") ? "" : "\n"}encryptionsalt: ${salt}\n`;
@@ -59,6 +61,6 @@ async function addSalt({ name, folder, readShared }: NewStack): Promise<(() => v
 /** Setting a secret can create a cluster's stack before `shared`. */
 function firstSaltIn(folder: string): string | undefined {
   return stackFilesIn(folder)
-    .map((name) => stackContent(readFileSync(join(folder, name), "utf8"))?.encryptionsalt)
+    .map((name) => stackContent(readText(join(folder, name)))?.encryptionsalt)
     .find(Boolean);
 }

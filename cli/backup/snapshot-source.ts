@@ -1,6 +1,8 @@
 /** Finds the snapshot and the private key that a command line names. */
-import { existsSync, readFileSync, statSync } from "node:fs";
+
+import { existsSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { readText } from "../../config/text-file.ts";
 import type { PrivateFolder } from "../../machines/tools/private-folder.ts";
 import type { BackupOptions } from "../../operations/backup/backup.ts";
 import { exposedWarning } from "../../operations/backup/exposed-snapshots.compat.ts";
@@ -63,8 +65,7 @@ export function readIdentities(file: string | undefined, env = process.env): str
   if (file !== undefined && !statSync(file, { throwIfNoEntry: false })?.isFile()) {
     throw new UsageError("--key must be the path of a file from age-keygen");
   }
-  // PowerShell saves the output of a program as UTF-16.
-  const text = file === undefined ? env.ORRERY_BACKUP_KEY : readFileSync(file, "latin1").replaceAll("\0", "");
+  const text = file === undefined ? env.ORRERY_BACKUP_KEY : readText(file);
   const keys = text?.match(/AGE-SECRET-KEY-1[0-9A-Z]{58}\b/g);
   if (keys) return keys;
   if (file === undefined && !text) {

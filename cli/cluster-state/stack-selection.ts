@@ -4,6 +4,7 @@ import { unencryptedSecrets } from "../../config/ciphertexts.ts";
 import { checkStackFiles, clusterKey, renameHint, type StackFiles, stackFileName } from "../../config/load.ts";
 import { ConfigError, type Problem } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
+import { readText } from "../../config/text-file.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster, problemsOfOthers } from "../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
@@ -123,5 +124,5 @@ export function skippedFile(stack: string, missing: Problem): string {
 }
 
 function textOf(project: string, stack: string): string {
-  return readFileSync(join(project, stackFileName(stack)), "utf8");
+  return readText(join(project, stackFileName(stack)));
 }

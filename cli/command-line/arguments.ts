@@ -1,6 +1,8 @@
 /** Requests that command lines describe. */
+
 import type { StackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
+import { EncodingError } from "../../config/text-file.ts";
 
 /** Selects the project and the data center of a command. */
 export interface ProjectRequest {
@@ -56,5 +58,5 @@ export class UsageError extends Error {}
 
 /** Returns whether an error ends a command with exit code 2, and without an outcome. */
 export function isBadInput(error: unknown): boolean {
-  return error instanceof UsageError || error instanceof ConfigError;
+  return error instanceof UsageError || error instanceof ConfigError || error instanceof EncodingError;
 }

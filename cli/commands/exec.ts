@@ -1,9 +1,10 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { delimiter, dirname, isAbsolute, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { clusterStacksIn, readStackFiles, renameHint, type StackFiles, stackFileName } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { parseStackYaml } from "../../config/stack-yaml.ts";
+import { readText } from "../../config/text-file.ts";
 import { readYaml } from "../../config/yaml-text.ts";
 import { withTemporaryFolder } from "../../machines/tools/private-folder.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
@@ -171,7 +172,7 @@ async function prepareLabSecrets(stack: string, folders: Folders, files: StackFi
 
 /** The CLI quotes an unknown alias, which can be a password that starts with `*`. @throws ConfigError */
 function requireYaml(project: string, file: string): void {
-  const text = readFileSync(join(project, file), "utf8");
+  const text = readText(join(project, file));
   try {
     parseStackYaml(text);
   } catch {

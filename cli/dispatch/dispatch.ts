@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { annotateErrorsIn, annotateProblems } from "../../config/annotations.ts";
 import { commandName } from "../../config/command-name.ts";
 import { ConfigError } from "../../config/problems.ts";
+import { EncodingError } from "../../config/text-file.ts";
 import { deleteAbandonedFolders } from "../../machines/tools/abandoned-folders.ts";
 import { withSourcePositions } from "../../machines/tools/source-positions.ts";
 import { projectFolder } from "../../setup/places.js";
@@ -80,7 +81,7 @@ function report(error: unknown, command?: string): number {
   const hint = hintFor([{ message: text }], error);
   printError(`${text}\n${hint ? `next: ${hint}, then run the command again\n` : ""}`);
   annotateErrorsIn(text);
-  return exitCodes.failed;
+  return error instanceof EncodingError ? exitCodes.wrong : exitCodes.failed;
 }
 
 /** Includes the stack trace for programming errors, for example in custom add-ons. */

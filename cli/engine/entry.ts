@@ -1,7 +1,8 @@
-import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { existsSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { isObject } from "../../config/is-object.ts";
+import { readText } from "../../config/text-file.ts";
 import { readYaml } from "../../config/yaml-text.ts";
 import { isCompiled, projectFolder as ownFolder } from "../../setup/places.js";
 import { commandRun } from "../../stacks/command-run.ts";
@@ -27,7 +28,7 @@ export function entryOf(project: string): string | undefined {
  */
 function packageEntryOf(project: string): string {
   const file = join(project, "package.json");
-  const manifest = existsSync(file) && readYaml(readFileSync(file, "utf8")).content;
+  const manifest = existsSync(file) && readYaml(readText(file)).content;
   if (!isObject(manifest)) return ".";
   const { exports, main } = manifest;
   const target = isObject(exports) ? exports["."] : (exports ?? main);

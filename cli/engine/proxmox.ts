@@ -1,7 +1,7 @@
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ProxmoxServer } from "../../config/host-groups.ts";
 import { stackFileName } from "../../config/index.ts";
+import { readText } from "../../config/text-file.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { stackVariables, type Variables } from "../../machines/proxmox/credentials.ts";
 import type { Engine } from "./engine.ts";
@@ -15,7 +15,7 @@ export async function proxmoxOf(engine: Engine, stack: string, server: ProxmoxSe
 /** Returns the environment, with the credentials in the configuration of a stack. */
 export async function variablesOf(engine: Engine, stack: string, server: ProxmoxServer): Promise<Variables> {
   let config: Variables = {};
-  if (hasProxmoxKeys(readFileSync(join(engine.folders.work, stackFileName(stack)), "utf8"))) {
+  if (hasProxmoxKeys(readText(join(engine.folders.work, stackFileName(stack))))) {
     const values: Record<string, { value?: string }> = JSON.parse(
       await engine.run(stack, ["config", "--show-secrets", "--json"]),
     );

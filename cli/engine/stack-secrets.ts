@@ -1,9 +1,9 @@
 /** Finds missing secrets and credentials before an engine starts. Only the engine can decrypt them or open Pulumi ESC. */
 
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Problem, type SharedConfig, stackFileName } from "../../config/index.ts";
 import { stackContent } from "../../config/stack-yaml.ts";
+import { readText } from "../../config/text-file.ts";
 import { credentialKeys, endpointKey, isTokenKey, type Variables } from "../../machines/proxmox/credentials.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
@@ -25,7 +25,7 @@ export function hasProxmoxKeys(text: string): boolean {
 /** Returns the keys of a cluster that the file of the stack `shared` provides. */
 export function keysFromShared(folder: string, plan: ClusterPlan): string[] {
   return inheritedKeys(plan).filter((key) => {
-    const text = readFileSync(join(folder, stackFileName(sharedStack)), "utf8");
+    const text = readText(join(folder, stackFileName(sharedStack)));
     return usesEsc(text) || configKeys(text).includes(`orrery:${key}`);
   });
 }

@@ -4,7 +4,6 @@ import {
   lstatSync,
   mkdirSync,
   readdirSync,
-  readFileSync,
   readlinkSync,
   renameSync,
   rmSync,
@@ -16,6 +15,7 @@ import { dirname, join, relative } from "node:path";
 import { chartsFolder } from "../../catalogue/charts/archive.ts";
 import { chartFoldersIn, patchFilesIn, stackFileName, stackFilesIn } from "../../config/load.ts";
 import { parseStackYaml, stackContent, stackYaml } from "../../config/stack-yaml.ts";
+import { readText } from "../../config/text-file.ts";
 import { readYaml } from "../../config/yaml-text.ts";
 import { imagesFolder } from "../../machines/tools/checksums.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
@@ -42,9 +42,9 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
   for (const name of sources.filter((each) => !skipped.includes(each))) {
     const target = join(folders.work, name);
     if (existsSync(renamed(folders.work, name))) renameSync(renamed(folders.work, name), target);
-    const own = readFileSync(join(source, name), "utf8");
+    const own = readText(join(source, name));
     const text = lab ? withoutSecrets(own) : own;
-    const earlier = existsSync(target) ? readFileSync(target, "utf8") : undefined;
+    const earlier = existsSync(target) ? readText(target) : undefined;
     const merged = earlier === undefined ? text : mergeStackFile(text, earlier, lab);
     const copy = merged === own ? forEngine(own) : merged;
     if (copy !== earlier) writeAtomically(target, copy, 0o600);
@@ -53,7 +53,7 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
   const [projectFile = ""] = [folders.project, program].map((folder) => join(folder, "Pulumi.yaml")).filter(existsSync);
   // `exec --lab pulumi` starts Node.js in the working directory, which lacks the modules of the project.
   const modules = lab ? relative(folders.work, dirname(projectFile)) : ".";
-  const settings = readFileSync(projectFile, "utf8").replaceAll("--import=./", () => `--import=${modules}/`);
+  const settings = readText(projectFile).replaceAll("--import=./", () => `--import=${modules}/`);
   writeAtomically(join(folders.work, "Pulumi.yaml"), settings, 0o600);
   // Without this file, Pulumi does not call the default export of the program, and plans to delete every resource.
   if (lab && !existsSync(join(folders.project, "package.json")))
@@ -144,7 +144,7 @@ export async function withChangedStackFiles<T>(
   copyNamedFiles(project, folder);
   for (const [stack, change] of Object.entries(changes)) {
     const file = join(folder, stackFileName(stack));
-    const text = readFileSync(file, "utf8");
+    const text = readText(file);
     const content = parseStackYaml(text) as { config: Record<string, unknown> };
     change(content.config);
     writeFileSync(file, stackYaml(content, text), { mode: 0o600 });

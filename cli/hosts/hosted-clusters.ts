@@ -12,6 +12,7 @@ import { stackFileName } from "../../config/load.ts";
 import { ConfigError, describe } from "../../config/problems.ts";
 import { downstreamRollout } from "../../config/rollout.ts";
 import { suggestion } from "../../config/suggest.ts";
+import { readText } from "../../config/text-file.ts";
 import { withPatchedScheduling } from "../../machines/config/patches/patched-scheduling.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { lacksAccess } from "../../machines/proxmox/connection.ts";
@@ -254,7 +255,7 @@ function connect(
   const folder = skipped.length > 0 ? work : project;
   const texts = [sharedStack, ...stacks].flatMap((stack) => {
     const path = join(folder, stackFileName(stack));
-    return existsSync(path) ? [[stack, readFileSync(path, "utf8")]] : [];
+    return existsSync(path) ? [[stack, readText(path)]] : [];
   });
   let config: Promise<Variables> | undefined;
   return new ProxmoxApi(proxmox, async () => {

@@ -1,10 +1,11 @@
 /** Creates the stack file of a cluster that has none, together with its encrypted secrets. */
 
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { readPatchFile } from "../../config/check-file.ts";
 import { orrery } from "../../config/command-name.ts";
 import { ConfigError, type StackFiles, stackFileName, usesProxmox } from "../../config/index.ts";
+import { readText } from "../../config/text-file.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
@@ -111,7 +112,7 @@ async function writeStackFile(engine: Engine, stack: string, { text, secrets, fi
   const [copy = "", file = ""] = [folders.work, folders.project].map((folder) => join(folder, stackFileName(stack)));
   // An interrupted run has created the stack, and its copy has the key of the stack's secrets.
   const earlier = [copy, `${copy}.aside`].find(existsSync);
-  writeAtomically(copy, earlier ? mergeStackFile(text, readFileSync(earlier, "utf8"), false) : text, 0o600);
+  writeAtomically(copy, earlier ? mergeStackFile(text, readText(earlier), false) : text, 0o600);
   rmSync(`${copy}.aside`, { force: true });
   await engine.openOrCreate(stack);
   for (const [key, value] of secrets) {
@@ -121,6 +122,6 @@ async function writeStackFile(engine: Engine, stack: string, { text, secrets, fi
   if (existsSync(file)) throw new Error(`${file} was created during the import, which never overwrites a stack file`);
   for (const { path, content } of patches) writeAtomically(path, content);
   // The lab keeps its secrets in the copy.
-  writeAtomically(file, lab ? text : readFileSync(copy, "utf8"));
+  writeAtomically(file, lab ? text : readText(copy));
   copyStackFiles(folders, lab);
 }

@@ -1,10 +1,10 @@
 /** `orrery import`: checks everything that can be refused, then writes the stack file and the states. */
 
-import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { oldestDefaults } from "../../config/defaults.ts";
 import { readStackFiles, type StackFiles, stackFileName } from "../../config/index.ts";
+import { readText } from "../../config/text-file.ts";
 import { evenCountWarnings } from "../../machines/nodes/control-plane-count.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { defaultsOf } from "../../model/defaults/defaults.ts";
@@ -150,7 +150,7 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   const running = { ...access, talos: plan.facts.release.talos, nodes: survey.nodes };
   const foreign = survey.releases && (await foreignAddons(inventoryOf(running, 300), plan));
   warn(...(foreign?.warnings ?? []));
-  if (request.dryRun) return { ...result, text: readFileSync(join(folders.project, stackFileName(name)), "utf8") };
+  if (request.dryRun) return { ...result, text: readText(join(folders.project, stackFileName(name))) };
   if (survey.releases) survey.credentials = await formerCredentials(() => downstreamSecrets(running), plan);
   for (const each of isComplete(shared) ? [name] : [sharedStack, name]) {
     warn(...(await importStack(run, each, each === name ? { plan, survey, hosts, foreign } : undefined)));
@@ -173,8 +173,7 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
 async function locateVms({ engine, files, request }: ImportRun, nodes: NodePlan[]): Promise<Map<string, string>> {
   const { stack } = request;
   // The CLI only decrypts the configuration of a stack that exists.
-  if (hasProxmoxKeys(readFileSync(join(engine.folders.work, stackFileName(stack)), "utf8")))
-    await engine.openOrCreate(stack);
+  if (hasProxmoxKeys(readText(join(engine.folders.work, stackFileName(stack))))) await engine.openOrCreate(stack);
   const env = await variablesOf(engine, stack, files.shared.proxmox);
   const api = new ProxmoxApi(files.shared.proxmox, env);
   await requireAllEndpoints(api);

@@ -1,12 +1,14 @@
 /** Finds the credentials and the first addresses for an import. */
+
 import { X509Certificate } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { talosYaml } from "../../config/go-yaml.ts";
+import { EncodingError, readText } from "../../config/text-file.ts";
 import { UsageError } from "../command-line/arguments.ts";
 
 interface TalosContext {
@@ -62,8 +64,9 @@ function certificateProblem(crt: string, cluster: string): string | undefined {
 
 function contentOf(path: string): { context?: string; contexts?: Record<string, TalosContext | undefined> } {
   try {
-    return parse(readFileSync(path, "utf8"), { logLevel: "error" }) ?? {};
-  } catch {
+    return parse(readText(path), { logLevel: "error" }) ?? {};
+  } catch (error) {
+    if (error instanceof EncodingError) throw error;
     return {};
   }
 }

@@ -1,7 +1,9 @@
 /** Reads the files of other tools that `init` extends, and refuses projects that it would break. */
+
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { stackFilesIn } from "../../config/load.ts";
+import { readText } from "../../config/text-file.ts";
 import { messageOf } from "../../model/message.ts";
 import { fileBackend } from "../backend/cli.ts";
 import { UsageError } from "../command-line/arguments.ts";
@@ -37,7 +39,9 @@ export function requireLocalState(folder: string, hasCi: boolean): void {
  * @param backend URL of a new site's backend
  */
 export function missingIgnores(folder: string, backend?: string): string {
-  const text = textOf(join(folder, ".gitignore"));
+  const file = join(folder, ".gitignore");
+  // Git reads this file as bytes, so it can have any encoding.
+  const text = existsSync(file) ? readFileSync(file, "latin1") : "";
   const missing = [...ignoredFiles, ...stateIgnores(folder, backend)].filter(
     (line) => !text.split(/\r?\n/).includes(line),
   );
@@ -88,5 +92,5 @@ function scriptsIn(folder: string, path = ""): string[] {
 }
 
 export function textOf(file: string): string {
-  return existsSync(file) ? readFileSync(file, "utf8") : "";
+  return existsSync(file) ? readText(file) : "";
 }

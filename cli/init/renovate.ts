@@ -1,8 +1,10 @@
 /** Rules with which Renovate proposes new versions in a site. */
-import { existsSync, readFileSync } from "node:fs";
+
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../../config/schema-tree.ts";
+import { readText } from "../../config/text-file.ts";
 import { images } from "../../model/defaults/images.ts";
 import { manifestOf } from "./existing-project.ts";
 import type { Files } from "./new-site.ts";
@@ -211,7 +213,7 @@ export function completedRenovateFile(folder: string): string | undefined {
 /** Returns undefined for a file with comments, which an edit would lose. */
 function readRules(folder: string): object | undefined {
   try {
-    return JSON.parse(readFileSync(join(folder, "renovate.json"), "utf8").trim());
+    return JSON.parse(readText(join(folder, "renovate.json")).trim());
   } catch {
     return undefined;
   }

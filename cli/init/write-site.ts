@@ -1,6 +1,8 @@
 /** Writes the files that a site lacks, and prints what it has done. */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+
+import { existsSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { readText } from "../../config/text-file.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { inTests } from "../../setup/in-tests.js";
 import { fileBackend } from "../backend/cli.ts";
@@ -124,9 +126,7 @@ function workflowNotes(folder: string, repository: WorkflowPlace, workflows: Fil
     lines.push("They cannot reach the state on this machine, so move it first: node_modules/orrery/docs/state.md");
   }
   lines.push(...placeNotes(repository, folder));
-  if (
-    Object.entries(workflows).some(([file, text]) => withoutPins(readFileSync(join(folder, file), "utf8")) !== text)
-  ) {
+  if (Object.entries(workflows).some(([file, text]) => withoutPins(readText(join(folder, file))) !== text)) {
     lines.push(
       "The kept workflows differ from those of this version: node_modules/orrery/docs/update-orrery.md#update-the-workflows",
     );

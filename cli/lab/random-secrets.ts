@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { stackFileName } from "../../config/load.ts";
 import { parseStackYaml, stackYaml } from "../../config/stack-yaml.ts";
+import { readText } from "../../config/text-file.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../stacks/plan/secrets.ts";
@@ -18,7 +18,7 @@ export async function setLabSecrets(stack: string, folders: Folders, plan: Clust
   const keys = new Set(expectedSecrets(plan).map(({ configKey }) => `orrery:${configKey}`));
   for (const key of keysFromShared(folders.work, plan)) keys.delete(`orrery:${key}`);
   const path = join(folders.work, stackFileName(stack));
-  const text = readFileSync(path, "utf8");
+  const text = readText(path);
   const file = parseStackYaml(text);
   const missing = [...keys].filter((key) => !(key in file.config));
   if (missing.length === 0) return;

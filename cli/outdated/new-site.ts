@@ -1,9 +1,10 @@
 /** Gives the stack files that `init` has just written the newest patches. */
-import { readFileSync } from "node:fs";
+
 import { join } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { readStackFiles, stackFileName } from "../../config/load.ts";
 import { printable } from "../../config/printable.ts";
+import { readText } from "../../config/text-file.ts";
 import { messageOf } from "../../model/message.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { compare, type Outdated } from "./outdated.ts";
@@ -34,10 +35,7 @@ export async function writeNewestPatches(
 async function update(project: string, sources: VersionSources): Promise<Outdated> {
   const files = readStackFiles(project);
   const stacks = Object.keys(files.clusters);
-  const texts = [sharedStack, ...stacks].map((stack) => [
-    stack,
-    readFileSync(join(project, stackFileName(stack)), "utf8"),
-  ]);
+  const texts = [sharedStack, ...stacks].map((stack) => [stack, readText(join(project, stackFileName(stack)))]);
   // One source goes first. A DNS lookup cannot be aborted, so each one without an answer delays the end of the process.
   for (const release of Object.values(files.shared.releases)) await sources.talos(release);
   const survey = { project, files, stacks, deployed: new Map(), unreadable: new Map(), programs: [], sources };

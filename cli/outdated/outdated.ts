@@ -1,10 +1,11 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { neededDefaults } from "../../catalogue/versions/limits.ts";
 import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import { clusterKey, sharedKey, stackFileName } from "../../config/load.ts";
 import { pathOf } from "../../config/problems.ts";
+import { readText } from "../../config/text-file.ts";
 import { defaultsOf } from "../../model/defaults/defaults.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
@@ -214,10 +215,9 @@ function write(project: string, texts: Record<string, string>, updates: readonly
   );
   const edited = [...Map.groupBy(edits, ({ stack }) => stack)].map(([stack, own]) => {
     const file = stackFileName(stack);
-    const before = readFileSync(join(project, file), "utf8");
-    if (before !== texts[stack])
+    if (readText(join(project, file)) !== texts[stack])
       throw new Error(`${file} has changed meanwhile; nothing was written, so run the command again`);
-    const text = editedYaml(before, own);
+    const text = editedYaml(readText(join(project, file), { keepMark: true }), own);
     if (text !== undefined) return { file, text };
     const values = own.map(({ change }) => `${change.path}: ${change.to}`).join(", ");
     throw new Error(

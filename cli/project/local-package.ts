@@ -1,5 +1,5 @@
-import { readFileSync } from "node:fs";
 import { isAbsolute, join, relative, resolve, sep } from "node:path";
+import { readText } from "../../config/text-file.ts";
 
 /** Returns why `npm ci` would not find Orrery on another machine; undefined if its source is remote, or in the site. */
 export function localPackageProblem(folder: string): { message: string; hint: string } | undefined {
@@ -17,7 +17,7 @@ export function localPackageProblem(folder: string): { message: string; hint: st
 /** Is empty for a folder without a valid `package.json`. */
 function sourceOfOrrery(folder: string): string {
   try {
-    const { dependencies, devDependencies } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+    const { dependencies, devDependencies } = JSON.parse(readText(join(folder, "package.json")));
     return String(dependencies?.orrery ?? devDependencies?.orrery ?? "");
   } catch {
     return "";

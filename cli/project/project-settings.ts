@@ -1,5 +1,6 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { readYamlFile } from "../../config/check-file.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { withRecentResults } from "../../config/recent-results.ts";
 import { readYaml } from "../../config/yaml-text.ts";
@@ -13,7 +14,9 @@ const readProjectFile = withRecentResults(readYaml);
 export function projectSettings(project: string): { name?: unknown; main?: unknown; backend?: { url?: unknown } } {
   const file = "Pulumi.yaml";
   if (!existsSync(join(project, file))) return {};
-  const { content, problems } = readProjectFile(new TextDecoder().decode(readFileSync(join(project, file))));
+  const { text, problem = "" } = readYamlFile(join(project, file));
+  if (text === undefined) throw new ConfigError([{ file, path: "", message: problem }]);
+  const { content, problems } = readProjectFile(text);
   if (problems.length > 0) throw new ConfigError(problems.map((problem) => ({ file, ...problem })));
   return content ?? {};
 }

@@ -1,7 +1,9 @@
 /** The tokens and the certificate authorities of Proxmox VE that `init` has saved for a site. */
+
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parseEnv } from "node:util";
+import { readText } from "../../config/text-file.ts";
 import { hasCredentials, type Variables } from "../../machines/proxmox/credentials.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 
@@ -29,7 +31,7 @@ export function saveToken(project: string, variable: string, token: string): voi
 
 export function savedTokens(project: string): Variables {
   const file = join(project, tokensFile);
-  const saved = existsSync(file) ? parseEnv(readFileSync(file, "utf8")) : {};
+  const saved = existsSync(file) ? parseEnv(readText(file)) : {};
   return Object.fromEntries(Object.entries(saved).filter(([name]) => name.startsWith("PROXMOX_VE_API_TOKEN")));
 }
 
@@ -46,7 +48,7 @@ export function useSavedAccess(project: string, env: NodeJS.ProcessEnv = process
   // The provider has no setting for an authority. Go and Node.js read this variable instead of the system's file.
   const system = [env.SSL_CERT_FILE ?? "", ...systemBundles].filter((file) => existsSync(file)).slice(0, 1);
   mkdirSync(dirname(bundle), { recursive: true, mode: 0o700 });
-  writeAtomically(bundle, [...system, own].map((file) => readFileSync(file, "utf8")).join("\n"), 0o600);
+  writeAtomically(bundle, [...system.map((file) => readFileSync(file, "utf8")), readText(own)].join("\n"), 0o600);
   env.SSL_CERT_FILE = bundle;
 }
 

@@ -4,6 +4,7 @@ import { readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { stackFileName, stackFilesIn } from "../../config/load.ts";
+import { readText } from "../../config/text-file.ts";
 import { readYaml } from "../../config/yaml-text.ts";
 import { BucketError } from "../../operations/backup/bucket.ts";
 import { storedCluster } from "../../operations/observed/stored-state.ts";
@@ -115,7 +116,7 @@ function differenceOf(file: RecoveryFile, engine: Engine): string | undefined {
 async function withSitePassphrase(file: OpenedFile, project: string, from: string): Promise<OpenedFile> {
   const salts = new Map(
     stackFilesIn(project).flatMap((name): [string, string][] => {
-      const { content } = readYaml(readFileSync(join(project, name), "utf8"));
+      const { content } = readYaml(readText(join(project, name)));
       const { encryptionsalt } = (content ?? {}) as { encryptionsalt?: string };
       return encryptionsalt ? [[name, encryptionsalt]] : [];
     }),

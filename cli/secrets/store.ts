@@ -1,7 +1,7 @@
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { stackFileName } from "../../config/load.ts";
+import { readText } from "../../config/text-file.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { types } from "../../model/resource-types.ts";
@@ -63,7 +63,7 @@ export function storeOf(engine: Engine, stack: string, plan?: ClusterPlan): Secr
       return Object.keys(JSON.parse(await config(["--json", "--show-secrets"])));
     },
     async add(key, value) {
-      if (configKeys(readFileSync(join(project, stackFileName(stack)), "utf8")).includes(key)) return false;
+      if (configKeys(readText(join(project, stackFileName(stack)))).includes(key)) return false;
       await config(["set", "--secret", key], value);
       return true;
     },

@@ -1,7 +1,9 @@
 /** Checksums of a folder's content, in the format of `sha256sum`. */
+
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { readText } from "../../config/text-file.ts";
 import { writeAtomically } from "./write-atomically.ts";
 
 export function sha256(content: string | Buffer): string {
@@ -15,7 +17,7 @@ export const imagesFolder = "vendor/images";
 
 export function readChecksums(folder: string): Map<string, string> {
   const path = join(folder, checksumsFile);
-  const text = existsSync(path) ? readFileSync(path, "utf8") : "";
+  const text = existsSync(path) ? readText(path) : "";
   return new Map([...text.matchAll(/^([0-9a-f]{64}) [ *](.+)$/gm)].map(([, sum = "", name = ""]) => [name, sum]));
 }
 

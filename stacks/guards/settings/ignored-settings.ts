@@ -2,9 +2,11 @@
  * Finds settings that Pulumi passes to the program, but that have no effect. Each stack also checks the files of all
  * others, which Pulumi does not pass, so the program reads only files.
  */
+
 import { hasArguments } from "../../../config/hint-context.ts";
 import { clusterKey, clusterSchema, pathOf, sharedKey, sharedSchema, stackFileName } from "../../../config/index.ts";
 import { isObject } from "../../../config/is-object.ts";
+import { withoutMarks } from "../../../config/stack-yaml.ts";
 import { credentialKeys, endpointKey, type Variables } from "../../../machines/proxmox/credentials.ts";
 import { sharedStack } from "../../names.ts";
 
@@ -22,7 +24,7 @@ export function ignoredSettings(
 ): string[] {
   const objects = Object.entries({ [clusterKey]: stack, [sharedKey]: sharedStack }).flatMap(([key, owner]) => {
     const text = config[key];
-    const paths = text === undefined ? [] : differences(parsed(text), written(owner)[key] ?? {}, []);
+    const paths = text === undefined ? [] : differences(parsed(withoutMarks(text)), written(owner)[key] ?? {}, []);
     if (paths.length === 0) return [];
     const shown = [...paths.slice(0, 5).map((path) => pathOf(path) || "all"), ...(paths.length > 5 ? ["..."] : [])];
     const file = key === clusterKey && stack === sharedStack ? "the file of a cluster" : stackFileName(owner);

@@ -35,7 +35,7 @@ describe("backups in SeaweedFS", () => {
     key = join(folder, "key.txt");
     s3 = await startS3(join(folder, "s3"), "backups");
     const identity = await generateX25519Identity();
-    writeFileSync(key, `\ufeff# created today\r\n${identity}\r\n`, "utf16le");
+    writeFileSync(key, `\ufeff# created today\r\n${identity}\r\n`);
     const publicKey = await identityToRecipient(identity);
     const credentials = { accessKeyId: "test", secretAccessKey: "test" };
     const place = { endpoint: s3.endpoint, region: "us-east-1", bucket: "backups", prefix: "etcd/luna" };

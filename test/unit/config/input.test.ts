@@ -118,9 +118,49 @@ describe("stack files as people write them", () => {
       cluster(`owner: ${"[".repeat(99)}${"]".repeat(99)}`),
       "line 5, column 73: is nested too deeply (expected at most 64 levels)",
     ],
+    [
+      "a million nested brackets",
+      cluster(`owner: ${"[".repeat(1e6)}${"]".repeat(1e6)}`),
+      "line 5, column 73: is nested too deeply (expected at most 64 levels)",
+    ],
+    [
+      "a million nested dashes",
+      cluster("owner:", `  ${"- ".repeat(1e6)}a`),
+      "line 6, column 129: is nested too deeply (expected at most 64 levels)",
+    ],
+    [
+      "a long list in brackets",
+      cluster(`owner: [${"a, ".repeat(5000)}] # the end`),
+      "line 5, column 12: a list has 5000 entries (expected at most 2000)",
+    ],
+    [
+      "2001 aliases",
+      cluster("owner: &a x", "purpose:", ...Array.from({ length: 2001 }, () => "- *a")),
+      "line 2007, column 7: the file has too many aliases (expected at most 2000)",
+    ],
+    [
+      "keys that are the same number",
+      cluster("labels: { 1.3: a, 1.30: b }"),
+      "line 5, column 23: the key 1.30 is set twice in the same object (remove one of the two)",
+    ],
+    [
+      "a tab that moves a key to another object",
+      "name: a\nruntime:\n\tname: b\n",
+      "line 3, column 1: is indented with a tab (expected spaces)",
+    ],
     ["a huge file", "#".repeat(2 ** 23 + 1), "has 8388609 bytes; a stack file can have 8388608"],
   ]) {
     it(`refuses ${what}`, () => assert.deepEqual(refused(text), [message]));
+  }
+
+  for (const [what, line, total] of [
+    ["duplicate keys", () => "owner: a", 299],
+    ["unknown keys", (index) => `key${index}: a`, 300],
+  ]) {
+    it(`shows the first 100 of many ${what}`, () => {
+      const lines = refused(cluster(...Array.from({ length: 300 }, (_, index) => line(index))));
+      assert.deepEqual(lines.slice(100), [`has ${total} problems; only the first 100 are shown`]);
+    });
   }
 
   it("accepts the tabs and directives that the Pulumi CLI reads", () => {

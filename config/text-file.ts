@@ -1,0 +1,18 @@
+/** Reads the text files that users write: stack files, patches, `Pulumi.yaml`, keys, kubeconfigs and others. */
+import { isUtf8 } from "node:buffer";
+import { readFileSync } from "node:fs";
+
+export const notUtf8 = "is not UTF-8 text; save it as UTF-8";
+
+export class EncodingError extends Error {}
+
+/**
+ * Returns the text without a byte order mark, unless `keepMark` is set for a file that is written back.
+ * @throws EncodingError if the file is not UTF-8, or the error of the file system
+ */
+export function readText(path: string, { keepMark = false } = {}): string {
+  const bytes = readFileSync(path);
+  // Without a byte order mark, English text in UTF-16 is valid UTF-8 with null bytes.
+  if (!isUtf8(bytes) || bytes.includes(0)) throw new EncodingError(`${path} ${notUtf8}`);
+  return new TextDecoder("utf-8", { ignoreBOM: keepMark }).decode(bytes);
+}
