@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
 import { createRequire } from "node:module";
+import { dirname } from "node:path";
 
 /**
  * Writes a file so that other processes see all of its new content, or none of it. A symbolic link stays one.
