@@ -166,8 +166,8 @@ const downstreamCluster = z.strictObject({
   startTimeoutSeconds: z.number().int().min(60).default(1200),
   /**
    * How long a booting machine [waits for an NTP server](hosts.md#boot-without-an-ntp-server), in seconds. With 0, it
-   * waits indefinitely. Set it to 120 when you create the cluster, because a change replaces the machines.
-   * @default 0, with a warning
+   * waits indefinitely. A change replaces the machines.
+   * @default 120; 0 with a warning on Harvester, and in a stack whose first downstream cluster was created without it
    */
   bootTimeoutSeconds: z.number().int().min(0).max(3600).optional(),
   /** Change this number to replace all machines, one at a time. @default none */
@@ -194,6 +194,14 @@ const downstreamCluster = z.strictObject({
    * stack, or those of other downstream clusters if a tenant runs it. @default false
    */
   allowSharedDisks: z.boolean().optional(),
+  /**
+   * Secret keys of the stack that its add-ons [get unchanged](downstream-clusters.md#secrets-of-add-ons), such as
+   * `downstreamCloudflareToken`. Adding one replaces the value in the cluster, so never add an encryption key that the
+   * cluster doesn't already use. @default none
+   */
+  sharedSecrets: z
+    .array(z.string().regex(/^downstream[A-Z]\w*$/, 'a secret key such as "downstreamCloudflareToken"'))
+    .optional(),
   /** Bucket `downstream-<name>` in the add-on seaweedfs of the management cluster, with its own user. @default none */
   bucket: z
     .strictObject({

@@ -97,6 +97,10 @@ const overrides: Rule[] = [
   },
   { paths: ["downstream.clusters.*.allowSharedDisks"], allows: "that cluster to reach the disks of other clusters" },
   {
+    paths: ["downstream.clusters.*.sharedSecrets"],
+    allows: "that cluster to read this secret of all downstream clusters",
+  },
+  {
     paths: ["downstream.clusters.*.backup.accessKeyId"],
     applies: (id, config, shared) =>
       id === shared?.backup?.accessKeyId ||

@@ -34,7 +34,8 @@ export function providerObjects(
   machineSpec: (group: MachineGroup) => object,
 ) {
   const object = (kind: string, name: string, spec: object) => {
-    const metadata = { name, namespace: cluster, labels: { [clusterLabel]: cluster } };
+    const labels: Record<string, string> = { [clusterLabel]: cluster };
+    const metadata = { name, namespace: cluster, labels };
     return { apiVersion, kind: `${prefix}${kind}`, metadata, spec };
   };
   const templateOf = (group: MachineGroup) =>

@@ -459,9 +459,14 @@ export interface DeployedAccess {
   withoutPool?: boolean;
   unverified?: boolean;
   hasMachineNames?: boolean;
-  /** Whether machines and templates are in the pool of Orrery's own nodes, unless the stack file names others. */
+  /**
+   * Whether machines and templates are in the pool of Orrery's own nodes, and machines wait for an NTP server
+   * indefinitely, unless the stack file sets something else.
+   */
   sharesPool?: boolean;
   isUnfiltered?: boolean;
+  /** Whether the machines have firewall rules. If neither is set, there are no machines. */
+  isFiltered?: true;
   /** Whether all machines and templates are lost, so that only the files of the delivery `git` still have these values. */
   isOnlyInGit?: boolean;
 }

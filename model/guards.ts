@@ -242,6 +242,7 @@ export const guardGroups = {
     "render-delivery": withoutPreview(strict, "changing the delivery of an add-on that only Git manages"),
     "render-data": withoutPreview(strict, "removing an add-on with data"),
     "render-clusters": withoutPreview(strict, "removing a downstream cluster"),
+    "render-pruning": withoutPreview(strict, "removing downstream machines that your own Argo CD would not drain"),
     "render-form": withoutPreview(strict, "changing `writeAs` or `takesOver` for a downstream cluster"),
     "render-namespaces": withoutPreview(strict, "moving an add-on to another namespace"),
     "render-versions": withoutPreview(strict, "a version or network change that downstream machines cannot make"),

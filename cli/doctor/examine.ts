@@ -17,6 +17,7 @@ import { checkAddresses, probeInLab } from "./addresses.ts";
 import { checkBucketKeys } from "./bucket-keys.ts";
 import { type Access, checkClusters } from "./clusters.ts";
 import { withoutApi } from "./data-center.ts";
+import { type AccessReader, withDeployedPools } from "./deployed-pools.ts";
 import { checkEtcd } from "./etcd.ts";
 import { type CheckResult, error, findingOf, type Get, resultOf, skipped } from "./findings.ts";
 import { checkGroups } from "./groups.ts";
@@ -30,11 +31,12 @@ import { checkBackend, checkDownloads, checkTools, pulumiJson } from "./workstat
 export async function examine(
   request: Pick<RunRequest, "stacks" | "lab" | "folder">,
   probes: Probes = realProbes,
+  readAccess: AccessReader = async () => undefined,
 ): Promise<CheckResult[]> {
   const project = projectFolder(request);
   const stacks = request.stacks.length > 0 ? [...new Set([sharedStack, ...request.stacks])] : [];
   // Like `status`, it accepts missing secrets and credentials. They are findings.
-  const selection = select(project, { ...request, stacks, verb: "status" });
+  const selection = await withDeployedPools(select(project, { ...request, stacks, verb: "status" }), readAccess);
   if (!request.lab) return runChecks(selection, project, foldersOf(project, false), probes);
   return withEngine(request, { files: selection.files }, ({ folders }) =>
     runChecks(selection, folders.work, folders, undefined),

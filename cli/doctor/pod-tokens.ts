@@ -49,9 +49,9 @@ export function tokensOf(plan: ClusterPlan): PodToken[] {
 }
 
 /** Returns where the machines of downstream clusters and their templates are created. */
-export function placeOf({ config, shared }: ClusterPlan) {
+export function placeOf({ config, shared, downstream }: ClusterPlan) {
   const { pool, templatePool, hosts, storage } =
-    (config.downstream && withAccess(config.downstream, shared).proxmox) ?? {};
+    (downstream?.settings ?? (config.downstream && withAccess(config.downstream, shared)))?.proxmox ?? {};
   return {
     pool: pool || undefined,
     templatePool: templatePool || undefined,

@@ -10,6 +10,7 @@ import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { mapStacks } from "../recovery-file/backend-states.ts";
+import type { AccessReader } from "./deployed-pools.ts";
 import { type CheckResult, type Diagnosis, error, resultOf, warning } from "./findings.ts";
 
 /** Returns no result without a finding. @param names of stacks; empty for all */
@@ -29,6 +30,10 @@ export function checkStates(request: ProjectRequest, names: string[]): Promise<C
     }
     return findings.length > 0 ? [resultOf("state", findings)] : [];
   });
+}
+
+export function accessReader(request: ProjectRequest): AccessReader {
+  return (stack) => withSite(request, async (engine) => (await engine.open(stack))?.deployed.downstreamAccess);
 }
 
 async function checkState(engine: Engine, stack: string): Promise<Diagnosis[]> {

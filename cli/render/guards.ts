@@ -38,7 +38,10 @@ export interface Commit {
   chartRefusals?: readonly string[];
 }
 
-const renderGuards: Record<GuardName<"render">, (commit: Commit & { problems: Problem[] }) => string | undefined> = {
+const renderGuards: Record<
+  Exclude<GuardName<"render">, "render-pruning">,
+  (commit: Commit & { problems: Problem[] }) => string | undefined
+> = {
   "render-delivery": ({ earlier, leaving, plan }) =>
     deliveryProblem(leaving, plan.addons) ?? movedObjectsProblem(earlier, plan.addons),
   "render-data": ({ leaving, plan }) => removedDataProblem(leaving, plan.config, plan.facts),

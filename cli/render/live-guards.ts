@@ -10,15 +10,17 @@ import { type Deployed, groupOf, type KubernetesObject } from "../../model/facts
 import { conclude, textsOf } from "../../model/findings.ts";
 import { decided, waitsForGit } from "../../model/guards.ts";
 import { messageOf } from "../../model/message.ts";
-import { allowed, type ReportedVerdict, stopsRun, type Verdict } from "../../model/verdict.ts";
+import { allowed, type ReportedVerdict, refusedIf, stopsRun, unknown, type Verdict } from "../../model/verdict.ts";
 import { keepClaims } from "../../operations/charts/kept-claims.ts";
 import { readClustersWith } from "../../operations/downstream/pause.ts";
 import { downstreamKubeconfig } from "../../operations/downstream/running-cluster.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
+import { type GitReader, gitReaders } from "../../operations/observed/gitops-objects.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { chartReader } from "../../stacks/guards/references/chart-providers.ts";
 import type { InGit } from "../../stacks/guards/references/deliveries.ts";
 import { checkUsedObjects } from "../../stacks/guards/references/used-objects.ts";
+import { foregroundProblem, ownsMachines } from "./foreground-pruning.ts";
 import { addonOfFile, leavingObjects } from "./push-order.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
@@ -62,7 +64,25 @@ export async function prunedDataVerdicts(
     if (risk && !risk.isAllowed)
       verdicts.push(decided("addon-deletion", lossVerdict(risk, await observe(() => lossOf(risk, kubeconfig)))));
   }
-  return verdicts;
+  return [...verdicts, await pruningVerdict(plan, changes, () => gitReaders(kubeconfig, ["argocd"]))];
+}
+
+/** Checks that Argo CD drains the machines that a commit removes. The Applications of the add-on argocd always do. */
+export async function pruningVerdict(
+  { config, earlier }: Pick<RenderPlan, "config" | "earlier">,
+  changes: FileChanges,
+  readApplications: () => Promise<GitReader[]>,
+): Promise<Verdict> {
+  const pruned = leavingObjects(earlier, changes).flatMap(({ object, isPruned }) =>
+    isPruned && ownsMachines(object) ? object : [],
+  );
+  const hasArgo = config.provided.includes("delivery:argocd") || Boolean(config.addons.argocd);
+  if (pruned.length === 0 || !hasArgo) return decided("render-pruning", allowed);
+  const seen = await observe(readApplications);
+  return decided(
+    "render-pruning",
+    seen.isKnown ? refusedIf(foregroundProblem(pruned, seen.value)) : unknown(seen.reason),
+  );
 }
 
 /** Checks whether a commit takes away something that live objects use. The state lacks what only Git manages. */

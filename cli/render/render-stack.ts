@@ -19,6 +19,7 @@ import { disabledAddonWarnings } from "../../stacks/guards/downstream/disabled-a
 import { addedForBarman, pluginAddon } from "../../stacks/plan/backups/barman-plugin.ts";
 import { formsIn } from "../../stacks/plan/downstream/talos-form.compat.ts";
 import { firstLine, type RepositoryPart, repositoryPart } from "../../stacks/plan/git-repository.ts";
+import { renderedLeakDecisions } from "../../stacks/plan/guards/upgrades/known-leaks.ts";
 import { keptWarningsOf } from "../../stacks/plan/kept/warnings.ts";
 import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
@@ -28,6 +29,7 @@ import type { RenderRequest } from "../command-line/arguments.ts";
 import { foldersOf } from "../project/folders.ts";
 import { type ChartUpgrades, checkChartUpgrades } from "./chart-upgrades.ts";
 import { engineWarnings } from "./engine-warnings.ts";
+import { hasFirstMachines, readStoredDownstream, type StoredDownstream } from "./first-downstream-files.ts";
 import { requireHarmless } from "./guards.ts";
 import { announcedInFiles } from "./harmful-commits.ts";
 import { withEarlierRecord, withRecord } from "./recorded-defaults.ts";
@@ -74,8 +76,9 @@ export async function renderStaged(request: RenderRequest, project: string): Pro
 /** Plans the files with the versions that `up` would deploy now. @param given by a caller that has access to the states */
 export async function planStaged(request: RenderRequest, project: string, given?: States): Promise<StagedPlan> {
   const oldest = planRender(request, project);
+  const stored = hasFirstMachines(oldest) ? await readStoredDownstream(request.stack, given) : undefined;
   const planWith = (kept: KeptDefaults): RenderPlan =>
-    Object.keys(kept).length > 0 ? planRender(request, project, { kept }) : oldest;
+    Object.keys(kept).length > 0 || stored ? planRender(request, project, { kept, stored }) : oldest;
   const { kept, doubt, isAssumed } = await renderedDefaults(request.stack, oldest, planWith, given);
   const first = planWith(kept);
   const recorded = (plan: RenderPlan): RenderPlan =>
@@ -99,9 +102,9 @@ export async function planStaged(request: RenderRequest, project: string, given?
   const states = given ?? statesOf(request, project);
   const { forms, doubts = [] } = needsForms ? await readForms(request.stack, states) : {};
   warnings.push(...doubts);
-  const plan = forms?.length ? planRender(request, project, { kept }, forms) : first;
+  const plan = forms?.length ? planRender(request, project, { kept, stored }, forms) : first;
   if (!canWait || changesIn(request.to, plan.part).size === 0) return { plan: recorded(plan), warnings };
-  const planHeld = (held: Partial<Held>): RenderPlan => planRender(request, project, { ...held, kept }, forms);
+  const planHeld = (held: Partial<Held>): RenderPlan => planRender(request, project, { ...held, kept, stored }, forms);
   const held = await stageRender(request.stack, states, plan, given !== undefined, planHeld);
   const staged = held.heldCharts || held.releases || held.defaults ? planHeld(held) : plan;
   return {
@@ -150,7 +153,13 @@ function validFiles(project: string, stack: string): StackFiles {
 function planRender(
   { stack, to, files, lab, installers = [] }: RenderRequest,
   project: string,
-  { heldCharts, releases: heldReleases, defaults, kept }: Partial<Held> & { kept?: KeptDefaults } = {},
+  {
+    heldCharts,
+    releases: heldReleases,
+    defaults,
+    kept,
+    stored = {},
+  }: Partial<Held> & { kept?: KeptDefaults; stored?: StoredDownstream } = {},
   storedForms: string[] = [],
 ): RenderPlan {
   const { shared: written, clusters } = files ?? validFiles(project, stack);
@@ -177,17 +186,24 @@ function planRender(
   const first = planWith(shared).part;
   const texts = Object.values(renderedAgain(folder, first));
   const generated = generatedChartsIn({ ...noLongerRendered(folder, first), ...renderedAgain(folder, first) });
-  const delivered = () => [...Object.values(manifestsFor(first)).flatMap(objectsIn), ...generated];
+  const delivered = () => [
+    ...Object.values(manifestsFor(first)).flatMap(objectsIn),
+    ...generated,
+    ...(stored.pushes ?? []),
+  ];
   const earlier = texts.join();
   // `up --push --lab` has rendered digests that only the lab's own `vendor/` has.
   const ofLab = lab ? pinnedImages(join(foldersOf(project, true).work, imagesFolder)) : [];
   pinned.unshift(...ofLab.filter((image) => earlier.includes(image)));
   // References of installers end with version and schematic.
   const isInUse = (image: string) => earlier.includes(image.replace(/(-[0-9a-f]{12})-.*/, "$1"));
-  const plan = planWith(withExistingImages(shared, images, isInUse), renderedAccess(texts), delivered);
+  const plan = planWith(withExistingImages(shared, images, isInUse), stored.access ?? renderedAccess(texts), delivered);
   const manifests = manifestsFor(plan.part);
+  // The fix can be in the release that the cluster waits for.
+  const leaks = heldReleases || defaults ? [] : renderedLeakDecisions(plan);
   return {
     ...plan,
+    ...(leaks.length > 0 && { decisions: [...(plan.decisions ?? []), ...leaks] }),
     part: withEarlierRecord(plan.part, manifests),
     earlier: manifests,
     generated,

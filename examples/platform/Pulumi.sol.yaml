@@ -87,7 +87,6 @@ config:
       clusters:
         media:
           id: 1
-          bootTimeoutSeconds: 120
           release: plain
           labels: { proxmox-csi: "true", openbao-injector: "true", monitoring: "true", fluxcd: "true" }
           addons:
@@ -101,7 +100,6 @@ config:
           backup: { volumes: [plex/plex], accessKeyId: media }
         dev:
           id: 2
-          bootTimeoutSeconds: 120
           release: plain
           workers: { min: 1, max: 3 }
           labels: { capsule: "true" }

@@ -56,7 +56,6 @@ config:
       clusters:
         shop:
           id: 1
-          bootTimeoutSeconds: 120
           workers: 2
           # The labels select the profiles of Sveltos.
           labels: { fluxcd: "true", cert-manager: "true", capsule: "true", monitoring: "true", ingress-controller: "true" }

@@ -4,7 +4,7 @@
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/time/sync.go.
  */
 
-import type { ClusterConfig, DownstreamClusterConfig } from "../../config/index.ts";
+import type { DownstreamClusterConfig, DownstreamConfig } from "../../config/index.ts";
 import type { NodePlan } from "../../model/facts.ts";
 import { inUse, type MachineGroup, poolsOf } from "../../model/machine-groups.ts";
 import { withOlderKeys } from "./forms/fold.ts";
@@ -37,16 +37,25 @@ export function bootTimeoutWarning(context: OwnCluster, configurations: readonly
   return `${subject} ${risk}; set machine.bootTimeoutSeconds to ${defaultSeconds}, which needs no reboot, or to 0 to keep waiting`;
 }
 
-/**
- * Has no default, because a new patch replaces machines. One for new clusters only is not safe: `render`, and an import
- * after the loss of the state, cannot always determine what the machines have.
- */
+/** Sets the default for clusters on Proxmox VE. It replaces existing machines, so only a new site gets it. */
+export function withBootTimeouts(clusters: DownstreamConfig["clusters"]): DownstreamConfig["clusters"] {
+  return Object.fromEntries(
+    Object.entries(clusters).map(([name, cluster]) => [
+      name,
+      cluster.infrastructure === "proxmox"
+        ? { ...cluster, bootTimeoutSeconds: cluster.bootTimeoutSeconds ?? defaultSeconds }
+        : cluster,
+    ]),
+  );
+}
+
 export function downstreamTimeoutPatches(config: DownstreamClusterConfig, group: MachineGroup): MachinePatch[] {
   const seconds = config.bootTimeoutSeconds;
   return seconds && !isPatched(groupPatches(config, group)) ? [timeoutPatch(seconds)] : [];
 }
 
-export function downstreamTimeoutWarnings({ downstream }: ClusterConfig): string[] {
+/** @param downstream with its defaults */
+export function downstreamTimeoutWarnings({ downstream }: { downstream?: DownstreamConfig }): string[] {
   return Object.entries(downstream?.clusters ?? {}).flatMap(([name, config]) => {
     // A tenant chooses the patches.
     if (config.bootTimeoutSeconds !== undefined || config.createdBy === "tenant") return [];

@@ -2,7 +2,7 @@
 import type { DownstreamConfig } from "../../config/index.ts";
 import { clusterLabel } from "../../model/downstream-names.ts";
 import type { DeployedAccess, KubernetesObject } from "../../model/facts.ts";
-import { defaultPools, labels } from "./cluster-api-access.ts";
+import { labels } from "./cluster-api-access.ts";
 import { firewallTagPrefix } from "./template-firewall.ts";
 
 /**
@@ -21,6 +21,7 @@ export function deployedAccess(
   });
   const templates = objects.filter((each) => each.template === true && "vmId" in each);
   const hasNoRules = !templates.some(({ tags }) => String(tags).includes(firewallTagPrefix));
+  const filtered = hasNoRules ? {} : ({ isFiltered: true } as const);
   if (found.length > 0) {
     const lacks = (label: string) => found.every((own) => !(label in own));
     return {
@@ -29,6 +30,7 @@ export function deployedAccess(
       hasMachineNames: lacks(labels.names),
       sharesPool: lacks(labels.separate),
       isUnfiltered: templates.length > 0 ? hasNoRules : lacks(labels.separate),
+      ...filtered,
     };
   }
   // A recovery with an empty etcd has removed the credentials, or the first `up` has not reached them.
@@ -37,7 +39,11 @@ export function deployedAccess(
     return isLostEarlier ? { sharesPool: true, isUnfiltered: true, isOnlyInGit: true } : undefined;
   const nodePools = objects.flatMap((each) => ("vmId" in each && !each.template ? [each.poolId || ""] : []));
   const isShared = (pool: unknown) => !pool || nodePools.includes(pool);
-  return { sharesPool: isLostEarlier || templates.every(({ poolId }) => isShared(poolId)), isUnfiltered: hasNoRules };
+  return {
+    sharesPool: isLostEarlier || templates.every(({ poolId }) => isShared(poolId)),
+    isUnfiltered: hasNoRules,
+    ...filtered,
+  };
 }
 
 /** Reads the files that `render` has written earlier: machine templates, or the composition that contains them. */
@@ -45,11 +51,13 @@ export function renderedAccess(texts: readonly string[]): DeployedAccess {
   const templates = texts.filter((text) => text.includes("templateSelector:"));
   const lack = (found: (text: string) => boolean, among: readonly string[] = templates) =>
     templates.length > 0 && !among.some(found);
+  const hasRules = (text: string) => RegExp(`${firewallTagPrefix}[0-9a-f]{8}`).test(text);
   return {
     withoutPool: lack((text) => /^\s+pool: /m.test(text)),
     hasMachineNames: lack((text) => text.includes("source: InfrastructureName"), texts),
-    sharesPool: lack((text) => text.includes(`pool: ${defaultPools.pool}\n`) || text.includes(labels.separate), texts),
-    isUnfiltered: lack((text) => RegExp(`${firewallTagPrefix}[0-9a-f]{8}`).test(text)),
+    sharesPool: lack((text) => text.includes(labels.separate), texts),
+    isUnfiltered: lack(hasRules),
+    ...(templates.some(hasRules) && { isFiltered: true }),
   };
 }
 

@@ -7,6 +7,7 @@
  */
 import type { DownstreamConfig, SharedConfig } from "../../config/index.ts";
 import type { DeployedAccess } from "../../model/facts.ts";
+import { withBootTimeouts } from "../config/boot-timeout.ts";
 
 type Settings = NonNullable<DownstreamConfig["proxmox"]> & {
   /** Whether the defaults are the separate pools. Only {@link withAccess} sets it. */
@@ -16,7 +17,7 @@ type Settings = NonNullable<DownstreamConfig["proxmox"]> & {
 /** Cluster API's token controls the VMs in the first pool, and clones those in the second. Neither has a node of Orrery's own. */
 export const defaultPools = { pool: "orrery-downstream", templatePool: "orrery-templates" };
 
-/** Labels of the credentials, which Pulumi's state contains with every delivery. */
+/** Labels of the credentials, which Pulumi's state contains with every delivery. For `render`, the ProxmoxCluster has `separate` too. */
 export const labels = {
   pool: "orrery/in-pool",
   verified: "orrery/verifies-certificate",
@@ -33,7 +34,7 @@ export function withAccess(
   const { proxmox } = downstream;
   if (!proxmox) return downstream;
   const kept: DeployedAccess = deployed.isOnlyInGit && downstream.delivery !== "git" ? {} : deployed;
-  const { withoutPool, unverified, hasMachineNames, sharesPool, isUnfiltered } = kept;
+  const { withoutPool, unverified, hasMachineNames, sharesPool, isUnfiltered, isFiltered } = kept;
   const pools = sharesPool ? { pool: withoutPool ? undefined : site.pool, templatePool: site.pool } : defaultPools;
   const [host = ""] = proxmox.hosts ?? Object.keys(site.hosts);
   const usual = proxmox.authority ? false : unverified ? undefined : (site.hosts[host]?.insecure ?? site.insecure);
@@ -46,7 +47,12 @@ export function withAccess(
     insecure: proxmox.insecure ?? usual,
     isSeparate: !sharesPool,
   };
-  return { ...downstream, proxmox: settings, firewall: downstream.firewall ?? (firewall.enabled && !isUnfiltered) };
+  return {
+    ...downstream,
+    proxmox: settings,
+    clusters: sharesPool ? downstream.clusters : withBootTimeouts(downstream.clusters),
+    firewall: downstream.firewall ?? isFiltered ?? (firewall.enabled && !isUnfiltered),
+  };
 }
 
 /** Returns the keys and labels that the settings add to the credentials. */

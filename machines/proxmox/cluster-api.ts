@@ -15,7 +15,7 @@ import { clusterLabel, providerObjects } from "../../model/downstream-names.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../model/facts.ts";
 import { defaultPool, type MachineGroup, poolKey, tagPrefixes } from "../../model/machine-groups.ts";
 import type { ClusterApiObjects } from "../infrastructure.ts";
-import { accessFields } from "./cluster-api-access.ts";
+import { accessFields, labels } from "./cluster-api-access.ts";
 
 const apiVersion = "infrastructure.cluster.x-k8s.io/v1alpha2";
 
@@ -40,8 +40,10 @@ export function managementIdOf(vmId: number): number | undefined {
 
 export function proxmoxObjects(args: DownstreamCluster): ClusterApiObjects {
   const secret = proxmoxCredentials(args.name, args.downstream);
-  const cluster = clusterSpec(args, secret.name);
-  return { ...providerObjects(args.name, apiVersion, "Proxmox", cluster, (group) => machineSpec(args, group)), secret };
+  const spec = clusterSpec(args, secret.name);
+  const objects = providerObjects(args.name, apiVersion, "Proxmox", spec, (group) => machineSpec(args, group));
+  if (secret.labels?.[labels.separate]) objects.cluster.metadata.labels[labels.separate] = "true";
+  return { ...objects, secret };
 }
 
 function clusterSpec({ addresses, hosts, dnsServers, downstream }: DownstreamCluster, credentialsName: string) {

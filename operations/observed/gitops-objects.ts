@@ -21,6 +21,8 @@ export interface GitReader {
   has: ReadonlySet<string>;
   /** IDs of all objects that it can delete: those in Git, and those deleted from Git but still in the cluster. */
   prunable: ReadonlySet<string>;
+  /** Of an Application. @default none */
+  syncOptions?: readonly string[];
 }
 
 export type ObjectIdentity = Pick<KubernetesObject, "apiVersion" | "kind" | "metadata">;
@@ -64,13 +66,14 @@ export async function gitReaders(
 
 export function readersIn(engine: GitReader["engine"], objects: readonly KubernetesObject[]): GitReader[] {
   const all = objects as readonly Reporting[];
-  return all.map(({ kind, metadata, status = {} }) => {
+  return all.map(({ kind, metadata, spec, status = {} }) => {
     const resources = (status.resources ?? []).filter(({ requiresPruning }) => !requiresPruning);
     const entries = (status.inventory?.entries ?? []).map(({ id }) => id);
     const has = engine === "argocd" ? [...resources, ...namespacesOf(resources, all)].map(idOf) : entries;
     const prunable = engine === "argocd" ? (status.resources ?? []).map(idOf) : entries;
     const name = `${kind} ${metadata.namespace}/${metadata.name}`;
-    return { engine, name, has: new Set(has), prunable: new Set(prunable) };
+    const { syncOptions } = spec?.syncPolicy ?? {};
+    return { engine, name, has: new Set(has), prunable: new Set(prunable), ...(syncOptions && { syncOptions }) };
   });
 }
 

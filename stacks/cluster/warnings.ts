@@ -100,7 +100,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...(downstream ? disabledAddonWarnings(downstream, storedObjects(deployed, types.downstreamClusters).outputs) : []),
     ...(downstream ? downstreamDatapathWarnings(deployed, config, downstream) : []),
     ...(downstream ? downstreamDataWarnings(deployed, downstream) : []),
-    ...downstreamTimeoutWarnings(config),
+    ...downstreamTimeoutWarnings({ downstream: downstream?.settings }),
     ...(downstream?.warnings ?? []),
   ];
 }

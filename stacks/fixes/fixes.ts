@@ -107,6 +107,12 @@ export const fixes: Readonly<Record<string, Fix>> = {
       !config.downstream?.tenantLimits && mentions(downstream?.interfaces, '"ValidatingAdmissionPolicy"'),
     inDefaults: "v1.6",
   },
+  tenantVolumes: {
+    text: "crossplane: a new PlatformService for Prometheus keeps its metrics on a volume. Existing services do not change",
+    concerns: (plan) =>
+      mentions(plan.downstream?.interfaces, "PlatformService") ||
+      withAddon("crossplane-helm", ({ template }) => template)(plan),
+  },
   zitadelSignUp: {
     text: "zitadel: a new instance has registration disabled, and Zitadel restarts once. This one keeps its settings, so disable registration in its console",
     concerns: withAddon("zitadel"),

@@ -27,6 +27,7 @@ import { credentialProblems } from "./credentials.ts";
 import { checkedLookups, deadlockProblems, localNameProblems } from "./dns/name-problems.ts";
 import { type Draft, draftOf, type Existing } from "./draft.ts";
 import { unlessAccepted } from "./guards/accepted-risks.ts";
+import { undecidedReaders } from "./guards/addons/login-readers.ts";
 import { downstreamMachineProblems } from "./guards/downstream/new-machines.ts";
 import { hazardsOf, splitHazards } from "./guards/hazards.ts";
 import { openDecisions } from "./guards/open-decisions.ts";
@@ -139,13 +140,18 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   if (!release) return { problems: locate(draft.problems, file, clusterKey) };
 
   const facts = planFacts(draft, machines, release);
-  const { addons: chosen, backups } = planPlatform(draft, facts);
+  const readers = undecidedReaders(config, draft.known, draft.delivered);
+  const { addons: chosen, backups } = planPlatform({ ...draft, config: readers.config }, facts);
   const context = { facts, config, shared, requirements: machineRequirements(chosen), deployed: existing.deployed };
   const imageWarnings = planImages(draft, context);
   const addons = completeAddons(draft, context, chosen, (other) => planAlone(other, draft));
   const { patchWarnings = [], patchDecisions = [] } =
     machines.addressProblems.length === 0 ? checkPatches(draft, context) : {};
-  const downstream = planManagedClusters(draft, { facts, addons, backups }, machines.nodes);
+  const downstream = planManagedClusters(
+    { ...draft, config: readers.config },
+    { facts, addons, backups },
+    machines.nodes,
+  );
   const plan: ClusterPlan = {
     facts,
     addons: withPing(addons, config, { ...facts, backups }, downstream?.clusters),
@@ -158,7 +164,11 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const tolerated = checkHazards(draft, plan);
 
   const complete = { ...plan, ...(backups && { backups }), ...withoutEmpty({ tolerated }) };
-  const decisions = [...openDecisions(complete, draft.known, draft.existing.guests, site.clusters), ...patchDecisions];
+  const decisions = [
+    ...openDecisions(complete, draft.known, draft.existing.guests, site.clusters),
+    ...readers.decisions,
+    ...patchDecisions,
+  ];
 
   const reported = withoutRangeEffects(draft.problems, machines.addressProblems, config);
   return {

@@ -103,6 +103,7 @@ export const remedies: Record<GuardName, string> = {
   "render-delivery": "first set `repository.takesOver: false`, and run `up --push`",
   "render-data": keepData,
   "render-clusters": keepData,
+  "render-pruning": "add the sync option `PrunePropagationPolicy=background` to your Application",
   "render-form": "first return to `delivery: direct`",
   "render-namespaces": "disable it and run `up --push`, then enable it in the new namespace",
   "render-versions": "revert the edit",

@@ -295,7 +295,7 @@ const addedFinalizers = {
  * ProxmoxCluster can then lose its credentials, and is never deleted. The option does not exist for single objects.
  * Source: github.com/argoproj/argo-cd, v3.4.4: controller/sync.go.
  */
-const pruneInBackground = "PrunePropagationPolicy=background";
+export const pruneInBackground = "PrunePropagationPolicy=background";
 
 const layouts = {
   manifests: appsAndPlatform,

@@ -7,6 +7,7 @@ import { observe } from "../../../operations/observed/observation.ts";
 import { sharedStack } from "../../../stacks/names.ts";
 import type { RenderRequest } from "../../command-line/arguments.ts";
 import { foldersOf } from "../../project/folders.ts";
+import { hasFirstMachines } from "../../render/first-downstream-files.ts";
 import { filesToKeep } from "../../render/removed-files.ts";
 import { planStaged, type Rendered, type RenderPlan, renderChecked } from "../../render/render-stack.ts";
 import type { States } from "../../render/site-states.ts";
@@ -60,7 +61,8 @@ async function askCluster(
   warn: (text: string) => void,
 ): Promise<{ problem?: string; unapplied?: string[]; doubt?: string }> {
   const { stack, folder, lab = false } = request;
-  const withoutState = Object.keys(plan.earlier).length > 0 ? { doubt: "this checkout has no state" } : {};
+  const withoutState =
+    Object.keys(plan.earlier).length > 0 || hasFirstMachines(plan) ? { doubt: "this checkout has no state" } : {};
   if (!hasState(request, project)) return withoutState;
   // Imported on demand, because they load the engine.
   const { statesOf } = await import("../../render/site-states.ts");
@@ -81,7 +83,7 @@ async function askCluster(
     const used = await usedObjectsVerdict(plan, deployed, project, warn);
     const [problem, doubt] = [
       reasonsIn([...verdicts, used].filter(stopsRun)),
-      (reasonsIn(verdicts) && "its volumes cannot be read") || reasonsIn([used]),
+      (reasonsIn(verdicts) && "its volumes or Applications cannot be read") || reasonsIn([used]),
     ];
     return { isDeployed: deployed.hasSecrets, problem, doubt, unapplied: await unappliedFiles(plan, deployed) };
   });

@@ -4,9 +4,11 @@
  * Source: github.com/prometheus-community/helm-charts, kube-prometheus-stack: UPGRADE.md (from 79 on, Grafana's password
  * is random); github.com/zitadel/zitadel-charts, zitadel-9.34.0: templates/extra_manifests.yaml (each is a template).
  */
+import { isDeepStrictEqual } from "node:util";
 import type { Addon, ClusterFacts, ExpectedSecret, KubernetesObject, Values } from "../../../catalogue/addon.ts";
 import { secretPlaceholder } from "../../../catalogue/addon.ts";
 import { mergeValues } from "../../../catalogue/merge.ts";
+import { isObject } from "../../../config/is-object.ts";
 
 /** Replaces `{{` in templates that are meant for Helm, because Sveltos would evaluate them first. */
 export const helmBraces = "stand-in-braces";
@@ -17,6 +19,8 @@ interface Adaptation {
   /** Add-on whose chart is also installed. @default none */
   needs?: string;
   values: (addon: Addon, facts: ClusterFacts) => Values;
+  /** Returns further values for persistent volumes. The name `<first name>-ephemeral` omits them. @default none */
+  volumes?: (addon: Addon, facts: ClusterFacts) => Values;
 }
 
 const disabled = { enabled: false };
@@ -26,7 +30,6 @@ export const adaptations: Readonly<Record<string, Adaptation>> = {
   "kube-prometheus-stack": {
     names: ["prometheus", "kube-prometheus-stack"],
     values: (addon, facts) =>
-      // A tenant's cluster can be without a storage class.
       mergeValues(addon.values?.(facts, addon.settings.parse({ storageGiB: 0 })) ?? {}, {
         grafana: { admin: { existingSecret: "" } },
         // It needs a privileged namespace.
@@ -34,6 +37,10 @@ export const adaptations: Readonly<Record<string, Adaptation>> = {
         // On Talos, they only listen on loopback.
         ...{ kubeEtcd: disabled, kubeControllerManager: disabled, kubeScheduler: disabled },
       }),
+    volumes: (addon, facts) => {
+      const valuesWith = (settings: object) => addon.values?.(facts, addon.settings.parse(settings)) ?? {};
+      return addedValues(valuesWith({ storageGiB: 0 }), valuesWith({}));
+    },
   },
   zitadel: {
     names: ["zitadel"],
@@ -48,6 +55,17 @@ export const adaptations: Readonly<Record<string, Adaptation>> = {
     },
   },
 };
+
+/** Returns the values that are new or different. */
+function addedValues(before: Values, after: Values): Values {
+  return Object.fromEntries(
+    Object.entries(after).flatMap(([key, value]) => {
+      const old = before[key];
+      if (isDeepStrictEqual(old, value)) return [];
+      return [[key, isObject(old) && isObject(value) ? addedValues(old, value) : value]];
+    }),
+  );
+}
 
 /** The value suits both Secrets of Zitadel: its key has 32 characters, and a password needs all four kinds of them. */
 function randomSecret({ name, keys }: ExpectedSecret): KubernetesObject {

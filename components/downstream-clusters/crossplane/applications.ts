@@ -9,9 +9,25 @@ export interface Application {
   chart: { repository: string; name: string; version: string };
   namespace: string;
   values: Values;
+  /** Further values, unless Orrery 1.8 or earlier has created the service: its cluster can lack a storage class. */
+  newValues?: Values;
   /** An operator that is installed under its name, and kept when the service is deleted. @default none */
   operator?: Application & { name: string };
 }
+
+/** A value that charts ignore. It shows that a service has got `newValues`. */
+const volumesMark = "orreryVolumes";
+
+/** Template that sets `$spec` to the application of a service with the service's own fields. */
+export const applicationTemplate = `{{- if hasKey $spec "application" -}}
+{{- $application := index $applications $spec.application -}}
+{{- $existing := toRawJson (dig "resources" dict .observed) -}}
+{{- $isEarlier := and (contains $application.chart.name $existing) (not (contains "${volumesMark}" $existing)) -}}
+{{- if and (hasKey $application "newValues") (not $isEarlier) -}}
+{{- $application = mergeOverwrite $application (dict "values" $application.newValues) -}}
+{{- end -}}
+{{- $spec = mergeOverwrite $application $spec -}}
+{{- end -}}`;
 
 /** Placeholder for the name of the tenant's cluster in values. */
 export const tenantName = "stand-in-tenant";
@@ -61,7 +77,13 @@ function adapted(addon: Addon, entries: readonly Addon[], facts: ClusterFacts): 
     const values = needed.values?.(facts, needed.settings.parse({ replicas: 1 })) ?? {};
     application.operator = { name: needed.name, ...applicationOf(needed, facts, values) };
   }
-  return adaptation.names.map((name) => [name, application]);
+  const volumes = adaptation.volumes?.(addon, facts);
+  if (!volumes) return adaptation.names.map((name) => [name, application]);
+  const persistent = { ...application, newValues: { ...volumes, [volumesMark]: true } };
+  return [
+    ...adaptation.names.map((name): [string, Application] => [name, persistent]),
+    [`${adaptation.names[0]}-ephemeral`, { ...application, newValues: { [volumesMark]: false } }],
+  ];
 }
 
 function applicationOf(addon: Addon, facts: ClusterFacts, values: Values): Application {

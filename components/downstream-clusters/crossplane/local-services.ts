@@ -12,7 +12,7 @@ import { compareVersions } from "../../../config/compatibility.ts";
 import { imageVersion } from "../../../model/defaults/images.ts";
 import type { ClusterFacts, KubernetesObject } from "../../../model/facts.ts";
 import { helmBraces } from "./adapted-applications.ts";
-import { tenantName } from "./applications.ts";
+import { applicationTemplate, tenantName } from "./applications.ts";
 import { rawJson } from "./composition.ts";
 import { composition } from "./definition.ts";
 import { type Applications, localServiceDefinition } from "./platform-service.ts";
@@ -113,9 +113,7 @@ spec:
 {{ end -}}
 {{- $xr := .observed.composite.resource -}}
 {{- $spec := $xr.spec -}}
-{{- if hasKey $spec "application" -}}
-{{- $spec = mergeOverwrite (index $applications $spec.application) $spec -}}
-{{- end -}}
+${applicationTemplate}
 {{- $observed := dig "resources" dict .observed -}}
 {{- $state := "deployed" -}}
 {{- with get $spec "operator" -}}

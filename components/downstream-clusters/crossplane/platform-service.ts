@@ -8,7 +8,7 @@
 import { clusterLabel } from "../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { helmBraces } from "./adapted-applications.ts";
-import { type Application, tenantName } from "./applications.ts";
+import { type Application, applicationTemplate, tenantName } from "./applications.ts";
 import { rawJson } from "./composition.ts";
 import { composition, definition } from "./definition.ts";
 
@@ -93,9 +93,7 @@ spec:
 {{- $xr := .observed.composite.resource -}}
 {{- $name := $xr.metadata.name -}}
 {{- $spec := $xr.spec -}}
-{{- if hasKey $spec "application" -}}
-{{- $spec = mergeOverwrite (index $applications $spec.application) $spec -}}
-{{- end -}}
+${applicationTemplate}
 {{- include "profile" (dict "xr" $xr "key" "profile" "name" $name "release" $name "of" $spec) -}}
 {{- with get $spec "operator" -}}
 {{- include "profile" (dict "xr" $xr "key" "operator" "name" (printf "%s-%s" $name .name) "release" .name "of" .) -}}

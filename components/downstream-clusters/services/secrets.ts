@@ -4,8 +4,10 @@
  * an object of Sveltos or Argo CD.
  * Source: github.com/external-secrets/external-secrets, v2.9.0: providers/v1/kubernetes/{client,metadata,validate}.go,
  * pkg/controllers/pushsecret/pushsecret_controller_template.go (a template adds keys to those of the source),
+ * pkg/controllers/pushsecret/pushsecret_controller.go (`IfNotExists` keeps each key that exists),
  * apis/generators/v1alpha1/types_password.go.
  */
+import { valueAt } from "../../../config/schema-tree.ts";
 import { type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../../model/facts.ts";
 import { grant, servicesNamespace as namespace, serviceAccount } from "./objects.ts";
 
@@ -85,6 +87,41 @@ export function pushedInto(cluster: string, secret: Target, source: string): Kub
   return [remoteStore(store, cluster, secret.namespace), pushSecret(`${store}.${secret.name}`, store, secret, source)];
 }
 
+const plainValue = "{{ .value }}";
+
+/** Templates for the formats that a digest can have. The value comes last, so that no digest can be extended to another. */
+const derivations: Partial<Record<NonNullable<ExpectedSecret["random"]>, (digest: string) => string>> = {
+  hex32: (digest) => `{{ ${digest} | trunc 32 }}`,
+  hex64: (digest) => `{{ ${digest} }}`,
+  password: (digest) => `Zz9-{{ ${digest} | trunc 32 }}`,
+};
+
+export function canDerive({ random }: ExpectedSecret): boolean {
+  return random !== undefined && random in derivations;
+}
+
+/**
+ * Like {@link pushedInto}, but with a value that only this cluster has. It never replaces an existing one, which can be
+ * the key to the cluster's data.
+ */
+export function derivedInto(cluster: string, secret: ExpectedSecret, source: string): KubernetesObject[] {
+  const derive = secret.random && derivations[secret.random];
+  if (!derive) throw new Error(`the value of ${secret.configKey} cannot be derived`);
+  const store = `${cluster}.${secret.namespace}`;
+  const value = derive(`printf "${cluster}:%s" .value | sha256sum`);
+  const push = pushSecret(`${store}.${secret.name}`, store, secret, source, value);
+  const spec = { ...(push.spec as object), updatePolicy: "IfNotExists" };
+  return [remoteStore(store, cluster, secret.namespace), { ...push, spec }];
+}
+
+/** Returns whether the objects push a source's value unchanged into this Secret of a cluster. */
+export function hasPlainValue(objects: readonly Partial<KubernetesObject>[], cluster: string, secret: Target): boolean {
+  const name = `${cluster}.${secret.namespace}.${secret.name}`;
+  return objects
+    .filter(({ kind, metadata }) => kind === "PushSecret" && metadata?.name === name)
+    .some(({ spec }) => JSON.stringify(valueAt(spec, ["template", "data"]) ?? {}).includes(plainValue));
+}
+
 /** Creates a Secret in another namespace of the management cluster. */
 export function pushedLocally(secret: Target, source: string): KubernetesObject[] {
   const store = localStore(secret.name, secret.namespace, [secret.name], true);
@@ -103,10 +140,10 @@ export function combined(name: string, sources: readonly string[], template: Rec
 type Target = Pick<ExpectedSecret, "name" | "namespace" | "keys" | "labels">;
 
 /** Without a deletion policy, the Secret outlives this object: machines can only be deleted with their credentials. */
-function pushSecret(name: string, store: string, secret: Target, source: string): KubernetesObject {
+function pushSecret(name: string, store: string, secret: Target, source: string, value = plainValue): KubernetesObject {
   const { keys, labels = {} } = secret;
   const asTemplate = (text: string) => text.replaceAll("{{", '{{ "{{" }}').split(secretPlaceholder);
-  const texts = Object.entries(keys).map(([key, text]) => [key, asTemplate(text).join("{{ .value }}")]);
+  const texts = Object.entries(keys).map(([key, text]) => [key, asTemplate(text).join(value)]);
   const metadata = {
     apiVersion: "kubernetes.external-secrets.io/v1alpha1",
     kind: "PushSecretMetadata",

@@ -81,6 +81,7 @@ import { annotationsOf, type Platform, type PlatformPart, type PlatformTarget, p
 import { type RouteSite, routeProblems } from "./route.ts";
 import { serviceProblems, tenantProblems } from "./service-problems.ts";
 import { planServices } from "./services.ts";
+import { planStackSecrets, type StackSecret } from "./stack-secrets.ts";
 import { formFindings, keptForms } from "./talos-form.compat.ts";
 import { ignoresConfiguration, talosPlatformWarnings } from "./talos-platform.ts";
 
@@ -92,6 +93,9 @@ export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" |
   /** The same configuration, to be applied by the program. */
   routerPlan: VyosPlan;
   wait: boolean;
+  /** With the defaults that apply to the deployed clusters. */
+  settings: DownstreamConfig;
+  stackSecrets: StackSecret[];
   /** Talos versions whose machines keep their deployed form. @default no version in use has two forms */
   keptForms?: string[];
   warnings: string[];
@@ -157,7 +161,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
     ...linkProblems(downstream, management.running),
     ...downstreamRouterProblems(config, shared),
     ...nameServerProblems(downstream, shared),
-    ...firewallProblems(downstream, shared),
+    ...firewallProblems({ ...downstream, firewall: config.downstream?.firewall }, shared),
     ...infrastructures.flatMap(({ machines, clusters }) => machines.problems(downstream, shared, clusters)),
   );
   const targets = Object.entries(downstream.clusters).flatMap(([name, cluster]): PlatformTarget[] => {
@@ -211,7 +215,8 @@ export function planDownstream(management: Management): { downstream?: Downstrea
   problems.push(...planned.flatMap((cluster) => groupProblems(cluster, downstream, shared)));
   const configurations = planned.map(checkDownstreamConfigurations);
   problems.push(...configurations.flatMap((checked) => checked.problems));
-  const services = planServices(planned, platform.addons, site, (name) => ({
+  const stackSecrets = planStackSecrets(platform.addons, site, management);
+  const services = planServices(planned, platform.addons, site, stackSecrets, (name) => ({
     ...downstreamRollout(config, name),
     allowDataLoss: config.allowDataLoss,
   }));
@@ -249,6 +254,8 @@ export function planDownstream(management: Management): { downstream?: Downstrea
         };
       }),
       services: services.shared,
+      settings: downstream,
+      stackSecrets,
       addons: platform.addons,
       addonFacts: platform.addonFacts,
       templates: machineTemplates(planned, downstream, management),

@@ -9,13 +9,14 @@ import { metricsRoute } from "../../../components/downstream-clusters/services/m
 import { allowEgress, servicesNamespace } from "../../../components/downstream-clusters/services/objects.ts";
 import {
   clusterAccess,
+  derivedInto,
   pushedInto,
   type Source,
   secretsAccount,
 } from "../../../components/downstream-clusters/services/secrets.ts";
 import { registrarAccount, type VaultServer } from "../../../components/downstream-clusters/services/vault.ts";
 import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
+import type { ExpectedSecret, KubernetesObject } from "../../../model/facts.ts";
 import type { LossSettings } from "../../../operations/downstream/machine-loss.ts";
 import { appsLayoutOf, appsOf, type Site } from "./implied-addons.ts";
 import { metricsReceiverOf } from "./management.ts";
@@ -25,6 +26,7 @@ import { planDns } from "./services/dns.ts";
 import { addHypervisorCredentials, planHypervisorAccess, planMachineLoop } from "./services/machines.ts";
 import { Sources } from "./services/sources.ts";
 import { planVaultRegistration, planVaultServer } from "./services/vault.ts";
+import type { StackSecret } from "./stack-secrets.ts";
 
 interface Services {
   /** Secrets and objects for all clusters. Undefined if no cluster needs the namespace of the services. */
@@ -42,6 +44,7 @@ export function planServices(
   clusters: readonly DownstreamCluster[],
   addonsByCluster: AddonsByCluster,
   site: Site,
+  stackSecrets: readonly StackSecret[],
   allowedLossOf: (cluster: string) => LossSettings,
 ): Services {
   const sources = new Sources();
@@ -54,7 +57,7 @@ export function planServices(
     byCluster[cluster.name] = withoutDuplicates([
       ...planHypervisorAccess(cluster, site, sources),
       ...planMachineLoop(cluster, addons, site, allowedLossOf(cluster.name)),
-      ...servicesWithKubeconfig(cluster, addons, vault, site, sources),
+      ...servicesWithKubeconfig(cluster, addons, stackSecrets, vault, site, sources),
     ]);
   }
 
@@ -67,14 +70,23 @@ export function planServices(
 function servicesWithKubeconfig(
   cluster: DownstreamCluster,
   addons: readonly AddonPlan[],
+  stackSecrets: readonly StackSecret[],
   vault: VaultServer | undefined,
   site: Site,
   sources: Sources,
 ): KubernetesObject[] {
   const { name } = cluster;
-  const addonSecrets = addons.flatMap((addon) => addon.secrets);
+  const delivery = (secret: ExpectedSecret): KubernetesObject[] => {
+    const source = sourceOf(name, secret, site);
+    const derived = stackSecrets.find(
+      ({ cluster, key, isDerived }) => isDerived && cluster === name && key === source.secret?.configKey,
+    );
+    return derived
+      ? derivedInto(name, { ...secret, random: derived.secret.random }, sources.add(source))
+      : pushedInto(name, secret, sources.add(source));
+  };
   const services = [
-    ...addonSecrets.flatMap((secret) => pushedInto(name, secret, sources.add(sourceOf(name, secret, site)))),
+    ...addons.flatMap((addon) => addon.secrets).flatMap(delivery),
     ...(vault ? [planVaultRegistration(cluster, vault, site, sources)] : []),
     ...planDns(name, addons, site, sources),
     ...planBucket(cluster, site, sources),

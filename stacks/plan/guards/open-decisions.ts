@@ -4,14 +4,14 @@ import type { StackFiles } from "../../../config/index.ts";
 import { type Decision, describeDecisions } from "../../../model/decisions.ts";
 import type { MaybeObserved } from "../../../model/observed.ts";
 import type { ClusterPlan } from "../cluster-plan.ts";
-import { readerDecisions } from "./addons/login-readers.ts";
 import {
   backupKeyDecisions,
   certificateDecisions,
   firewallDecisions,
   poolDecisions,
 } from "./downstream/access-decisions.ts";
-import { volumeDecisions } from "./downstream/shared-disks.ts";
+import { neighborDecisions, volumeDecisions } from "./downstream/shared-disks.ts";
+import { secretDecisions } from "./downstream/shared-secrets.ts";
 import { hazardDecisions } from "./hazards.ts";
 import { exitNodeDecisions } from "./network/exit-nodes.ts";
 import type { Guest } from "./proxmox/vm-id-conflicts.ts";
@@ -39,11 +39,12 @@ const finders: Finder[] = [
   poolDecisions,
   certificateDecisions,
   volumeDecisions,
+  neighborDecisions,
+  secretDecisions,
   backupKeyDecisions,
   addonDecisions,
   leakDecisions,
   hazardDecisions,
-  readerDecisions,
   volumeOwnerDecisions,
   cephSelectorDecisions,
   exitNodeDecisions,

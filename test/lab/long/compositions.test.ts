@@ -16,6 +16,7 @@ import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { planDownstreamAddresses } from "../../../stacks/plan/network/downstream.ts";
 import { downstreamSettings, exampleCluster } from "../../unit/components/downstream-clusters/example.ts";
+import { plan as planTenants } from "../../unit/stacks/plan/downstream/tenant-plan.ts";
 
 const resourceName = "gotemplating.fn.crossplane.io/composition-resource-name";
 const readyMark = "gotemplating.fn.crossplane.io/ready";
@@ -326,6 +327,30 @@ describe("Crossplane: PlatformService", function () {
     const { clusterSelector } = profile.spec as { clusterSelector: object };
     assert.deepEqual(clusterSelector, { matchLabels: { "cluster.x-k8s.io/cluster-name": "dev" } });
   });
+
+  for (const place of ["the management cluster", "a downstream cluster"]) {
+    it(`gives only a new Prometheus volumes, in ${place}`, () => {
+      const labels = { crossplane: "true", "crossplane-helm": "true" };
+      const { interfaces, addons } = planTenants({ clusters: { dev: { id: 1, labels } } });
+      const isLocal = place === "a downstream cluster";
+      const offered = isLocal ? addons.dev.flatMap(({ objects }) => objects) : interfaces;
+      const composition = offered.find(({ spec }) => spec?.compositeTypeRef?.kind === "PlatformService");
+      const serviceOf = (application: string, resource?: object) =>
+        composed(
+          composition,
+          { metadata: { name: "metrics", namespace: "dev" }, spec: { clusters: {}, application, values: {} } },
+          resource ? { [isLocal ? "chart" : "profile"]: { resource } } : {},
+        )[0];
+      const hasVolume = (object: object) => JSON.stringify(object).includes("volumeClaimTemplate");
+      const [persistent, ephemeral] = [serviceOf("prometheus"), serviceOf("prometheus-ephemeral")];
+      assert.deepEqual([persistent, ephemeral].map(hasVolume), [true, false]);
+      assert.deepEqual(serviceOf("prometheus", persistent), persistent);
+      assert.deepEqual(serviceOf("prometheus", ephemeral), persistent);
+      const ofEarlier = JSON.parse(JSON.stringify(ephemeral).replace(/\\?"orreryVolumes\\?":false,/, ""));
+      assert.notDeepEqual(ofEarlier, ephemeral);
+      assert.deepEqual(serviceOf("prometheus", ofEarlier), ofEarlier);
+    });
+  }
 
   it("does not read names as YAML", () => {
     const chart = { repository: "https://charts.example.net", name: "a\n---\nb: c", version: "1.0.0" };

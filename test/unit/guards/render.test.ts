@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import { cascade } from "../../../catalogue/delivery/argocd.ts";
 import { downstreamData } from "../../../catalogue/plan/lost-volumes.ts";
 import { requireHarmless } from "../../../cli/render/guards.ts";
+import { pruningVerdict } from "../../../cli/render/live-guards.ts";
 import { objectsIn } from "../../../cli/render/removed-files.ts";
 import { ConfigError } from "../../../config/problems.ts";
 import { possibleLosses } from "../../../operations/charts/losses.ts";
+import { readersIn } from "../../../operations/observed/gitops-objects.ts";
 import { plannedReleases } from "../../../stacks/charts/changed-releases.ts";
 import { lossFinding } from "../../../stacks/guards/charts/release-refusals.ts";
 import { requestedIn } from "../../../stacks/guards/charts/requested-charts.ts";
@@ -97,6 +99,36 @@ describe("the guards of render", () => {
   testGuard("render-decisions", /proxmox-csi in the downstream cluster media shares the storage/, (isHarmful) =>
     render({}, planOf({}, { labels: { "proxmox-csi": "true" }, allowSharedDisks: !isHarmful })),
   );
+
+  for (const [title, removed, syncOptions, provided] of [
+    ["a pool in the background", "MachineDeployment", ["PrunePropagationPolicy=background"], ["delivery:argocd"]],
+    ["another kind", "MachineHealthCheck", undefined, ["delivery:argocd"]],
+    ["a pool with Flux", "MachineDeployment", undefined, ["delivery:flux"]],
+  ]) {
+    describe(`if the harmless commit prunes ${title}`, () => {
+      const refusal =
+        /Application argocd\/mine would delete the VMs of the MachineDeployment media\/batch without draining/;
+      testGuard("render-pruning", refusal, (isHarmful) => {
+        const [kind, metadata] = [isHarmful ? "MachineDeployment" : removed, { name: "batch", namespace: "media" }];
+        const earlier = { "a.yaml": JSON.stringify({ apiVersion: "cluster.x-k8s.io/v1beta2", kind, metadata }) };
+        const application = (name, resources, options) => ({
+          apiVersion: "argoproj.io/v1alpha1",
+          kind: "Application",
+          metadata: { name, namespace: "argocd" },
+          spec: { syncPolicy: { syncOptions: options } },
+          status: { resources },
+        });
+        const live = [
+          application("unrelated", []),
+          application("mine", [{ group: "cluster.x-k8s.io", kind, ...metadata }], isHarmful ? ["a=b"] : syncOptions),
+        ];
+        const config = { addons: {}, provided: isHarmful ? ["delivery:argocd"] : provided };
+        return pruningVerdict({ config, earlier }, new Map([["a.yaml", undefined]]), async () =>
+          readersIn("argocd", live),
+        );
+      });
+    });
+  }
 
   testGuard("render-foreign-files", /was not created by this command/, (isHarmful) =>
     render({ again: { "a.yaml": isHarmful ? "a: 1" : firstLine } }),

@@ -1,18 +1,24 @@
 /** Open decisions about what reaches downstream machines, and what their credentials reach. Pure functions. */
 import { orrery } from "../../../../config/command-name.ts";
 import { hasOwnNodes } from "../../../../config/shared.ts";
-import { defaultPools, withAccess } from "../../../../machines/proxmox/cluster-api-access.ts";
+import { defaultPools } from "../../../../machines/proxmox/cluster-api-access.ts";
 import type { Decision } from "../../../../model/decisions.ts";
-import type { Deployed } from "../../../../model/facts.ts";
 import { bucketOf } from "../../backups/settings.ts";
 import type { ClusterPlan } from "../../cluster-plan.ts";
 
-type Access = Pick<Deployed, "downstreamAccess"> | undefined;
-
-export function firewallDecisions({ config, shared, downstream }: ClusterPlan, deployed: Access): Decision[] {
-  const isOpen = shared.firewall.enabled && config.downstream?.firewall === undefined;
-  if (!isOpen || !config.downstream?.proxmox || !downstream?.templates.length) return [];
-  if (withAccess(config.downstream, shared, deployed?.downstreamAccess).firewall) return [];
+export function firewallDecisions({ config, shared, downstream }: ClusterPlan): Decision[] {
+  if (!config.downstream?.proxmox || config.downstream.firewall !== undefined || !downstream?.templates.length)
+    return [];
+  if (downstream.settings.firewall === shared.firewall.enabled) return [];
+  if (!shared.firewall.enabled) {
+    return [
+      {
+        risk: "turning off the firewall replaces all downstream machines, and opens their Talos, etcd and kubelet ports",
+        fix: { set: { "firewall.enabled": true }, isShared: true },
+        accept: { set: { "downstream.firewall": false }, note: "this replaces all downstream machines" },
+      },
+    ];
+  }
   return [
     {
       risk: "the firewall does not cover downstream machines, so their Talos, etcd and kubelet ports are open",
@@ -22,10 +28,10 @@ export function firewallDecisions({ config, shared, downstream }: ClusterPlan, d
   ];
 }
 
-export function poolDecisions({ config, shared, downstream }: ClusterPlan, deployed: Access): Decision[] {
+export function poolDecisions({ config, shared, downstream }: ClusterPlan): Decision[] {
   const written = config.downstream?.proxmox;
   if (!config.downstream || !written || !downstream?.templates.length) return [];
-  const used = withAccess(config.downstream, shared, deployed?.downstreamAccess).proxmox;
+  const used = downstream.settings.proxmox;
   const unsafe = (["pool", "templatePool"] as const).filter((key) => hasOwnNodes(used?.[key], shared));
   const unnamed = unsafe.filter((key) => written[key] === undefined);
   if (unnamed.length === 0) return [];
@@ -44,9 +50,9 @@ export function poolDecisions({ config, shared, downstream }: ClusterPlan, deplo
   ];
 }
 
-export function certificateDecisions({ config, shared, downstream }: ClusterPlan, deployed: Access): Decision[] {
+export function certificateDecisions({ config, downstream }: ClusterPlan): Decision[] {
   if (!config.downstream?.proxmox || !downstream) return [];
-  if (withAccess(config.downstream, shared, deployed?.downstreamAccess).proxmox?.insecure !== undefined) return [];
+  if (downstream.settings.proxmox?.insecure !== undefined) return [];
   const note = "without a public CA, also set downstream.proxmox.authority to the content of /etc/pve/pve-root-ca.pem";
   return [
     {

@@ -12,8 +12,10 @@ import type { ClusterPlan } from "../../cluster-plan.ts";
 import { mergeAddons } from "../../downstream/addons.ts";
 import { offersOf } from "../../downstream/management.ts";
 import { planAddresses } from "../../network/addresses.ts";
+import { unlessAccepted } from "../accepted-risks.ts";
 
 const proxmoxCsi = "proxmox-csi";
+export const volumeDrivers: readonly string[] = [proxmoxCsi, "harvester-csi"];
 
 /** Resources that the clusters with their own stacks use. */
 interface Used {
@@ -32,7 +34,7 @@ export function volumeDecisions(
   return Object.entries(plan.config.downstream?.clusters ?? {}).flatMap(([cluster, { createdBy, allowSharedDisks }]) =>
     (plan.downstream?.addons[cluster] ?? [])
       // With `existingSecrets`, the stack delivers no credentials.
-      .filter(({ name, secrets }) => [proxmoxCsi, "harvester-csi"].includes(name) && secrets.length > 0)
+      .filter(({ name, secrets }) => volumeDrivers.includes(name) && secrets.length > 0)
       .flatMap((addon): Decision | [] => {
         if (allowSharedDisks) return [];
         const path = `downstream.clusters.${cluster}`;
@@ -48,6 +50,25 @@ export function volumeDecisions(
         return found ? { ...found, accept } : [];
       }),
   );
+}
+
+/** The stack has one credential for each driver, so a second cluster shares it with the first. */
+export function neighborDecisions({ config, downstream }: ClusterPlan): Decision[] {
+  return volumeDrivers.flatMap((driver) => {
+    const users = Object.entries(config.downstream?.clusters ?? {}).filter(
+      ([cluster, { createdBy, allowSharedDisks }]) =>
+        // Any other tenant has a decision above.
+        (createdBy !== "tenant" || allowSharedDisks) &&
+        downstream?.stackSecrets.some((use) => use.cluster === cluster && use.addon === driver),
+    );
+    if (users.length < 2 || users.every(([, { allowSharedDisks }]) => allowSharedDisks)) return [];
+    return unlessAccepted(
+      config,
+      `downstream-${driver}`,
+      `the downstream clusters ${users.map(([name]) => name).join(", ")} share the credentials of ${driver}, so their admins can read and delete each other's disks`,
+      `keep ${driver} in one of them: in the others, copy any volumes to another storage, such as openebs, and disable it. Then replace the credentials`,
+    );
+  });
 }
 
 function usedBy(clusters: Record<string, ClusterConfig>, shared: SharedConfig): Used {

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Release } from "../../../../config/index.ts";
 import type { Decision } from "../../../../model/decisions.ts";
 import { knownLeaks } from "../../../charts/advisory-warnings.ts";
+import { hasRenderedAddons } from "../../../charts/rendered-addons.ts";
 import type { ClusterPlan } from "../../cluster-plan.ts";
 import { unlessAccepted } from "../accepted-risks.ts";
 
@@ -11,6 +12,15 @@ export function leakDecisions(plan: ClusterPlan, deployed: object | undefined): 
   const pinsOf = ({ defaults, charts = {}, imageTags = {} }: Partial<Release> = {}) => [defaults, charts, imageTags];
   // The fix can be in a release that the cluster still waits for.
   const isWaiting = config.after && !isDeepStrictEqual(pinsOf(facts.release), pinsOf(shared.releases[config.release]));
-  if (!deployed || isWaiting) return [];
-  return knownLeaks(plan).flatMap(({ id, risk, fix }) => unlessAccepted(config, id, risk, fix));
+  return deployed && !isWaiting ? decisionsAbout(plan) : [];
+}
+
+/** Covers the versions that a commit deploys. Only the state has the others. */
+export function renderedLeakDecisions(plan: ClusterPlan): Decision[] {
+  const addons = plan.addons.filter(({ delivery }) => delivery !== "direct");
+  return decisionsAbout({ ...plan, addons, downstream: hasRenderedAddons(plan) ? plan.downstream : undefined });
+}
+
+function decisionsAbout(plan: ClusterPlan): Decision[] {
+  return knownLeaks(plan).flatMap(({ id, risk, fix }) => unlessAccepted(plan.config, id, risk, fix));
 }

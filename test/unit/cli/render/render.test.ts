@@ -202,7 +202,9 @@ describe("orrery render", () => {
   describe("if only Git manages the add-ons", () => {
     const url = "https://git.example.net/c.git";
     const over = (engine: string, takesOver: boolean, more: Record<string, unknown> = {}, allowDataLoss?: string[]) =>
-      say(engine, { ...platform, [engine]: { settings: { repository: { url, takesOver } } }, ...more }, allowDataLoss);
+      say(engine, { ...platform, [engine]: { settings: { repository: { url, takesOver } } }, ...more }, allowDataLoss, {
+        acceptRisks: { "CVE-2026-85056": true },
+      });
     const objectsOf = (path: string) => parseAllDocuments(content()[path] ?? "").map((document) => document.toJSON());
 
     it("allows Argo CD to delete objects with their files", () => {

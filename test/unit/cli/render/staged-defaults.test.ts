@@ -22,7 +22,7 @@ describe("new defaults in the files of a cluster that waits for staging", () => 
       seaweedfs: { delivery: "flux", settings: { storageGiB } },
       "rook-ceph": { delivery: "flux", ...rook },
     };
-    site.cluster("b", { addons, ...values });
+    site.cluster("b", { addons, acceptRisks: { "CVE-2026-54917": true }, ...values });
   }
 
   async function render(given: unknown = states) {

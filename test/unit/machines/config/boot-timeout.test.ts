@@ -5,6 +5,7 @@ import { readStackFiles } from "../../../../config/load.ts";
 import { bootTimeoutWarning, downstreamTimeoutWarnings } from "../../../../machines/config/boot-timeout.ts";
 import { earlierForms } from "../../../../machines/config/earlier-forms.compat.ts";
 import { clusterPatches } from "../../../../machines/config/patches/patches.ts";
+import { planCluster } from "../../../../stacks/plan/plan.ts";
 import { fleet } from "../../../support/fleet.ts";
 import { testCluster } from "../../../support/site.ts";
 import { exampleCluster } from "../../components/downstream-clusters/example.ts";
@@ -66,12 +67,11 @@ describe("`bootTimeoutSeconds` of a downstream cluster", () => {
     assert.deepEqual(timeoutsOf(), []);
   });
 
-  it("is 0 in the stack files of a clone, where a pull would replace deployed machines", () => {
-    const clusters = Object.values(readStackFiles(fleet).clusters.sol?.downstream?.clusters ?? {});
-    assert.deepEqual(
-      clusters.map(({ bootTimeoutSeconds }) => bootTimeoutSeconds),
-      [0, 0],
-    );
+  it("is two minutes with the stack files of a clone, but a pull replaces no deployed machine", () => {
+    const timeoutsWith = (existing) =>
+      new Set(timeoutsIn(planCluster("sol", readStackFiles(fleet), existing).downstream.clusters));
+    assert.deepEqual(timeoutsWith({}), new Set(["2m0s"]));
+    assert.deepEqual(timeoutsWith({ downstreamAccess: { sharesPool: true } }), new Set());
   });
 
   it("applies to control planes and workers, unless they have a patch", () => {

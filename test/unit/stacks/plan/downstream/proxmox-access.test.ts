@@ -69,7 +69,12 @@ describe("access of Cluster API to Proxmox VE", () => {
 
   it("changes no object of clusters from an earlier release, and asks", () => {
     const kept = planned({}, stateOf(secret));
-    assert.deepEqual(kept.objects, planned({ controlPlaneNames: "machine", pool: false }).objects);
+    const downstreamAccess = { sharesPool: true };
+    assert.deepEqual(
+      kept.objects,
+      planned({ controlPlaneNames: "machine", pool: false }, { downstreamAccess }).objects,
+    );
+    assert.doesNotMatch(JSON.stringify(kept.objects), /bootTimeout|separate-by-default/);
     assert.deepEqual([kept.stored, Object.keys(kept.keys)], [secret, ["url", "token", "secret"]]);
     assert.deepEqual(kept.warnings, [misnamed]);
     assert.match(kept.risks, /can copy the disks.*without verifying the certificate/);
@@ -110,10 +115,14 @@ describe("access of Cluster API to Proxmox VE", () => {
     const textOf = ({ objects }: ReturnType<typeof planned>, kinds: string[]) =>
       objects.filter(({ kind }) => kinds.includes(kind)).map((object) => stringify(object, { lineWidth: 0 }));
     const current = { withoutPool: false, hasMachineNames: false, sharesPool: false, isUnfiltered: true };
-    for (const kinds of [["ProxmoxMachineTemplate", "TalosControlPlane"], ["Composition"]]) {
-      const read = (settings: object) => renderedAccess(textOf(planned(settings), kinds));
+    for (const kinds of [["ProxmoxCluster", "ProxmoxMachineTemplate", "TalosControlPlane"], ["Composition"]]) {
+      const read = (settings: object, existing = {}) => renderedAccess(textOf(planned(settings, existing), kinds));
       assert.deepEqual(read({}), current);
-      assert.deepEqual(read({ pool: false }), { ...current, withoutPool: true, sharesPool: true });
+      assert.deepEqual(read({ pool: false }), { ...current, withoutPool: true });
+      assert.deepEqual(read({ pool: "orrery-downstream" }, { downstreamAccess: { sharesPool: true } }), {
+        ...current,
+        sharesPool: true,
+      });
       assert.deepEqual(read({ controlPlaneNames: "machine" }), { ...current, hasMachineNames: true });
     }
     assert.deepEqual(renderedAccess([]), { ...current, isUnfiltered: false });

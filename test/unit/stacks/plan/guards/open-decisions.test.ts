@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { exemptNamespaces, trustedNamespaces } from "../../../../../catalogue/addons/network-policies.ts";
-import { tokensOf } from "../../../../../cli/doctor/pod-tokens.ts";
+import { withDeployedPools } from "../../../../../cli/doctor/deployed-pools.ts";
+import { placeOf, tokensOf } from "../../../../../cli/doctor/pod-tokens.ts";
 import { repositoryObjects } from "../../../../../components/downstream-clusters/cluster-plan.ts";
 import { readStackFiles } from "../../../../../config/load.ts";
 import { overridesIn } from "../../../../../config/overrides.ts";
@@ -88,12 +89,12 @@ describe("open decisions", () => {
     /** Returns what Orrery 1.8 has deployed for a stack file without these settings, and writes that file. */
     function ofEarlierRelease(shared: typeof site = site) {
       const pool = shared.proxmox.pool ?? false;
-      write(management({}, { firewall: false, proxmox: { url, pool, templatePool: pool } }), {
+      write(management({ bootTimeoutSeconds: 0 }, { firewall: false, proxmox: { url, pool, templatePool: pool } }), {
         ...shared,
         ...firewall,
       });
       const earlier = deployment();
-      delete earlier.secret.metadata.labels[labels.separate];
+      for (const { metadata } of [earlier.secret, ...earlier.objects]) delete metadata.labels?.[labels.separate];
       write(management(), { ...shared, ...firewall });
       return { earlier, existing: stateOf([earlier.secret, earlier.node, ...earlier.templates]) };
     }
@@ -129,6 +130,7 @@ describe("open decisions", () => {
         assert.deepEqual([deployment(existing), risks(existing).length], [earlier, 2]);
         const rendered = renderedAccess(earlier.objects.map((object) => stringify(object)));
         assert.deepEqual(deployment({ downstreamAccess: rendered }).objects, earlier.objects);
+        assert.deepEqual(risks({ downstreamAccess: rendered }), risks(existing));
         assert.deepEqual(answer("accept", existing), [
           "downstream.firewall: false",
           `downstream.proxmox.pool: ${pool ?? false}`,
@@ -153,6 +155,44 @@ describe("open decisions", () => {
       const { earlier } = ofEarlierRelease();
       const existing = stateOf([earlier.node, ...earlier.templates]);
       assert.deepEqual([deployment(existing).objects, risks(existing).length], [earlier.objects, 2]);
+    });
+
+    it("only limits the wait for an NTP server in a new site, also after the fix, and with its own pools", () => {
+      const hasLimit = (existing) => JSON.stringify(deployment(existing).objects).includes("bootTimeout: 2m0s");
+      const inFiles = (existing) => ({
+        downstreamAccess: renderedAccess(deployment(existing).objects.map((object) => stringify(object))),
+      });
+      const { existing } = ofEarlierRelease();
+      answer("fix", existing);
+      assert.deepEqual([hasLimit(existing), hasLimit(inFiles(existing))], [false, false]);
+      write(management({}, { proxmox: { url, pool: "downstream", templatePool: "templates" } }));
+      assert.deepEqual(
+        [hasLimit({}), hasLimit(inFiles({})), hasLimit(stateOf([deployment().secret]))],
+        [true, true, true],
+      );
+    });
+
+    it("lets doctor check the pools that the machines are in", async () => {
+      const { existing } = ofEarlierRelease();
+      const planned = { files: readStackFiles(folder), plans: { x: plan() } };
+      const poolWith = async (read) => placeOf((await withDeployedPools(planned, read)).plans.x).pool;
+      assert.equal(await poolWith(async () => existing.deployed.downstreamAccess), "orrery");
+      assert.equal(await poolWith(() => Promise.reject(new Error("no backend"))), "orrery-downstream");
+    });
+
+    it("asks before turning off the site's firewall replaces machines", () => {
+      write(management(), firewall);
+      const first = deployment();
+      const inFiles = { downstreamAccess: renderedAccess(first.objects.map((object) => stringify(object))) };
+      for (const existing of [stateOf([first.secret, ...first.templates]), inFiles]) {
+        for (const choice of ["fix", "accept"]) {
+          write(management(), { firewall: { ...firewall.firewall, enabled: false } });
+          assert.deepEqual(deployment(existing), first);
+          assert.match(risks(existing).join(), /^turning off the firewall replaces all downstream machines/);
+          answer(choice, existing);
+          assert.equal(machines(deployment(existing)).isFiltered, choice === "fix");
+        }
+      }
     });
 
     describe("in the recovery of a cluster that has lost all nodes", () => {
@@ -255,6 +295,21 @@ describe("open decisions", () => {
       }
     });
 
+    it("asks before two clusters share the token", () => {
+      const withSecond = (demo, second) =>
+        write(management({}, { clusters: { demo: { id: 3, ...demo }, second: { id: 4, ...second } } }));
+      withSecond(on("tank"), on("tank"));
+      assert.match(risks().join(), /^the downstream clusters demo, second share the credentials of proxmox-csi/);
+      assert.deepEqual(answer("accept"), ["acceptRisks.downstream-proxmox-csi: true"]);
+      const allowed = { ...on("tank"), allowSharedDisks: true };
+      withSecond(allowed, on("tank"));
+      assert.equal(risks().length, 1);
+      for (const second of [{}, allowed, { addons: { "proxmox-csi": { existingSecrets: true } } }]) {
+        withSecond(allowed, second);
+        assert.deepEqual(risks(), []);
+      }
+    });
+
     it("gives a tenant no token, even for a separate storage", () => {
       write(management({ ...on("tank"), createdBy: "tenant" }, { crossplane: true }, { crossplane: true }));
       assert.match(risks().join(), /the tenant of demo gets the credentials of proxmox-csi/);
@@ -292,6 +347,121 @@ describe("open decisions", () => {
         write(management(demo), { backup });
         assert.deepEqual(risks(), []);
       }
+    });
+  });
+
+  describe("about the secrets of downstream add-ons", () => {
+    const storage = { openebs: { settings: { defaultClass: true } }, "cert-manager": true };
+    const [withBao, withZitadel] = [
+      { openbao: { settings: { replicas: 1, selfSetUp: {} } } },
+      { "cloudnative-pg": true, zitadel: true },
+    ];
+    const withToken = { "external-dns-cloudflare": true };
+    const keys = [
+      "downstreamOpenbaoUnsealKey",
+      "downstreamOpenbaoAdminPassword",
+      "downstreamZitadelMasterkey",
+      "downstreamZitadelAdminPassword",
+    ];
+    function define(clusters: Record<string, object>, more = {}, shared = {}): void {
+      const entries = Object.entries(clusters).map(([name, each], index) => [name, { id: index + 1, ...each }]);
+      const downstream = { domain: "example.net", addons: storage, clusters: Object.fromEntries(entries), ...more };
+      write(management({}, downstream, { crossplane: true }), shared);
+    }
+    const objects = (existing = {}) => repositoryObjects(plan(existing).downstream);
+    const pushes = (cluster: string, existing = {}) =>
+      objects(existing)
+        .filter(({ kind, metadata }) => kind === "PushSecret" && metadata.name.startsWith(`${cluster}.`))
+        .flatMap(({ spec }) => Object.values(spec.template.data).map((text) => [text, spec.updatePolicy]))
+        .filter(([text]) => text.includes("{{"))
+        .sort();
+    const both = { addons: { ...withBao, ...withZitadel } };
+
+    /** Returns what Orrery 1.8 has deployed for some clusters. */
+    function earlier(...names: string[]) {
+      define(Object.fromEntries(names.map((name) => [name, { ...both, sharedSecrets: keys }])));
+      const deployed = objects();
+      return { deployed, existing: { delivered: () => deployed } };
+    }
+
+    it("gives each new cluster its own values, without further secret keys, and never replaces them", () => {
+      define({ a: both });
+      const expected = expectedSecrets(plan());
+      define({ a: both, b: both });
+      for (const name of ["a", "b"]) {
+        const digest = `printf "${name}:%s" .value | sha256sum`;
+        const texts = [
+          `Zz9-{{ ${digest} | trunc 32 }}`,
+          ...Array(2).fill(`{{ ${digest} | trunc 32 }}`),
+          `{{ ${digest} }}`,
+        ];
+        assert.deepEqual(
+          pushes(name),
+          texts.map((text) => [text, "IfNotExists"]),
+        );
+      }
+      const keysIn = (list) => new Set(list.map(({ configKey }) => configKey));
+      assert.deepEqual([risks(), keysIn(expectedSecrets(plan()))], [[], keysIn(expected)]);
+      const first = objects();
+      assert.deepEqual(objects({ delivered: () => first }), first);
+    });
+
+    it("keeps the values of deployed clusters before and after the risk is accepted", () => {
+      const { deployed, existing } = earlier("a", "b");
+      define({ a: both, b: both });
+      assert.deepEqual([objects(existing), risks(existing).length], [deployed, 2]);
+      assert.equal(answer("accept", existing).length, 2);
+      assert.deepEqual([objects(existing), objects(), overrides().length], [deployed, deployed, 8]);
+    });
+
+    it("stops delivering them with the fix", () => {
+      const { existing } = earlier("a", "b");
+      define({ a: both, b: both });
+      answer("fix", existing);
+      assert.deepEqual([pushes("a", existing), pushes("b", existing)], [[], []]);
+    });
+
+    it("only asks about a single deployed cluster once another one needs the same key", () => {
+      const { deployed, existing } = earlier("a");
+      define({ a: both });
+      assert.deepEqual([objects(existing), risks(existing)], [deployed, []]);
+      define({ a: both, b: { addons: withBao } });
+      assert.deepEqual(risks(existing), [
+        "the admins of the downstream cluster a can read orrery:downstreamOpenbaoUnsealKey, orrery:downstreamOpenbaoAdminPassword, which are for all downstream clusters",
+      ]);
+      assert.match(pushes("b", existing).join(), /sha256sum/);
+    });
+
+    it("records the key of a single cluster's backups in the stack file", () => {
+      const { existing } = earlier("a");
+      const publicKey = "age13shpgp5rss8t4hujs5qmn0g2rrgjaezwnq898es984my6jkt795qm7nwvd";
+      const backup = { endpoint: "https://s3.example.net", bucket: "backups", accessKeyId: "site", publicKey };
+      define({ a: { addons: withZitadel, backup: { accessKeyId: "a" } } }, {}, { backup });
+      assert.deepEqual(answer("accept", existing), [
+        "downstream.clusters.a.sharedSecrets: [downstreamZitadelMasterkey]",
+      ]);
+    });
+
+    it("keeps the values in the recovery of a cluster from 1.8, which only has its outputs", () => {
+      define({ a: both });
+      const recovered = (more) => ({
+        deployed: { ...deployedIn({}), isRebuilt: true, outputs: () => ({ downstream: { clusters: ["a"] }, ...more }) },
+      });
+      assert.doesNotMatch(pushes("a", recovered({})).join(), /sha256sum/);
+      assert.deepEqual(pushes("a", recovered({ orreryFixes: [] })), pushes("a"));
+    });
+
+    it("gives a tenant its own passwords, and a token of the site only if the stack file says so", () => {
+      const tenant = (addons) =>
+        define({ a: { addons: withToken }, b: { createdBy: "tenant", addons } }, { crossplane: true });
+      tenant(withBao);
+      assert.deepEqual(risks(), []);
+      tenant(withToken);
+      assert.deepEqual(answer("accept"), ["downstream.clusters.b.sharedSecrets: [downstreamCloudflareToken]"]);
+      assert.deepEqual(pushes("b"), [["{{ .value }}", undefined]]);
+      tenant(withToken);
+      answer("fix");
+      assert.deepEqual([pushes("a").length, pushes("b")], [1, []]);
     });
   });
 

@@ -57,6 +57,29 @@ describe("an account without a group", () => {
     });
   }
 
+  it("keeps its access in a repair or a commit, and the decision stays open afterwards", () => {
+    const valuesOf = (existing) => site.plan("a", existing).addons.map(({ name, values }) => ({ name, values }));
+    define();
+    site.up("a");
+    const before = site.deployed.get("a");
+    answerDecisions(site.folder, asked(), "accept");
+    const releases = valuesOf({});
+    define();
+    const repaired = { ...before, outputs: () => ({ ...before.outputs(), ...fixesOutput }) };
+    for (const existing of [
+      { deployed: before, delivered: () => releases },
+      { deployed: repaired, delivered: () => releases },
+      { deployed: undefined, delivered: () => releases },
+      { deployed: { ...before, isRebuilt: true } },
+    ]) {
+      const { decisions, config } = site.plan("a", existing);
+      assert.deepEqual([valuesOf(existing), decisions.length, overridesIn(config)], [releases, 2, []]);
+    }
+    const safe = valuesOf({ deployed: undefined });
+    assert.notDeepEqual(safe, releases);
+    assert.equal(site.plan("a", { deployed: repaired, delivered: () => safe }).decisions, undefined);
+  });
+
   it("needs none if nobody loses access", () => {
     define("pending-a");
     site.up("a");
