@@ -21,16 +21,20 @@ export type LiveReader = (types: readonly string[], downstream: string | undefin
  * Also tries the planned addresses of control plane nodes. After a move to another subnet, the state still has the old ones.
  * @param cluster as the state has it
  */
-export function liveReader(cluster: RunningCluster, planned: readonly GateNode[]): LiveReader {
+export function liveReader(
+  cluster: RunningCluster,
+  planned: readonly GateNode[],
+  connect: (cluster: RunningCluster) => LiveReader = readerOf,
+): LiveReader {
   const nodes = cluster.nodes.map((node) => ({ ...node, ...planned.find(({ name }) => name === node.name) }));
   const hasMoved = nodes.some(
     ({ role, address }, index) => role === "controlplane" && address !== cluster.nodes[index]?.address,
   );
-  if (!hasMoved) return readerOf(cluster);
+  if (!hasMoved) return connect(cluster);
   const hint = "if you have reset a machine for another subnet, set its `maintenanceAddress`";
   return (...request) =>
-    readerOf(cluster)(...request).catch((atOld: unknown) =>
-      readerOf({ ...cluster, nodes })(...request).catch((atNew: unknown) => {
+    connect(cluster)(...request).catch((atOld: unknown) =>
+      connect({ ...cluster, nodes })(...request).catch((atNew: unknown) => {
         throw new Error(`${messageOf(atOld)}; at the planned address: ${messageOf(atNew)}; ${hint}`);
       }),
     );

@@ -124,6 +124,7 @@ describe("the origin of an object", () => {
     ["another value of that label", web({ labels: { "app.kubernetes.io/part-of": "shop" } }), user],
     ["the wave of an add-on", web(inWave(-99)), orrery],
     ["the wave of a downstream cluster", web(inWave(999, skip)), orrery],
+    ["that wave, and a further option", web(inWave(999, `Replace=true,${skip}`)), orrery],
     ["an earlier wave", web(inWave(998, skip)), user],
     ["a late wave, and other options", web(inWave(999, "Replace=true")), user],
     ["options before those of an add-on", web(inWave(1, `Replace=true,Prune=false,${skip}`)), user],

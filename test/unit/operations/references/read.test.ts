@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readCluster } from "../../../../operations/references/read.ts";
+import { liveReader, readCluster } from "../../../../operations/references/read.ts";
 import { marked } from "../../../support/marked-objects.ts";
 
 describe("the objects that the rules of references judge", () => {
@@ -27,6 +27,26 @@ describe("the objects that the rules of references judge", () => {
     await assert.rejects(readCluster(cluster({ pods: new Error("timeout") }).kubectl, ["pods"]), /timeout/);
     await assert.rejects(readCluster(cluster({ namespaces: missing }).kubectl, ["pods"]), /resource type/);
   });
+
+  const [first, second] = ["a", "b"].map((name) => ({ name, role: "controlplane", address: name }));
+  const worker = { name: "w", role: "worker", address: "w" };
+  for (const [title, planned, expected] of [
+    ["no node moves", [worker, second, first], /^Error: a b w$/],
+    ["a worker moves", [{ ...worker, address: "x" }], /^Error: a b w$/],
+    [
+      "a control plane node moves",
+      [first, { ...second, address: "x" }],
+      /^Error: a b w; at the planned address: a x w; /,
+    ],
+  ]) {
+    it(`are unknown after all addresses were tried, if ${title}`, async () => {
+      const connect =
+        ({ nodes }) =>
+        () =>
+          Promise.reject(new Error(nodes.map(({ address }) => address).join(" ")));
+      await assert.rejects(liveReader({ nodes: [first, second, worker] }, planned, connect)(["pods"]), expected);
+    });
+  }
 
   it("are none in a downstream cluster that does not exist yet, and unknown after any other failure", async () => {
     assert.deepEqual(await readCluster(cluster({}).kubectl, ["pods"], "media"), new Map());
