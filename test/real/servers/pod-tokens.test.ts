@@ -6,6 +6,7 @@
  * - `ORRERY_PROXMOX_SHELL`: a command that runs its input as root on that host, such as `ssh root@pve01 sh`.
  *
  * It needs the bridge vmbr0. It creates and deletes storages, pools and users whose names begin with `test-`, and VMs from the ID 250000 on.
+ * The token script also leaves the empty VM 9999.
  * @manual it needs Proxmox VE hosts
  */
 import assert from "node:assert/strict";
