@@ -24,13 +24,12 @@ type NodeRecord = Pick<
  */
 export function nodeRecords(
   { nodes: all, addresses, dnsDomain }: ClusterFacts,
-  deployed?: Deployed,
+  deployed: Deployed,
   publicValuesOf?: (node: NodePlan) => string | undefined,
   forms?: ReadonlyMap<string, AppliedConfiguration["record"]>,
 ): Record<string, NodeRecord> {
-  const timeOf = (name: string) =>
-    !deployed || keepsTimeServer(deployed.nodes.get(name)) ? {} : { allowsDefaultTime: true };
-  const before = [...(deployed?.nodes ?? [])].map(([name, { image, number, hostName, dnsDomain, patchForm }]) => [
+  const timeOf = (name: string) => (keepsTimeServer(deployed.nodes.get(name)) ? {} : { allowsDefaultTime: true });
+  const before = [...deployed.nodes].map(([name, { image, number, hostName, dnsDomain, patchForm }]) => [
     name,
     {
       image,
@@ -43,7 +42,7 @@ export function nodeRecords(
   ]);
   const { nodes, offline = [] } = splitOffline(all);
   const kept = offline.map(({ name }) => {
-    const { publicValues, netbootMac, nextAddress, growsVolumes } = deployed?.nodes.get(name) ?? {};
+    const { publicValues, netbootMac, nextAddress, growsVolumes } = deployed.nodes.get(name) ?? {};
     return [
       name,
       {
@@ -58,7 +57,7 @@ export function nodeRecords(
   });
   const { clusterId } = addresses;
   const values = nodes.map((node) => publicValuesOf?.(node));
-  const growing = nodes.map((node) => mustGrowVolumes(node, deployed?.nodes.get(node.name)));
+  const growing = nodes.map((node) => mustGrowVolumes(node, deployed.nodes.get(node.name)));
   const planned = nodes.map(({ name, image, suffix, metal, macAddress, hostName, addresses: [address] }, index) => [
     name,
     {
@@ -67,7 +66,7 @@ export function nodeRecords(
       ...(forms?.has(name) ? { patchForm: forms.get(name) } : {}),
       image,
       number: { clusterId, suffix },
-      ...((deployed?.nodes.get(name)?.address ?? address) === address ? {} : { nextAddress: address }),
+      ...((deployed.nodes.get(name)?.address ?? address) === address ? {} : { nextAddress: address }),
       ...(metal?.netboot ? { netbootMac: macAddress } : {}),
       ...(hostName ? { hostName } : {}),
       ...(dnsDomain ? { dnsDomain } : {}),

@@ -5,16 +5,18 @@ import { finalPatches, placedClusterPatches } from "../../machines/config/patche
 import type { Plain } from "../../machines/config/patches/stack-patches.ts";
 import { generate, inForm } from "../../machines/config/talosctl-generate.ts";
 import type { PatchContext } from "../../machines/config/types.ts";
-import type { NodePlan } from "../../model/facts.ts";
+import type { Deployed, NodePlan } from "../../model/facts.ts";
 import { type PublicValues, publicRecord } from "../../operations/configuration/public-values.ts";
 import { sendReport } from "../../operations/hooks/hooks.ts";
 
+type Context = PatchContext & { deployed: Deployed };
+
 export class PublicRecords {
-  private readonly context: PatchContext;
+  private readonly context: Context;
   private readonly placedPatches: ReturnType<typeof placedClusterPatches>;
   private readonly recordedPatches: ReturnType<typeof placedClusterPatches>;
 
-  constructor(context: PatchContext) {
+  constructor(context: Context) {
     this.context = context;
     this.placedPatches = placedClusterPatches(context);
     // A record with `grow` would change for nodes that keep their configuration.
@@ -24,7 +26,7 @@ export class PublicRecords {
   /** Returns the record for the state, and reports one that differs from the stored one. */
   forState(node: NodePlan): string {
     const record = this.planned(node);
-    if (record !== this.context.deployed?.nodes.get(node.name)?.publicValues) sendReport({ kind: "outdated-records" });
+    if (record !== this.context.deployed.nodes.get(node.name)?.publicValues) sendReport({ kind: "outdated-records" });
     return record;
   }
 
@@ -42,7 +44,7 @@ export class PublicRecords {
     const generated = (patches: Plain[]) =>
       publicRecord(parseDocuments(generate(generationOf(facts, node), patches).text ?? ""));
     return {
-      before: `${deployed?.nodes.get(name)?.publicValues ?? ""} ${generated([])}`,
+      before: `${deployed.nodes.get(name)?.publicValues ?? ""} ${generated([])}`,
       after: `${this.planned(node)} ${generated(this.patchesOf(node))}`,
     };
   }

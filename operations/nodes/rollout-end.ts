@@ -5,6 +5,7 @@ import { ApartRule, haHost, keptApart } from "../../machines/proxmox/ha/anti-aff
 import { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import { whileAnswering } from "../../machines/tools/idle-timeout.ts";
 import { messageOf } from "../../model/message.ts";
+import type { MaybeObserved } from "../../model/observed.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { unknown } from "../../model/verdict.ts";
 import type { OperationOptions } from "../clients/cluster-tools.ts";
@@ -32,7 +33,8 @@ import type { Arrival } from "./wait-for-install.ts";
 const uncheckedNodes =
   "the nodes did not report in time; `up` checks whether all of them are in the cluster, and can reboot those that are not";
 
-interface RolloutEndArgs extends Pick<MachineContext, "facts" | "deployed"> {
+interface RolloutEndArgs extends Pick<MachineContext, "facts"> {
+  deployed: MaybeObserved;
   stack: string;
   isPreview: boolean;
   /** Whether this run creates the cluster. */
@@ -183,7 +185,7 @@ export class RolloutEnd {
   private async finishVms({ gate, options, describeDrains }: EndOperations): Promise<string[]> {
     const vms = new VmControl(this.args.proxmox);
     const { facts, deployed } = this.args;
-    const existing = onlineNodes(facts.nodes).filter(({ name }) => deployed?.nodes.get(name)?.live);
+    const existing = onlineNodes(facts.nodes).filter(({ name }) => deployed.nodes.get(name)?.live);
     const pending = await findPendingVms(vms, existing, deployed);
     for (const vm of pending) {
       const isDue = vm.isRestarted && !this.args.isPreview;
@@ -215,7 +217,7 @@ export class RolloutEnd {
   /** Removes the mark of `shutdown` from running VMs, and returns their nodes. A preview only reports them. */
   private async removeOldMarks({ options }: EndOperations): Promise<string[]> {
     const { deployed, isPreview, repairs, lock, proxmox } = this.args;
-    const vms = vmsWithOldMarks(deployed?.nodes);
+    const vms = vmsWithOldMarks(deployed.nodes);
     if (vms.length === 0) return [];
     if (isPreview) {
       options.log(`${describeOldMarks(vms)}: \`up\` removes it`);

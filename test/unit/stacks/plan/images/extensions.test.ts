@@ -152,7 +152,7 @@ describe("extensions of deployed nodes", () => {
     assert.deepEqual(first.warnings, [
       `the extension ${agent} needs a VM of QEMU, and can make box reboot every 70 minutes; the next upgrade removes it there; to remove it now, add it to \`excludedExtensions\``,
     ]);
-    const records = nodeRecords(first.plan.facts);
+    const records = nodeRecords(first.plan.facts, earlier);
     const nodes = new Map([...earlier.nodes].map(([name, node]) => [name, { ...node, ...records[name] }]));
     assert.deepEqual(check(settings, {}, { ...earlier, nodes }).installers, first.installers);
   });

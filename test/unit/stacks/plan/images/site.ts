@@ -60,7 +60,7 @@ export function check(changes: Values, release?: Values, deployed?: Deployed) {
 /** @param hasRecords false for the state of an earlier version, which records neither images nor numbers */
 export function deploy(changes: Values, release?: Values, hasRecords = true): Deployed {
   const { facts, shared } = check(changes, release).plan;
-  const records = hasRecords ? nodeRecords(facts) : {};
+  const records = hasRecords ? nodeRecords(facts, { nodes: new Map() }) : {};
   const nodes = facts.nodes.map((node): [string, DeployedNode] => {
     const { name, role, vm, macAddress, addresses, image } = node;
     const hasAgent = image?.extensions.includes(agent);
