@@ -30,7 +30,14 @@ const atStep: Policy = { refusal: "stops", unknown: "askedAgain" };
 /** The guard refuses a step of `up` until Argo CD or Flux has applied the commit. */
 const afterPush: Policy = { refusal: "waitsForGit", unknown: "askedAgain" };
 
+/**
+ * The harm of a wrong permission. With `other`, a run fails or a service is interrupted, but nothing is lost or exposed.
+ * All others need a group in test/tools/mutation/groups.ts.
+ */
+type Stake = "deletions" | "data" | "access" | "references" | "other";
+
 export interface GuardEntry extends Policy {
+  stake: Stake;
   /** The change that the guard refuses, for docs/guards.md. */
   refuses: string;
   /**
@@ -60,10 +67,13 @@ const nodes = [types.talosCluster];
 const addons = [types.platformAddons, types.downstreamClusters];
 export const everything = [types.talosImage, types.network, ...nodes, ...addons];
 
-const warns = (policy: Policy, refuses: string): GuardEntry => ({ ...policy, refuses, preview: "warns" });
-const fails = (policy: Policy, refuses: string): GuardEntry => ({ ...policy, refuses, preview: "fails" });
-const ends = (policy: Policy, refuses: string): GuardEntry => ({ ...policy, refuses, preview: "ends" });
-const withoutPreview = (policy: Policy, refuses: string): GuardEntry => ({ ...policy, refuses });
+const withPreview =
+  (preview: GuardEntry["preview"]) =>
+  (policy: Policy, stake: Stake, refuses: string): GuardEntry => ({ ...policy, stake, refuses, preview });
+const warns = withPreview("warns");
+const fails = withPreview("fails");
+const ends = withPreview("ends");
+const withoutPreview = withPreview(undefined);
 const affecting = (components: string[], entry: GuardEntry, operations?: Operation[]): GuardEntry => ({
   ...entry,
   affects: { components, operations },
@@ -73,206 +83,297 @@ const affecting = (components: string[], entry: GuardEntry, operations?: Operati
 export const guardGroups = {
   /** They compare the stack file with the state, in the steps of stacks/plan/plan.ts. */
   settings: {
-    "fixed-settings": ends(strict, "changing the name, ID, network or role of deployed machines"),
-    versions: ends(strict, "a downgrade, or an upgrade that skips a minor version"),
-    addresses: ends(strict, "an address change that cannot be applied to running nodes"),
-    "removed-clusters": ends(strict, "removing a downstream cluster that is not listed in `allowDataLoss`"),
-    "vm-ids": ends(strict, "a VM ID that another guest already uses"),
-    "fixed-disks": fails(strict, "shrinking or moving a disk, or removing one that is not listed in `allowDataLoss`"),
-    "removed-router": fails(strict, "removing a router that running machines use"),
-    "network-plugin": fails(strict, "changing or removing the network plugin"),
-    "addon-data": fails(strict, "an add-on setting that is incompatible with its existing data"),
-    "harmful-settings": fails(strict, "a harmful value, unless the cluster already uses it"),
-    "downstream-settings": fails(strict, "a change that cannot be applied to downstream machines"),
+    "fixed-settings": ends(strict, "deletions", "changing the name, ID, network or role of deployed machines"),
+    versions: ends(strict, "other", "a downgrade, or an upgrade that skips a minor version"),
+    addresses: ends(strict, "other", "an address change that cannot be applied to running nodes"),
+    "removed-clusters": ends(
+      strict,
+      "deletions",
+      "removing a downstream cluster that is not listed in `allowDataLoss`",
+    ),
+    "vm-ids": ends(strict, "other", "a VM ID that another guest already uses"),
+    "fixed-disks": fails(
+      strict,
+      "data",
+      "shrinking or moving a disk, or removing one that is not listed in `allowDataLoss`",
+    ),
+    "removed-router": fails(strict, "references", "removing a router that running machines use"),
+    "network-plugin": fails(strict, "other", "changing or removing the network plugin"),
+    "addon-data": fails(strict, "data", "an add-on setting that is incompatible with its existing data"),
+    "harmful-settings": fails(strict, "data", "a harmful value, unless the cluster already uses it"),
+    "downstream-settings": fails(strict, "other", "a change that cannot be applied to downstream machines"),
   },
   /** They compare the plan with the running systems. Most run in stacks/guards/cluster-guards.ts and stacks/guards/shared-guards.ts. */
   plan: {
-    "older-commit": warns(strict, "a [checkout that is behind](ci.md#work-in-a-team) the deployed changes"),
-    "older-orrery": warns(strict, "an older Orrery version than the one that deployed the stack"),
-    endpoints: ends(strict, "a Proxmox VE endpoint that points to different hosts, or rejects its token"),
-    "former-endpoints": ends(strict, "removing an endpoint whose resources cannot be deleted"),
-    "misread-vms": ends(strict, "a state in which a refresh mistook another endpoint's VM for a node"),
-    "reused-vms": ends(strict, "a state with a VM ID that another guest has taken"),
-    "lost-vms": affecting(nodes, ends(strict, "recreating a node's VM that was restored, or whose ID is taken"), [
-      "create",
-    ]),
+    "older-commit": warns(strict, "other", "a [checkout that is behind](ci.md#work-in-a-team) the deployed changes"),
+    "older-orrery": warns(strict, "other", "an older Orrery version than the one that deployed the stack"),
+    endpoints: ends(strict, "deletions", "a Proxmox VE endpoint that points to different hosts, or rejects its token"),
+    "former-endpoints": ends(strict, "deletions", "removing an endpoint whose resources cannot be deleted"),
+    "misread-vms": ends(strict, "deletions", "a state in which a refresh mistook another endpoint's VM for a node"),
+    "reused-vms": ends(strict, "deletions", "a state with a VM ID that another guest has taken"),
+    "lost-vms": affecting(
+      nodes,
+      ends(strict, "data", "recreating a node's VM that was restored, or whose ID is taken"),
+      ["create"],
+    ),
     "canary-pause": affecting(
       everything,
-      ends(strict, "a choice of canary nodes at which the upgrade cannot pause safely"),
+      ends(strict, "other", "a choice of canary nodes at which the upgrade cannot pause safely"),
     ),
-    state: ends(strict, "a state that does not match the running cluster"),
-    conditions: affecting(nodes, ends(atStep, "a change that a [condition](#cluster-conditions) forbids")),
+    state: ends(strict, "data", "a state that does not match the running cluster"),
+    conditions: affecting(nodes, ends(atStep, "other", "a change that a [condition](#cluster-conditions) forbids")),
     "unfinished-keys": affecting(
       everything,
-      ends(strict, "running `up` while `recover --new-keys` is deleting the cluster"),
+      ends(strict, "access", "running `up` while `recover --new-keys` is deleting the cluster"),
     ),
     "open-decisions": affecting(
       addons,
-      warns(strict, "a risk that the stack file neither [fixes nor accepts](#open-decisions)"),
+      warns(strict, "access", "a risk that the stack file neither [fixes nor accepts](#open-decisions)"),
       ["create"],
     ),
-    rehearsal: affecting(addons, fails(strict, "add-ons that would affect production during a rehearsal"), [
+    rehearsal: affecting(addons, fails(strict, "data", "add-ons that would affect production during a rehearsal"), [
       "create",
       "update",
     ]),
-    canaries: affecting(nodes, fails(strict, "rolling a control plane node back to an earlier minor version")),
-    hosts: affecting(nodes, fails(strict, "a new VM on a host that is not available"), ["create"]),
+    canaries: affecting(nodes, fails(strict, "other", "rolling a control plane node back to an earlier minor version")),
+    hosts: affecting(nodes, fails(strict, "other", "a new VM on a host that is not available"), ["create"]),
     "removed-vms": affecting(
       nodes,
-      fails(strict, "deleting a VM on a host that is down, or one that may not be ours"),
+      fails(strict, "deletions", "deleting a VM on a host that is down, or one that may not be ours"),
       ["delete"],
     ),
-    "unfit-hosts": affecting(nodes, fails(strict, "a new VM or `ha` that Proxmox VE would reject"), [
+    "unfit-hosts": affecting(nodes, fails(strict, "other", "a new VM or `ha` that Proxmox VE would reject"), [
       "create",
       "update",
     ]),
     "unpaused-upgrade": affecting(
       [...nodes, ...addons],
-      fails(strict, "an upgrade that could not pause at its canaries"),
+      fails(strict, "other", "an upgrade that could not pause at its canaries"),
     ),
     "offline-nodes": affecting(
       nodes,
-      warns(atStep, "an upgrade that needs an offline node, or bringing back a node that cannot rejoin"),
+      warns(atStep, "other", "an upgrade that needs an offline node, or bringing back a node that cannot rejoin"),
     ),
-    "secure-boot": fails(strict, "an unsigned image on a machine with Secure Boot"),
+    "secure-boot": fails(strict, "other", "an unsigned image on a machine with Secure Boot"),
     "router-lines": affecting(
       [types.network],
-      fails(atStep, "overwriting a VLAN or another line of a router's administrator"),
+      fails(atStep, "deletions", "overwriting a VLAN or another line of a router's administrator"),
     ),
-    "router-script": fails(proven, "removing a router's configuration with a script that also deletes other lines"),
-    owners: affecting(addons, fails(atStep, "taking over another tool's software"), ["create", "update"]),
+    "router-script": fails(
+      proven,
+      "deletions",
+      "removing a router's configuration with a script that also deletes other lines",
+    ),
+    owners: affecting(addons, fails(atStep, "deletions", "taking over another tool's software"), ["create", "update"]),
     "joining-control-planes": fails(
       strict,
+      "other",
       "a new control plane node that would install another network plugin, kube-proxy or CoreDNS",
     ),
-    "chart-versions": affecting(addons, fails(strict, "a chart version outside its upgrade path or limits"), [
+    "chart-versions": affecting(addons, fails(strict, "other", "a chart version outside its upgrade path or limits"), [
       "create",
       "update",
     ]),
-    hazards: fails(strict, "a change that would break running pods or downstream control plane nodes"),
+    hazards: fails(strict, "other", "a change that would break running pods or downstream control plane nodes"),
     "used-objects": affecting(
       addons,
-      fails(strict, "removing an address, a gateway, a class, an issuer or a controller that your objects use"),
+      fails(
+        strict,
+        "references",
+        "removing an address, a gateway, a class, an issuer or a controller that your objects use",
+      ),
     ),
     storage: affecting(
       [...nodes, ...addons],
-      fails(atStep, "a set of nodes that cannot hold all Longhorn or Ceph replicas, or cannot use a volume"),
+      fails(atStep, "data", "a set of nodes that cannot hold all Longhorn or Ceph replicas, or cannot use a volume"),
     ),
     disks: affecting(
       nodes,
-      fails(proven, "deleting a disk that may be in use or is not the node's, or a VM that has migrated"),
+      fails(proven, "data", "deleting a disk that may be in use or is not the node's, or a VM that has migrated"),
       ["delete"],
     ),
     "install-disks": affecting(
       nodes,
-      warns(atStep, "installing to a disk that is not empty, or on the wrong machine"),
+      warns(atStep, "data", "installing to a disk that is not empty, or on the wrong machine"),
       ["create"],
     ),
-    "user-volumes": affecting(addons, fails(awaited, "a new storage add-on on a user volume that has failed"), [
-      "create",
-    ]),
-    "running-nodes": ends(strict, "deploying while the cluster has VMs that are missing from the state"),
-    charts: ends(strict, "a chart that is not available"),
+    "user-volumes": affecting(
+      addons,
+      fails(awaited, "other", "a new storage add-on on a user volume that has failed"),
+      ["create"],
+    ),
+    "running-nodes": ends(strict, "deletions", "deploying while the cluster has VMs that are missing from the state"),
+    charts: ends(strict, "other", "a chart that is not available"),
     "chart-changes": affecting(
       addons,
-      fails(atStep, "a chart that does not render, that Kubernetes rejects, or that deletes or abandons data"),
+      fails(atStep, "data", "a chart that does not render, that Kubernetes rejects, or that deletes or abandons data"),
       ["create", "update"],
     ),
-    "retired-key": affecting([...nodes, ...addons], fails(strict, "a backup key that was retired"), [
+    "retired-key": affecting([...nodes, ...addons], fails(strict, "access", "a backup key that was retired"), [
       "create",
       "update",
     ]),
-    "removed-storage": ends(strict, "removing a storage add-on whose volumes are in use"),
-    "foreign-vms": ends(strict, "an empty `shared` state while clusters still have VMs"),
-    "used-hosts": ends(strict, "removing an endpoint whose hosts have VMs"),
-    "used-resources": fails(strict, "removing a network or boot image that guests use"),
-    "foreign-controller": fails(strict, "taking over an administrator's EVPN controller"),
-    extensions: affecting([types.talosImage], fails(strict, "a newly introduced error in a release's extensions"), [
-      "create",
-      "update",
-    ]),
+    "removed-storage": ends(strict, "data", "removing a storage add-on whose volumes are in use"),
+    "foreign-vms": ends(strict, "deletions", "an empty `shared` state while clusters still have VMs"),
+    "used-hosts": ends(strict, "references", "removing an endpoint whose hosts have VMs"),
+    "used-resources": fails(strict, "references", "removing a network or boot image that guests use"),
+    "foreign-controller": fails(strict, "deletions", "taking over an administrator's EVPN controller"),
+    extensions: affecting(
+      [types.talosImage],
+      fails(strict, "other", "a newly introduced error in a release's extensions"),
+      ["create", "update"],
+    ),
   },
   /** They are resource hooks, and decide on one step of the engine. */
   steps: {
-    destroy: ends(atStep, "destroying a protected cluster, or `shared` while it is in use"),
-    secrets: ends(atStep, "new secrets for a deployed cluster"),
-    machines: ends(atStep, "deleting or replacing a VM whose node is still in the plan"),
-    "vm-ownership": withoutPreview(atStep, "changing or deleting a VM, its firewall or its HA resource without proof"),
-    "ha-rules": warns(atStep, "changing or deleting an HA rule that an administrator has added a guest to"),
-    "record-replacement": ends(atStep, "`--replace` for the deletion guard, the firewall or the SDN"),
-    "object-replacement": warns(atStep, "`--replace` for a namespace, a delivered add-on or a downstream cluster"),
-    "network-replacement": warns(atStep, "`--replace` for a part of a custom network plugin"),
-    "router-replacement": warns(atStep, "`--replace` for a router whose stored script also deletes other lines"),
+    destroy: ends(atStep, "deletions", "destroying a protected cluster, or `shared` while it is in use"),
+    secrets: ends(atStep, "access", "new secrets for a deployed cluster"),
+    machines: ends(atStep, "deletions", "deleting or replacing a VM whose node is still in the plan"),
+    "vm-ownership": withoutPreview(
+      atStep,
+      "deletions",
+      "changing or deleting a VM, its firewall or its HA resource without proof",
+    ),
+    "ha-rules": warns(
+      atStep,
+      "deletions",
+      "changing or deleting an HA rule that an administrator has added a guest to",
+    ),
+    "record-replacement": ends(atStep, "deletions", "`--replace` for the deletion guard, the firewall or the SDN"),
+    "object-replacement": warns(
+      atStep,
+      "deletions",
+      "`--replace` for a namespace, a delivered add-on or a downstream cluster",
+    ),
+    "network-replacement": warns(atStep, "deletions", "`--replace` for a part of a custom network plugin"),
+    "router-replacement": warns(
+      atStep,
+      "deletions",
+      "`--replace` for a router whose stored script also deletes other lines",
+    ),
     "vm-changes": warns(
       atStep,
+      "deletions",
       "a VM change that would fail, replace its UUID, or remove a disk or a device that you added",
     ),
-    "node-configuration": warns(atStep, "a machine configuration that cannot work on its node"),
-    "node-removal": warns(atStep, "removing a node with the only copy of a volume"),
-    "proxmox-objects": warns(atStep, "a firewall or SDN change that conflicts with an administrator's"),
-    "security-group": warns(atStep, "taking over an administrator's security group"),
-    "boot-images": warns(atStep, "deleting a boot image that is in a drive, or another file with its name"),
-    "pending-sdn": warns(atStep, "applying an administrator's pending SDN changes"),
-    "addon-deletion": warns(strict, "deleting an add-on or a namespace with data, or another tool's Helm release"),
-    "own-namespace": warns(atStep, "deleting a namespace that your program created, while it still has PVCs"),
-    "recreated-namespace": warns(atStep, "relabeling a namespace that someone else has recreated"),
-    "claim-changes": warns(strict, "changing the size or storage class of an add-on's existing volumes"),
-    "addon-quorum": warns(strict, "scaling down an add-on that needs those servers for quorum"),
-    "used-pools": warns(strict, "removing a Ceph pool with volumes"),
-    "encryption-keys": warns(atStep, "changing or overwriting a secret that encrypts data"),
-    "empty-data": warns(strict, "an empty database in place of one that has backups"),
-    "left-in-git": warns(afterPush, "a change that Argo CD or Flux would revert from Git"),
-    "taken-back": warns(afterPush, "taking back a downstream cluster that Argo CD or Flux can still delete"),
-    "second-cluster": warns(atStep, "creating a downstream cluster whose VMs already exist"),
-    "downstream-outage": warns(atStep, "changing downstream machines whose cluster or host is unreachable"),
-    "downstream-machines": warns(atStep, "deleting a downstream machine with the only copy of a volume"),
-    "downstream-deletion": warns(afterPush, "deleting a downstream cluster that is paused or still in Git"),
-    "downstream-namespace": warns(afterPush, "deleting a namespace with machines or volumes"),
-    "downstream-objects": withoutPreview(atStep, "deleting an object that a downstream cluster still needs"),
+    "node-configuration": warns(atStep, "other", "a machine configuration that cannot work on its node"),
+    "node-removal": warns(atStep, "data", "removing a node with the only copy of a volume"),
+    "proxmox-objects": warns(atStep, "deletions", "a firewall or SDN change that conflicts with an administrator's"),
+    "security-group": warns(atStep, "access", "taking over an administrator's security group"),
+    "boot-images": warns(
+      atStep,
+      "references",
+      "deleting a boot image that is in a drive, or another file with its name",
+    ),
+    "pending-sdn": warns(atStep, "other", "applying an administrator's pending SDN changes"),
+    "addon-deletion": warns(
+      strict,
+      "deletions",
+      "deleting an add-on or a namespace with data, or another tool's Helm release",
+    ),
+    "own-namespace": warns(atStep, "data", "deleting a namespace that your program created, while it still has PVCs"),
+    "recreated-namespace": warns(atStep, "deletions", "relabeling a namespace that someone else has recreated"),
+    "claim-changes": warns(strict, "other", "changing the size or storage class of an add-on's existing volumes"),
+    "addon-quorum": warns(strict, "other", "scaling down an add-on that needs those servers for quorum"),
+    "used-pools": warns(strict, "data", "removing a Ceph pool with volumes"),
+    "encryption-keys": warns(atStep, "data", "changing or overwriting a secret that encrypts data"),
+    "empty-data": warns(strict, "data", "an empty database in place of one that has backups"),
+    "left-in-git": warns(afterPush, "deletions", "a change that Argo CD or Flux would revert from Git"),
+    "taken-back": warns(
+      afterPush,
+      "deletions",
+      "taking back a downstream cluster that Argo CD or Flux can still delete",
+    ),
+    "second-cluster": warns(atStep, "other", "creating a downstream cluster whose VMs already exist"),
+    "downstream-outage": warns(atStep, "data", "changing downstream machines whose cluster or host is unreachable"),
+    "downstream-machines": warns(atStep, "data", "deleting a downstream machine with the only copy of a volume"),
+    "downstream-deletion": warns(
+      afterPush,
+      "deletions",
+      "deleting a downstream cluster that is paused or still in Git",
+    ),
+    "downstream-namespace": warns(afterPush, "data", "deleting a namespace with machines or volumes"),
+    "downstream-objects": withoutPreview(
+      atStep,
+      "deletions",
+      "deleting an object that a downstream cluster still needs",
+    ),
   },
   /** These run repeatedly before a node changes, until they allow it or the time is up. */
   health: {
-    quorum: withoutPreview(atStep, "changing a node that etcd needs for quorum"),
-    readiness: withoutPreview(atStep, "changing a node while another node, its kubelet or a static pod is not ready"),
-    replicas: withoutPreview(atStep, "disrupting a node before storage and all `rollout.healthChecks` have recovered"),
-    "removal-quorum": withoutPreview(atStep, "removing a member that etcd needs for its quorum"),
+    quorum: withoutPreview(atStep, "data", "changing a node that etcd needs for quorum"),
+    readiness: withoutPreview(
+      atStep,
+      "other",
+      "changing a node while another node, its kubelet or a static pod is not ready",
+    ),
+    replicas: withoutPreview(
+      atStep,
+      "data",
+      "disrupting a node before storage and all `rollout.healthChecks` have recovered",
+    ),
+    "removal-quorum": withoutPreview(atStep, "data", "removing a member that etcd needs for its quorum"),
   },
   render: {
-    "render-decisions": withoutPreview(strict, "a risk that the stack file neither fixes nor accepts"),
-    "render-delivery": withoutPreview(strict, "changing the delivery of an add-on that only Git manages"),
-    "render-data": withoutPreview(strict, "removing an add-on with data"),
-    "render-clusters": withoutPreview(strict, "removing a downstream cluster"),
-    "render-pruning": withoutPreview(strict, "removing downstream machines that your own Argo CD would not drain"),
-    "render-form": withoutPreview(strict, "changing `writeAs` or `takesOver` for a downstream cluster"),
-    "render-namespaces": withoutPreview(strict, "moving an add-on to another namespace"),
-    "render-versions": withoutPreview(strict, "a version or network change that downstream machines cannot make"),
-    "render-digests": withoutPreview(strict, "an installer image that is no longer pinned by digest"),
-    "render-charts": withoutPreview(strict, "a changed chart that does not render, or that drops an object with data"),
-    "render-settings": withoutPreview(strict, "other changes that `up` would refuse"),
-    "render-foreign-files": withoutPreview(strict, "overwriting another tool's file"),
+    "render-decisions": withoutPreview(strict, "access", "a risk that the stack file neither fixes nor accepts"),
+    "render-delivery": withoutPreview(strict, "deletions", "changing the delivery of an add-on that only Git manages"),
+    "render-data": withoutPreview(strict, "data", "removing an add-on with data"),
+    "render-clusters": withoutPreview(strict, "deletions", "removing a downstream cluster"),
+    "render-pruning": withoutPreview(
+      strict,
+      "deletions",
+      "removing downstream machines that your own Argo CD would not drain",
+    ),
+    "render-form": withoutPreview(strict, "deletions", "changing `writeAs` or `takesOver` for a downstream cluster"),
+    "render-namespaces": withoutPreview(strict, "data", "moving an add-on to another namespace"),
+    "render-versions": withoutPreview(
+      strict,
+      "other",
+      "a version or network change that downstream machines cannot make",
+    ),
+    "render-digests": withoutPreview(strict, "other", "an installer image that is no longer pinned by digest"),
+    "render-charts": withoutPreview(
+      strict,
+      "data",
+      "a changed chart that does not render, or that drops an object with data",
+    ),
+    "render-settings": withoutPreview(strict, "other", "other changes that `up` would refuse"),
+    "render-foreign-files": withoutPreview(strict, "deletions", "overwriting another tool's file"),
   },
   recover: {
-    "recover-state": withoutPreview(strict, "a backend that holds a different deployment of the stack"),
-    "recover-keys": withoutPreview(strict, "a state whose keys the nodes do not accept"),
-    "recover-remains": withoutPreview(strict, "rebuilding a cluster whose data may still exist"),
-    "recover-removed-nodes": withoutPreview(strict, "a stack file that omits a node that may hold data"),
-    "recover-settings": withoutPreview(strict, "a stack file that cannot be applied to the surviving nodes"),
-    "recover-backups": withoutPreview(strict, "rebuilding while it is unknown whether the lost data has backups"),
-    "recover-time": withoutPreview(strict, "changing `--at` after a recovery has started"),
-    "rehearsal-secrets": withoutPreview(strict, "secrets that only Pulumi Cloud can decrypt"),
-    "rehearsal-hosts": withoutPreview(strict, "a rehearsal that reaches a production host"),
-    "rehearsal-machines": withoutPreview(strict, "a rehearsal that finds production machines"),
-    "new-keys-start": withoutPreview(strict, "new keys for a cluster that is neither running nor completely lost"),
-    "new-keys-protected": withoutPreview(strict, "deleting a protected cluster"),
-    "new-keys-offline": withoutPreview(strict, "new keys while a node is offline"),
-    "new-keys-bucket": withoutPreview(strict, "a bucket that differs from the deployed one"),
-    "new-keys-downstream": withoutPreview(strict, "deleting a cluster with downstream clusters"),
-    "new-keys-metal": withoutPreview(strict, "resetting a bare-metal machine that would not come back"),
-    "new-keys-data": withoutPreview(strict, "deleting data without a backup"),
-    "new-keys-preview": withoutPreview(strict, "deleting a cluster whose preview fails"),
-    "new-keys-backups": withoutPreview(strict, "deleting data whose backup or backup test failed"),
-    "new-keys-vms": withoutPreview(strict, "deleting a VM that is protected or unknown, or that owns pod volumes"),
-    "new-keys-resume": withoutPreview(strict, "resuming with old backups while all VMs are running"),
+    "recover-state": withoutPreview(strict, "data", "a backend that holds a different deployment of the stack"),
+    "recover-keys": withoutPreview(strict, "access", "a state whose keys the nodes do not accept"),
+    "recover-remains": withoutPreview(strict, "data", "rebuilding a cluster whose data may still exist"),
+    "recover-removed-nodes": withoutPreview(strict, "data", "a stack file that omits a node that may hold data"),
+    "recover-settings": withoutPreview(strict, "data", "a stack file that cannot be applied to the surviving nodes"),
+    "recover-backups": withoutPreview(
+      strict,
+      "data",
+      "rebuilding while it is unknown whether the lost data has backups",
+    ),
+    "recover-time": withoutPreview(strict, "data", "changing `--at` after a recovery has started"),
+    "rehearsal-secrets": withoutPreview(strict, "other", "secrets that only Pulumi Cloud can decrypt"),
+    "rehearsal-hosts": withoutPreview(strict, "deletions", "a rehearsal that reaches a production host"),
+    "rehearsal-machines": withoutPreview(strict, "deletions", "a rehearsal that finds production machines"),
+    "new-keys-start": withoutPreview(
+      strict,
+      "deletions",
+      "new keys for a cluster that is neither running nor completely lost",
+    ),
+    "new-keys-protected": withoutPreview(strict, "deletions", "deleting a protected cluster"),
+    "new-keys-offline": withoutPreview(strict, "access", "new keys while a node is offline"),
+    "new-keys-bucket": withoutPreview(strict, "data", "a bucket that differs from the deployed one"),
+    "new-keys-downstream": withoutPreview(strict, "deletions", "deleting a cluster with downstream clusters"),
+    "new-keys-metal": withoutPreview(strict, "deletions", "resetting a bare-metal machine that would not come back"),
+    "new-keys-data": withoutPreview(strict, "data", "deleting data without a backup"),
+    "new-keys-preview": withoutPreview(strict, "deletions", "deleting a cluster whose preview fails"),
+    "new-keys-backups": withoutPreview(strict, "data", "deleting data whose backup or backup test failed"),
+    "new-keys-vms": withoutPreview(
+      strict,
+      "deletions",
+      "deleting a VM that is protected or unknown, or that owns pod volumes",
+    ),
+    "new-keys-resume": withoutPreview(strict, "data", "resuming with old backups while all VMs are running"),
   },
 } satisfies Record<string, Record<string, GuardEntry>>;
 

@@ -1,18 +1,23 @@
 /** The guards that `npm run test:mutation` mutates, and the tests that must notice it. */
+import type { GuardName } from "../../../model/guards.ts";
 
 export interface Group {
   name: string;
+  /** The guards whose decisions are in the sources. A guard can be in several groups. */
+  guards: GuardName[];
+  /** Files. If one also has code that decides nothing, select its top-level functions: `file.ts#first,second`. */
   sources: string[];
   /** They must call the sources in their own process. List the fastest first, because a run ends at its first failure. */
   tests: string[];
 }
 
-/** In percent, for all groups together. */
+/** In percent, for each group. */
 export const minimumScore = 90;
 
 export const groups: Group[] = [
   {
     name: "whether a node may go down",
+    guards: ["quorum", "removal-quorum"],
     sources: ["operations/health/may-go-down.ts", "operations/health/quorum.ts", "operations/health/wave-request.ts"],
     tests: [
       "test/unit/operations/health/may-go-down.test.ts",
@@ -22,11 +27,13 @@ export const groups: Group[] = [
   },
   {
     name: "the steps of the gate and of a removal",
+    guards: [],
     sources: ["operations/gate/entry-decision.ts", "operations/nodes/leaving/decide.ts"],
     tests: ["test/unit/operations/gate/entry-decision.test.ts", "test/unit/operations/nodes/leaving.test.ts"],
   },
   {
     name: "what the gate observes and does",
+    guards: [],
     sources: ["operations/health/tolerance.ts", "operations/health/health.ts", "operations/gate/gate.ts"],
     tests: [
       "test/unit/guards/health.test.ts",
@@ -41,6 +48,7 @@ export const groups: Group[] = [
   },
   {
     name: "what a removal observes and does",
+    guards: ["node-removal"],
     sources: [
       "operations/nodes/removal.ts",
       "operations/nodes/leaving/membership.ts",
@@ -51,6 +59,7 @@ export const groups: Group[] = [
   },
   {
     name: "whose VM it is",
+    guards: ["vm-ownership", "ha-rules"],
     sources: [
       "machines/proxmox/vms/vm-ownership.ts",
       "machines/proxmox/vms/planned-identity.ts",
@@ -72,6 +81,7 @@ export const groups: Group[] = [
   },
   {
     name: "whose disk it is",
+    guards: ["disks"],
     sources: [
       "machines/proxmox/vms/disk-ownership.ts",
       "machines/proxmox/vms/attached-disks.ts",
@@ -92,6 +102,7 @@ export const groups: Group[] = [
   },
   {
     name: "whose firewall rules and VNets they are",
+    guards: ["proxmox-objects"],
     sources: [
       "components/network/rule-lists/ownership.ts",
       "components/network/rule-lists/changes.ts",
@@ -107,21 +118,25 @@ export const groups: Group[] = [
   },
   {
     name: "whose router lines they are",
+    guards: ["router-lines", "router-script"],
     sources: ["components/network/router-record.ts", "stacks/guards/network/router-lines.ts"],
     tests: ["test/unit/components/network/router-record.test.ts", "test/lab/parts/vyos/guards.test.ts"],
   },
   {
     name: "whose secret keys they are",
+    guards: ["encryption-keys"],
     sources: ["operations/addons/key-records.ts"],
     tests: ["test/unit/operations/addons/key-records.test.ts", "test/unit/operations/addons/fixed-secrets.test.ts"],
   },
   {
     name: "whose Kubernetes object it is",
+    guards: ["addon-deletion", "recreated-namespace", "used-objects"],
     sources: ["operations/observed/origin.ts", "catalogue/ownership/user-objects.ts"],
     tests: ["test/unit/operations/observed/origin.test.ts", "test/unit/catalogue/ownership/user-objects.test.ts"],
   },
   {
     name: "what an object refers to",
+    guards: ["used-objects"],
     sources: [
       "operations/references/addresses.ts",
       "operations/references/announcements.ts",
@@ -141,6 +156,7 @@ export const groups: Group[] = [
   },
   {
     name: "the removal of something that objects refer to",
+    guards: ["used-objects"],
     sources: [
       "stacks/guards/references/ceph-pools.ts",
       "stacks/guards/references/chart-providers.ts",
@@ -165,6 +181,7 @@ export const groups: Group[] = [
   },
   {
     name: "the removal of a data disk",
+    guards: ["disks", "fixed-disks"],
     sources: [
       "stacks/plan/guards/storage/removed-disks.ts",
       "operations/nodes/vms/disk-use.ts",
@@ -179,6 +196,7 @@ export const groups: Group[] = [
   },
   {
     name: "the update of a VM",
+    guards: ["vm-changes"],
     sources: [
       "operations/nodes/vms/update-hooks.ts",
       "operations/nodes/vms/update-decisions.ts",
@@ -198,6 +216,7 @@ export const groups: Group[] = [
   },
   {
     name: "the last copy of a volume",
+    guards: ["node-removal", "downstream-machines"],
     sources: ["operations/guards/volume-loss.ts", "operations/observed/storage/lost-claims.ts"],
     tests: [
       "test/unit/operations/guards/volume-loss.test.ts",
@@ -208,12 +227,302 @@ export const groups: Group[] = [
   },
   {
     name: "the destroy of a cluster",
+    guards: ["destroy", "secrets", "machines"],
     sources: ["stacks/cluster/protection.ts", "operations/guards/replacement-hooks.ts"],
     tests: ["test/unit/stacks/protection.test.ts", "test/unit/guards/steps.test.ts"],
   },
   {
     name: "the archiving of a database",
+    guards: [],
     sources: ["operations/backup/data/postgres/decide.ts"],
     tests: ["test/unit/operations/backup/data/postgres-decide.test.ts"],
+  },
+  {
+    name: "the health of storage",
+    guards: ["replicas"],
+    sources: ["operations/health/recovery.ts"],
+    tests: ["test/unit/guards/health.test.ts"],
+  },
+  {
+    name: "the open decisions",
+    guards: ["open-decisions", "render-decisions"],
+    sources: [
+      "stacks/plan/guards/open-decisions.ts",
+      "stacks/plan/guards/accepted-risks.ts",
+      "stacks/plan/guards/addons/login-readers.ts",
+      "stacks/plan/guards/downstream/access-decisions.ts",
+      "stacks/plan/guards/downstream/shared-disks.ts",
+      "stacks/plan/guards/downstream/shared-secrets.ts",
+      "stacks/plan/guards/network/exit-nodes.ts",
+      "stacks/plan/guards/storage/ceph-selectors.ts",
+      "stacks/plan/guards/storage/csi-vm-id.ts",
+      "stacks/plan/guards/upgrades/known-leaks.ts",
+      "stacks/guards/proxmox/storage-reach.ts",
+      "catalogue/plan/host-spread.ts#oneHostDecisions",
+    ],
+    tests: [
+      "test/unit/stacks/plan/guards/network/exit-nodes.test.ts",
+      "test/unit/stacks/plan/guards/storage/ceph-selectors.test.ts",
+      "test/unit/stacks/plan/guards/storage/csi-vm-id.test.ts",
+      "test/unit/stacks/guards/proxmox/storage-reach.test.ts",
+      "test/unit/stacks/plan/guards/addons/login-readers.test.ts",
+      "test/unit/stacks/plan/guards/upgrades/known-leaks.test.ts",
+      "test/unit/stacks/plan/guards/open-decisions.test.ts",
+      "test/unit/catalogue/plan/host-spread.test.ts",
+    ],
+  },
+  {
+    name: "harmful settings",
+    guards: ["harmful-settings", "open-decisions"],
+    sources: ["stacks/plan/guards/hazards.ts"],
+    tests: ["test/unit/stacks/plan/guards/hazards.test.ts"],
+  },
+  {
+    name: "settings that machines and data depend on",
+    guards: ["fixed-settings", "removed-clusters", "removed-router", "fixed-disks", "addon-data"],
+    sources: [
+      "stacks/plan/guards/settings/immutable-settings.ts",
+      "stacks/plan/guards/storage/disk-changes.ts#fixedDiskProblems,takenDiskProblems",
+      "stacks/plan/guards/downstream/fixed-settings.ts",
+      "catalogue/plan/fixed-settings.ts",
+    ],
+    tests: [
+      "test/unit/stacks/plan/guards/settings/removed-clusters.test.ts",
+      "test/unit/stacks/plan/guards/storage/disk-changes.test.ts",
+      "test/unit/stacks/plan/guards/downstream/fixed-settings.test.ts",
+      "test/unit/catalogue/plan/fixed-settings.test.ts",
+      "test/unit/stacks/read/deployed.test.ts",
+    ],
+  },
+  {
+    name: "VMs that differ from the state",
+    guards: [
+      "endpoints",
+      "former-endpoints",
+      "misread-vms",
+      "reused-vms",
+      "lost-vms",
+      "removed-vms",
+      "state",
+      "running-nodes",
+    ],
+    sources: [
+      "stacks/guards/proxmox/reused-vms.ts",
+      "stacks/guards/proxmox/stale-endpoint-refresh.ts",
+      "stacks/guards/proxmox/unavailable-hosts.ts#undeletableVmFindings",
+      "stacks/guards/proxmox/vm-ownership.ts#guardLostVms,removedVms",
+      "operations/observed/owned-vms.ts#unprovenProblem",
+      "stacks/guards/outdated-state.ts",
+      "stacks/guards/nodes/running-nodes.ts",
+      "machines/proxmox/group-access.ts#checkEndpoints",
+      "stacks/proxmox-groups.ts#formerProblem,isOfGroup",
+    ],
+    tests: [
+      "test/unit/stacks/guards/proxmox/stale-endpoint-refresh.test.ts",
+      "test/unit/stacks/guards/nodes/running-nodes.test.ts",
+      "test/unit/guards/hosts.test.ts",
+      "test/unit/machines/proxmox/groups.test.ts",
+    ],
+  },
+  {
+    name: "the users of the stack shared",
+    guards: [
+      "foreign-vms",
+      "used-hosts",
+      "used-resources",
+      "foreign-controller",
+      "boot-images",
+      "security-group",
+      "destroy",
+    ],
+    sources: [
+      "stacks/guards/shared/dependent-clusters.ts",
+      "stacks/guards/shared/foreign-controller.ts",
+      "stacks/guards/shared/foreign-users.ts",
+      "components/talos-image/image-files.ts#usedImagesProblems,problemOf,findFile,recordedSizes",
+      "components/network/firewall.ts#foreignGroup",
+    ],
+    tests: ["test/unit/stacks/guards/shared/dependent-clusters.test.ts"],
+  },
+  {
+    name: "the deletion of an add-on",
+    guards: ["addon-deletion", "removed-storage", "own-namespace", "recreated-namespace", "used-pools"],
+    sources: [
+      "catalogue/delivery/deletion-hook.ts",
+      "catalogue/delivery/removed-storage.ts",
+      "catalogue/delivery/recreated-namespace.ts",
+      "catalogue/delivery/storage-classes.ts#usedPoolsHook",
+      "catalogue/plan/ceph-pool-values.ts#removedPools,isInPool",
+      "catalogue/plan/lost-volumes.ts",
+      "operations/addons/replaced-release.ts",
+      "stacks/guards/storage/own-namespaces.ts",
+    ],
+    tests: [
+      "test/unit/catalogue/plan/lost-volumes.test.ts",
+      "test/unit/catalogue/delivery/deletion-hook.test.ts",
+      "test/unit/catalogue/delivery/removed-storage.test.ts",
+      "test/unit/catalogue/delivery/used-pools.test.ts",
+      "test/unit/stacks/guards/storage/own-namespaces.test.ts",
+    ],
+  },
+  {
+    name: "the replacement of a resource",
+    guards: ["record-replacement", "object-replacement", "network-replacement", "router-replacement"],
+    sources: [
+      "operations/guards/deployed-stack.ts",
+      "catalogue/delivery/network-hook.ts",
+      "components/network/router-command.ts#refuseEarlierScript",
+    ],
+    tests: ["test/unit/guards/steps.test.ts"],
+  },
+  {
+    name: "the data of a chart",
+    guards: ["chart-changes", "render-charts"],
+    sources: [
+      "operations/charts/losses.ts",
+      "operations/charts/unused-claims.ts",
+      "stacks/guards/charts/release-refusals.ts#lossFinding,unusedClaimFinding",
+    ],
+    tests: ["test/unit/operations/charts/losses.test.ts"],
+  },
+  {
+    name: "the nodes that volumes need",
+    guards: ["storage"],
+    sources: [
+      "operations/guards/storage-fit.ts",
+      "operations/guards/stranded-volumes.ts",
+      "stacks/guards/storage/node-requirements.ts",
+    ],
+    tests: [
+      "test/unit/stacks/guards/storage/node-requirements.test.ts",
+      "test/unit/operations/guards/stranded-volumes.test.ts",
+    ],
+  },
+  {
+    name: "the install disk",
+    guards: ["install-disks"],
+    sources: [
+      "stacks/guards/nodes/install-disks.ts",
+      "operations/observed/hardware-requirements.ts#inspectDisk",
+      "operations/observed/install-disk.ts",
+    ],
+    tests: ["test/unit/operations/observed/install-disk.test.ts", "test/unit/guards/disks.test.ts"],
+  },
+  {
+    name: "another tool's software",
+    guards: ["owners"],
+    sources: [
+      "stacks/guards/owners/conflicts.ts",
+      "stacks/guards/owners/findings.ts#findForeign,isAllowedStep,stepBefore",
+    ],
+    tests: ["test/lab/parts/kubernetes/ownership.test.ts"],
+  },
+  {
+    name: "backups and their keys",
+    guards: ["empty-data", "retired-key", "unfinished-keys", "rehearsal"],
+    sources: [
+      "stacks/guards/backups/database-restore.ts#creationVerdict",
+      "stacks/guards/backups/empty-data.ts#guardEmptyData,verdictOn,databaseChecks",
+      "stacks/guards/backups/earlier-keys.ts",
+      "stacks/guards/backups/rehearsal-isolation.ts#rehearsalProblem",
+      "stacks/guards/backups/retired-keys.ts",
+      "operations/backup/retired-keys.ts",
+    ],
+    tests: ["test/unit/stacks/guards/backups/database-restore.test.ts"],
+  },
+  {
+    name: "objects that Git still has",
+    guards: ["left-in-git", "taken-back"],
+    sources: ["catalogue/delivery/left-in-git.ts", "components/downstream-clusters/gitops-handover.ts"],
+    tests: [
+      "test/unit/components/downstream-clusters/gitops-handover.test.ts",
+      "test/unit/catalogue/delivery/left-in-git.test.ts",
+    ],
+  },
+  {
+    name: "the deletion of a downstream cluster",
+    guards: ["downstream-deletion", "downstream-namespace", "downstream-objects"],
+    sources: [
+      "components/downstream-clusters/deletion-hooks.ts#keepHook,isRetained,keyOf",
+      "components/downstream-clusters/cluster-migration.ts#newFormOf,warnOfMachines",
+      "components/downstream-clusters/cluster-deletion.ts",
+    ],
+    tests: ["test/unit/components/downstream-clusters/deletion-hooks.test.ts"],
+  },
+  {
+    name: "the deletion of downstream machines",
+    guards: ["downstream-machines", "downstream-outage"],
+    sources: ["operations/downstream/machine-loss.ts", "operations/downstream/preflight.ts#runPreflight"],
+    tests: ["test/lab/parts/kubernetes/machine-loss.test.ts"],
+  },
+  {
+    name: "a commit that deletes",
+    guards: [
+      "render-delivery",
+      "render-pruning",
+      "render-data",
+      "render-clusters",
+      "render-form",
+      "render-namespaces",
+      "render-foreign-files",
+    ],
+    sources: [
+      "cli/render/guards.ts",
+      "cli/render/foreground-pruning.ts",
+      "cli/render/removed-files.ts#deliveryProblem,movedObjectsProblem,removedDataProblem,hasData,formProblem,lostAutoscalerProblem,movedAddonProblem,removedClustersProblem,isHandedBack,isCluster,filesToKeep",
+    ],
+    tests: ["test/unit/cli/render/moved-objects.test.ts", "test/unit/guards/render.test.ts"],
+  },
+  {
+    name: "the steps of a recovery",
+    guards: [
+      "recover-state",
+      "recover-keys",
+      "recover-remains",
+      "recover-removed-nodes",
+      "recover-settings",
+      "recover-backups",
+      "recover-time",
+      "rehearsal-hosts",
+      "rehearsal-machines",
+    ],
+    sources: [
+      "cli/recover/decide.ts",
+      "cli/recover/stack-file-checks.ts#fitVerdicts,stackFileVerdict,removalVerdict",
+      "cli/recover/plan-data.ts#journalFor,withBackups",
+      "cli/recover/rehearsal.ts#machinesVerdict,hostsVerdict",
+    ],
+    tests: [
+      "test/unit/cli/recover/decide.test.ts",
+      "test/unit/cli/recover/erased.test.ts",
+      "test/unit/guards/recover.test.ts",
+    ],
+  },
+  {
+    name: "the deletion of a cluster for new keys",
+    guards: [
+      "new-keys-start",
+      "new-keys-protected",
+      "new-keys-offline",
+      "new-keys-bucket",
+      "new-keys-downstream",
+      "new-keys-metal",
+      "new-keys-data",
+      "new-keys-preview",
+      "new-keys-backups",
+      "new-keys-vms",
+      "new-keys-resume",
+    ],
+    sources: [
+      "cli/recover/new-keys/decide.ts",
+      "cli/recover/new-keys/verify.ts#backupsVerdict,takeBackups,takeBackup",
+      "cli/recover/new-keys/steps.ts#requireDeployable",
+      "operations/nodes/delete-machines.ts#requireDeletableVms,requireBegunDeletion",
+    ],
+    tests: [
+      "test/unit/cli/recover/take-down.test.ts",
+      "test/unit/guards/recover.test.ts",
+      "test/unit/cli/recover/guards.test.ts",
+    ],
   },
 ];

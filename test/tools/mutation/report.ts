@@ -31,24 +31,41 @@ export function survivorLines(files: MutatedFiles): string[] {
 }
 
 /** Returns the percentage of caught mutations, rounded down. */
-export function scoreOf(files: MutatedFiles): number {
+function scoreOf(files: MutatedFiles): number {
   const { caught, all } = countsOf(files);
   return all === 0 ? 100 : Math.floor((100 * caught) / all);
 }
 
 /** Returns a table with a row for each file, and their total. */
 export function scoreLines(files: MutatedFiles): string[] {
+  const rows = Object.entries(files).map(([file, result]): Row => [file, { [file]: result }]);
+  return table("file", [...rows, ["total", files]]);
+}
+
+/** Returns a table with a row for each group. */
+export function groupLines(results: ReadonlyMap<string, MutatedFiles>): string[] {
+  return table("group", [...results]);
+}
+
+/** Returns a line for each group whose score is below the minimum. */
+export function shortfalls(results: ReadonlyMap<string, MutatedFiles>, minimum: number): string[] {
+  return [...results]
+    .filter(([, files]) => scoreOf(files) < minimum)
+    .map(
+      ([name, files]) => `the tests catch ${scoreOf(files)}% of the mutations in "${name}", and must catch ${minimum}%`,
+    );
+}
+
+type Row = [name: string, files: MutatedFiles];
+
+function table(heading: string, rows: Row[]): string[] {
   const line = (cells: unknown[], name: string): string =>
     `${cells.map((cell) => String(cell).padStart(10)).join("")}  ${name}`;
-  const row = (name: string, part: MutatedFiles): string => {
-    const { caught, all, timeouts } = countsOf(part);
-    return line([`${scoreOf(part)}%`, all, all - caught, timeouts], name);
+  const row = ([name, files]: Row): string => {
+    const { caught, all, timeouts } = countsOf(files);
+    return line([`${scoreOf(files)}%`, all, all - caught, timeouts], name);
   };
-  return [
-    line(["caught", "mutations", "survivors", "timeouts"], "file"),
-    ...Object.entries(files).map(([file, result]) => row(file, { [file]: result })),
-    row("total", files),
-  ];
+  return [line(["caught", "mutations", "survivors", "timeouts"], heading), ...rows.map(row)];
 }
 
 function countsOf(files: MutatedFiles): { caught: number; all: number; timeouts: number } {

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { helmForTests } from "../../../tools/test-tools.js";
 import type { Group } from "./groups.ts";
 import type { MutatedFiles } from "./report.ts";
+import { fileOf, patternsOf } from "./select.ts";
 
 export interface Workplace {
   /** Has the copy in `project`, and the temporary files of the tests in `tmp`. */
@@ -39,9 +40,12 @@ export async function mutate(group: Group, place: Workplace): Promise<MutatedFil
   return JSON.parse(readFileSync(reportFile, "utf8")).files;
 }
 
-function configOf({ sources, tests }: Group, { strykerPackages, jobs }: Workplace, reportFile: string): object {
+function configOf({ sources, tests }: Group, { folder, strykerPackages, jobs }: Workplace, reportFile: string): object {
+  const textOf = (source: string): string => readFileSync(join(folder, "project", fileOf(source)), "utf8");
   return {
-    mutate: sources,
+    mutate: sources.flatMap((source) => patternsOf(source, textOf(source))),
+    // Stryker need not search the whole project. The tests find all other files in place.
+    ignorePatterns: ["**", ...[...sources.map(fileOf), ...tests].map((file) => `!/${file}`)],
     // Most strings are messages.
     mutator: { excludedMutations: ["StringLiteral"] },
     // A mutation of a module's constants needs a new process, and all tests.
