@@ -103,7 +103,7 @@ export const guardGroups = {
     "harmful-settings": fails(strict, "data", "a harmful value, unless the cluster already uses it"),
     "downstream-settings": fails(strict, "other", "a change that cannot be applied to downstream machines"),
   },
-  /** They compare the plan with the running systems. Most run in stacks/guards/cluster-guards.ts and stacks/guards/shared-guards.ts. */
+  /** They compare the plan with the running systems. Most are entries of the tables in stacks/guards. */
   plan: {
     "older-commit": warns(strict, "other", "a [checkout that is behind](ci.md#work-in-a-team) the deployed changes"),
     "older-orrery": warns(strict, "other", "an older Orrery version than the one that deployed the stack"),
@@ -401,7 +401,10 @@ export function needsAnswerBeforePush(verdict: ReportedVerdict): boolean {
 /** Receives `{ guard, verdict }` for each decision. The tests use it to confirm that a guard has run. */
 export const decisions = channel("orrery:guard");
 
-/** Publishes a guard's verdict on {@link decisions}, and adds the guard's name unless the verdict already has one. */
+/**
+ * Publishes a guard's verdict on {@link decisions}, and adds the guard's name unless the verdict already has one.
+ * The caller must act on the result, and not on its argument.
+ */
 export function decided(guard: GuardName, verdict: Verdict): Verdict {
   decisions.publish({ guard, verdict });
   return verdict.kind === "allowed" ? verdict : { guard, ...verdict };
@@ -426,8 +429,8 @@ export function waitReasons<Reason extends string | { text: string }>(
   guard: GuardName<"health">,
   reasons: Reason[],
 ): Reason[] {
-  decided(guard, refusedIf(reasons.map((each) => (typeof each === "string" ? each : each.text)).join("; ")));
-  return reasons;
+  const text = reasons.map((each) => (typeof each === "string" ? each : each.text)).join("; ");
+  return decided(guard, refusedIf(text)).kind === "allowed" ? [] : reasons;
 }
 
 /** Asks all guards of a table, in its order. Each returns the reason for its refusal, or undefined. */

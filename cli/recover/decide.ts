@@ -71,8 +71,9 @@ export function keysVerdict(stack: string, { hasQuorum, nodes }: Remains): Verdi
 
 export function clusterStep(remains: Remains, given: Circumstances): ClusterStep {
   const step = stepFor(remains, given);
-  decided("recover-remains", step.action === "blocked" ? refused(step.reason) : allowed);
-  return step;
+  const verdict = decided("recover-remains", step.action === "blocked" ? refused(step.reason) : allowed);
+  if (verdict.kind === "refused") return blocked(verdict.text);
+  return step.action === "blocked" ? { action: "none" } : step;
 }
 
 function stepFor({ hasQuorum, nodes, alarm }: Remains, given: Circumstances): ClusterStep {

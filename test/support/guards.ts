@@ -1,6 +1,8 @@
 /** Tests of guards. test/unit/guards/list.test.ts fails for a guard that has none. */
 import assert from "node:assert/strict";
-import { delimiter, resolve } from "node:path";
+import { delimiter, isAbsolute, relative, resolve, sep } from "node:path";
+import { fileURLToPath } from "node:url";
+import { getCallSites } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 // biome-ignore lint/correctness/noUnresolvedImports: missing from the type declarations
 import { setStackResource } from "@pulumi/pulumi/runtime/state.js";
@@ -10,18 +12,23 @@ import type { Verdict } from "../../model/verdict.ts";
 import { runMocked } from "./mocks.ts";
 import { processOf, replaceTools } from "./processes.ts";
 
+const root = resolve(import.meta.dirname, "../..");
+
 /** Runs the code that asks a guard. It must throw or return a refusal. */
 type Scenario = (isHarmful: boolean) => unknown;
 
-/** Adds a test that a guard refuses the harmful variant of a scenario, and one that it allows the other. */
+/**
+ * Adds three tests: the guard refuses the harmful variant of a scenario, it allows the other one, and the first test
+ * fails if the guard is switched off.
+ */
 export function testGuard(name: GuardName, reason: RegExp, scenario: Scenario): void {
   it(`${name} refuses: ${reason.source}`, () => assertRefuses(name, reason, scenario));
   it(`${name} allows the harmless variant of: ${reason.source}`, () => assertAllows(name, scenario));
+  it(`${name} is needed for: ${reason.source}`, () => assertNeeded(name, reason, scenario));
 }
 
 export async function assertRefuses(name: GuardName, reason: RegExp, scenario: Scenario): Promise<void> {
-  const result = async () => JSON.stringify(await scenario(true)) ?? "";
-  const [verdicts, text] = await verdictsIn(name, () => result().catch(messageOf));
+  const [verdicts, text] = await verdictsIn(name, () => harmfulResult(scenario));
   const isRefusal = (verdict: Verdict): boolean => verdict.kind === "refused" && reason.test(verdict.text);
   assert.ok(verdicts.some(isRefusal), `${name} has not refused: ${JSON.stringify(verdicts)} ${text}`);
   assert.match(text, reason, `the refusal of ${name} has not reached the caller`);
@@ -36,14 +43,53 @@ export async function assertAllows(name: GuardName, scenario: Scenario): Promise
   );
 }
 
+/** Runs the harmful variant while each refusal of the guard turns into "allowed" before its caller sees it. */
+export async function assertNeeded(name: GuardName, reason: RegExp, scenario: Scenario): Promise<void> {
+  let switched = 0;
+  const switchOff = ({ guard, verdict }): void => {
+    if (guard !== name || verdict.kind !== "refused") return;
+    for (const key of Object.keys(verdict)) delete verdict[key];
+    verdict.kind = "allowed";
+    switched++;
+  };
+  const text = await whileListening(switchOff, () => harmfulResult(scenario));
+  assert.ok(switched > 0, `${name} has not refused: ${text}`);
+  assert.doesNotMatch(text, reason, `the scenario is also refused without ${name}`);
+}
+
+function harmfulResult(scenario: Scenario): Promise<string> {
+  const result = async () => JSON.stringify(await scenario(true)) ?? "";
+  return result().catch(messageOf);
+}
+
 async function verdictsIn<T>(name: GuardName, work: () => Promise<T>): Promise<[Verdict[], T]> {
   const verdicts: Verdict[] = [];
-  const note = ({ guard, verdict }): void => void (guard === name && verdicts.push(verdict));
-  decisions.subscribe(note);
+  let isForged = false;
+  const note = ({ guard, verdict }): void => {
+    if (guard !== name) return;
+    verdicts.push(verdict);
+    isForged ||= isCalledByTest();
+  };
+  const result = await whileListening(note, work);
+  assert.ok(!isForged, `a test has published the verdict of ${name} itself; call the code that runs it`);
+  return [verdicts, result];
+}
+
+/** Returns whether the nearest caller of `decided` outside of `model` is a test. */
+function isCalledByTest(): boolean {
+  const files = getCallSites(30).map(({ scriptName }) => scriptName.replace(/^file:.*/, (url) => fileURLToPath(url)));
+  const folders = files
+    .filter((file) => file !== import.meta.filename && isAbsolute(file))
+    .map((file) => relative(root, file).split(sep)[0]);
+  return folders.find((folder) => folder !== "model") === "test";
+}
+
+async function whileListening<T>(listener: (decision) => void, work: () => Promise<T>): Promise<T> {
+  decisions.subscribe(listener);
   try {
-    return [verdicts, await work()];
+    return await work();
   } finally {
-    decisions.unsubscribe(note);
+    decisions.unsubscribe(listener);
   }
 }
 
@@ -92,7 +138,7 @@ export function toolReplies(): Map<RegExp, unknown> {
     replies.clear();
     // Operations check that both tools are installed. These files are never started.
     path = process.env.PATH;
-    process.env.PATH = [resolve(import.meta.dirname, "../../lab/bin"), path].join(delimiter);
+    process.env.PATH = [resolve(root, "lab/bin"), path].join(delimiter);
     restore = replaceTools((program, args) => {
       const line = args.join(" ");
       const nothing = /--ignore-not-found|--output name/.test(line) ? "" : [];

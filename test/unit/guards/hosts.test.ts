@@ -69,7 +69,7 @@ describe("the guards against the wrong hosts and VMs", () => {
     );
   };
 
-  testGuard("reused-vms", /the VM ID of xwk01 is now used/, (isHarmful) =>
+  testGuard("reused-vms", /the VM ID of xwk01 is now used.*to delete the cluster/, (isHarmful) =>
     planWith({ kind: "lost", other: isHarmful ? other : undefined }),
   );
 

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
+import { conclude } from "../../../model/findings.ts";
 import { decided, guardGroups, needsAnswerBeforePush, waitsForGit } from "../../../model/guards.ts";
 import { refused, unknown } from "../../../model/verdict.ts";
-import { assertAllows, assertRefuses } from "../../support/guards.ts";
+import { SettingsGuards } from "../../../stacks/plan/guards/settings/settings-verdict.ts";
+import { assertAllows, assertNeeded, assertRefuses } from "../../support/guards.ts";
 
 describe("the list of guards", () => {
   const root = resolve(import.meta.dirname, "../../..");
@@ -18,20 +20,57 @@ describe("the list of guards", () => {
     assert.deepEqual([...new Set(tested)].sort(), Object.values(guardGroups).flatMap(Object.keys).sort());
   });
 
-  it("accepts no test in which the guard does not run, or in which its refusal is lost", async () => {
-    await assert.rejects(
-      assertAllows("destroy", () => {}),
-      /has not run/,
-    );
-    await assert.rejects(
-      assertRefuses("destroy", /no/, () => refused("no")),
-      /has not refused/,
-    );
-    await assert.rejects(
-      assertRefuses("destroy", /no/, () => void decided("destroy", refused("no"))),
-      /not reached/,
-    );
-    await assert.rejects(assertAllows("destroy", () => decided("destroy", refused("no"))));
+  describe("accepts no test", () => {
+    const name = "versions";
+    const problems = [{ path: "", message: "harmful" }];
+    const ask = () => new SettingsGuards("x").by(name, problems);
+
+    it("in which the guard does not run, or refuses harmless work", async () => {
+      await assert.rejects(
+        assertAllows(name, () => {}),
+        /has not run/,
+      );
+      await assert.rejects(assertAllows(name, ask), /refused/);
+      for (const check of [assertRefuses, assertNeeded])
+        await assert.rejects(
+          check(name, /harmful/, () => problems),
+          /has not refused/,
+        );
+    });
+
+    it("in which its refusal is lost, or does not depend on it", async () => {
+      for (const check of [assertRefuses, assertNeeded]) await check(name, /harmful/, ask);
+      await assert.rejects(
+        assertRefuses(name, /harmful/, () => void ask()),
+        /not reached/,
+      );
+      await assert.rejects(
+        assertNeeded(name, /harmful/, () => [ask(), problems]),
+        /also refused without/,
+      );
+    });
+
+    it("that publishes the verdict itself", async () => {
+      await assert.rejects(
+        assertRefuses(name, /no/, () => decided(name, refused("no"))),
+        /published the verdict/,
+      );
+      await assert.rejects(
+        assertAllows(name, () => conclude(name, [], false)),
+        /published the verdict/,
+      );
+    });
+
+    // These publish the verdict of any guard that their caller names.
+    it("that builds its guard from a runner", () => {
+      const runners =
+        /\b(new (PlanVerdicts|SettingsGuards)|enforceOnPlan|guardHook|refusalHook|checkLater|refuseReplacement)\(/;
+      const wrong = globSync("test/{unit,lab/parts,support}/**/*.ts", { cwd: root }).filter((file) => {
+        const text = read(file);
+        return runners.test(text) && (!file.endsWith(".test.ts") || /^ *testGuard\(/m.test(text));
+      });
+      assert.deepEqual(wrong, []);
+    });
   });
 
   it("lets no commit pass that could lose or hide data without an answer, unless the loss is allowed", () => {

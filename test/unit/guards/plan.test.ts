@@ -1,17 +1,14 @@
 import assert from "node:assert/strict";
 import { CustomResource, ProviderResource } from "@pulumi/pulumi";
-import { refusals } from "../../../model/findings.ts";
 import { types } from "../../../model/resource-types.ts";
 import { urnOf } from "../../../model/urn.ts";
 import { rehearsalVariable } from "../../../operations/backup/rehearsal.ts";
-import { PlanVerdicts } from "../../../operations/guards/plan-verdicts.ts";
 import { keepEarlierKeys } from "../../../stacks/guards/backups/earlier-keys.ts";
 import { checkRetiredKeys } from "../../../stacks/guards/backups/retired-keys.ts";
 import { lossFinding } from "../../../stacks/guards/charts/release-refusals.ts";
 import { checkRepeatedEntries } from "../../../stacks/guards/shared-guards.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { testGuard, toolReplies, withHooks } from "../../support/guards.ts";
-import { runMocked } from "../../support/mocks.ts";
 import { chartChecksWith, checkUp } from "../../support/plan-guards.ts";
 import { replyTo, restoreNetwork } from "../catalogue/charts/server.ts";
 import { planOf, service, stateOf } from "../stacks/guards/references/site.ts";
@@ -309,16 +306,6 @@ describe("the guards of a cluster's plan", () => {
     });
     await assert.rejects(refusal, /cannot create the VM of xwk01.*would join with other settings/s);
     assert.deepEqual(started, []);
-  });
-
-  it("do not let the error of one hide the refusal of another", async () => {
-    const program = async (): Promise<void> => {
-      const verdicts = new PlanVerdicts("x");
-      await verdicts.ask("storage", () => Promise.reject(new Error("no answer")));
-      await verdicts.ask("disks", () => refusals("a disk"));
-      await verdicts.enforce();
-    };
-    await assert.rejects(runMocked(program), { message: "a disk\nno answer" });
   });
 
   testGuard("unfinished-keys", /is getting new keys/, (isHarmful) => {

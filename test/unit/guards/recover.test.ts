@@ -167,7 +167,7 @@ describe("the decisions of recover", () => {
     });
 
     const box = { ...machine, macAddress: "02:00:00:00:00:51", maintenanceAddress: "192.168.1.151" };
-    testGuard("new-keys-metal", /no longer has box/, (isHarmful) =>
+    testGuard("new-keys-metal", /no longer has box; first run/, (isHarmful) =>
       renew({ settings: { metal: isHarmful ? [] : [box] }, clusterState: { stored: { nodes: [{ name: "box" }] } } }),
     );
     testGuard("new-keys-metal", /box cannot be reset/, (isHarmful) =>

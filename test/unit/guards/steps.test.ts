@@ -13,6 +13,7 @@ import { ImageFiles } from "../../../components/talos-image/image-files.ts";
 import { serveHttp } from "../../../lab/loopback.ts";
 import { types } from "../../../model/resource-types.ts";
 import { urnOf } from "../../../model/urn.ts";
+import { stopsRun } from "../../../model/verdict.ts";
 import { fixedSecretsHook } from "../../../operations/addons/fixed-secrets.ts";
 import { DeletionGuard } from "../../../operations/guards/deletion-guard.ts";
 import { DeployedStack } from "../../../operations/guards/deployed-stack.ts";
@@ -342,22 +343,19 @@ describe("the guards of single steps", () => {
     const namespace = { oldInputs: { kind: "Namespace", metadata: { name: "media" } } };
     const planWith = (changes = {}) => checkCluster("sol", managementSite(changes)).plan;
     /** Calls the hook with this name. */
-    const call = (name: string, step: object, args: object = {}) =>
-      callHook(
-        () =>
-          Object.values(
-            removalHooks("sol", {
-              ...planWith(),
-              addons: [{ provides: ["delivery:argocd"], objects: [] }],
-              kubeconfig,
-              deployed: stackWith(),
-              ...args,
-            }),
-          )
-            .flatMap((binding) => Object.values(binding).flat())
-            .find((hook) => hook.name === `sol-${name}`),
-        step,
-      );
+    const hookOf = (name: string, args: object) =>
+      Object.values(
+        removalHooks("sol", {
+          ...planWith(),
+          addons: [{ provides: ["delivery:argocd"], objects: [] }],
+          kubeconfig,
+          deployed: stackWith(),
+          ...args,
+        }),
+      )
+        .flatMap((binding) => Object.values(binding).flat())
+        .find((hook) => hook.name === `sol-${name}`);
+    const call = (name: string, step: object, args: object = {}) => callHook(() => hookOf(name, args), step);
     const objectOf = (kind: string) =>
       planWith()
         .downstream.clusters[0].steps.flat()
@@ -410,15 +408,14 @@ describe("the guards of single steps", () => {
       );
     });
 
-    testGuard("downstream-outage", /start its VMs.*allowDataLoss/, (isHarmful) => {
+    testGuard("downstream-outage", /start its VMs.*allowDataLoss/, async (isHarmful) => {
       const { downstream } = checkCluster("sol", managementSite({}, { replace: ["a"] })).plan;
       replies.set(/get machines/, [{ metadata: { name: "a" }, spec: {}, status: { nodeRef: { name: "a" } } }]);
       replies.set(/get secret/, { data: isHarmful ? {} : { value: btoa("kubeconfig") } });
-      return call(
-        "new-machines",
-        { name: "sol-media-replace", early: { storedKubeconfig: "kubeconfig" } },
-        { downstream },
-      );
+      const step = { name: "sol-media-replace", early: { storedKubeconfig: "kubeconfig" } };
+      // Without this guard, the verdict is unknown, which lets the run start.
+      const { result } = await runMocked(() => preflightGuardsOf([hookOf("new-machines", { downstream })])[0](step));
+      return stopsRun(result) && result;
     });
 
     testGuard("downstream-deletion", /Application argocd\/apps/, (isHarmful) => {
