@@ -1,4 +1,4 @@
-/** The guards that compare a cluster's plan with what runs, in their order. */
+/** The guards that compare a cluster's plan with what runs, in their order. See "Add a guard" in docs/contributing.md. */
 
 import { join } from "node:path";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
@@ -24,7 +24,6 @@ import type { ClusterRun } from "../cluster/run.ts";
 import type { StackInputs } from "../cluster/stack-inputs.ts";
 import { clusterWarnings, versionWarnings } from "../cluster/warnings.ts";
 import { pendingFixes } from "../fixes/pending-fixes.ts";
-import { provideCharts } from "../plan/charts.ts";
 import { decisionsProblem } from "../plan/guards/open-decisions.ts";
 import { settingsRefusal } from "../plan/guards/settings/settings-verdict.ts";
 import { keptDiskWarnings } from "../plan/guards/storage/disk-changes.ts";
@@ -32,6 +31,7 @@ import type { ClusterPlan } from "../plan/plan.ts";
 import { unstartedWarnings } from "./addons/unstarted-addons.ts";
 import { rehearsalProblem } from "./backups/rehearsal-isolation.ts";
 import { checkChartSteps } from "./charts/chart-steps.ts";
+import { provideCharts } from "./charts/missing-charts.ts";
 import { ReleaseGuard } from "./charts/release-guard.ts";
 import { checkLiveHazards } from "./live-hazards.ts";
 import { checkRemovedRouters, checkRouterLines } from "./network/router-lines.ts";
@@ -111,12 +111,7 @@ const planGuards = {
   "user-volumes": ({ plan, deployed }) => checkUserVolumes(plan, deployed),
   "running-nodes": findUnfinishedVms,
   charts: ({ plan, run, deployed }) => provideCharts(plan, run.folder, storedCharts(deployed)),
-  "chart-changes": ({ releases, run }, guard) =>
-    guard.check(releases, {
-      memory: run.chartChecks,
-      hasUnknownSteps: Boolean(run.isRefreshed || run.recovery || run.own),
-      awaitsCompose: run.compose !== undefined,
-    }),
+  "chart-changes": checkChartChanges,
 } satisfies Partial<Record<GuardName<"plan">, PlanGuard>>;
 
 type Name = keyof typeof planGuards;
@@ -229,6 +224,14 @@ async function findUnfinishedVms({ stack, plan, deployed, guests, run, isPreview
   const { findings, unfinished } = await checkRunningNodes(stack, plan, deployed, guests, start, run.groups);
   run.leftovers.vms = unfinished;
   return findings;
+}
+
+function checkChartChanges({ releases, run }: CheckContext, guard: ReleaseGuard): Promise<Finding[]> {
+  return guard.check(releases, {
+    memory: run.chartChecks,
+    hasUnknownSteps: Boolean(run.isRefreshed || run.recovery || run.own),
+    awaitsCompose: run.compose !== undefined,
+  });
 }
 
 async function warnOfSettings(context: CheckContext): Promise<void> {

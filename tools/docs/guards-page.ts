@@ -1,3 +1,4 @@
+import { guardSources } from "./guard-sources.ts";
 import { type GuardEntry, type GuardName, guardGroups } from "../../model/guards.ts";
 import { conditionsSections } from "./conditions-sections.ts";
 import { remedies } from "./guard-remedies.ts";
@@ -7,28 +8,21 @@ const effectOnPreview = { warns: "warns", fails: "fails", ends: "aborts" };
 
 /** Returns docs/guards.md with current tables of guards and conditions. */
 export function withGuardTables(page: string): string {
-  const tables = Object.entries(guardGroups).map(([name, group]) => [`guards-${name}`, table(group)]);
+  const sources = guardSources();
+  const tables = Object.entries(guardGroups).map(([name, group]) => [`guards-${name}`, table(group, sources)]);
   return fillSections(page, { ...conditionsSections(), ...Object.fromEntries(tables) });
 }
 
-function table(group: Record<string, GuardEntry>): string {
-  const head = [
-    "guard",
-    "refuses",
-    "way out",
-    ...(Object.values(group).some(({ preview }) => preview) ? ["preview", "push"] : []),
-  ];
-  const rows = Object.entries(group).map(([name, entry]) => [
-    `\`${name}\``,
-    entry.refuses,
-    remedies[name as GuardName],
-    entry.preview ? effectOnPreview[entry.preview] : "not checked",
-    effectOnPush(entry),
-  ]);
-  return markdownTable(
-    head,
-    rows.map((row) => row.slice(0, head.length)),
-  );
+function table(group: Record<string, GuardEntry>, sources: ReadonlyMap<string, string[]>): string {
+  const hasPreview = Object.values(group).some(({ preview }) => preview);
+  const rows = Object.entries(group).map(([name, entry]) => {
+    const files = sources.get(name);
+    if (!files) throw new Error(`no code runs the guard ${name}; see "Add a guard" in docs/contributing.md`);
+    const effects = [entry.preview ? effectOnPreview[entry.preview] : "not checked", effectOnPush(entry)];
+    const source = files.map((file) => `\`${file}\``).join(", ");
+    return [`\`${name}\``, entry.refuses, remedies[name as GuardName], ...(hasPreview ? effects : []), source];
+  });
+  return markdownTable(["guard", "refuses", "way out", ...(hasPreview ? ["preview", "push"] : []), "source"], rows);
 }
 
 function effectOnPush({ preview, refusal, unknown }: GuardEntry): string {

@@ -16,6 +16,12 @@ export const minimumScore = 90;
 
 export const groups: Group[] = [
   {
+    name: "the conclusion from findings",
+    guards: [],
+    sources: ["model/findings.ts"],
+    tests: ["test/unit/model/findings.test.ts", "test/unit/operations/guards/plan-verdicts.test.ts"],
+  },
+  {
     name: "whether a node may go down",
     guards: ["quorum", "removal-quorum"],
     sources: ["operations/health/may-go-down.ts", "operations/health/quorum.ts", "operations/health/wave-request.ts"],

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { conclude, enforceFindings, finding, refusals, warnings } from "../../../model/findings.ts";
+import { conclude, enforceFindings, finding, refusals, textsOf, warnings } from "../../../model/findings.ts";
 
 describe("the conclusion from findings", () => {
   const [no, doubt, note] = [finding.refusal("no"), finding.unknown("doubt"), finding.warning("note")];
@@ -31,6 +31,7 @@ describe("the conclusion from findings", () => {
       { guard: "hosts", kind: "refused", text: "a\nb" },
     ]);
     assert.deepEqual(warnings("note", undefined, ""), [note]);
+    assert.deepEqual(textsOf([no, note, doubt], "unknown", "refusal"), ["no", "doubt"]);
   });
 
   it("lets `up` start after provisional refusals, and keeps the unknowns next to them", () => {

@@ -6,7 +6,7 @@ import { parse, stringify } from "yaml";
 import type { AddonPlan, Chart } from "../../../../catalogue/addon.ts";
 import { archivePath, filesIn, readArchive } from "../../../../catalogue/charts/archive.ts";
 import { readStackFiles } from "../../../../config/load.ts";
-import { provideCharts } from "../../../../stacks/plan/charts.ts";
+import { provideCharts } from "../../../../stacks/guards/charts/missing-charts.ts";
 import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
 import { problemLines } from "../../../support/problem-lines.ts";
 import { caseFolder } from "../../stacks/plan/cases.ts";
