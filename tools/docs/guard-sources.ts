@@ -9,7 +9,7 @@ const call =
   /\b(decided|conclude|enforce(?:Guard|Findings|OnPlan)|(?:guard|refusal)Hook|refuseReplacement|waitReasons|verdicts\.ask|guards\.by)\(\s*(?:\w*[sS]tack,\s*)?"([\w-]+)"/g;
 
 /** A constant such as `planGuards`, with a function for each name. */
-const table = /^const \w+Guards\b.* = \{\n((?: {2}.*\n)+)\}/gm;
+const table = /^const \w+Guards\b(?:.*\n)*?.* = \{\n((?: {2}.*\n)+)\}/gm;
 const entry = /^ {2}"?([\w-]+)"?:(.*\n(?: {3}.*\n)*)/gm;
 
 /**
