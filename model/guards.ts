@@ -135,6 +135,15 @@ export const guardGroups = {
       "create",
       "update",
     ]),
+    "repository-move": affecting(
+      addons,
+      warns(
+        { ...strict, refusal: "waitsForGit" },
+        "deletions",
+        "an unchecked move to another Git repository, branch or directory",
+      ),
+      ["update"],
+    ),
     canaries: affecting(nodes, fails(strict, "other", "rolling a control plane node back to an earlier minor version")),
     hosts: affecting(nodes, fails(strict, "other", "a new VM on a host that is not available"), ["create"]),
     "removed-vms": affecting(

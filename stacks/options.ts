@@ -55,6 +55,8 @@ export interface Purpose {
   correctsState?: boolean;
   /** Whether the caller reports the settings that are not in effect after an update. @default the program does */
   reportsRemaining?: boolean;
+  /** Whether the caller checks that a new repository, branch or folder has the files of the old one. @default false */
+  checksRepository?: boolean;
   /** Whether a protected cluster can be destroyed anyway. @default false */
   unprotected?: boolean;
   /**

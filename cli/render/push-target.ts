@@ -3,7 +3,14 @@
  * file in their folder, and delete every object whose file is missing.
  */
 import { globSync, readFileSync } from "node:fs";
-import { join, posix } from "node:path";
+import { join, posix, relative } from "node:path";
+import {
+  deployedEngineObjects,
+  engineObjects,
+  folderOf,
+  type Remote,
+  remoteIn,
+} from "../../catalogue/delivery/git-source.ts";
 import { shortened } from "../../catalogue/plan/lost-volumes.ts";
 import type { StackFiles } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
@@ -12,10 +19,10 @@ import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { repositoryName } from "../../model/repository-name.ts";
 import { engineTypes } from "../../operations/clients/custom-objects.ts";
 import { idOfObject, liveObjects, readersIn } from "../../operations/observed/gitops-objects.ts";
+import { observe } from "../../operations/observed/observation.ts";
 import { firstLine } from "../../stacks/plan/git-repository.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
-import { type Remote, remoteIn } from "./repository.ts";
 
 type Plan = Pick<RenderPlan, "addons" | "part" | "earlier">;
 
@@ -45,19 +52,10 @@ export function sharedFolderProblem(
   return undefined;
 }
 
-/** Returns whether `up` gives an engine another repository, branch or folder. */
-export function changesSource({ addons }: Pick<Plan, "addons">, { resources }: Pick<Deployed, "resources">): boolean {
-  const stored = (resources?.() ?? []).map(({ inputs }) => inputs as KubernetesObject | undefined);
-  return engineObjects(addons).some((object) => {
-    const old = stored.find((each) => each?.kind === object.kind && idOfObject(each) === idOfObject(object));
-    return old !== undefined && sourceOf(old) !== sourceOf(object);
-  });
-}
-
 /**
  * Returns a problem if Argo CD or Flux would delete objects because the clone lacks their files. Neither prunes while
  * its branch or folder is missing, but a push creates those, and pruning then starts.
- * @param isMove the result of {@link changesSource}
+ * @param isMove the result of `changesSource`
  */
 export async function missingFilesProblem(
   { addons, part, earlier }: Plan,
@@ -76,7 +74,7 @@ export async function missingFilesProblem(
     // Without its source, Argo CD marks all objects for pruning.
     const tracked = valueAt(live, ["status", "sync", "status"]) === "Unknown" ? reader.prunable : reader.has;
     const planned = engineObjects(addons).find((each) => idOfObject(each) === idOfObject(live));
-    const lacksUserFiles = planned !== undefined && !hasUserFiles(join(clone, folderOf(planned)));
+    const lacksUserFiles = planned !== undefined && userFilesOf(planned, clone).length === 0;
     const lost = [...tracked].filter((id) => !present.has(id) && (rendered.has(id) ? isMove : lacksUserFiles));
     if (lost.length === 0) continue;
     const names = lost.map((id) => `${id.split("_").at(-1)} ${id.split("_")[1]}`);
@@ -85,23 +83,44 @@ export async function missingFilesProblem(
   return undefined;
 }
 
-function engineObjects(addons: Plan["addons"]): KubernetesObject[] {
-  return addons.flatMap(({ name, objects }) => (engines.some((engine) => engine === name) ? objects : []));
+/**
+ * Returns the user's files that the engine reads now, and that its new location lacks. If the old repository cannot be
+ * read, which can be the reason for the move, only {@link missingFilesProblem} applies.
+ * @param withOld runs `work` with the folder of a clone
+ */
+export async function leftFilesProblem(
+  { addons }: Pick<Plan, "addons">,
+  deployed: Pick<Deployed, "resources">,
+  clone: string,
+  withOld: (remote: Remote, work: (folder: string) => Promise<string[]>) => Promise<string[]>,
+): Promise<string | undefined> {
+  const pairs = deployedEngineObjects(addons, deployed);
+  // A Kustomization reads the GitRepository.
+  const ofFlux = pairs.find(({ before }) => before.kind === "GitRepository")?.before;
+  const left = new Set<string>();
+  for (const { before, after } of pairs.filter(({ before }) => folderOf(before) !== "")) {
+    const remote = remoteIn(before) ?? (ofFlux && remoteIn(ofFlux));
+    if (!remote) continue;
+    const seen = await observe(() => withOld(remote, async (old) => userFilesOf(before, old)));
+    const present = userFilesOf(after, clone);
+    for (const file of seen.isKnown ? seen.value : [])
+      if (!present.includes(file)) left.add(posix.join(rootOf(after), file));
+  }
+  if (left.size === 0) return undefined;
+  return `the new repository, branch or folder lacks ${shortened([...left].sort())}, so their objects would be deleted; copy the files, or first delete them from the old one: docs/gitops.md#move-to-another-repository-branch-or-directory`;
 }
 
-function folderOf({ spec }: KubernetesObject): string {
-  const generated = (spec as { generators?: { git?: { directories?: { path: string }[] } }[] } | undefined)?.generators;
-  const path = valueAt(spec, ["source", "path"]) ?? valueAt(spec, ["path"]);
-  return String(path ?? generated?.[0]?.git?.directories?.[0]?.path ?? "");
+/** An ApplicationSet has a pattern for the folders below its own. */
+function rootOf(object: KubernetesObject): string {
+  return folderOf(object).replace(/\/?\*.*/, "");
 }
 
-function sourceOf(object: KubernetesObject): string {
-  const remote = remoteIn(object);
-  return [repositoryName(remote?.url ?? ""), remote?.branch, folderOf(object)].join(" ");
-}
-
-function hasUserFiles(folder: string): boolean {
-  return globSync("**/*.{yaml,yml,json,jsonnet}", { cwd: folder, withFileTypes: true }).some(
-    (entry) => entry.isFile() && !readFileSync(join(entry.parentPath, entry.name), "utf8").startsWith(firstLine),
-  );
+/** Returns the manifests that Orrery has not rendered, relative to the folder of an engine's object. */
+function userFilesOf(object: KubernetesObject, clone: string): string[] {
+  const folder = join(clone, rootOf(object));
+  return globSync("**/*.{yaml,yml,json,jsonnet}", { cwd: folder, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .filter((path) => !readFileSync(path, "utf8").startsWith(firstLine))
+    .map((path) => relative(folder, path));
 }

@@ -1,8 +1,8 @@
 /** A temporary clone of the repository that a cluster's Argo CD or Flux reads. The user's checkout is never changed. */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
-import { valueAt } from "../../config/schema-tree.ts";
+import type { AddonPlan } from "../../catalogue/addon.ts";
+import { type Remote, remoteIn } from "../../catalogue/delivery/git-source.ts";
 import type { Askpass } from "../../machines/tools/askpass.ts";
 import { configOptions, keepLineEndings } from "../../machines/tools/git.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
@@ -12,12 +12,6 @@ import { repositoryName } from "../../model/repository-name.ts";
 import { callGit, withoutLogins } from "./clone-git.ts";
 import { type Route, type Routes, routesTo, tokenVariable } from "./routes.ts";
 import { readSiteGit, type SiteGit } from "./site-git.ts";
-
-export interface Remote {
-  url: string;
-  /** `HEAD` is the default branch. */
-  branch: string;
-}
 
 /** New texts by path in the repository. Undefined deletes a file. */
 export type FileChanges = ReadonlyMap<string, string | undefined>;
@@ -54,14 +48,6 @@ export function remoteOf(addons: readonly AddonPlan[]): Remote | undefined {
   throw new Error(
     "Argo CD and Flux read different repositories or branches; give both the same one, or run `render` for each, and `up` without --push",
   );
-}
-
-/** Returns what an Application, an ApplicationSet or a GitRepository reads. */
-export function remoteIn({ spec }: KubernetesObject): Remote | undefined {
-  const source = valueAt(spec, ["source"]) ?? valueAt(spec, ["template", "spec", "source"]);
-  const url = valueAt(source, ["repoURL"]) ?? valueAt(spec, ["url"]);
-  const branch = valueAt(source, ["targetRevision"]) ?? valueAt(spec, ["ref", "branch"]);
-  return typeof url === "string" && typeof branch === "string" ? { url, branch } : undefined;
 }
 
 /** Runs `work` with a clone, and deletes that afterwards. @throws Error if the repository cannot be read */

@@ -84,6 +84,7 @@ export async function previewStack(
   refresh = run.context.request.refresh,
 ): Promise<void> {
   stack.purpose.correctsState = true;
+  stack.purpose.checksRepository ??= run.context.request.push;
   const plan = () =>
     stack.preview(
       { ...run.begin("planning"), exclude: refresh ? unrefreshedUrns(run, stack) : undefined },

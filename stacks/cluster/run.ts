@@ -117,6 +117,7 @@ function purposeOf(options: ProgramOptions): ClusterPurpose {
     afterRefresh,
     isRefreshed: options.isRefreshed || afterRefresh,
     correctsState: options.correctsState || importing !== undefined,
+    checksRepository: options.checksRepository,
     reportsRemaining,
     emptiedNode,
     importing,

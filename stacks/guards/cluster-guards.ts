@@ -28,6 +28,7 @@ import { decisionsProblem } from "../plan/guards/open-decisions.ts";
 import { settingsRefusal } from "../plan/guards/settings/settings-verdict.ts";
 import { keptDiskWarnings } from "../plan/guards/storage/disk-changes.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
+import { checkRepositoryMove } from "./addons/repository-move.ts";
 import { unstartedWarnings } from "./addons/unstarted-addons.ts";
 import { rehearsalProblem } from "./backups/rehearsal-isolation.ts";
 import { checkChartSteps } from "./charts/chart-steps.ts";
@@ -86,6 +87,8 @@ const planGuards = {
   conditions: ({ run, plan, canaries, deployed }) => run.conditions.check({ ...plan, canaries }, deployed),
   "open-decisions": checkDecisions,
   rehearsal: ({ plan }) => refusals(rehearsalProblem(plan)),
+  "repository-move": ({ run, plan, deployed }) =>
+    run.checksRepository || run.recovery ? [] : checkRepositoryMove(plan, deployed),
   canaries: ({ deployed, plan, canaries }) => refusals(returnProblem(deployed, plan.facts, canaries)),
   hosts: (context) => refusals(placementProblem(context)),
   "removed-vms": checkRemovedVms,

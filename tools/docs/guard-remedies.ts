@@ -31,6 +31,7 @@ export const remedies: Record<GuardName, string> = {
   conditions: "clear the condition",
   "unfinished-keys": "run `recover --new-keys` again",
   "open-decisions": "set the lines of one answer",
+  "repository-move": "copy all files there, and run `up --push`",
   rehearsal: "disable these add-ons in the rehearsal's clone",
   canaries: "keep the minor version in the release",
   hosts: "wait for the host, or choose another",

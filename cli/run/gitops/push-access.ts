@@ -62,7 +62,7 @@ export async function requirePushAccess(context: RunContext, clusters: string[])
   }
 }
 
-function userOf(context: RunContext): GitUser {
+export function userOf(context: RunContext): GitUser {
   const { askForGit } = context.options;
   const folder = context.engine.folders.project;
   if (!askForGit) return { folder };

@@ -1,5 +1,6 @@
 /** `up --push`: deploys a cluster together with its files in Git. */
 
+import { changesSource } from "../../../catalogue/delivery/git-source.ts";
 import { gitInSite } from "../../../machines/tools/git.ts";
 import type { UncheckedRelease } from "../../../model/chart-changes.ts";
 import type { Deployed } from "../../../model/facts.ts";
@@ -16,9 +17,10 @@ import { announcedInFiles } from "../../render/harmful-commits.ts";
 import { protectClaims, prunedDataVerdicts, unappliedFiles, usedObjectsVerdict } from "../../render/live-guards.ts";
 import { changesBeforeUp } from "../../render/push-order.ts";
 import { type PushPlan, type PushStep, pushSteps } from "../../render/push-steps.ts";
-import { changesSource, missingFilesProblem, sharedFolderProblem } from "../../render/push-target.ts";
+import { leftFilesProblem, missingFilesProblem, sharedFolderProblem } from "../../render/push-target.ts";
 import { checkCharts, type RenderPlan, renderStack } from "../../render/render-stack.ts";
 import type { Clone, FileChanges } from "../../render/repository.ts";
+import { withClone } from "../../render/repository.ts";
 import { pullWarning, trialWarning } from "../../render/single-repository.ts";
 import { readerOf } from "../../render/site-states.ts";
 import { changesIn, renderedAgain } from "../../render/write.ts";
@@ -31,14 +33,16 @@ import { confirmDeployment } from "../up/confirm.ts";
 import { previewedDecisions, withLiveDecisions } from "../up/decisions.ts";
 import { stopIfRefused } from "../verdicts.ts";
 import { filesOnlyInGit, waitForAddons, waitForClusters, waitForSync } from "./git-waits.ts";
-import { withRepository } from "./push-access.ts";
+import { userOf, withRepository } from "./push-access.ts";
 
 type Deploy = (stack: EngineStack) => Promise<void>;
 
 export async function deployWithGit(run: StackRun, stack: EngineStack, deploy: Deploy): Promise<void> {
   run.begin("rendering");
   await withRepository(run, (clone) => pushAndDeploy(run, stack, clone, deploy));
-  if (!run.outcome.git) await deploy(stack);
+  if (run.outcome.git) return;
+  stack.purpose.checksRepository = false;
+  await deploy(stack);
 }
 
 /** Adds the files and the refusals of a push to the preview that has just ended. */
@@ -157,6 +161,14 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
     sharedFolderProblem(run.stack, selection.files.clusters, clone.remote, [...wanted.keys()]) ??
     (kubeconfig && (await missingFilesProblem(plan, clone.folder, kubeconfig, isMove)));
   if (misplaced) throw new Error(misplaced);
+  const user = { ...userOf(run.context), signal: run.context.options.stop.run };
+  const left =
+    isMove &&
+    (await leftFilesProblem(plan, deployed, clone.folder, (remote, work) =>
+      withClone(remote, ({ folder }) => work(folder), user),
+    ));
+  if (left) throw new Error(left);
+  stack.purpose.checksRepository = true;
   if (wanted.size === 0) return { plan, before: wanted, after: wanted, kept: [], isRead, unchecked: [] };
   const guarded = { ...plan, unapplied: await unappliedFiles(plan, deployed) };
   const charts = await checkCharts(request, engine.folders.project, guarded);

@@ -2,11 +2,15 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { changesSource } from "../../../../catalogue/delivery/git-source.ts";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
-import { changesSource, missingFilesProblem, sharedFolderProblem } from "../../../../cli/render/push-target.ts";
+import { leftFilesProblem, missingFilesProblem, sharedFolderProblem } from "../../../../cli/render/push-target.ts";
 import { writePart } from "../../../../cli/render/write.ts";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
+import { enforceFindings } from "../../../../model/findings.ts";
+import { checkRepositoryMove } from "../../../../stacks/guards/addons/repository-move.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
+import { testGuard } from "../../../support/guards.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { configOf, factsOf } from "../../catalogue/facts.ts";
 
@@ -72,6 +76,57 @@ describe("the place of a push", () => {
       );
       assert.deepEqual(moves, [false, true, true, true]);
     }
+  });
+
+  const deployedWith = (repository: object, engine?: string) => ({
+    resources: () => addonsWith(repository, engine).flatMap(({ objects }) => objects.map((inputs) => ({ inputs }))),
+    kubeconfig: () => "kubeconfig",
+  });
+
+  for (const [engine, base] of [
+    ["argocd", {}],
+    ["argocd", { layout: "folders" }],
+    ["flux", {}],
+  ] as const) {
+    it(`needs each of the user's files for a move of ${engine} with ${JSON.stringify(base)}`, async () => {
+      const [old, next] = [join(clone, "old"), join(clone, "new")];
+      const write = (root: string, file: string) => writeAtomically(join(root, file), "kind: PersistentVolumeClaim");
+      const problem = (withOld = (_, work) => work(old)) =>
+        leftFilesProblem(
+          { addons: addonsWith({ ...base, path: "b" }, engine) },
+          deployedWith({ ...base, path: "a" }, engine),
+          next,
+          withOld,
+        );
+      for (const file of ["a/shop/web.yaml", "a/shop/orders.yaml", "other/file.yaml"]) write(old, file);
+      write(next, "b/shop/web.yaml");
+      assert.match(await problem(), /lacks b\/shop\/orders.yaml, so/);
+      assert.equal(await problem(() => Promise.reject(new Error("no such repository"))), undefined);
+      write(next, "b/shop/orders.yaml");
+      assert.equal(await problem(), undefined);
+    });
+  }
+
+  describe("without a push", () => {
+    const findingsOf = (repository: object, resource = claim, acceptRisks = {}) => {
+      running("argocd", { resources: [resource] });
+      return checkRepositoryMove({ facts, config: { acceptRisks }, addons: addonsWith(repository) }, deployedWith({}));
+    };
+
+    testGuard("repository-move", /deletes the PersistentVolumeClaim orders unless the new one has/, async (isHarmful) =>
+      enforceFindings(
+        "repository-move",
+        await findingsOf({ revision: "next" }, isHarmful ? claim : { ...claim, kind: "ConfigMap" }),
+      ),
+    );
+
+    it("stays where it is, or moves to the one location that the stack file accepts", async () => {
+      assert.deepEqual(await findingsOf({ takesOver: true }), []);
+      const [{ text }] = await findingsOf({ revision: "next" });
+      const accepted = { [/acceptRisks\.(\S+)/.exec(text)[1]]: true };
+      assert.deepEqual(await findingsOf({ revision: "next" }, claim, accepted), []);
+      assert.equal((await findingsOf({ revision: "other" }, claim, accepted)).length, 1);
+    });
   });
 
   it("is not a folder that production reads too", () => {

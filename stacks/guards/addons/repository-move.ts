@@ -1,0 +1,44 @@
+/**
+ * Argo CD and Flux delete every object that their new repository, branch or folder lacks. The program cannot read Git, so
+ * a move that can delete data needs the check of `up --push`, or the user's word.
+ */
+import { changesSource, engineObjects, sourceOf } from "../../../catalogue/delivery/git-source.ts";
+import { stackFileCommand } from "../../../config/command-name.ts";
+import { hintedStack } from "../../../config/hint-context.ts";
+import { sha256 } from "../../../machines/tools/checksums.ts";
+import type { Deployed } from "../../../model/facts.ts";
+import { type Finding, finding, refusals } from "../../../model/findings.ts";
+import { joinTruncated } from "../../../model/truncate-list.ts";
+import { enginesWithGit, gitReaders } from "../../../operations/observed/gitops-objects.ts";
+import { observe } from "../../../operations/observed/observation.ts";
+import type { ClusterPlan } from "../../plan/cluster-plan.ts";
+
+/** Kinds whose deletion can take data along, directly or through the objects that they manage. */
+const withData =
+  /_(PersistentVolumeClaim|Namespace|CustomResourceDefinition|Cluster|TenantCluster|Application|ApplicationSet|HelmRelease|Kustomization)$/;
+
+export async function checkRepositoryMove(
+  { facts, config, addons }: Pick<ClusterPlan, "facts" | "config" | "addons">,
+  deployed: Pick<Deployed, "resources" | "kubeconfig">,
+): Promise<Finding[]> {
+  if (!changesSource({ addons }, deployed)) return [];
+  const objects = engineObjects(addons);
+  // The name only accepts this location, so that a later move is checked again.
+  const risk = `move-${sha256(objects.map(sourceOf).join()).slice(0, 8)}`;
+  const kubeconfig = deployed.kubeconfig?.();
+  if (kubeconfig === undefined || config.acceptRisks?.[risk]) return [];
+  const wayOut = `copy all files of the cluster there, then run ${stackFileCommand(`up ${hintedStack(facts.name)} --push`)}, which checks them, or set acceptRisks.${risk} to true`;
+  const seen = await observe(() => gitReaders(kubeconfig, enginesWithGit(addons)));
+  if (!seen.isKnown) return [finding.unknown(`the repository changes, and ${seen.reason}; ${wayOut}`)];
+  const own = objects.map(({ kind, metadata }) => `${kind} ${metadata.namespace}/${metadata.name}`);
+  const hasSet = objects.some(({ kind }) => kind === "ApplicationSet");
+  const names = seen.value
+    .filter(({ name }) => hasSet || own.includes(name))
+    .flatMap(({ prunable }) => [...prunable].filter((id) => withData.test(id)))
+    .map((id) => `${id.split("_").at(-1)} ${id.split("_")[1]}`);
+  return refusals(
+    names.length > 0
+      ? `cannot change the repository, branch or folder, because that deletes the ${joinTruncated(names, 3)} unless the new one has their files; ${wayOut}`
+      : undefined,
+  );
+}
