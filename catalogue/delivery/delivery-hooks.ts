@@ -97,7 +97,7 @@ export interface DeliveryHooksArgs extends Pick<CauseHooksArgs, "secrets"> {
   namespaceOf?: (addon: string) => string | undefined;
   /** Encryption keys that Orrery has deployed. @default the state shows them */
   deployedKeys?: AddonRecords["keys"];
-  /** What the stack has created, to find the user's objects in a namespace. */
+  /** The objects that the stack has created, to tell them from the user's in a namespace. */
   stored: StoredObjects;
   /** Former names of the resources whose objects move to another add-on. @default none */
   movedFrom?: readonly string[];
