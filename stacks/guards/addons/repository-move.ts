@@ -38,7 +38,7 @@ export async function checkRepositoryMove(
     .map((id) => `${id.split("_").at(-1)} ${id.split("_")[1]}`);
   return refusals(
     names.length > 0
-      ? `cannot change the repository, branch or folder, because that deletes the ${joinTruncated(names, 3)} unless the new one has their files; ${wayOut}`
+      ? `cannot change the repository, branch or folder, because that deletes the ${joinTruncated([...new Set(names)], 3)} unless the new one has their files; ${wayOut}`
       : undefined,
   );
 }

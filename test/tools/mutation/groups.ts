@@ -250,6 +250,12 @@ export const groups: Group[] = [
     tests: ["test/unit/guards/health.test.ts"],
   },
   {
+    name: "a move to another repository",
+    guards: ["repository-move"],
+    sources: ["stacks/guards/addons/repository-move.ts", "cli/render/push-target.ts#leftFilesProblem"],
+    tests: ["test/unit/cli/render/push-target.test.ts"],
+  },
+  {
     name: "the open decisions",
     guards: ["open-decisions", "render-decisions"],
     sources: [

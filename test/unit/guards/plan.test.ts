@@ -112,6 +112,24 @@ describe("the guards of a cluster's plan", () => {
     return up({ before: { addons }, addon: isHarmful ? "external-dns-pihole" : "reloader" });
   });
 
+  testGuard("repository-move", /deletes the PersistentVolumeClaim orders unless the new one has/, (isHarmful) => {
+    const settingsWith = (revision: string) => ({
+      addons: { argocd: { settings: { repository: { url: "https://git.example.net/a.git", revision } } } },
+    });
+    const before = settingsWith("main");
+    const { objects } = check(before, {}).plan.addons.find(({ name }) => name === "argocd");
+    const resources = [{ kind: "PersistentVolumeClaim", namespace: "shop", name: "orders" }];
+    const items = objects
+      .filter(({ kind }) => kind === "Application")
+      .map((each) => ({ ...each, status: { resources } }));
+    replies.set(/get applications/, { kind: "List", items });
+    const state = {
+      kubeconfig: () => "current-context: x",
+      resources: () => items.map((outputs) => ({ urn: "", type: "", outputs })),
+    };
+    return up({ before, next: settingsWith(isHarmful ? "next" : "main"), addon: "argocd", state });
+  });
+
   testGuard("canaries", /cannot return from Talos v1.14.1/, (isHarmful) =>
     up({
       before: worker,

@@ -7,10 +7,8 @@ import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { leftFilesProblem, missingFilesProblem, sharedFolderProblem } from "../../../../cli/render/push-target.ts";
 import { writePart } from "../../../../cli/render/write.ts";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
-import { enforceFindings } from "../../../../model/findings.ts";
 import { checkRepositoryMove } from "../../../../stacks/guards/addons/repository-move.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
-import { testGuard } from "../../../support/guards.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { configOf, factsOf } from "../../catalogue/facts.ts";
 
@@ -113,12 +111,19 @@ describe("the place of a push", () => {
       return checkRepositoryMove({ facts, config: { acceptRisks }, addons: addonsWith(repository) }, deployedWith({}));
     };
 
-    testGuard("repository-move", /deletes the PersistentVolumeClaim orders unless the new one has/, async (isHarmful) =>
-      enforceFindings(
-        "repository-move",
-        await findingsOf({ revision: "next" }, isHarmful ? claim : { ...claim, kind: "ConfigMap" }),
-      ),
-    );
+    it("can only delete objects without data", async () => {
+      const kindsFor = async (kind) =>
+        (await findingsOf({ revision: "next" }, { ...claim, kind })).map((each) => each.kind);
+      for (const kind of ["PersistentVolumeClaim", "Namespace", "Cluster", "Application"])
+        assert.deepEqual(await kindsFor(kind), ["refusal"], kind);
+      for (const kind of ["ConfigMap", "ClusterRole"]) assert.deepEqual(await kindsFor(kind), [], kind);
+    });
+
+    it("is unknown if the cluster does not answer", async () => {
+      kubectl.respond = () => assert.fail("no answer");
+      const plan = { facts, config: {}, addons: addonsWith({ revision: "next" }) };
+      assert.equal((await checkRepositoryMove(plan, deployedWith({})))[0].kind, "unknown");
+    });
 
     it("stays where it is, or moves to the one location that the stack file accepts", async () => {
       assert.deepEqual(await findingsOf({ takesOver: true }), []);
