@@ -21,11 +21,11 @@ import {
 /** Drivers of file shares, whose server can run in the cluster. */
 const shareDrivers: readonly string[] = ["nfs", "nfs.csi.k8s.io", "smb.csi.k8s.io"];
 
-/** Drivers whose data is on the hypervisor or on a server. */
+/** Drivers whose data is on the hypervisor or on a server. A pod gets this list, so a new order restarts it. */
 export const remoteDrivers: readonly string[] = [
-  ...["csi.proxmox.sinextra.dev", "driver.harvesterhci.io", ...shareDrivers],
+  ...["csi.proxmox.sinextra.dev", "driver.harvesterhci.io", "nfs.csi.k8s.io", "smb.csi.k8s.io"],
   ...["csi.san.synology.com", "csi.truenas.io", "csi.trident.qnap.io", "csi.trident.netapp.io", "csi.hpe.com"],
-  ...["iscsi", "fc"],
+  ...["nfs", "iscsi", "fc"],
 ];
 
 const stateTaint = /^node\.((cloudprovider\.)?kubernetes|cilium)\.io\//;
