@@ -10,6 +10,7 @@ import {
   retainArguments,
   retainPatch,
 } from "../operations/clients/persistent-volumes.ts";
+import { recreateWithRetain } from "../operations/pending-settings/retained-class.ts";
 import type { AddonCheck, Finding, Values } from "./addon.ts";
 import { classPolicies } from "./plan/chart-classes.ts";
 
@@ -53,19 +54,19 @@ export function reclaimPolicyCheck(
         reason: `the existing volume has the reclaim policy Delete, although the storage class ${compared.join(", ")} has Retain, so deleting the PVC erases its data`,
         next: (names) => `run \`${kubectl} patch pv ${names.join(" ")} --type merge --patch '${retainPatch}'\``,
         // Only the stack file can ask for it. No hook sees what Git or Sveltos delivers.
-        ...(planned[name] === "Retain" && { repair: retainArguments(volume) }),
+        ...(planned[name] === "Retain" && { repair: (run) => run(...retainArguments(volume)) }),
       };
     });
     return [...ofVolumes, ...classes.flatMap((each) => outdatedClass(each, classPolicies(values), kubectl))];
   };
 }
 
-/** `up` only replaces a class if Pulumi applies the chart or its values. */
-function outdatedClass(
-  { metadata: { name }, reclaimPolicy = "Delete" }: StorageClass,
-  wanted: Record<string, unknown>,
-  kubectl: string,
-): Finding[] {
+/** A hook only replaces a class if Pulumi applies the chart or its values. */
+function outdatedClass(live: StorageClass, wanted: Record<string, unknown>, kubectl: string): Finding[] {
+  const {
+    metadata: { name },
+    reclaimPolicy = "Delete",
+  } = live;
   if (wanted[name] === undefined || wanted[name] === reclaimPolicy) return [];
   return [
     {
@@ -75,6 +76,7 @@ function outdatedClass(
       reason: `it still has the reclaim policy ${reclaimPolicy}, and Kubernetes cannot change a class`,
       next: (names) =>
         `once Argo CD, Flux or Sveltos has the new values, run \`${kubectl} delete storageclass ${names.join(" ")}\`, so that it is created again; volumes stay`,
+      ...(wanted[name] === "Retain" && { repair: (run) => recreateWithRetain(live, run) }),
     },
   ];
 }

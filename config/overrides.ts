@@ -108,6 +108,11 @@ const overrides: Rule[] = [
     allows: "that cluster to read and delete the backups of other clusters",
   },
   { paths: ofAddons("settings.trusted"), allows: "its pods to reach every other pod" },
+  {
+    paths: [...ofAddons("settings.allowAllNodes"), ...ofAddons("settings.allowControlPlanes")],
+    allows: "outside requests that these nodes forward to pass default deny",
+  },
+  { paths: ofAddons("settings.privilegedTenants"), allows: "that tenant to take over the cluster" },
   { paths: ["releases.*.allowNewerTalos"], allows: "a version of Talos that Orrery does not support yet" },
   {
     paths: ["proxmox", "proxmox.hosts.*", "downstream.proxmox", ...ofAddons("settings")].map((at) => `${at}.insecure`),

@@ -1,12 +1,15 @@
 import { z } from "zod";
 import { chartVersionFor, defineAddon } from "../addon.ts";
 import { disruptionBudgetOf, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
+import { tenantPodSecurity } from "../tenant-pod-security.ts";
 
 const settings = replicaSettings.extend({
   /** Groups whose members may own tenants. @default projectcapsule.dev */
   groups: z.array(z.string().min(1)).min(1).default(["projectcapsule.dev"]),
   /** Requires namespaces of a tenant to start with the tenant's name. @default true */
   forceTenantPrefix: z.boolean().default(true),
+  /** Tenants whose owners can give their namespaces the Pod Security level `privileged`, and thus take over the cluster. @default none */
+  privilegedTenants: z.array(z.string().regex(/^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/, "the name of a Tenant")).default([]),
 });
 
 export default defineAddon({
@@ -44,6 +47,7 @@ export default defineAddon({
       matchLabels: { "app.kubernetes.io/name": "capsule", "app.kubernetes.io/instance": "capsule" },
     }),
   }),
+  objectsBefore: (_, { privilegedTenants }) => tenantPodSecurity(privilegedTenants),
   needs: () => [{ capability: "crd:cert-manager.io" }],
   provides: () => ["crd:capsule.clastix.io"],
   definitions: {

@@ -13,12 +13,13 @@ const settings = z.strictObject({
   exempt: z.array(z.string().min(1)).default([]),
   /** Namespaces to exclude whose pods may also reach every other pod, such as your own ingress controller's. @default none */
   trusted: z.array(z.string().min(1)).optional(),
+  /** Allows traffic from all nodes, which includes the outside requests that they forward for a Service. @default false: a pod only accepts its own node */
+  allowAllNodes: z.boolean().optional(),
   /**
-   * Allows traffic from all nodes, which includes outside requests that they forward for a Service. With `false`, a pod
-   * only accepts its own node and the control plane nodes. If Cilium runs in tunnel mode, then check that the API server
-   * still reaches your webhooks. @default true
+   * Allows traffic from control plane nodes: the API server's calls to your webhooks, but also the outside requests that
+   * these nodes forward. If Cilium runs in tunnel mode, check that the calls arrive. @default false
    */
-  allowAllNodes: z.boolean().default(true),
+  allowControlPlanes: z.boolean().optional(),
 });
 
 const namespaceLabel = "k8s:io.kubernetes.pod.namespace";
@@ -77,15 +78,34 @@ export function withTrusted(objects: readonly KubernetesObject[], namespaces: re
   });
 }
 
+/** Returns the setting by which a policy allows other nodes; undefined if it denies no ingress. */
+export function allowedNodes(objects: Objects): "allowAllNodes" | "allowControlPlanes" | "own" | undefined {
+  const entities = valueAt(policyIn(objects), ["spec", "ingress", 0, "fromEntities"]) as string[] | undefined;
+  if (entities?.includes("remote-node")) return "allowAllNodes";
+  return entities?.includes("kube-apiserver") ? "allowControlPlanes" : entities && "own";
+}
+
+/** Returns the objects with the rules for nodes from a deployed policy. */
+export function withNodesOf(deployed: Objects, objects: readonly KubernetesObject[]): KubernetesObject[] {
+  const [nodes, , ...addresses] = listAt(policyIn(deployed) ?? {}, "spec.ingress");
+  return objects.map((object) => {
+    if (!policyIn([object])) return object;
+    const [, platform] = listAt(object, "spec.ingress");
+    return { ...object, spec: { ...(object.spec as object), ingress: [nodes, platform, ...addresses] } };
+  });
+}
+
 /** Allows DNS, the API server, and traffic from the platform: gateways and metrics. */
 function defaultDeny(
   { vip }: ClusterFacts["addresses"],
-  { deny, exempt, trusted = [], allowAllNodes }: z.output<typeof settings>,
+  { deny, exempt, trusted = [], allowAllNodes, allowControlPlanes }: z.output<typeof settings>,
   platform?: Platform,
 ): KubernetesObject {
   const ofCatalogue = platform?.namespaces.filter((name) => !platform.customNamespaces?.includes(name)) ?? [];
   const system = [...new Set(["kube-node-lease", "kube-public", "kube-system", ...ofCatalogue, ...trusted])].sort();
   const publicService = [...new Set([...system, ...exempt])].sort();
+  // A node that forwards an outside request replaces its source address, so the request has that node's identity.
+  const otherNodes = allowAllNodes ? ["remote-node"] : allowControlPlanes ? ["kube-apiserver"] : [];
   return {
     apiVersion: "cilium.io/v2",
     kind: "CiliumClusterwideNetworkPolicy",
@@ -103,10 +123,10 @@ function defaultDeny(
       ingress: deny.includes("ingress")
         ? [
             // Kubelets probe the pods on their node; traffic from Cilium's gateways has the identity `ingress`.
-            { fromEntities: ["host", allowAllNodes ? "remote-node" : "kube-apiserver", "health", "ingress"] },
+            { fromEntities: ["host", ...otherNodes, "health", "ingress"] },
             { fromEndpoints: [{ matchExpressions: [{ key: namespaceLabel, operator: "In", values: system }] }] },
             // A control plane with an IPv6 VIP connects from it, for example to webhooks. Cilium does not identify it as a node's.
-            ...(vip.includes(":") ? [{ fromCIDR: [`${vip}/128`] }] : []),
+            ...(otherNodes.length > 0 && vip.includes(":") ? [{ fromCIDR: [`${vip}/128`] }] : []),
           ]
         : undefined,
       egress: deny.includes("egress")

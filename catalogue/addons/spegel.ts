@@ -5,7 +5,7 @@ import { type ClusterFacts, defineAddon } from "../addon.ts";
 import { forbiddenPathProblems } from "../url-paths.ts";
 
 const settings = z.strictObject({
-  /** Registries whose images nodes share: `https://docker.io`. Spegel serves them without authentication. After you change their credentials, restart its pods. @default all for which the nodes have no credentials */
+  /** Registries whose images nodes share: `https://docker.io`. Spegel serves them [without authentication](patches.md#private-registries), and any other layer by its digest. After you change their credentials, restart its pods. @default all for which the nodes have no credentials */
   registries: z.array(z.url({ protocol: /^https?$/ })).default([]),
 });
 

@@ -2,6 +2,8 @@
 import { orrery } from "../../config/command-name.ts";
 import { requireCredential } from "../../model/credentials.ts";
 import type { Deployed } from "../../model/facts.ts";
+import type { KubeconfigPath } from "../../model/kubeconfig.ts";
+import { changedObjectsAt } from "../../operations/backup/data/changed-objects.ts";
 import type { Coverage } from "../../operations/backup/data/coverage.ts";
 import { latestOf, unrelatedWarning } from "../../operations/backup/data/folders.ts";
 import { linesOf, linesText, twoWritersHint } from "../../operations/backup/data/lines.ts";
@@ -36,6 +38,8 @@ export interface DataStatus {
   items: ItemStatus[];
   /** @default the cluster has no bucket */
   gaps?: DataGaps;
+  /** Why a restore would not bring back the current objects. @default it would */
+  objectProblems?: string[];
   /** Why only the items of the setting `backup` are listed. @default all are */
   problem?: string;
 }
@@ -44,7 +48,10 @@ export interface DataStatus {
 export interface ListedItems extends Pick<DataBackups, "items" | "maxAgeHours"> {
   stack: string;
   pointsOf: (item: BackupItem) => Promise<RestorePoint[]>;
+  changedObjectsOf: (item: BackupItem, kubeconfig: KubeconfigPath) => Promise<string[]>;
 }
+
+type ItemsInBucket = Omit<ListedItems, "changedObjectsOf">;
 
 /** @param downstream name of a downstream cluster. @default the cluster of the stack */
 export function listedItems(
@@ -77,7 +84,24 @@ export function listedItems(
     ...backups,
     stack: downstream ? `${stack}/${downstream}` : stack,
     pointsOf: (item) => methodOf(item).list(item, context),
+    changedObjectsOf: async (item, kubeconfig) => changedObjectsAt(kubeconfig, item, context),
   };
+}
+
+/** Compares the objects that were saved with the items with those in the cluster. */
+export async function objectStatus(
+  listed: ListedItems | undefined,
+  kubeconfig: KubeconfigPath,
+): Promise<Pick<DataStatus, "objectProblems">> {
+  if (!listed) return {};
+  const found = await Promise.all(listed.items.map((item) => observe(() => listed.changedObjectsOf(item, kubeconfig))));
+  const changed = new Set(found.flatMap((each) => (each.isKnown ? each.value : [])));
+  const failure = found.find((each) => !each.isKnown);
+  const objectProblems = [
+    ...[...changed].map((object) => `no backup has the current ${object}; ${backupHint(listed.stack)}`),
+    ...(failure ? [`cannot compare the saved objects with the cluster: ${failure.reason}`] : []),
+  ];
+  return objectProblems.length > 0 ? { objectProblems } : {};
 }
 
 /** Returns the time from which the ages of backups count. The lab's objects have the times of its own clock. */
@@ -88,7 +112,7 @@ export function dataTimeMs(): number {
 /** @param coverage undefined if the cluster does not answer */
 export async function dataStatus(
   coverage: Promise<Coverage[]> | undefined,
-  listed: ListedItems | undefined,
+  listed: ItemsInBucket | undefined,
   nowMs: number,
 ): Promise<DataStatus> {
   const [live, ...stored] = await Promise.all([
@@ -125,7 +149,7 @@ export function itemText({ backup, newest, partOf }: ItemStatus): string {
 
 async function inBucket(
   item: BackupItem,
-  { stack, pointsOf, maxAgeHours }: ListedItems,
+  { stack, pointsOf, maxAgeHours }: ItemsInBucket,
   nowMs: number,
 ): Promise<ItemStatus> {
   const { kind, namespace, name } = item;

@@ -15,7 +15,10 @@ interface CoveredCluster {
 const placeOf = ({ namespace, name }: Pick<BackupItem, "namespace" | "name">): string => `${namespace}/${name}`;
 
 /** Returns undefined if the user has turned off the cluster's backups. */
-export function gapsIn({ items, problem }: DataStatus, { setting, deployed }: CoveredCluster): DataGaps | undefined {
+export function gapsIn(
+  { items, problem, objectProblems = [] }: DataStatus,
+  { setting, deployed }: CoveredCluster,
+): DataGaps | undefined {
   if (setting === false) return undefined;
   const isListed = (item: ItemStatus): boolean => deployed.some((each) => itemId(each) === itemId(item));
   const isExcluded = (place: string): boolean =>
@@ -27,7 +30,7 @@ export function gapsIn({ items, problem }: DataStatus, { setting, deployed }: Co
   );
   return {
     missing: needed.filter((item) => item.backup === "none" && !item.problem).map(itemId),
-    failing: [...(problem ? [problem] : []), ...needed.flatMap((item) => item.problem ?? [])],
+    failing: [...(problem ? [problem] : []), ...needed.flatMap((item) => item.problem ?? []), ...objectProblems],
   };
 }
 

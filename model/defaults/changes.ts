@@ -5,7 +5,7 @@ import { type DefaultsFacts, defaultsOf, includesDefaults } from "./defaults.ts"
 export interface DefaultChange {
   /** `next` for a new change. The release of those defaults replaces it with their name. */
   since: Defaults;
-  /** `outdated` lists the change for clusters in which the newer defaults change one of these add-ons. */
+  /** `outdated` and the preview list the change for clusters in which the newer defaults change one of these add-ons. */
   addons: readonly string[];
   /** Describes the change, without a full stop. */
   text: string;

@@ -118,7 +118,7 @@ async function repaired(findings: readonly Finding[], tools: Tools): Promise<Fin
   const { kubectl } = await tools.kubectl();
   const left: Finding[] = [];
   for (const finding of findings) {
-    if (finding.repair) await kubectl(...finding.repair).catch(() => left.push(finding));
+    if (finding.repair) await finding.repair(kubectl).catch(() => left.push(finding));
     else left.push(finding);
   }
   return left;

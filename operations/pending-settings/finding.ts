@@ -1,6 +1,7 @@
 /** The results of the checks in checks.ts, and their text. */
 
 import { joinTruncated } from "../../model/truncate-list.ts";
+import type { Kubectl } from "../clients/kubectl.ts";
 
 /** The kinds of Orrery's own checks. `unknown` means that a check has failed. */
 type KnownKind =
@@ -50,8 +51,8 @@ export interface Finding extends Pick<Remaining, "kind" | "reason" | "addon"> {
   name?: string;
   /** Returns the step for all nodes or objects that are listed together. */
   next: (names: readonly string[]) => string;
-  /** Arguments of a kubectl command that cannot lose anything, and that `up` runs instead of listing the step. @default none */
-  repair?: readonly string[];
+  /** A change that cannot lose anything, and that `up` makes instead of listing the step. @default none */
+  repair?: (kubectl: Kubectl) => Promise<unknown>;
 }
 
 const shownSubjects = 10;

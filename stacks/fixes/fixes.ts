@@ -75,6 +75,10 @@ export const fixes: Readonly<Record<string, Fix>> = {
       plan.facts.release.imageTags?.["provider-helm"] !== undefined && withAddon("crossplane-helm")(plan),
     inDefaults: "v1.5",
   },
+  openbaoFirstStart: {
+    text: "openbao: a server that has lost its volume waits for the others, instead of initializing a second, empty OpenBAO. The servers restart one at a time",
+    concerns: withAddon("openbao", ({ values }) => mentions(values.server, "uninitcode")),
+  },
   pingArchiving: {
     text: "talos-backup: backup.ping stops while a database cannot archive its WAL, instead of reporting success",
     concerns: withAddon("talos-backup", ({ objects }) => mentions(objects, '"DATABASES"')),
@@ -106,6 +110,10 @@ export const fixes: Readonly<Record<string, Fix>> = {
     concerns: ({ config, downstream }) =>
       !config.downstream?.tenantLimits && mentions(downstream?.interfaces, '"ValidatingAdmissionPolicy"'),
     inDefaults: "v1.6",
+  },
+  tenantPodSecurity: {
+    text: "capsule: an admission policy keeps tenants from allowing privileged pods, with which they could take over the cluster. Namespaces keep their labels; to exempt a tenant, list it in privilegedTenants",
+    concerns: withAddon("capsule"),
   },
   tenantVolumes: {
     text: "crossplane: a new PlatformService for Prometheus keeps its metrics on a volume. Existing services do not change",

@@ -18,6 +18,7 @@ import { unprovenProblem } from "../../operations/observed/owned-vms.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import type { ForcedReleases } from "../charts/changed-releases.ts";
 import { definitionWarnings, lostValueWarnings } from "../charts/chart-warnings.ts";
+import { defaultChangeWarnings } from "../charts/default-changes.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
 import type { ClusterRun } from "../cluster/run.ts";
@@ -251,6 +252,7 @@ async function warnOfSettings(context: CheckContext): Promise<void> {
 async function warnOfCharts({ plan, run, deployed, heldBecause, warn }: CheckContext): Promise<void> {
   const charts = plannedCharts(plan);
   const ofVersions = versionWarnings(plan, storedCharts(deployed), heldBecause !== undefined);
+  for (const warning of defaultChangeWarnings(plan, deployed)) warn(warning);
   const ofDefinitions = definitionWarnings(plan.addons, deployed, run.folder);
   for (const warning of [...ofVersions, ...ofDefinitions, ...(await lostValueWarnings(charts, run.folder))])
     warn(warning);

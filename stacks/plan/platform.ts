@@ -25,6 +25,7 @@ import { downstreamDataProblems, downstreamDatapathProblems } from "./guards/dow
 import { datapathProblems } from "./guards/network/cilium-datapath.ts";
 import { uninstalledPluginProblems } from "./guards/network/cni-change.ts";
 import { oneGroupProblems } from "./guards/proxmox/standalone-hosts.ts";
+import { withAllowedNodes } from "./kept/allowed-nodes.ts";
 import { withCiliumDefaults } from "./kept/cilium-defaults.ts";
 import { withDeployedListeners } from "./kept/listeners.ts";
 import { withTrustedNamespaces } from "./kept/trusted-namespaces.ts";
@@ -76,7 +77,8 @@ export function completeAddons(
   const prefixed = withDeployedPrefix(addons, config, delivered);
   const named = withDeployedListeners(prefixed, config, delivered, { cluster: facts.name });
   const trusting = withTrustedNamespaces(named, config, delivered, { cluster: facts.name });
-  const kept = withCiliumDefaults(trusting, delivered, {
+  const allowing = withAllowedNodes(trusting, config, delivered, { cluster: facts.name });
+  const kept = withCiliumDefaults(allowing, delivered, {
     finished: deployed && finishedCharts(deployed)({ addon: "cilium" }),
   });
   const mirrored = withSpegelMirrors(kept, facts, () => facts.nodes.map((node) => registryPatches(context, node)));

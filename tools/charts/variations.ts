@@ -43,7 +43,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
   ],
   "argocd-agent": [{ principal: host, mode: "autonomous", issuer: "cluster-ca" }],
   "argocd-agent-principal": [{ host, issuer: "cluster-ca" }],
-  capsule: [{ ...one, groups: ["tenants.example.net"], forceTenantPrefix: false }],
+  capsule: [{ ...one, groups: ["tenants.example.net"], forceTenantPrefix: false, privilegedTenants: ["oil"] }],
   "capsule-proxy": [{ ...one, hostnames: [host], loadBalancer: false, issuer: "vault", usernameClaim: "sub" }],
   "cert-manager": [
     {
@@ -154,8 +154,9 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
   ],
   "nvidia-device-plugin": [{ mappings: ["gpu"] }],
   "network-policies": [
-    { deny: ["ingress"], exempt: ["games"], trusted: ["proxy"], allowAllNodes: false },
+    { deny: ["ingress"], exempt: ["games"], trusted: ["proxy"], allowAllNodes: false, allowControlPlanes: true },
     { deny: ["egress"] },
+    { allowAllNodes: true, allowControlPlanes: false },
   ],
   openbao: [
     { replicas: 1, ...storage, issuer: "vault", host, injector: false },

@@ -89,6 +89,7 @@ export default defineAddon({
     server: {
       ...openbaoServer({
         ...chosen,
+        servers: Number(valueAt(overrides, ["server", "ha", "replicas"]) ?? chosen.replicas),
         setsItselfUp: chosen.selfSetUp !== undefined,
         budget: canMoveReplicas(facts, chosen.replicas),
       }),

@@ -18,9 +18,11 @@ const certificates = `/openbao/userconfig/${tlsSecret}`;
 
 interface OpenbaoServer {
   replicas: number;
+  /** Number of servers that run, which the values of the stack file can change. */
+  servers: number;
   storageGiB: number;
   storageClass?: string | undefined;
-  /** The servers unseal themselves, and the first one configures OpenBAO. */
+  /** The servers unseal themselves, and one of them configures OpenBAO. */
   setsItselfUp: boolean;
   /** Creates a disruption budget that protects the quorum. */
   budget: boolean;
@@ -38,7 +40,8 @@ export const openbaoPrivileges = {
   container: { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } },
 };
 
-export function openbaoServer({ replicas, storageGiB, storageClass, setsItselfUp, budget }: OpenbaoServer): Values {
+export function openbaoServer(server: OpenbaoServer): Values {
+  const { replicas, servers, storageGiB, storageClass, setsItselfUp, budget } = server;
   return {
     resources: { requests: { cpu: "100m", memory: "256Mi" }, limits: { memory: "1Gi" } },
     priorityClassName: "system-cluster-critical",
@@ -61,7 +64,9 @@ export function openbaoServer({ replicas, storageGiB, storageClass, setsItselfUp
             { envName: "BAO_UNSEAL_KEY", secretName: unsealSecret, secretKey: "key" },
             { envName: "BAO_ADMIN_PASSWORD", secretName: adminSecret, secretKey: "password" },
           ],
-          extraArgs: setUpArgument,
+          extraArgs: setUpArgument(servers),
+          // The StatefulSet only starts the next server once this one is ready, even if it has no data yet.
+          readinessProbe: { path: "/v1/sys/health?standbyok=true&uninitcode=204" },
         }
       : {}),
     ha: {
@@ -77,11 +82,21 @@ export function openbaoServer({ replicas, storageGiB, storageClass, setsItselfUp
 }
 
 /**
- * Only the first server configures itself, because several would each create a separate cluster. If it has lost its
- * volume, it must join the others instead. It asks any of them, because none is active during an election.
- * The shell of the container's command line evaluates this.
+ * Only one server configures itself, because several would each create a separate cluster. It's the last one to start,
+ * so that it can ask all the others: it joins them if one has data, and waits while one doesn't answer. `-status` exits
+ * with 2 for a server without data. The shell of the container's command line evaluates this.
  */
-const setUpArgument = `$(test "$HOSTNAME" = ${name}-0 && ! bao operator init -status -tls-skip-verify -address=https://${name}-internal:8200 >/dev/null 2>&1 && echo -config=/openbao/userconfig/${setUpMap}/set-up.json)`;
+function setUpArgument(servers: number): string {
+  const others = Array.from({ length: servers - 1 }, (_, index) => index).join(" ");
+  const status = `BAO_CLIENT_TIMEOUT=5 BAO_MAX_RETRIES=0 bao operator init -status -tls-skip-verify -address=https://${name}-$n.${name}-internal:8200 >&2`;
+  const ask = `known=1; for n in ${others}; do ${status} && exit; test $? = 2 || known=0; done; test $known = 1`;
+  const steps = [
+    `test "$HOSTNAME" = ${name}-${servers - 1} || exit 0`,
+    ...(servers > 1 ? [`until ${ask}; do sleep 2; done`] : []),
+    `echo -config=/openbao/userconfig/${setUpMap}/set-up.json`,
+  ];
+  return `$(${steps.join("; ")})`;
+}
 
 function configuration(replicas: number, setsItselfUp: boolean): Record<string, unknown> {
   const peers = Array.from({ length: replicas }, (_, index) => ({

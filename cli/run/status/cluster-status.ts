@@ -10,7 +10,7 @@ import { readTalosCauses, withTalosCauses } from "../../../operations/observed/p
 import { otherImages } from "../../../operations/observed/running-release.ts";
 import { expiringCertificates } from "../../../operations/rotation/expiring-certificates.ts";
 import { backupStatus } from "../../backup/backup-status.ts";
-import { dataStatus, dataTimeMs, listedItems } from "../../backup/data-status.ts";
+import { dataStatus, dataTimeMs, listedItems, objectStatus } from "../../backup/data-status.ts";
 import { gapsIn, missingText, undeployedGaps } from "../../backup/uncovered.ts";
 import { clusterFiles, storeOf } from "../../cluster-state/cluster-files.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
@@ -101,8 +101,12 @@ async function reportDataBackups(
 ): Promise<void> {
   const listed = store && listedItems(run.stack, clusterState, store);
   const coverage = isAvailable(summary) ? coverageAt(summary.kubeconfig) : undefined;
-  summary.data = await dataStatus(coverage, listed, dataTimeMs());
-  run.outcome.warnings.push(...summary.data.items.flatMap(({ problem }) => problem ?? []));
+  const [data, saved] = await Promise.all([
+    dataStatus(coverage, listed, dataTimeMs()),
+    isAvailable(summary) ? objectStatus(listed, summary.kubeconfig) : undefined,
+  ]);
+  summary.data = { ...data, ...saved };
+  run.outcome.warnings.push(...data.items.flatMap(({ problem }) => problem ?? []), ...(saved?.objectProblems ?? []));
   const setting = (run.plan?.config ?? clusterState.settings)?.backup;
   // A failed first `up` has recorded no add-ons, and has its own warning.
   const undeployed = summary.addons.length > 0 ? undeployedGaps(run.plan?.addons ?? [], summary.addons) : undefined;

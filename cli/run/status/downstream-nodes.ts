@@ -3,7 +3,8 @@
 import { settingsPlace } from "../../../config/command-name.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
-import { type Coverage, coverageAt } from "../../../operations/backup/data/coverage.ts";
+import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
+import { coverageAt } from "../../../operations/backup/data/coverage.ts";
 import type { Store } from "../../../operations/backup/store.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
 import { describeWait, readWaits } from "../../../operations/downstream/control-plane-waits.ts";
@@ -20,7 +21,7 @@ import { readEtcdSummary } from "../../../operations/etcd/summary.ts";
 import { stateOf } from "../../../operations/health/node-states.ts";
 import { type Observation, observe } from "../../../operations/observed/observation.ts";
 import { backupStatus } from "../../backup/backup-status.ts";
-import { dataStatus, dataTimeMs, listedItems } from "../../backup/data-status.ts";
+import { dataStatus, dataTimeMs, listedItems, objectStatus } from "../../backup/data-status.ts";
 import { gapsIn, missingText } from "../../backup/uncovered.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { downstreamBackups } from "../../cluster-state/downstream-command.ts";
@@ -58,16 +59,20 @@ export async function addDownstreamNodes(
     const backups = clusterState && downstreamBackups(clusterState, store, name);
     const listed = clusterState && store && listedItems(stack, clusterState, store, name);
     const hasData = named.includes(name) || Boolean(listed?.items.length);
-    const [inside, backup, data] = await Promise.all([
+    const [inside, backup, data, saved] = await Promise.all([
       machines?.total ? observe(() => readInside(management, name)) : undefined,
       backups?.store && backupStatus(backups.store),
       hasData || listed
-        ? dataStatus(machines?.total ? readData(management, name) : undefined, listed, dataTimeMs())
+        ? dataStatus(machines?.total ? withAccess(management, name, coverageAt) : undefined, listed, dataTimeMs())
+        : undefined,
+      // The status of the data reports a cluster without access.
+      machines?.total && listed?.items.length
+        ? withAccess(management, name, (path) => objectStatus(listed, path)).catch(() => undefined)
         : undefined,
     ]);
     const setting = (plan?.config ?? clusterState?.settings)?.downstream?.clusters[name]?.backup;
     // A user can lack a route to a cluster, so only one that is named or has backups must answer.
-    const seen = data && (hasData ? data : { items: data.items });
+    const seen = data && (hasData ? { ...data, ...saved } : { items: data.items });
     const gaps = seen && listed && gapsIn(seen, { setting, deployed: listed.items });
     if (seen && (hasData || gaps?.missing.length)) entry.data = { ...seen, ...(gaps && { gaps }) };
     addInside(entry, inside, named.includes(name));
@@ -101,6 +106,7 @@ function warningsOf(stack: string, { name, paused, etcd, backup, data }: Entry):
     etcd?.advice && adviceText(etcd.advice),
     backup?.problem,
     ...(data?.items ?? []).map(({ problem }) => problem),
+    ...(data?.objectProblems ?? []),
   ];
   return [
     ...(paused ? [describePause(stack, name, paused)] : []),
@@ -108,9 +114,13 @@ function warningsOf(stack: string, { name, paused, etcd, backup, data }: Entry):
   ];
 }
 
-async function readData({ kubectl }: Management, name: string): Promise<Coverage[]> {
+async function withAccess<T>(
+  { kubectl }: Management,
+  name: string,
+  read: (kubeconfig: KubeconfigPath) => Promise<T>,
+): Promise<T> {
   const kubeconfig = await readCredentials(kubectl, name, "kubeconfig");
-  return withPrivateFolder(async ({ write }) => coverageAt(await write("kubeconfig", kubeconfig)));
+  return withPrivateFolder(async ({ write }) => read(await write("kubeconfig", kubeconfig)));
 }
 
 async function readInside(management: Management, name: string): Promise<Inside> {

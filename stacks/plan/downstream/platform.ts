@@ -42,6 +42,7 @@ import { planWithBarman } from "../backups/barman-plugin.ts";
 import { type BackupSite, planDownstreamBackups } from "../backups/downstream.ts";
 import { withBackupAddons } from "../backups/settings.ts";
 import { withDeployedPrefix } from "../dns/annotation-prefix.compat.ts";
+import { withAllowedNodes } from "../kept/allowed-nodes.ts";
 import { withCiliumDefaults } from "../kept/cilium-defaults.ts";
 import { withDeployedListeners } from "../kept/listeners.ts";
 import { withTrustedNamespaces } from "../kept/trusted-namespaces.ts";
@@ -124,7 +125,8 @@ export function planPlatform(
     const prefixed = withDeployedPrefix(alerted, ownConfig, delivered, place);
     const named = withDeployedListeners(prefixed, ownConfig, delivered, { cluster: target.name, downstream: place });
     const trusting = withTrustedNamespaces(named, ownConfig, delivered, { cluster: target.name, downstream: place });
-    const kept = withCiliumDefaults(trusting, delivered, { downstream: place });
+    const allowing = withAllowedNodes(trusting, ownConfig, delivered, { cluster: target.name, downstream: place });
+    const kept = withCiliumDefaults(allowing, delivered, { downstream: place });
     const addons = withSpegelMirrors(withServices(kept, facts, site), facts, () =>
       patchesByGroup(target.config).map((patches) => [
         { ...registriesPatch(target.registryMirrors) },

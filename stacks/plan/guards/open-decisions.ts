@@ -4,6 +4,7 @@ import type { StackFiles } from "../../../config/index.ts";
 import { type Decision, describeDecisions } from "../../../model/decisions.ts";
 import type { MaybeObserved } from "../../../model/observed.ts";
 import type { ClusterPlan } from "../cluster-plan.ts";
+import { sharedImageDecisions } from "./addons/shared-images.ts";
 import {
   backupKeyDecisions,
   certificateDecisions,
@@ -45,6 +46,7 @@ const finders: Finder[] = [
   addonDecisions,
   leakDecisions,
   hazardDecisions,
+  sharedImageDecisions,
   volumeOwnerDecisions,
   cephSelectorDecisions,
   exitNodeDecisions,

@@ -14,6 +14,7 @@ describe("a cluster while all chart repositories are down", () => {
   const choose = (addons: object) =>
     site.edit("luna", (config) => {
       config.addons = { coredns: true, spegel: true, ...addons };
+      config.acceptRisks = { "spegel-shares-images": true };
     });
   const requests = () => site.world().counters["charts.get"];
   let requestsOfFirstUp: number | undefined;

@@ -18,6 +18,7 @@ describe("import of a cluster with settings that `up` only tolerates", () => {
         spegel: { settings: { registries: [registry] } },
       };
       Object.assign(config, { controlPlanes: { count: 1, cores: 4 }, workers: {}, addons });
+      config.acceptRisks = { "spegel-shares-images": true };
     });
 
   it("succeeds, and the next `up` changes no node once the stack file accepts them", async () => {

@@ -18,6 +18,7 @@ describe("orrery outdated", () => {
           controlPlanes: { count: 1 },
           workers: {},
           addons: { spegel: true },
+          acceptRisks: { "spegel-shares-images": true },
         });
       });
       const file = join(site.folder, "Pulumi.shared.yaml");

@@ -79,6 +79,7 @@ describe("Capsule and capsule-proxy", () => {
       ...(await prepareAddon(servers, named(downstream.addons.dev, "capsule-proxy"))),
     ];
     await startCapsule();
+    servers.apply(...named(downstream.addons.dev, "capsule").objectsBefore);
     authority = issue("capsule-proxy-serving-cert");
     start("capsule-proxy", "capsule-proxy", ["--metrics-addr=:8090"]);
     const tenants = Object.entries({ oil: "alice", gas: "bob" }).map(([name, owner]) => ({
@@ -135,13 +136,11 @@ describe("Capsule and capsule-proxy", () => {
     assert.equal(get(servers, "namespace oil-web").metadata.labels[label], "oil");
   });
 
-  it("lets owners choose their Pod Security level, unless the Tenant forbids the label", async () => {
-    const label = "pod-security.kubernetes.io/enforce";
-    const choose = () => as("alice", `label namespace oil-web ${label}=privileged --dry-run=server`);
-    choose();
-    const spec = { namespaceOptions: { forbiddenLabels: { denied: [label] } } };
-    servers.kubectl(`patch tenant oil --type merge -p ${JSON.stringify({ spec })}`);
-    await eventually(() => assert.throws(choose, /denied the request/));
+  it("lets owners choose any Pod Security level but privileged", () => {
+    const choose = (level: string) =>
+      as("alice", `label namespace oil-web pod-security.kubernetes.io/enforce=${level} --dry-run=server`);
+    choose("restricted");
+    assert.throws(() => choose("privileged"), /the tenant oil cannot allow privileged pods/);
   });
 
   it("does not restrict the namespaces of the platform", () => {

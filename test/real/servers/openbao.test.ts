@@ -68,7 +68,9 @@ describe("three OpenBAO servers, with cert-manager", () => {
       pod.start();
       await eventually(() => {
         publishNames();
-        bao(pod, "status");
+        const { path } = (objectOf(chart, "StatefulSet", "openbao").spec as Yaml).template.spec.containers[0]
+          .readinessProbe.httpGet;
+        home.run(["curl", "--fail", "--insecure", `https://${pod.options.address}:8200${path}`]);
       });
     }
   }
@@ -140,12 +142,12 @@ describe("three OpenBAO servers, with cert-manager", () => {
     assert.equal(certificate.issuer, "CN=sol cluster CA");
   });
 
-  it("form one cluster at the first start, which only the first server configures", async () => {
+  it("form one cluster at the first start, which only the last server configures", async () => {
     await startInOrder(servers);
     const { active } = await oneCluster();
     assert.deepEqual(
       servers.map(({ log }) => log.includes("beginning post-unseal configuration")),
-      [true, false, false],
+      [false, false, true],
     );
     bao(active, "kv put secret/dev/kept value=kept", login(active));
   });
@@ -196,6 +198,15 @@ describe("three OpenBAO servers, with cert-manager", () => {
       await startInOrder(servers);
       await assertKept();
     });
+
+    for (const lost of [0, 2]) {
+      it(`if server ${lost} loses its volume in a power failure`, async () => {
+        for (const pod of servers) await pod.kill();
+        server(lost).erase("/openbao/data");
+        await startInOrder(servers);
+        await assertKept();
+      });
+    }
 
     it("if the first server loses its volume while no server is active", async () => {
       const { active } = await oneCluster();

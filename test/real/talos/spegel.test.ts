@@ -49,6 +49,7 @@ describe("Spegel on real Talos", () => {
   before(async () => {
     url = await mirror.listen(ownAddress());
     setMirrors(first);
+    cluster.edit((config) => Object.assign(config, { acceptRisks: { "spegel-shares-images": true } }));
   });
   after(() => mirror.close());
   deployAddonsForSuite(cluster, { spegel: true });

@@ -129,6 +129,7 @@ const canRun = process.getuid?.() === 0;
     const spec = { type: "LoadBalancer", ipFamilyPolicy: "RequireDualStack" };
     await store.kubectl("patch", "service/store", "--patch", JSON.stringify({ metadata, spec }));
     // The worker announces the addresses, and the pod runs on the control plane.
+    await deployAddons(cluster, { "network-policies": { settings: { allowAllNodes: true } } });
     for (const address of addresses) await within(120, async () => assert.equal(curl(urlOf(address)), "sale"));
     await deployAddons(cluster, { "network-policies": { settings: { allowAllNodes: false } } });
     for (const address of addresses)

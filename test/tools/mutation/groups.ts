@@ -262,6 +262,8 @@ export const groups: Group[] = [
       "stacks/plan/guards/open-decisions.ts",
       "stacks/plan/guards/accepted-risks.ts",
       "stacks/plan/guards/addons/login-readers.ts",
+      "stacks/plan/guards/addons/shared-images.ts",
+      "stacks/plan/kept/allowed-nodes.ts",
       "stacks/plan/guards/downstream/access-decisions.ts",
       "stacks/plan/guards/downstream/shared-disks.ts",
       "stacks/plan/guards/downstream/shared-secrets.ts",

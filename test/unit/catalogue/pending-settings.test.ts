@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { retainExistingVolumes } from "../../../catalogue/delivery/retained-volumes.ts";
 import { entryOf } from "../../../catalogue/versions/upgrade-rules.ts";
 import { withDefaults } from "../../../model/defaults/defaults.ts";
@@ -119,6 +120,31 @@ describe("a change of the reclaim policy", () => {
         const early = await remaining(name, objects("Delete"), { values: valuesOf("Retain") });
         assert.match(early, listed);
         assert.equal(early.includes(`delete storageclass ${className}`), name !== "longhorn");
+      });
+
+      it("repairs the volumes and the class that Git delivers, but only for Retain", async () => {
+        const metadata = { name: className, annotations: { "meta.helm.sh/release-name": name } };
+        const live = (policy: string) => ({
+          ...storageClass(className, driver, policy, { a: "b" }),
+          metadata: { ...metadata, uid: "1" },
+        });
+        async function repairs(from: string, to: string) {
+          const objects = { persistentvolumes: items, storageclasses: [live(from)] };
+          const view = { kubectl: "kubectl", list: async (type) => objects[type] };
+          const calls: unknown[] = [];
+          const run = async (verb, _type, target) => {
+            if (verb !== "get")
+              calls.push(verb === "create" ? JSON.parse(readFileSync(target, "utf8")) : `${verb} ${target}`);
+            return "";
+          };
+          for (const { repair } of await entryOf(name).remaining[0](view, { values: valuesOf(to) }))
+            await repair?.(run);
+          return calls;
+        }
+        const created = { ...live("Retain"), apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata };
+        const ofClass = name === "longhorn" ? [] : [`delete ${className}`, created];
+        assert.deepEqual(await repairs("Delete", "Retain"), ["patch pv-a", ...ofClass]);
+        assert.deepEqual([await repairs("Retain", "Delete"), await repairs("Delete", "Delete")], [[], []]);
       });
     });
   }

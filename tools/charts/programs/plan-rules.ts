@@ -7,7 +7,7 @@ import { bag, list } from "../pods.ts";
 
 /**
  * A node that forwards an outside request for a Service replaces its source address, so the request has the identity of
- * that node. Only the setting `allowAllNodes` accepts this.
+ * that node. Only the setting `allowAllNodes` accepts this for all nodes.
  * Source: github.com/cilium/cilium, v1.20.5: Documentation/network/kubernetes/kubeproxy-free.rst (SNAT mode).
  */
 export function forwardingProblems({ objectsBefore, objects }: AddonPlan, settings: unknown): string[] {

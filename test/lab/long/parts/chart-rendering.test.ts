@@ -142,6 +142,19 @@ describe("the check of a release with the real Helm", () => {
     });
   });
 
+  it("refuses a renamed StatefulSet without the cluster, because it would start on an empty volume", async () => {
+    const set =
+      "apiVersion: apps/v1\nkind: StatefulSet\nmetadata:\n  name: {{ .Values.name }}\nspec:\n  volumeClaimTemplates: [{ metadata: { name: data } }]";
+    const release = releaseWith(folder, { "templates/a.yaml": set }, { values: { name: "new" } });
+    const from = (name: string, allowDataLoss: string[] = []) =>
+      checkOffline(release, { version: "1.0.0", values: { name } }, { ...context, allowDataLoss });
+    assert.deepEqual(await from("new"), []);
+    const [{ kind, text }] = await from("old");
+    const [, entry = ""] = /allowDataLoss: \[(.*data-old-0)\]/.exec(text) ?? assert.fail(text);
+    assert.equal(kind, "refused");
+    assert.ok((await from("old", [entry])).every((each) => each.kind !== "refused"));
+  });
+
   it("refuses a dropped claim without the cluster", async () => {
     const release = releaseWith(folder, { "templates/a.yaml": claim }, { cluster: "dev", values: { name: "new" } });
     const from = (name: string) => checkOffline(release, { version: "1.0.0", values: { name } }, context);

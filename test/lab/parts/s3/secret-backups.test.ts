@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { takeBackups } from "../../../../cli/recover/new-keys/verify.ts";
 import { serveHttp } from "../../../../lab/loopback.ts";
+import { changedObjects } from "../../../../operations/backup/data/changed-objects.ts";
 import { latestOf } from "../../../../operations/backup/data/folders.ts";
 import { holdIfDue, holdIfLost } from "../../../../operations/backup/data/hold-step.ts";
 import { isRestored } from "../../../../operations/backup/data/presence.ts";
@@ -35,6 +36,31 @@ describe("backups of Secrets", () => {
     rig.files.delete(`${points[0]?.folder}/saved-at.txt`);
     const [old] = await method.list(item, rig.context);
     assert.equal(Date.parse(old?.time ?? ""), Date.parse(String(live()?.metadata.creationTimestamp)));
+  });
+
+  it("are reported as outdated from a change of the values until the next backup", async () => {
+    const changed = () => changedObjects(item, rig.context);
+    const set = (token: string) =>
+      rig.context.kubectl(
+        "patch",
+        "secret",
+        "token",
+        "--namespace",
+        "default",
+        "--type",
+        "merge",
+        "--patch",
+        JSON.stringify({ data: { token: btoa(token) } }),
+      );
+    assert.deepEqual(await changed(), []);
+    rig.api.create({ apiVersion: "v1", kind: "Secret", metadata, stringData: { token: "first" } });
+    assert.deepEqual(await changed(), ["values of the Secret default/token"]);
+    await method.backUp(item, rig.context);
+    assert.deepEqual(await changed(), []);
+    await set("second");
+    assert.deepEqual(await changed(), ["values of the Secret default/token"]);
+    await method.backUp(item, rig.context);
+    assert.deepEqual(await changed(), []);
   });
 
   it("continue after a new Secret with the same values, and are not hidden by one with others", async () => {
@@ -106,7 +132,7 @@ describe("backups of Secrets", () => {
 
   it("are taken before new keys, even if the user discards an item of that name", async () => {
     rig.api.create({ apiVersion: "v1", kind: "Secret", metadata });
-    await takeBackups([item], [], ["default/token"], rig.context);
+    await takeBackups([item], [], ["values of the Secret default/token"], rig.context);
     assert.equal((await method.list(item, rig.context)).length, 1);
   });
 

@@ -15,6 +15,12 @@ export const reviewedChanges: Readonly<Record<string, readonly string[]>> = {
     "file clusters/sol/flux/platform/cluster.yaml",
   ],
   longhornSettings: ["update sol-longhorn: values"],
+  openbaoFirstStart: ["update sol-openbao: values"],
   sharedSnapshots: ["update sol-talos-backup-cronjob-talos-backup: spec", "update sol-cronjob-etcd-*: spec"],
+  tenantPodSecurity: [
+    "create sol-capsule-validatingadmissionpolicy*-orrery-tenant-pod-security",
+    "create sol-*-downstream-capsule-before",
+    "update sol-clusterprofile-downstream-capsule: spec",
+  ],
   zitadelSignUp: ["update sol-zitadel: values"],
 };

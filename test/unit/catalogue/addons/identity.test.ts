@@ -353,19 +353,43 @@ describe("catalogue: openbao", () => {
     assert.equal(at(issuer, "spec", "vault", "path"), "pki/sign/cluster-luna");
   });
 
-  it("only configures the first server, and not while another one has data but is not active", () => {
-    const { values } = planned("sol", "openbao", { settings: { selfSetUp } }, others);
-    const argumentsOf = (HOSTNAME: string, answering: string) => {
-      const bao = 'bao() { case "$*" in *"//$ANSWERING:8200") ;; *) return 1 ;; esac; }';
-      const env = { PATH: process.env.PATH, HOSTNAME, ANSWERING: answering };
-      return execFileSync("sh", ["-ec", `${bao}; echo ${at(values, "server", "extraArgs")}`], {
-        env,
-        encoding: "utf8",
-      });
-    };
-    assert.match(argumentsOf("openbao-0", "none"), /^-config=.*set-up.json\n$/);
-    assert.equal(argumentsOf("openbao-1", "none"), "\n");
-    assert.equal(argumentsOf("openbao-0", "openbao-internal"), "\n");
+  describe("at the start of a server", () => {
+    const serverWith = (more = {}) =>
+      planned("sol", "openbao", { settings: { selfSetUp }, ...more }, others).values.server;
+    /** @param rounds exit codes of the status of servers 0 and 1, until the next `sleep` */
+    function outcome(HOSTNAME: string, rounds: string[], server = serverWith()): string {
+      const bao =
+        'bao() { case "$*" in *//openbao-0.*) return $(echo $round | cut -c1) ;; *//openbao-1.*) return $(echo $round | cut -c2) ;; esac; echo unexpected; }';
+      const sleep = 'sleep() { test -n "$later" || { echo waits; exit; }; set -- $later; round=$1; shift; later=$*; }';
+      const env = { PATH: process.env.PATH, HOSTNAME, round: rounds[0], later: rounds.slice(1).join(" ") };
+      const script = `${bao}; ${sleep}; echo ${at(server, "extraArgs")}`;
+      const text = execFileSync("sh", ["-ec", script], { env, encoding: "utf8" }).trim();
+      return text.replace(/^-config=\S+set-up.json$/, "initializes") || "joins";
+    }
+
+    it("only initializes if all the others have answered that they have no data", () => {
+      const cases = {
+        "22": "initializes",
+        "02": "joins",
+        "20": "joins",
+        "10": "joins",
+        "11": "waits",
+        "21": "waits",
+        "12": "waits",
+        "11 21 22": "initializes",
+        "21 12": "waits",
+        "21 20": "joins",
+      };
+      for (const [rounds, expected] of Object.entries(cases))
+        assert.equal(outcome("openbao-2", rounds.split(" ")), expected, rounds);
+    });
+
+    it("leaves that to the last one, which can start while the others have no data", () => {
+      assert.deepEqual([outcome("openbao-0", ["22"]), outcome("openbao-1", ["22"])], ["joins", "joins"]);
+      assert.match(String(at(serverWith(), "readinessProbe", "path")), /uninitcode=204/);
+      for (const one of [{ settings: { selfSetUp, replicas: 1 } }, { values: { server: { ha: { replicas: 1 } } } }])
+        assert.equal(outcome("openbao-0", ["11"], serverWith(one)), "initializes");
+    });
   });
 
   it("has an external address if a host name is set", () => {

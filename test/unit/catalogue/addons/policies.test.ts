@@ -45,14 +45,19 @@ describe("catalogue: network-policies", () => {
   });
 
   it("allows requests of the control plane that has the IPv6 address of the API", () => {
-    const rules = at(planned("sol", name).objects[0]?.spec, "ingress");
-    assert.deepEqual((rules as unknown[])[2], { fromCIDR: ["fd00:101::10/128"] });
+    const ruleWith = (settings: object) => at(planned("sol", name, { settings }).objects[0]?.spec, "ingress", 2);
+    const rule = { fromCIDR: ["fd00:101::10/128"] };
+    assert.deepEqual([{}, { allowControlPlanes: true }, { allowAllNodes: true }].map(ruleWith), [
+      undefined,
+      rule,
+      rule,
+    ]);
   });
 
   it("allows DNS, the API server, and probes and requests from the platform", () => {
     const spec = planned("terra", name).objects[0]?.spec;
     assert.deepEqual(at(spec, "enableDefaultDeny"), { ingress: true, egress: true });
-    assert.deepEqual(at(spec, "ingress", 0), { fromEntities: ["host", "remote-node", "health", "ingress"] });
+    assert.deepEqual(at(spec, "ingress", 0), { fromEntities: ["host", "health", "ingress"] });
     assert.deepEqual(at(spec, "egress", 0, "toPorts", 0, "ports"), [
       { port: "53", protocol: "UDP" },
       { port: "53", protocol: "TCP" },
@@ -60,9 +65,16 @@ describe("catalogue: network-policies", () => {
     assert.deepEqual(at(spec, "egress", 1), { toEntities: ["kube-apiserver"] });
   });
 
-  it("can deny other nodes, which forward outside requests, and still allows API servers to call webhooks", () => {
-    const spec = planned("terra", name, { settings: { allowAllNodes: false } }).objects[0]?.spec;
-    assert.deepEqual(at(spec, "ingress", 0), { fromEntities: ["host", "kube-apiserver", "health", "ingress"] });
+  it("only allows other nodes, which forward outside requests, if a setting names them", () => {
+    const cases: [object, string[]][] = [
+      [{ allowAllNodes: false, allowControlPlanes: false }, []],
+      [{ allowControlPlanes: true }, ["kube-apiserver"]],
+      [{ allowAllNodes: true, allowControlPlanes: false }, ["remote-node"]],
+    ];
+    for (const [settings, others] of cases) {
+      const spec = planned("terra", name, { settings }).objects[0]?.spec;
+      assert.deepEqual(at(spec, "ingress", 0), { fromEntities: ["host", ...others, "health", "ingress"] });
+    }
   });
 
   const directions: ["ingress" | "egress", "ingress" | "egress"][] = [

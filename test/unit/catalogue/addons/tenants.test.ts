@@ -25,6 +25,13 @@ describe("catalogue: capsule", () => {
     });
   }
 
+  it("keeps tenants from allowing privileged pods, unless they are listed", () => {
+    const expressionWith = (settings: object) =>
+      at(planned("sol", "capsule", { settings }, issuer).objectsBefore[0], "spec", "validations", 0, "expression");
+    assert.match(String(expressionWith({})), /^variables.tenant in \[""\] /);
+    assert.match(String(expressionWith({ privilegedTenants: ["gas"] })), /^variables.tenant in \["","gas"\] /);
+  });
+
   it("requires certificates for its webhooks", () => {
     assert.deepEqual(refused("sol", { capsule: true }), [
       "addons.capsule: needs crd:cert-manager.io, which no enabled add-on provides; enable cert-manager",

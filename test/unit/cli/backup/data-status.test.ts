@@ -1,5 +1,11 @@
 import assert from "node:assert/strict";
-import { type DataStatus, dataStatus, itemText, type ListedItems } from "../../../../cli/backup/data-status.ts";
+import {
+  type DataStatus,
+  dataStatus,
+  itemText,
+  type ListedItems,
+  objectStatus,
+} from "../../../../cli/backup/data-status.ts";
 import { gapsIn, missingText, undeployedGaps } from "../../../../cli/backup/uncovered.ts";
 import { readCoverage } from "../../../../operations/backup/data/coverage.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
@@ -213,5 +219,27 @@ describe("the data that no backup covers", () => {
         "    exclude: [b/*, a/plain, a/db]",
       ],
     );
+  });
+});
+
+describe("the saved objects of a cluster", () => {
+  const statusWith = (...answers: (string[] | Error)[]) =>
+    objectStatus({
+      stack: "luna",
+      items: answers,
+      changedObjectsOf: async (answer) => (answer instanceof Error ? Promise.reject(answer) : answer),
+    });
+
+  it("are a gap if they differ from their backups, or cannot be compared", async () => {
+    const status = await statusWith(
+      ["values of the Secret shop/app"],
+      ["values of the Secret shop/app"],
+      new Error("timeout"),
+    );
+    const { failing } = gapsIn({ items: [], ...status }, { deployed: [] });
+    assert.equal(failing.length, 2);
+    assert.match(failing[0], /^no backup has the current values of the Secret shop\/app; `.*backup luna` takes one/);
+    assert.equal(failing[1], "cannot compare the saved objects with the cluster: timeout");
+    assert.deepEqual(await statusWith([], []), {});
   });
 });

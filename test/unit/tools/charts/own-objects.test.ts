@@ -115,7 +115,7 @@ describe("the scope of the check", () => {
   });
 
   it("includes an add-on's own objects, and those of every delivery", () => {
-    assert.deepEqual(kindsOf(entryObjects(casesOf(sol, entriesOf(["capsule"])))), {
+    assert.deepEqual(kindsOf(entryObjects(casesOf(sol, entriesOf(["capsule-proxy"])))), {
       "delivery by argocd": ["Application"],
       "delivery by flux": ["HelmRelease", "Namespace", "OCIRepository"],
       "delivery by sveltos": ["ClusterProfile", "ConfigMap"],

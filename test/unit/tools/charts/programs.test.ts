@@ -33,7 +33,9 @@ describe("the known behavior of programs", () => {
 
   it("finds a policy that allows forwarded requests without the setting", () => {
     const [addon] = casesOf([cluster], entriesOf(["network-policies"])).map((one) => planOf(one));
-    assert.deepEqual(forwardingProblems(addon ?? assert.fail(), {}), [
+    assert.deepEqual(forwardingProblems(addon ?? assert.fail(), {}), []);
+    addon.objects[0].spec.ingress[0].fromEntities.push("remote-node");
+    assert.deepEqual(forwardingProblems(addon, {}), [
       "CiliumClusterwideNetworkPolicy default-deny allows outside requests that another node forwards",
     ]);
   });

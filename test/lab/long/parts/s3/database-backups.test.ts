@@ -7,6 +7,7 @@ import { serverSideApplied } from "../../../../../lab/kubernetes/server-side-app
 import type { KubernetesObject } from "../../../../../lab/talos/interface.ts";
 import { timestamp } from "../../../../../lab/world/clock.ts";
 import type { ClusterFacts } from "../../../../../model/facts.ts";
+import { changedObjects } from "../../../../../operations/backup/data/changed-objects.ts";
 import { databaseMethod as method } from "../../../../../operations/backup/data/database.ts";
 import { latestOf } from "../../../../../operations/backup/data/folders.ts";
 import { readHold } from "../../../../../operations/backup/data/hold.ts";
@@ -144,6 +145,24 @@ describe("backups of a database", () => {
   after(() => {
     s3.close();
     rig.close();
+  });
+
+  test("are reported as outdated after a new password or image, but not after a renewed certificate", async () => {
+    await deploy();
+    const secret = (name: string) => api().get("v1", "Secret", name, item.namespace) ?? assert.fail(name);
+    const metadata = { name: "orders-ca", namespace: item.namespace };
+    api().apply({ apiVersion: "v1", kind: "Secret", metadata, data: { "ca.crt": btoa("old") } });
+    await method.protect(item, context);
+    secret("orders-ca").data["ca.crt"] = btoa("renewed");
+    assert.deepEqual(await changedObjects(item, context), []);
+    secret("orders-app").data.password = btoa("new");
+    live().spec.imageName = "ghcr.io/cloudnative-pg/postgresql:18.1";
+    assert.deepEqual(await changedObjects(item, context), [
+      `values of the Secret ${item.namespace}/orders-app`,
+      `image and size of the database ${item.namespace}/orders`,
+    ]);
+    await method.protect(item, context);
+    assert.deepEqual(await changedObjects(item, context), []);
   });
 
   test("bring back the Secrets of its chart, instead of those from a failed installation", async () => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { onlyForRoot } from "../../../../../lab/kubernetes/restic.ts";
 import { volumeFiles } from "../../../../../lab/kubernetes/volsync.ts";
+import { changedObjects } from "../../../../../operations/backup/data/changed-objects.ts";
 import { latestOf } from "../../../../../operations/backup/data/folders.ts";
 import { holdIfDue, requireCurrentStartEmpty } from "../../../../../operations/backup/data/hold-step.ts";
 import type { BackupItem, DataContext, RestorePoint } from "../../../../../operations/backup/data/types.ts";
@@ -92,6 +93,15 @@ describe("backups of volumes", () => {
     await method.backUp(item, context);
     assert.notEqual((await latest()).folder, point.folder);
     assert.equal(await method.recover(item, context), undefined);
+  });
+
+  it("are reported as outdated after a resize, until the next backup", async () => {
+    await latest();
+    assert.deepEqual(await changedObjects(item, context), []);
+    claim().spec.resources = { requests: { storage: "99Gi" } };
+    assert.deepEqual(await changedObjects(item, context), ["size of the PVC photos/library"]);
+    await method.protect(item, context);
+    assert.deepEqual(await changedObjects(item, context), []);
   });
 
   it("are not hidden by a PVC that has started empty", async () => {

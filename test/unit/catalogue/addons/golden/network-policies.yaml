@@ -33,7 +33,6 @@ sol:
         ingress:
           - fromEntities:
               - host
-              - remote-node
               - health
               - ingress
           - fromEndpoints:
@@ -52,8 +51,6 @@ sol:
                       - kube-system
                       - media
                       - projectsveltos
-          - fromCIDR:
-              - fd00:101::10/128
         egress:
           - toEndpoints:
               - matchLabels:
@@ -93,7 +90,6 @@ luna:
   objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/8: null
   objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/9: null
   objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/10: null
-  objects/0/spec/ingress/2/fromCIDR/0: fd00:102::10/128
 terra:
   objects/0/spec/endpointSelector/matchExpressions/0/values/0: kube-node-lease
   objects/0/spec/endpointSelector/matchExpressions/0/values/1: kube-public
@@ -117,7 +113,6 @@ terra:
   objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/8: null
   objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/9: null
   objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/10: null
-  objects/0/spec/ingress/2/fromCIDR/0: fd00:103::10/128
 home:
   objects/0/spec/endpointSelector/matchExpressions/0/values/2: external-secrets
   objects/0/spec/endpointSelector/matchExpressions/0/values/3: kube-node-lease
@@ -137,4 +132,3 @@ home:
   objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/8: rook-ceph
   objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/9: seaweedfs
   objects/0/spec/ingress/1/fromEndpoints/0/matchExpressions/0/values/10: volsync-system
-  objects/0/spec/ingress/2: null

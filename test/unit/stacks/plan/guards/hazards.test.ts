@@ -36,10 +36,11 @@ describe("harmful settings", () => {
       ...(plan.tolerated ?? []).flatMap(({ onlyWarns }) => (onlyWarns ? "warns" : [])),
     ].join();
   };
+  const sharing = { "spegel-shares-images": true };
   const backup = (settings: unknown) => ({ addons: { "talos-backup": { settings } } });
 
   it("include values with which an add-on does not start, unless the cluster already has them", () => {
-    const spegel = (url: string) => ({ addons: { spegel: { settings: { registries: [url] } } } });
+    const spegel = (url: string) => ({ acceptRisks: sharing, addons: { spegel: { settings: { registries: [url] } } } });
     const [wrong, right] = [spegel("https://docker.io/v2"), spegel("https://docker.io")];
     for (const before of [deployedIn({}), running({}), running(right)]) {
       assert.equal(verdict(wrong, before), "refuses addons.spegel.settings.registries[0]");
@@ -49,12 +50,15 @@ describe("harmful settings", () => {
   });
 
   it("need a decision in a cluster that has them, and can be accepted by their path", () => {
-    const changes = { addons: { spegel: { settings: { registries: ["https://docker.io/v2"] } } } };
+    const changes = {
+      acceptRisks: sharing,
+      addons: { spegel: { settings: { registries: ["https://docker.io/v2"] } } },
+    };
     assert.match(
       decisionsProblem("x", check(changes, {}, running(changes)).plan),
       /1\. addons.spegel.settings.registries\[0\]: .*\n {4}to fix it, .*\n.*\n {6}acceptRisks.addons-spegel-settings-registries-0: true$/,
     );
-    const accepted = { ...changes, acceptRisks: { "addons-spegel-settings-registries-0": true } };
+    const accepted = { ...changes, acceptRisks: { ...sharing, "addons-spegel-settings-registries-0": true } };
     assert.equal(verdict(accepted, running(changes)), "");
     assert.equal(verdict(accepted, running({})), "refuses addons.spegel.settings.registries[0]");
   });
@@ -120,7 +124,7 @@ describe("harmful settings", () => {
 
   it("do not stop an import, whose state only has the nodes so far", () => {
     const importing = { ...deploy({}), urns: [`urn:pulumi:x::orrery::${types.unfinishedImport}::import`] };
-    const spegel = { addons: { spegel: { settings: { registries: ["https://docker.io/v2"] } } } };
+    const spegel = { acceptRisks: sharing, addons: { spegel: { settings: { registries: ["https://docker.io/v2"] } } } };
     for (const changes of [backup(talosBackup.example), spegel]) {
       assert.match(verdict(changes, { ...importing, urns: [] }), /^refuses/);
       assert.equal(verdict(changes, importing), "");

@@ -514,5 +514,57 @@ describe("open decisions", () => {
         "downstream.clusters.demo.addons.network-policies.settings.trusted: []",
       ]);
     });
+
+    for (const key of ["allowAllNodes", "allowControlPlanes"]) {
+      it(`keeps a deployed policy that has ${key} until the stack file decides`, () => {
+        const path = `addons.network-policies.settings.${key}`;
+        write({ addons: addonsWith({ [key]: true }) });
+        const earlier = policies();
+        const existing = { delivered: () => earlier };
+        write({ addons: addonsWith() });
+        const safe = policies();
+        assert.deepEqual(policies(existing), earlier);
+        assert.deepEqual(answer("accept", existing), [`${path}: true`]);
+        assert.deepEqual([policies(existing), overrides()], [earlier, [path]]);
+        write({ addons: addonsWith() });
+        assert.deepEqual([answer("fix", existing), policies(existing), overrides()], [[`${path}: false`], safe, []]);
+        write({ addons: addonsWith({ deny: ["egress"] }) });
+        assert.deepEqual(risks(existing), []);
+      });
+    }
+
+    it("asks about the nodes and the custom add-ons together, in a downstream cluster too", () => {
+      const delivery = (existing = {}) => repositoryObjects(plan(existing).downstream);
+      write(management({ addons: addonsWith({ trusted: ["shop"], allowAllNodes: true }) }));
+      const earlier = delivery();
+      const existing = { delivered: () => earlier };
+      write(management({ addons: addonsWith() }));
+      assert.deepEqual(delivery(existing), earlier);
+      assert.deepEqual(answer("accept", existing), [
+        "downstream.clusters.demo.addons.network-policies.settings.trusted: [shop]",
+        "downstream.clusters.demo.addons.network-policies.settings.allowAllNodes: true",
+      ]);
+      assert.deepEqual(delivery(existing), earlier);
+    });
+  });
+
+  describe("about the images that Spegel serves", () => {
+    it("asks any cluster with the add-on, even if it only lists public registries", () => {
+      for (const spegel of [true, { settings: { registries: ["https://registry.k8s.io"] } }]) {
+        write({ addons: { spegel } });
+        assert.match(risks().join(), /^Spegel serves the images on the nodes of x to every pod/);
+        assert.deepEqual(answer("accept"), ["acceptRisks.spegel-shares-images: true"]);
+        assert.deepEqual(overrides(), ["acceptRisks.spegel-shares-images"]);
+      }
+      write(management({ addons: { spegel: true } }));
+      assert.match(risks().join(), /on the nodes of demo to/);
+    });
+
+    it("does not ask without the add-on, or if its values set a login", () => {
+      for (const spegel of [false, { values: { basicAuthSecretName: "login" } }]) {
+        write({ addons: { spegel } });
+        assert.deepEqual(risks(), []);
+      }
+    });
   });
 });
