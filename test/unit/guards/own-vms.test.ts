@@ -201,6 +201,18 @@ describe("the guards of each step on a VM ID", () => {
     });
   });
 
+  it("deletes no VM whose volume another VM uses, or can use because it cannot be read", async () => {
+    const system = { interface: "scsi0", storage: "lvm", sizeGiB: 1, volume: "lvm:vm-100-disk-0" };
+    const lender = { ...ours, scsi0: `${system.volume},size=1G` };
+    const deployed = deployedWith(records(1, { ...record, disks: [system] }));
+    const step = { urn: urn(types.vm), name: "xwk01", type: types.vm, oldOutputs: vm };
+    const remove = (other: object) =>
+      new OwnVms(proxmoxWith({ 100: lender, 200: other }), deployed, []).requireDeletable(step);
+    await remove(nas);
+    await assert.rejects(remove({ ...nas, scsi1: lender.scsi0 }), /would delete lvm:vm-100-disk-0, which the VM/);
+    await assert.rejects(remove(new Error("busy")), /cannot check whether the VM .* uses a volume/);
+  });
+
   it("creates no VM while one with the node's name, which can be its backup, cannot be read", async () => {
     const resources = [{ type: "qemu", vmid: 777, node: "pve", name: "xwk01" }];
     await assert.rejects(run(types.vm, "beforeCreate", { 777: new Error("busy") }, { resources }), /can be its backup/);
