@@ -42,14 +42,14 @@ describe("services of tenants", () => {
     return parseAllDocuments(text).map((document) => document.toJS().spec);
   }
 
-  it("name Prometheus, which needs no Secret, volume or privileged pod", () => {
+  it("name Prometheus, which has a volume, and needs no Secret or privileged pod", () => {
     const [{ helmCharts }, ...others] = profilesFor("prometheus");
     assert.deepEqual([helmCharts[0].chartName, others], [`${helmCharts[0].repositoryName}/kube-prometheus-stack`, []]);
     const { grafana, nodeExporter, prometheus } = parse(helmCharts[0].values);
     const { externalLabels, storageSpec } = prometheus.prometheusSpec;
     assert.deepEqual(
-      [grafana.admin.existingSecret, nodeExporter, externalLabels, storageSpec],
-      ["", { enabled: false }, { cluster: "lab" }, undefined],
+      [grafana.admin.existingSecret, nodeExporter, externalLabels, Object.keys(storageSpec)],
+      ["", { enabled: false }, { cluster: "lab" }, ["volumeClaimTemplate"]],
     );
   });
 
