@@ -102,13 +102,14 @@ describe("the package's bundle", () => {
   });
 
   it("reports an uncaught error with the source position", () => {
-    const { stderr } = node("--eval", 'require("orrery").planCluster("a", {})');
+    const plan = `require(${JSON.stringify(dist("bundle.cjs"))}).modules["stacks/plan/plan.ts"]()`;
+    const { stderr } = node("--eval", `require("orrery"); ${plan}.readSite("a", "addons")`);
     assert.match(firstSource(stderr), /^new ConfigError/);
   });
 
   it("reports a crash in the plan of a cluster with the source position", () => {
-    const { stderr } = node("--eval", 'require("orrery").planCluster("a", {})');
-    assert.match(stderr, /the program failed at orrery\/stacks\/plan\/plan\.ts:\d+/);
+    const [{ hint }] = evaluate('modules["stacks/plan/plan.ts"]().checkCluster("a", {}).problems');
+    assert.match(hint, /the program failed at orrery\/stacks\/plan\/plan\.ts:\d+/);
   });
 
   it("reports a crash of a command with the source position", () => {
