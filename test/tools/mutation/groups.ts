@@ -178,6 +178,7 @@ export const groups: Group[] = [
     tests: [
       "test/unit/stacks/guards/references/decisions.test.ts",
       "test/unit/stacks/guards/references/users.test.ts",
+      "test/unit/stacks/guards/references/changes.test.ts",
       "test/unit/stacks/guards/references/chart-providers.test.ts",
       "test/unit/stacks/guards/references/gateways.test.ts",
       "test/unit/stacks/guards/references/announcements.test.ts",
