@@ -84,12 +84,13 @@ export function openbaoServer(server: OpenbaoServer): Values {
 /**
  * Only one server configures itself, because several would each create a separate cluster. It's the last one to start,
  * so that it can ask all the others: it joins them if one has data, and waits while one doesn't answer. `-status` exits
- * with 2 for a server without data. The shell of the container's command line evaluates this.
+ * with 2 both for a server without data and for an unreachable one, so only its output tells them apart. The shell of
+ * the container's command line evaluates this.
  */
 function setUpArgument(servers: number): string {
   const others = Array.from({ length: servers - 1 }, (_, index) => index).join(" ");
-  const status = `BAO_CLIENT_TIMEOUT=5 BAO_MAX_RETRIES=0 bao operator init -status -tls-skip-verify -address=https://${name}-$n.${name}-internal:8200 >&2`;
-  const ask = `known=1; for n in ${others}; do ${status} && exit; test $? = 2 || known=0; done; test $known = 1`;
+  const status = `BAO_CLIENT_TIMEOUT=5 BAO_MAX_RETRIES=0 bao operator init -status -tls-skip-verify -address=https://${name}-$n.${name}-internal:8200`;
+  const ask = `known=1; for n in ${others}; do answer=$(${status}) && exit; echo "$answer" | grep -q "is not initialized" || known=0; done; test $known = 1`;
   const steps = [
     `test "$HOSTNAME" = ${name}-${servers - 1} || exit 0`,
     ...(servers > 1 ? [`until ${ask}; do sleep 2; done`] : []),

@@ -356,10 +356,10 @@ describe("catalogue: openbao", () => {
   describe("at the start of a server", () => {
     const serverWith = (more = {}) =>
       planned("sol", "openbao", { settings: { selfSetUp }, ...more }, others).values.server;
-    /** @param rounds exit codes of the status of servers 0 and 1, until the next `sleep` */
+    /** @param rounds states of servers 0 and 1 until the next `sleep`: 0 has data, 1 is unreachable, 2 is empty */
     function outcome(HOSTNAME: string, rounds: string[], server = serverWith()): string {
-      const bao =
-        'bao() { case "$*" in *//openbao-0.*) return $(echo $round | cut -c1) ;; *//openbao-1.*) return $(echo $round | cut -c2) ;; esac; echo unexpected; }';
+      const bao = `bao() { case "$*" in *//openbao-0.*) at=1 ;; *//openbao-1.*) at=2 ;; esac
+        case $(echo $round | cut -c$at) in 0) echo Vault is initialized; return ;; 2) echo Vault is not initialized ;; esac; return 2; }`;
       const sleep = 'sleep() { test -n "$later" || { echo waits; exit; }; set -- $later; round=$1; shift; later=$*; }';
       const env = { PATH: process.env.PATH, HOSTNAME, round: rounds[0], later: rounds.slice(1).join(" ") };
       const script = `${bao}; ${sleep}; echo ${at(server, "extraArgs")}`;

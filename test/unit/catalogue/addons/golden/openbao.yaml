@@ -85,7 +85,7 @@ sol:
         - envName: BAO_ADMIN_PASSWORD
           secretName: openbao-admin
           secretKey: password
-      extraArgs: $(test "$HOSTNAME" = openbao-2 || exit 0; until known=1; for n in 0 1; do BAO_CLIENT_TIMEOUT=5 BAO_MAX_RETRIES=0 bao operator init -status -tls-skip-verify -address=https://openbao-$n.openbao-internal:8200 >&2 && exit; test $? = 2 || known=0; done; test $known = 1; do sleep 2; done; echo -config=/openbao/userconfig/openbao-set-up/set-up.json)
+      extraArgs: $(test "$HOSTNAME" = openbao-2 || exit 0; until known=1; for n in 0 1; do answer=$(BAO_CLIENT_TIMEOUT=5 BAO_MAX_RETRIES=0 bao operator init -status -tls-skip-verify -address=https://openbao-$n.openbao-internal:8200) && exit; echo "$answer" | grep -q "is not initialized" || known=0; done; test $known = 1; do sleep 2; done; echo -config=/openbao/userconfig/openbao-set-up/set-up.json)
       readinessProbe:
         path: /v1/sys/health?standbyok=true&uninitcode=204
       ha:
