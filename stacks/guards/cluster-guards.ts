@@ -81,7 +81,10 @@ interface CheckContext {
   warn: WarningLog;
 }
 
-type PlanGuard = (context: CheckContext, releases: ReleaseGuard) => Finding[] | Promise<Finding[]>;
+/** A guard returns its warnings as findings. */
+type GuardContext = Omit<CheckContext, "warn">;
+
+type PlanGuard = (context: GuardContext, releases: ReleaseGuard) => Finding[] | Promise<Finding[]>;
 
 const planGuards = {
   state: ({ plan, deployed, guests }) => checkState(plan, deployed, guests),
@@ -169,26 +172,27 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
 }
 
 /** A repair does not wait for the decisions. */
-async function checkDecisions({ stack, plan, run, warn }: CheckContext): Promise<Finding[]> {
-  const ofHosts = await storageDecisions(run.apiContext.api, plan, warn);
+async function checkDecisions({ stack, plan, run }: GuardContext): Promise<Finding[]> {
+  const notes: string[] = [];
+  const ofHosts = await storageDecisions(run.apiContext.api, plan, (text) => notes.push(text));
   const problem = decisionsProblem(stack, { decisions: [...(plan.decisions ?? []), ...ofHosts] });
-  return run.isRepair ? warnings(problem) : refusals(problem);
+  return [...warnings(...notes), ...(run.isRepair ? warnings(problem) : refusals(problem))];
 }
 
-function placementProblem({ run, plan, deployed }: CheckContext): string | undefined {
+function placementProblem({ run, plan, deployed }: GuardContext): string | undefined {
   const silent = run.groups.flatMap(({ hosts, silence }) => (silence ? hosts : []));
   const nodes = onlineNodes(plan.facts.nodes);
   return unseenVmProblem(nodes, deployed, silent) ?? newVmProblem(nodes, deployed);
 }
 
-function checkRemovedVms({ plan, deployed, owned }: CheckContext): Finding[] {
+function checkRemovedVms({ plan, deployed, owned }: GuardContext): Finding[] {
   const ofHosts = undeletableVmFindings(plan.facts.nodes, deployed, plan.shared.proxmox);
   // A program can create further clusters, whose nodes are not in this plan.
   const leaving = deployed.clusterNames.length > 1 ? [] : removedVms(owned, plan);
   return [...ofHosts, ...refusals(...leaving.map((vm) => unprovenProblem(vm, "deleted")))];
 }
 
-async function checkSecureBoot({ stack, plan, confirmed, canaries }: CheckContext): Promise<Finding[]> {
+async function checkSecureBoot({ stack, plan, confirmed, canaries }: GuardContext): Promise<Finding[]> {
   if (!confirmed) return [];
   const problems = await unsignedUpgradeProblems(plan, confirmed);
   if (canaries) problems.push(...(await unsignedUpgradeProblems({ ...plan, facts: canaries.facts }, confirmed)));
@@ -196,7 +200,7 @@ async function checkSecureBoot({ stack, plan, confirmed, canaries }: CheckContex
 }
 
 /** Before etcd is restored, no add-on changes. The run after the restore can ask the cluster. */
-async function checkReferences({ plan, deployed, run }: CheckContext): Promise<Finding[]> {
+async function checkReferences({ plan, deployed, run }: GuardContext): Promise<Finding[]> {
   if (run.recovery?.awaitsEtcd) return [];
   const options = { isRecovery: run.recovery !== undefined, readChart: chartReader(run.folder) };
   const findings = await checkUsedObjects(plan, deployed, options);
@@ -204,7 +208,7 @@ async function checkReferences({ plan, deployed, run }: CheckContext): Promise<F
   return notes.length < findings.length && (await hasLostEtcd(plan.facts, deployed)) ? notes : findings;
 }
 
-function checkStorage({ plan, deployed, published, isPreview }: CheckContext): Promise<Finding[]> {
+function checkStorage({ plan, deployed, published, isPreview }: GuardContext): Promise<Finding[]> {
   const live = liveFacts(plan.facts.name, deployed, isPreview ? 15 : 60);
   return checkStorageFit(plan, deployed, published.images[plan.facts.releaseName]?.schematic, live);
 }
@@ -213,7 +217,7 @@ async function warnOfUnstarted({ plan, deployed, isPreview, warn }: CheckContext
   if (!isPreview) for (const warning of await unstartedWarnings(plan, deployed)) warn(warning);
 }
 
-async function checkDisks({ run, plan, deployed, owned }: CheckContext): Promise<Finding[]> {
+async function checkDisks({ run, plan, deployed, owned }: GuardContext): Promise<Finding[]> {
   const { api } = run.apiContext;
   return [
     ...warnings(...keptDiskWarnings(deployed, plan.facts.nodes), ...(await leftDiskWarnings(api, plan, deployed))),
@@ -223,14 +227,14 @@ async function checkDisks({ run, plan, deployed, owned }: CheckContext): Promise
 }
 
 /** Later checks read the result from `leftovers`. */
-async function findUnfinishedVms({ stack, plan, deployed, guests, run, isPreview }: CheckContext): Promise<Finding[]> {
+async function findUnfinishedVms({ stack, plan, deployed, guests, run, isPreview }: GuardContext): Promise<Finding[]> {
   const start = isPreview ? undefined : (vm: UnfinishedVm) => run.leftovers.start(vm);
   const { findings, unfinished } = await checkRunningNodes(stack, plan, deployed, guests, start, run.groups);
   run.leftovers.vms = unfinished;
   return findings;
 }
 
-function checkChartChanges({ releases, run }: CheckContext, guard: ReleaseGuard): Promise<Finding[]> {
+function checkChartChanges({ releases, run }: GuardContext, guard: ReleaseGuard): Promise<Finding[]> {
   return guard.check(releases, {
     memory: run.chartChecks,
     hasUnknownSteps: Boolean(run.isRefreshed || run.recovery || run.own),

@@ -35,7 +35,7 @@ function usesIn(text: string): { name: string; code?: string }[] {
   const calls = [...text.matchAll(call)].map(({ 1: runner = "", 2: name = "", index }) => {
     // The statement ends before the next line that is not indented further.
     const statement = /^( *).*\n(?:\1 .*\n)*/.exec(text.slice(text.lastIndexOf("\n", index) + 1))?.[0];
-    return { name, code: runner.includes(".") ? statement : undefined };
+    return { name, code: /\.|^enforce(Findings|OnPlan)/.test(runner) ? statement : undefined };
   });
   const entries = [...text.matchAll(table)].flatMap(([, body = ""]) => [...body.matchAll(entry)]);
   return [...calls, ...entries.map(([, name = "", code]) => ({ name, code }))];
@@ -51,6 +51,8 @@ function guardFilesIn(code: string, file: string, text: string): string[] {
   return [...text.matchAll(/^import \{([^}]+)\} from "(\.[^"]+)"/gm)].flatMap(([, names = "", path = ""]) => {
     const source = posix.join(posix.dirname(file), path);
     const isUsed = wordsIn(names.replace(/\btype \w+/g, "")).some((name) => used.has(name));
-    return isUsed && /^stacks\/(plan\/)?guards\//.test(source) && !source.endsWith("/settings-verdict.ts") ? source : [];
+    return isUsed && /^stacks\/(plan\/)?guards\//.test(source) && !source.endsWith("/settings-verdict.ts")
+      ? source
+      : [];
   });
 }

@@ -29,6 +29,6 @@ describe("the sources in docs/guards.md", () => {
     const elsewhere = Object.keys(guardGroups.plan).filter(
       (name) => !sources.get(name).some((file) => file.startsWith("stacks/guards/")),
     );
-    assert.deepEqual(elsewhere, ["endpoints", "former-endpoints", "misread-vms", "removed-storage"]);
+    assert.deepEqual(elsewhere, ["endpoints", "former-endpoints", "removed-storage"]);
   });
 });
