@@ -245,10 +245,10 @@ export const groups: Group[] = [
     tests: ["test/unit/operations/backup/data/postgres-decide.test.ts"],
   },
   {
-    name: "the health of storage",
+    name: "the recovery of storage and workloads",
     guards: ["replicas"],
     sources: ["operations/health/recovery.ts"],
-    tests: ["test/unit/guards/health.test.ts"],
+    tests: ["test/unit/operations/health/recovery.test.ts"],
   },
   {
     name: "a move to another repository",
@@ -260,7 +260,6 @@ export const groups: Group[] = [
     name: "the open decisions",
     guards: ["open-decisions", "render-decisions"],
     sources: [
-      "stacks/plan/guards/open-decisions.ts",
       "stacks/plan/guards/accepted-risks.ts",
       "stacks/plan/guards/addons/login-readers.ts",
       "stacks/plan/guards/addons/shared-images.ts",
@@ -271,18 +270,20 @@ export const groups: Group[] = [
       "stacks/plan/guards/network/exit-nodes.ts",
       "stacks/plan/guards/storage/ceph-selectors.ts",
       "stacks/plan/guards/storage/csi-vm-id.ts",
-      "stacks/plan/guards/upgrades/known-leaks.ts",
       "stacks/guards/proxmox/storage-reach.ts",
+    ],
+    tests: ["test/unit/stacks/plan/guards/finders.test.ts", "test/unit/stacks/guards/proxmox/storage-reach.test.ts"],
+  },
+  {
+    name: "the open decisions about add-ons",
+    guards: ["open-decisions", "render-decisions"],
+    sources: [
+      "stacks/plan/guards/open-decisions.ts",
+      "stacks/plan/guards/upgrades/known-leaks.ts",
       "catalogue/plan/host-spread.ts#oneHostDecisions",
     ],
     tests: [
-      "test/unit/stacks/plan/guards/network/exit-nodes.test.ts",
-      "test/unit/stacks/plan/guards/storage/ceph-selectors.test.ts",
-      "test/unit/stacks/plan/guards/storage/csi-vm-id.test.ts",
-      "test/unit/stacks/guards/proxmox/storage-reach.test.ts",
-      "test/unit/stacks/plan/guards/addons/login-readers.test.ts",
       "test/unit/stacks/plan/guards/upgrades/known-leaks.test.ts",
-      "test/unit/stacks/plan/guards/open-decisions.test.ts",
       "test/unit/catalogue/plan/host-spread.test.ts",
     ],
   },
@@ -333,10 +334,11 @@ export const groups: Group[] = [
       "stacks/proxmox-groups.ts#formerProblem,isOfGroup",
     ],
     tests: [
+      "test/unit/stacks/guards/proxmox/reused-vms.test.ts",
+      "test/unit/stacks/guards/proxmox/lost-hosts.test.ts",
       "test/unit/stacks/guards/proxmox/stale-endpoint-refresh.test.ts",
+      "test/unit/stacks/guards/outdated-state.test.ts",
       "test/unit/stacks/guards/nodes/running-nodes.test.ts",
-      "test/unit/guards/hosts.test.ts",
-      "test/unit/machines/proxmox/groups.test.ts",
     ],
   },
   {
@@ -357,7 +359,10 @@ export const groups: Group[] = [
       "components/talos-image/image-files.ts#usedImagesProblems,problemOf,findFile,recordedSizes",
       "components/network/firewall.ts#foreignGroup",
     ],
-    tests: ["test/unit/stacks/guards/shared/dependent-clusters.test.ts"],
+    tests: [
+      "test/unit/stacks/guards/shared/foreign-users.test.ts",
+      "test/unit/stacks/guards/shared/dependent-clusters.test.ts",
+    ],
   },
   {
     name: "the deletion of an add-on",
@@ -373,11 +378,9 @@ export const groups: Group[] = [
       "stacks/guards/storage/own-namespaces.ts",
     ],
     tests: [
-      "test/unit/catalogue/plan/lost-volumes.test.ts",
-      "test/unit/catalogue/delivery/deletion-hook.test.ts",
-      "test/unit/catalogue/delivery/removed-storage.test.ts",
-      "test/unit/catalogue/delivery/used-pools.test.ts",
+      "test/unit/catalogue/delivery/deletion-tables.test.ts",
       "test/unit/stacks/guards/storage/own-namespaces.test.ts",
+      "test/unit/catalogue/plan/lost-volumes.test.ts",
     ],
   },
   {
@@ -388,7 +391,7 @@ export const groups: Group[] = [
       "catalogue/delivery/network-hook.ts",
       "components/network/router-command.ts#refuseEarlierScript",
     ],
-    tests: ["test/unit/guards/steps.test.ts"],
+    tests: ["test/unit/operations/guards/deployed-stack.test.ts", "test/lab/parts/vyos/guards.test.ts"],
   },
   {
     name: "the data of a chart",
@@ -398,7 +401,7 @@ export const groups: Group[] = [
       "operations/charts/unused-claims.ts",
       "stacks/guards/charts/release-refusals.ts#lossFinding,unusedClaimFinding",
     ],
-    tests: ["test/unit/operations/charts/losses.test.ts"],
+    tests: ["test/unit/operations/charts/loss-tables.test.ts", "test/unit/operations/charts/losses.test.ts"],
   },
   {
     name: "the nodes that volumes need",
@@ -443,7 +446,11 @@ export const groups: Group[] = [
       "stacks/guards/backups/retired-keys.ts",
       "operations/backup/retired-keys.ts",
     ],
-    tests: ["test/unit/stacks/guards/backups/database-restore.test.ts"],
+    tests: [
+      "test/unit/stacks/guards/backups/database-restore.test.ts",
+      "test/unit/stacks/guards/backups/keys.test.ts",
+      "test/unit/stacks/guards/backups/empty-data.test.ts",
+    ],
   },
   {
     name: "objects that Git still has",
@@ -486,7 +493,7 @@ export const groups: Group[] = [
       "cli/render/foreground-pruning.ts",
       "cli/render/removed-files.ts#deliveryProblem,movedObjectsProblem,removedDataProblem,hasData,formProblem,lostAutoscalerProblem,movedAddonProblem,removedClustersProblem,isHandedBack,isCluster,filesToKeep",
     ],
-    tests: ["test/unit/cli/render/moved-objects.test.ts", "test/unit/guards/render.test.ts"],
+    tests: ["test/unit/cli/render/deletions.test.ts", "test/unit/guards/render.test.ts"],
   },
   {
     name: "the steps of a recovery",
@@ -535,9 +542,9 @@ export const groups: Group[] = [
       "operations/nodes/delete-machines.ts#requireDeletableVms,requireBegunDeletion",
     ],
     tests: [
-      "test/unit/cli/recover/take-down.test.ts",
-      "test/unit/guards/recover.test.ts",
+      "test/unit/cli/recover/new-keys.test.ts",
       "test/unit/cli/recover/guards.test.ts",
+      "test/unit/cli/recover/take-down.test.ts",
     ],
   },
 ];
