@@ -26,8 +26,7 @@ export async function checkState({ facts }: ClusterPlan, deployed: Deployed, gue
   if (rejection) return refusals(rejection);
 
   const isLost = facts.nodes.some(
-    ({ name, role, vm }) =>
-      role === "controlplane" && (vm ? !guests.some(({ vmId }) => vmId === vm.vmId) : answers.get(name) === "empty"),
+    ({ role, vm }) => role === "controlplane" && vm && !guests.some(({ vmId }) => vmId === vm.vmId),
   );
   if (!isLost && namesOf("empty").length === 0) return [];
   const vms = guests.filter(({ isOff, tags = [] }) => !isOff && hasTags(tags, facts.name)).map(({ name }) => name);

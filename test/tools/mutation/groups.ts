@@ -291,23 +291,20 @@ export const groups: Group[] = [
     name: "harmful settings",
     guards: ["harmful-settings", "open-decisions"],
     sources: ["stacks/plan/guards/hazards.ts"],
-    tests: ["test/unit/stacks/plan/guards/hazards.test.ts"],
+    tests: ["test/unit/stacks/plan/guards/hazard-tables.test.ts"],
   },
   {
     name: "settings that machines and data depend on",
     guards: ["fixed-settings", "removed-clusters", "removed-router", "fixed-disks", "addon-data"],
     sources: [
-      "stacks/plan/guards/settings/immutable-settings.ts",
+      "stacks/plan/guards/settings/immutable-settings.ts#fixedSettingProblems,keeps,networkProblems,networkName,movedNodes,hasOtherSuffix,isOtherMachine,takenAddressProblems,idOf,movedProblem,removedClusterProblems,removedRouterProblems",
       "stacks/plan/guards/storage/disk-changes.ts#fixedDiskProblems,takenDiskProblems",
       "stacks/plan/guards/downstream/fixed-settings.ts",
       "catalogue/plan/fixed-settings.ts",
     ],
     tests: [
-      "test/unit/stacks/plan/guards/settings/removed-clusters.test.ts",
-      "test/unit/stacks/plan/guards/storage/disk-changes.test.ts",
+      "test/unit/stacks/plan/guards/settings/fixed-tables.test.ts",
       "test/unit/stacks/plan/guards/downstream/fixed-settings.test.ts",
-      "test/unit/catalogue/plan/fixed-settings.test.ts",
-      "test/unit/stacks/read/deployed.test.ts",
     ],
   },
   {
@@ -378,9 +375,9 @@ export const groups: Group[] = [
       "stacks/guards/storage/own-namespaces.ts",
     ],
     tests: [
+      "test/unit/catalogue/plan/deletion-risks.test.ts",
       "test/unit/catalogue/delivery/deletion-tables.test.ts",
       "test/unit/stacks/guards/storage/own-namespaces.test.ts",
-      "test/unit/catalogue/plan/lost-volumes.test.ts",
     ],
   },
   {
@@ -411,10 +408,7 @@ export const groups: Group[] = [
       "operations/guards/stranded-volumes.ts",
       "stacks/guards/storage/node-requirements.ts",
     ],
-    tests: [
-      "test/unit/stacks/guards/storage/node-requirements.test.ts",
-      "test/unit/operations/guards/stranded-volumes.test.ts",
-    ],
+    tests: ["test/unit/operations/guards/storage-fit.test.ts"],
   },
   {
     name: "the install disk",
@@ -424,7 +418,10 @@ export const groups: Group[] = [
       "operations/observed/hardware-requirements.ts#inspectDisk",
       "operations/observed/install-disk.ts",
     ],
-    tests: ["test/unit/operations/observed/install-disk.test.ts", "test/unit/guards/disks.test.ts"],
+    tests: [
+      "test/unit/stacks/guards/nodes/install-disks.test.ts",
+      "test/unit/operations/observed/install-disk.test.ts",
+    ],
   },
   {
     name: "another tool's software",
@@ -433,7 +430,7 @@ export const groups: Group[] = [
       "stacks/guards/owners/conflicts.ts",
       "stacks/guards/owners/findings.ts#findForeign,isAllowedStep,stepBefore",
     ],
-    tests: ["test/lab/parts/kubernetes/ownership.test.ts"],
+    tests: ["test/unit/stacks/guards/owners/conflicts.test.ts"],
   },
   {
     name: "backups and their keys",
@@ -469,13 +466,19 @@ export const groups: Group[] = [
       "components/downstream-clusters/cluster-migration.ts#newFormOf,warnOfMachines",
       "components/downstream-clusters/cluster-deletion.ts",
     ],
-    tests: ["test/unit/components/downstream-clusters/deletion-hooks.test.ts"],
+    tests: [
+      "test/unit/components/downstream-clusters/deletion-tables.test.ts",
+      "test/unit/components/downstream-clusters/deletion-hooks.test.ts",
+    ],
   },
   {
     name: "the deletion of downstream machines",
     guards: ["downstream-machines", "downstream-outage"],
-    sources: ["operations/downstream/machine-loss.ts", "operations/downstream/preflight.ts#runPreflight"],
-    tests: ["test/lab/parts/kubernetes/machine-loss.test.ts"],
+    sources: [
+      "operations/downstream/machine-loss.ts#describeMachineDeletion,machineDeletionVerdict,lossesOf,whileRolling,silenceHints,hintsFor,nodesOf",
+      "operations/downstream/preflight.ts#runPreflight",
+    ],
+    tests: ["test/unit/operations/downstream/machine-loss.test.ts"],
   },
   {
     name: "a commit that deletes",
@@ -514,11 +517,7 @@ export const groups: Group[] = [
       "cli/recover/plan-data.ts#journalFor,withBackups",
       "cli/recover/rehearsal.ts#machinesVerdict,hostsVerdict",
     ],
-    tests: [
-      "test/unit/cli/recover/decide.test.ts",
-      "test/unit/cli/recover/erased.test.ts",
-      "test/unit/guards/recover.test.ts",
-    ],
+    tests: ["test/unit/cli/recover/steps.test.ts", "test/unit/cli/recover/decide.test.ts"],
   },
   {
     name: "the deletion of a cluster for new keys",

@@ -77,6 +77,14 @@ describe("the guards of a router", () => {
     return isHarmful ? withHooks(create) : withHooks(create, "beforeUpdate", update);
   });
 
+  testGuard("router-replacement", /also deletes the lines of others/, (isHarmful) => {
+    const create = () =>
+      configureRouter({ name: "x-router", config: routerConfig, plan }, "key", { parent: undefined, state: earlier });
+    // A preview does not know a script that depends on the router's answer.
+    const stdin = isHarmful ? routerScript(plan).replace(/^format .*\n/m, "") : undefined;
+    return withHooks(create, "beforeUpdate", { oldInputs: {}, newInputs: { stdin } });
+  });
+
   it("refuse a destroy only if the script of 1.7 would delete another line", async () => {
     await deployEarlier(false);
     assert.equal(await destroyedRoutersCheck(earlier, [])(), undefined);

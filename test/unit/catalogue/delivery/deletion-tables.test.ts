@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { isAddonResource, keepHook, lossReader, lossVerdict } from "../../../../catalogue/delivery/deletion-hook.ts";
 import { recreatedNamespaceHook } from "../../../../catalogue/delivery/recreated-namespace.ts";
@@ -120,9 +121,20 @@ describe("the deletion of a part of an add-on", () => {
     ],
   });
   const history = (...managers: string[]) => ({
-    "get secrets.*--selector": [{ metadata: { labels: {}, ...managedBy(...managers) } }],
+    "get secrets --namespace.*--show-managed-fields": [{ metadata: { labels: {}, ...managedBy(...managers) } }],
   });
   const withData = { persistentvolumeclaims: [claim("minio")] };
+  const annotations = { "meta.helm.sh/release-name": "minio", "meta.helm.sh/release-namespace": "minio" };
+  const withDatabase = {
+    persistentvolumeclaims: [
+      claim("minio", { ownerReferences: [{ apiVersion: "a.net/v1", kind: "Database", name: "db" }] }),
+    ],
+    "api-resources": "databases.a.net",
+    "get .*databases": {
+      kind: "List",
+      items: [object("Database", "db", { namespace: "minio", annotations }, "a.net/v1")],
+    },
+  };
   const recreated = {
     "get namespaces": { kind: "List", items: [object("Namespace", "minio", managedBy("kubectl-create"))] },
   };
@@ -134,6 +146,7 @@ describe("the deletion of a part of an add-on", () => {
     live = {},
     state = [],
     isDestroyed,
+    hasGuard = true,
     storedKubeconfig = "kubeconfig",
     ...args
   }) {
@@ -143,7 +156,10 @@ describe("the deletion of a part of an add-on", () => {
       ...live,
     };
     for (const [pattern, reply] of Object.entries(answers)) replies.set(new RegExp(pattern), reply);
-    const deployed = new DeployedStack([urn("guard", types.deletionGuard), ...state], isDestroyed);
+    const deployed = new DeployedStack(
+      [...(hasGuard ? [urn("guard", types.deletionGuard)] : []), ...state],
+      isDestroyed,
+    );
     let early: (step: object) => Promise<object>;
     if (when === "early") deployed.preflight = { beforeDeletions: (guard) => (early = guard) };
     const all = {
@@ -158,6 +174,8 @@ describe("the deletion of a part of an add-on", () => {
     const found: string[] = [];
     const program = async (): Promise<void> => {
       const hook = keepHook("keep", all);
+      // A preview only knows the kubeconfig after a turn.
+      await setImmediate();
       for (const each of steps) {
         if (early)
           found.push(...lines(await early({ ...each, early: { storedKubeconfig: storedKubeconfig ?? undefined } })));
@@ -178,6 +196,25 @@ describe("the deletion of a part of an add-on", () => {
     ],
     ["a resource without hooks is not", { ...early, steps: [{ ...minio[0], urn: "urn:a" }], live: withData }, []],
     ["nor is a cluster that does not exist", { ...early, steps: minio, live: withData, storedKubeconfig: null }, []],
+    [
+      "the objects of its definitions stay",
+      {
+        steps: [release("snapshot-controller")],
+        live: { "get volumesnapshots": [object("VolumeSnapshot", "monday", { namespace: "shop" })] },
+      },
+      /^error: .*all volumesnapshots would be deleted: shop\/monday/,
+    ],
+    [
+      "a planned namespace goes in a destroy without the deletion guard",
+      { steps: [namespace("reloader")], addons: [reloader], hasGuard: false },
+      [],
+    ],
+    ["a preview explains what only Git manages", { ...preview, steps: [application], addons: fromGit }, /^info: /],
+    [
+      "the PVC of a chart's database stays in a kept namespace",
+      { steps: minio, state: [urn("x-namespace-minio.kept", types.namespace)], live: withDatabase },
+      /^error: cannot delete add-on minio: 1 claim/,
+    ],
     ["a destroy deletes everything", { steps: minio, live: withData, isDestroyed: true }, []],
     ["an add-on without data goes", { steps: [release("minio"), namespace("minio")] }, []],
     [
@@ -361,7 +398,7 @@ describe("the deletion of a part of an add-on", () => {
   const longhorn = ["x-cilium", "x-longhorn"];
   table(
     "keeps a storage add-on before the nodes change",
-    ([state, driver = "driver.longhorn.io", addons = []]) => {
+    ([state, driver = "driver.longhorn.io", addons = [], allowDataLoss = []]) => {
       replies.set(/persistentvolumes /, csi(driver)).set(
         /persistentvolumeclaims/,
         [claim("shop"), claim("minio", { name: "b" })].map((each, index) => ({
@@ -369,7 +406,7 @@ describe("the deletion of a part of an add-on", () => {
           spec: index ? {} : each.spec,
         })),
       );
-      const context = { cluster: "x", addons: addons.map((name) => ({ ...reloader, name })), allowDataLoss: [] };
+      const context = { cluster: "x", addons: addons.map((name) => ({ ...reloader, name })), allowDataLoss };
       return refuseRemovedStorage(
         context,
         state.map((name) => urn(name, types.helmRelease)),
@@ -381,6 +418,8 @@ describe("the deletion of a part of an add-on", () => {
       ["by its Application", [["x-longhorn-application"]], /^error: cannot delete add-on longhorn/],
       ["unless it has no volumes", [longhorn, "other"], undefined],
       ["unless it stays", [longhorn, undefined, ["cilium", "longhorn"]], undefined],
+      ["beside other add-ons", [longhorn, undefined, ["cilium"]], /^error: cannot delete add-on longhorn/],
+      ["unless the loss is allowed", [longhorn, undefined, [], ["longhorn"]], undefined],
       ["unless it was never deployed", [["x-cilium"]], undefined],
       ["but leaves other add-ons to their hooks", [["x-minio"]], undefined],
     ],
@@ -428,6 +467,12 @@ describe("the deletion of a part of an add-on", () => {
         "unless the volume is in another Ceph cluster",
         { volumes: csi("rbd.csi.ceph.com", { pool: "fast" }) },
         undefined,
+      ],
+      ["unless the volume has another class", { volumes: [volume({ storageClassName: "other" })] }, undefined],
+      [
+        "beside another one that stays",
+        { volumes: csi(rbd, { pool: "slow" }), values: { ...before, cephBlockPools: pools("fast") } },
+        /cannot remove slow from/,
       ],
       ["unless the volume has no class", { volumes: [volume({})] }, undefined],
       ["and needs no answer if all stay", { volumes: timeout, values: before }, undefined],

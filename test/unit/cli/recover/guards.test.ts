@@ -133,6 +133,26 @@ describe("the guards of recover", () => {
     return requireDeletableVms({ ...machinesWith(), allowDataLoss: isHarmful ? [] : ["lunacp01/volumes"] });
   });
 
+  for (const [what, config] of [
+    ["restored", { net0, name: "lunacp01", smbios1: "uuid=1" }],
+    ["cloned", { net0: "virtio=BC:24:11:00:00:01", smbios1: "uuid=1", name: "copy-of-lunacp01" }],
+  ]) {
+    it(`delete nothing while a ${what} VM has the old keys`, async () => {
+      replies.resources = [{ type: "qemu", vmid: 777, node: "a", name: config.name }];
+      replies.config = config;
+      const machines = machinesWith();
+      machines.vms[0].record = { uuid: "1", macAddress: "bc:24:11:10:20:11" };
+      await assert.rejects(deleteMachines(machines), /VM 777 is a copy with the old keys/);
+      assert.deepEqual(changes, []);
+    });
+  }
+
+  it("continue a deletion once one VM is gone, and for bare metal", async () => {
+    const machines = machinesWith();
+    await requireBegunDeletion({ ...machines, vms: [...machines.vms, { name: "lunawk01", vmId: 102_021, host: "a" }] });
+    await requireBegunDeletion({ ...machines, vms: [], api: assert.fail });
+  });
+
   it("delete no other VM that has got the ID of a node", async () => {
     replies.resources = [{ type: "qemu", vmid: 102_011, node: "a", name: "web", tags: "luna" }];
     replies.config = { name: "web", tags: "luna", net0: "virtio=BC:24:11:00:00:01" };

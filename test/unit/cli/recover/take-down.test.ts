@@ -102,6 +102,12 @@ describe("the deletion of a cluster for new keys", () => {
     });
   }
 
+  it("only previews its own stack", async () => {
+    await run("verify");
+    const [{ verb, stacks, only }] = calls.get("preview");
+    assert.deepEqual([verb, stacks, only], ["preview", ["x"], true]);
+  });
+
   testGuard("new-keys-preview", /nothing was deleted, because .*preview x/, (isHarmful) =>
     run("verify", { ok: !isHarmful }),
   );

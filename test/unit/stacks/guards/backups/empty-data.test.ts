@@ -94,12 +94,13 @@ describe("the hooks for databases", () => {
   const restoring = { databases: { generation: 2, restoreFrom: 1 }, objects: [restored] };
   table(
     "judge a step:",
-    ({ object = database, of = type, event = "beforeCreate", exists = false, ...plan }) => {
+    ({ object = database, of = type, event = "beforeCreate", exists = false, hasOwnHook = false, ...plan }) => {
       if (exists) replies.set(/get clusters/, { ...database, spec: {} });
       const program = (watch: () => void): void => {
         guardEmptyData(planWith(plan), pulumi.output("kubeconfig"));
         watch();
-        new pulumi.CustomResource(of, "db", object);
+        const own = hasOwnHook ? [new pulumi.ResourceHook("own", () => console.log("own hook"))] : [];
+        new pulumi.CustomResource(of, "db", object, { hooks: { [event]: own } });
       };
       return logged(() => withHooks(program, event));
     },
@@ -111,6 +112,7 @@ describe("the hooks for databases", () => {
       ["one of a new add-on starts empty", { earlier: ["other"] }, []],
       ["one of a new stack starts empty", { earlier: null }, []],
       ["a restore is announced", restoring, /^warning: .* is restored from generation 1/],
+      ["its other hooks stay", { exists: true, hasOwnHook: true }, ["own hook"]],
       ["a destroy is not checked", { destroying: true }, []],
       ["an import is not checked", { importing: true }, []],
       ["another object is not checked", { object: { ...database, kind: "Pooler" } }, []],

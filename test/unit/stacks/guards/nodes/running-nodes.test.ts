@@ -79,6 +79,19 @@ describe("checkRunningNodes", () => {
       );
     });
 
+    it("neither starts nor deletes another guest with the same ID in another group", async () => {
+      tools.answer(cp, stage, refused);
+      tools.answer(cp, `${stage} --insecure`, inStage("maintenance"));
+      const other = { kind: "VM", vmId: 102_011, name: "web", host: "far", isOff: true };
+      assert.deepEqual([await problems({}, [other, guests[0]], assert.fail), unfinished], [[], ["lunacp01"]]);
+    });
+
+    it("asks those that run, although another one is off", async () => {
+      tools.answer(wk, stage, inStage("running"));
+      const found = [{ ...guests[0], isOff: true }, guests[1]];
+      assert.deepEqual([await problems({ talosconfig: () => "credentials" }, found), unfinished], [[], ["lunacp01"]]);
+    });
+
     it("starts those that are off, except in a preview", async () => {
       const off = guests.slice(0, 1).map((guest) => ({ ...guest, isOff: true }));
       assert.deepEqual(await problems({}, off), []);

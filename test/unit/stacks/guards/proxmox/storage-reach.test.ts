@@ -53,6 +53,11 @@ describe("the image storage that Cluster API's token needs", () => {
     });
   });
 
+  it("is fixed in the stack shared, and accepted in the cluster's", async () => {
+    const [{ fix, accept }] = (await check(stock)).decisions;
+    assert.deepEqual([fix.isShared, accept.set], [true, { "downstream.proxmox.allowMixedImageStorage": true }]);
+  });
+
   it("is reported as unknown if no host answers", async () => {
     assert.deepEqual(await check(stock, { access: { hosts: ["down"] } }), {
       decisions: [],
@@ -70,7 +75,10 @@ describe("the storages of proxmox-csi", () => {
       plan.config.downstream = { proxmox: {}, addons: {}, clusters: {} };
       plan.downstream = { templates: [], addons: { media: [{ name: "proxmox-csi", secrets: [{}], ...downstream }] } };
     }
-    const call = async () => Object.entries(content).map(([storage, types]) => ({ storage, content: types }));
+    const call = async (_method: string, path: string) => {
+      assert.match(path, /^\/nodes\/pve2?\/storage$/);
+      return Object.entries(content).map(([storage, types]) => ({ storage, content: types }));
+    };
     const warnings: string[] = [];
     const decisions = await storageDecisions({ call } as never, plan, (text) => warnings.push(text));
     return [...decisions.map(({ fix, accept }) => [/`(.*)`/.exec(String(fix))?.[1], accept.set]), ...warnings];

@@ -15,8 +15,10 @@ import {
 import { checkSharedPlan } from "../../../../../stacks/guards/shared-guards.ts";
 import { obey } from "../../../../support/findings.ts";
 import { apiWith, testGuard } from "../../../../support/guards.ts";
+import { logged } from "../../../../support/logged.ts";
 import { runMocked } from "../../../../support/mocks.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
+import { lines, table } from "../../../../support/tables.ts";
 
 const vm = (vmId: number, name: string, ...tags: string[]) => ({
   vmId,
@@ -268,5 +270,144 @@ describe("the guards of the stack shared", () => {
   );
   testGuard("foreign-controller", /Orrery did not create it/, (isHarmful) =>
     up({ controllers: [{ controller: isHarmful ? testShared().sdn.controller : "bgp" }] }),
+  );
+});
+
+describe("a change of the stack shared", () => {
+  const [renamed, inZone] = ["vlan", "sdn"].map((mode) => ({
+    app2: { ...clusters.luna, name: "luna", network: { ...clusters.luna.network, mode } },
+  }));
+  const zone = (nodes?: string[]) => ({ type: types.sdnZone, outputs: { resourceId: "z1", nodes } });
+  const image = (datastoreId: string, type = types.downloadedFile) => ({
+    type,
+    outputs: { nodeName: "pve01", datastoreId },
+  });
+  const storages = { local: { shared: false } };
+  const site = (hosts: object, sdn?: object) => ({ sdn, proxmox: { hosts, storages } });
+  const [kept, other] = [{ pve01: {} }, { zone: "z2" }];
+  const silent = { groups: [{ silence: "timeout", hosts: [] }] };
+  table(
+    "takes nothing from VMs",
+    ({ state, shared, vms = [lunacp01], all = renamed, changes }) =>
+      checked((proxmox) => checkLostResources(state, { shared, clusters: all }, { ...proxmox, ...changes }, []), vms, [
+        "app2",
+      ]).then(lines),
+    [
+      [
+        "and needs no answer if it removes nothing",
+        { state: { image: image("local") }, shared: site(kept), changes: silent },
+        [],
+      ],
+      ["if the zone has no list of hosts", { state: { zone: zone() }, shared: site({}) }, []],
+      [
+        "not with the zone of a cluster that has another name than its stack",
+        { state: { zone: zone(["pve01"]) }, shared: site(kept), all: inZone },
+        /network \(lunacp01\); restore `sdn.zone: z1`$/,
+      ],
+      [
+        "if Proxmox VE itself keeps the zone of an unknown cluster",
+        { state: { zone: zone(["pve01"]) }, shared: site(kept, other), vms: [terracp01] },
+        [],
+      ],
+      ["if that cluster uses no zone", { state: { zone: zone(["pve01"]) }, shared: site({}, { zone: "z1" }) }, []],
+      [
+        "not with an image",
+        { state: { image: image("local"), zone: zone() }, shared: site({}, other) },
+        /boot image \(lunacp01\); deploy their clusters first/,
+      ],
+      [
+        "not with the image of an unknown cluster",
+        { state: { image: image("local"), zone: zone() }, shared: site({}, other), vms: [terracp01] },
+        /boot image \(terracp01\)/,
+      ],
+      [
+        "if the image is on a shared storage",
+        { state: { image: image("local") }, shared: { proxmox: { hosts: {}, storages: { local: { shared: true } } } } },
+        [],
+      ],
+      ["if its storage is unknown", { state: { image: image("gone") }, shared: site({}) }, []],
+      ["if the resource is no image", { state: { image: image("local", types.vm) }, shared: site({}) }, []],
+    ],
+  );
+
+  table(
+    "in an empty state is allowed",
+    ([stacks, vms, changes]) =>
+      checked((proxmox) => checkForeignVms(renamed, stacks, { ...proxmox, ...changes }), vms).then(lines),
+    [
+      ["without clusters, and without an answer", [[], [], silent], []],
+      ["without their VMs", [["app2"], [foreign]], []],
+      ["not beside a cluster that has another name than its stack", [["app2"], [lunacp01]], /exist \(lunacp01\)/],
+    ],
+  );
+
+  table(
+    "may drop an endpoint",
+    ([hosts, former]) =>
+      checked(
+        () => checkUsedGroups({ shared: site(hosts), clusters: {} }, { former: [{ api: { hosts: former } }] }, ["app"]),
+        [],
+        ["app"],
+      ).then(lines),
+    [
+      ["whose hosts stay", [{ attic: {} }, ["attic"]], []],
+      ["whose hosts have no VMs", [{}, ["cellar"]], []],
+    ],
+  );
+
+  const unreadable = apiWith({
+    permissions: { "/vms": { "VM.Audit": 1 } },
+    resources: [{ type: "qemu", vmid: 300, node: "pve01" }],
+    config: new Error("timeout"),
+  });
+  table(
+    "deletes former images",
+    async ({ retiredImages = "remove", vms = [], changes, stacks = [] }) => {
+      let result: string;
+      const check = async (proxmox: Proxmox) => {
+        const files = { shared: { retiredImages }, clusters: renamed };
+        result = (await keepUnknownImages(files, { ...proxmox, ...changes }, stacks)).retiredImages;
+      };
+      const warnings = await logged(() => checked(check, vms, ["app2"]));
+      return [result, ...warnings];
+    },
+    [
+      ["beside known VMs and unrelated stacks", { vms: [lunacp01], stacks: ["other"] }, ["remove"]],
+      ["not by default, which needs no answer", { retiredImages: "keep", changes: silent }, ["keep"]],
+      ["not beside an unknown cluster", { vms: [terracp01] }, /^keep\nwarning: .*without a stack file .*\(terracp01\)/],
+      [
+        "not beside a VM that cannot be read",
+        { changes: { api: unreadable } },
+        /^keep\nwarning: .*VM 300 cannot be read/,
+      ],
+    ],
+  );
+
+  const published = (file: string) => ({
+    [urnInApp("terracp01", types.configurationApply)]: {
+      type: types.configurationApply,
+      outputs: { node: "192.0.2.11" },
+    },
+    [urnOf({ project: "orrery", stack: "x" }, [types.stack], "orrery-x")]: {
+      type: types.stack,
+      outputs: { release: { talos: "v1.13.9", kubernetes: "1.35.0", published: file && { fileIds: { pve01: file } } } },
+    },
+  });
+  table(
+    "keeps the image of a deployed release",
+    async ([all, stacks, file = "local:iso/old.iso"]) => {
+      const functions = { "pulumi:pulumi:readStackResourceOutputs": () => ({ outputs: published(file) }) };
+      return (await runMocked(() => neededFiles(all, {}, stacks), {}, "shared", functions)).result;
+    },
+    [
+      [
+        "for a cluster that waits for another one",
+        [{ luna: { ...clusters.luna, after: "sol" } }, []],
+        ["local:iso/old.iso"],
+      ],
+      ["for a cluster that a program defines", [{}, ["app"]], ["local:iso/old.iso"]],
+      ["not for any other", [{ luna: clusters.luna }, ["luna"]], []],
+      ["not if it has none", [{}, ["app"], null], []],
+    ],
   );
 });

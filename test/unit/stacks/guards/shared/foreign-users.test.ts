@@ -131,6 +131,11 @@ describe("what other guests use in the SDN", () => {
     ["but a program's own VNet is not removed", [{ sdn: {} }, { ...stored.zone, ...vnet("mine") }], undefined],
     ["as a zone", [{ proxmox: { hosts: {} } }, stored.zone], /^cannot delete the zone z1, because it has VNets[^\n]*$/],
     ["as a host of the zone", [{ sdn: withVnet, proxmox: { hosts: { a: {} } } }], /^cannot remove b from the zone z1/],
+    [
+      "and a zone without a list of hosts loses none",
+      [{ sdn: {} }, resource(types.sdnZone, "zone", { resourceId: "z1" })],
+      undefined,
+    ],
     ["and nothing is removed before a zone exists", [{ sdn: {} }, {}], undefined],
   ]);
 
@@ -139,6 +144,7 @@ describe("what other guests use in the SDN", () => {
     ([state, api]) => foreignUsersProblem({ sdn: withVnet, proxmox: { hosts } }, { api, state }),
     [
       ["not with an empty state", [{}, api], undefined],
+      ["for a zone", [stored.zone, api], /^cannot delete the zone z1/],
       ["for a VNet", [full, api], /^cannot delete the VNet office/],
       [
         "for a controller",

@@ -1,0 +1,205 @@
+import { inspectMachine } from "../../../../../operations/observed/hardware-requirements.ts";
+import {
+  bytesIn,
+  configuredDisk,
+  otherSystemDisk,
+  selectedDisks,
+  selects,
+} from "../../../../../operations/observed/install-disk.ts";
+import { checkInstallDisks } from "../../../../../stacks/guards/nodes/install-disks.ts";
+import { toolReplies } from "../../../../support/guards.ts";
+import { lines, table } from "../../../../support/tables.ts";
+
+const disk = (name: string, more = {}) => ({ dev_path: `/dev/${name}`, size: 500e9, transport: "sata", ...more });
+const configuration = (install?: object) => JSON.stringify({ version: "v1alpha1", machine: { install } });
+
+describe("the install disk", () => {
+  const all = [
+    disk("sdb", { rotational: true, serial: "B" }),
+    disk("sda", { serial: "A" }),
+    disk("nvme0n1", { transport: "nvme" }),
+    disk("mmcblk0", { transport: "mmc" }),
+    disk("sr0", { cdrom: true }),
+    disk("sdc", { readonly: true }),
+    disk("md0", { transport: undefined }),
+  ];
+  table("is the first of", (wanted) => selectedDisks(wanted, all).map(({ dev_path }) => dev_path.slice(5)), [
+    ["all writable hardware, by name", {}, ["mmcblk0", "nvme0n1", "sda", "sdb"]],
+    ["the NVMe drives", { type: "nvme" }, ["nvme0n1"]],
+    ["the SD cards", { type: "sd" }, ["mmcblk0"]],
+    ["the hard disks", { type: "hdd" }, ["sdb"]],
+    ["the others", { type: "ssd" }, ["mmcblk0", "nvme0n1", "sda"]],
+    ["an array, by its path", "/dev/md0", ["md0"]],
+    ["no optical drive", "/dev/sr0", []],
+    ["no read-only disk", "/dev/sdc", []],
+  ]);
+
+  table("has a size", (size) => selects({ size }, disk("sda")), [
+    ["that is equal", "500GB", true],
+    ["that is not", "400GB", false],
+    ["at most", "<= 500 GB", true],
+    ["not less", "< 500GB", false],
+    ["not more", "> 600GB", false],
+  ]);
+  table("has a size in bytes", bytesIn, [
+    ["without a unit", ">= 1500", 1500],
+    ["with a binary unit", "1.5 kib", 1536],
+  ]);
+
+  table("of a machine configuration is", (install) => configuredDisk(configuration(install)), [
+    ["its path", { disk: "/dev/sda" }, "/dev/sda"],
+    [
+      "its selector, which wins",
+      { disk: "/dev/sda", diskSelector: { serial: "A", size: "1TB" } },
+      { serial: "A", size: "1TB" },
+    ],
+    ["unknown with a condition that Orrery cannot check", { diskSelector: { serial: "A", uuid: "1" } }, undefined],
+    ["unknown without the setting", undefined, undefined],
+  ]);
+
+  table(
+    "differs from that of the running system",
+    ([wanted, found]) => otherSystemDisk({}, wanted, { systemDisk: async () => found }),
+    [
+      ["if it selects another one", ["/dev/sdb", disk("sda")], "/dev/sda"],
+      ["not if it selects that one", ["/dev/sda", disk("sda")], undefined],
+      ["not before the installation", ["/dev/sda"], undefined],
+      ["not for a VM", [undefined, disk("sda")], undefined],
+    ],
+  );
+
+  const talos = { label: "META", format: "", size: 2 ** 20, index: 3 };
+  const [vm, kept] = [{ installDisk: undefined }, { isKept: true }];
+  const erases =
+    /^refused: the installation would erase \/dev\/sda [^;]*; .*talosctl -n 192.0.2.51 wipe disk sda.* --insecure/;
+  const volume = { name: "bulk", diskMatch: "!system_disk", minSizeGiB: 100 };
+  const hidden = { contents: { sda: "", sdb: { format: "", size: 500e9 } }, partitioned: ["/dev/sdb"] };
+  const document = {
+    apiVersion: "v1alpha1",
+    kind: "UserVolumeConfig",
+    name: "bulk",
+    provisioning: { diskSelector: { match: "!system_disk" } },
+  };
+  table(
+    "is inspected:",
+    async ({
+      node,
+      contents = { sda: "xfs", sdb: "" },
+      install,
+      documents = [],
+      partitioned = [],
+      isContainer = false,
+      at,
+    }) => {
+      const names = Object.keys(contents);
+      const talosctl = {
+        disks: async () => names.map((name) => disk(name, { serial: name })),
+        volumes: async () =>
+          names.flatMap((name) => {
+            const content = typeof contents[name] === "string" ? { format: contents[name], label: "" } : contents[name];
+            return content ? { disk: `/dev/${name}`, ...content } : [];
+          }),
+        partitionedDisks: async () => partitioned,
+        isContainer: async () => isContainer,
+      };
+      const text =
+        install && [configuration(install), ...documents.map((each) => JSON.stringify(each))].join("\n---\n");
+      const machine = { name: "box", installDisk: "/dev/sda", ...node };
+      const { problem, disk: found } = await inspectMachine(machine, { address: "192.0.2.51", ...at }, talosctl, text);
+      return problem ? `refused: ${problem}` : found;
+    },
+    [
+      ["one with data is refused", {}, erases],
+      ["the hint uses a leased address", { at: { leasedAddress: "192.0.2.99" } }, /-n 192.0.2.99 wipe/],
+      ["an empty one is used", { node: { installDisk: "/dev/sdb" } }, /^installs Talos on \/dev\/sdb (?!.*matching)/],
+      [
+        "only the first match counts",
+        { node: { installDisk: { type: "ssd" } } },
+        /would erase \/dev\/sda .*, the first of 2 matching disks;/,
+      ],
+      [
+        "a boot medium is not wiped",
+        { contents: { sda: { format: "iso9660", size: 500e9 } } },
+        /^refused: .*, which is a boot medium;/,
+      ],
+      ["one that Talos has not read is unknown", { contents: { sda: null } }, /^error: Talos has not read \/dev\/sda/],
+      [
+        "a missing one is refused",
+        { contents: { sdb: "" }, isContainer: true },
+        /^refused: `installDisk` selects no writable disk/,
+      ],
+      ["so is a machine without disks", { contents: {} }, /^refused: `installDisk` selects no writable disk/],
+      ["a container needs none", { contents: {}, isContainer: true }, undefined],
+      [
+        "an installed Talos erases nothing",
+        { contents: { sda: talos } },
+        /^Talos stays on \/dev\/sda (?!.*does not select)/,
+      ],
+      [
+        "it stays on its disk",
+        { contents: { sda: "xfs", sdb: talos } },
+        /^Talos stays on \/dev\/sdb .*, which `installDisk` does not select$/,
+      ],
+      [
+        "a VM with Orrery's selector needs no check",
+        { node: vm, install: { diskSelector: { busPath: "*" } } },
+        undefined,
+      ],
+      ["nor does one without a configuration", { node: vm }, undefined],
+      ["one with a path does", { node: vm, install: { disk: "/dev/sda" } }, erases],
+      ["one with another selector does", { node: vm, install: { diskSelector: { serial: "sda" } } }, erases],
+      ["one whose disk is missing erases nothing", { node: vm, install: { disk: "/dev/vda" } }, undefined],
+      ["bare metal with a bus path is checked", { node: { installDisk: { busPath: "*" } } }, /would erase \/dev\/sda/],
+      [
+        "an imported node uses its configuration",
+        { node: { ...kept, installDisk: "/dev/sdb" }, install: { disk: "/dev/sda" } },
+        erases,
+      ],
+      ["it is refused without one", { node: kept }, /^refused: a kept node ignores `installDisk`/],
+      ["so is an imported VM", { node: { ...vm, ...kept } }, /^refused: a kept node ignores/],
+      ["its installed Talos stays", { node: kept, contents: { sda: talos } }, /^Talos stays on (?!.*does not select)/],
+      [
+        "a user volume must not overwrite another disk",
+        { ...hidden, node: { userVolumes: [volume] } },
+        /^refused: its volume bulk can overwrite \/dev\/sdb/,
+      ],
+      [
+        "nor must one of the configuration",
+        { ...hidden, install: {}, documents: [document] },
+        /^refused: its volume bulk can overwrite/,
+      ],
+      ["that disk is safe without a volume", hidden, /^installs Talos/],
+    ],
+  );
+
+  describe("of a plan", () => {
+    const replies = toolReplies();
+    const metal = (name: string, more = {}) => ({
+      name,
+      addresses: ["192.0.2.51"],
+      settings: {},
+      metal: { installDisk: "/dev/sda" },
+      ...more,
+    });
+    const recorded = new Map([["box", { address: "192.0.2.51" }]]);
+    const refused = /^refusal: [^\n]*would erase \/dev\/sda/;
+    table(
+      "is refused",
+      async ({ planned = [metal("box")], format = "xfs", stage = "maintenance", ...deployed }) => {
+        replies.set(/machinestatus/, { spec: { stage } }).set(/get disks/, { spec: disk("sda") });
+        replies.set(/discoveredvolumes/, { spec: { dev_path: "/dev/sda", name: format } }).set(/blockdevices/, "");
+        const state = { nodes: new Map(), isBootstrapped: true, talosconfig: () => "context: x", ...deployed };
+        return lines(await checkInstallDisks({ nodes: planned, release: { talos: "v1.13.9" } }, state));
+      },
+      [
+        ["if a new machine has data on it", {}, refused],
+        ["not if it is empty", { format: "" }, []],
+        ["not on a machine that runs", { stage: "running" }, []],
+        ["not on one that is offline", { planned: [metal("box", { isOffline: true })] }, []],
+        ["not on a deployed node", { nodes: recorded }, []],
+        ["on one of an unfinished first run", { nodes: recorded, isBootstrapped: false }, refused],
+        ["on one whose installation has failed", { nodes: new Map([["box", {}]]) }, refused],
+      ],
+    );
+  });
+});
