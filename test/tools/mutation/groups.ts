@@ -454,6 +454,7 @@ export const groups: Group[] = [
     guards: ["left-in-git", "taken-back"],
     sources: ["catalogue/delivery/left-in-git.ts", "components/downstream-clusters/gitops-handover.ts"],
     tests: [
+      "test/unit/catalogue/delivery/git-hooks.test.ts",
       "test/unit/components/downstream-clusters/gitops-handover.test.ts",
       "test/unit/catalogue/delivery/left-in-git.test.ts",
     ],
