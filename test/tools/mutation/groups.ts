@@ -283,8 +283,9 @@ export const groups: Group[] = [
       "catalogue/plan/host-spread.ts#oneHostDecisions",
     ],
     tests: [
-      "test/unit/stacks/plan/guards/upgrades/known-leaks.test.ts",
+      "test/unit/stacks/plan/guards/finders.test.ts",
       "test/unit/catalogue/plan/host-spread.test.ts",
+      "test/unit/stacks/plan/guards/upgrades/known-leaks.test.ts",
     ],
   },
   {

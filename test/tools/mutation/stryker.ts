@@ -55,7 +55,11 @@ function configOf({ sources, tests }: Group, { folder, strykerPackages, jobs }: 
     disableTypeChecks: false,
     plugins: [join(strykerPackages, "@stryker-mutator/mocha-runner/dist/src/index.js")],
     testRunner: "mocha",
-    mochaOptions: { "no-config": true, require: ["./test/support/engine.ts"], spec: tests },
+    mochaOptions: {
+      "no-config": true,
+      require: ["./test/support/engine.ts", "./test/tools/mutation/same-process.ts"],
+      spec: tests,
+    },
     coverageAnalysis: "perTest",
     concurrency: jobs,
     // A timeout counts as caught, so a busy machine must not cause one.

@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import { identifyVms } from "../../../machines/proxmox/vms/identify-vms.ts";
+import { emptied } from "../../../machines/proxmox/vms/vm-changes.ts";
+import { table } from "../../support/tables.ts";
 import { CustomResource, output, type ResourceHook, runtime } from "@pulumi/pulumi";
 import { deployedOf } from "../../../cli/state/deployed.ts";
 import { types } from "../../../model/resource-types.ts";
@@ -453,3 +456,61 @@ describe("the records of a stack's VMs", () => {
     });
   }
 });
+
+describe("a VM that this run has created", () => {
+  const [created, emptiedVm] = [{ event: "afterCreate" }, { event: "afterUpdate", oldOutputs: { ...vm, ...emptied } }];
+  const proven = [true, { vmId: 100, host: "pve" }];
+  table(
+    "is proven",
+    async ({ event, oldOutputs, newOutputs = vm, isImported = false, first = ours, later = first }) => {
+      const config = { ...first };
+      const ownVms = new OwnVms(proxmoxWith({ 100: config }), deployedWith(), []);
+      ownVms.begin({ revision: 1, vms: { xwk01: record } }, new Map([["xwk01", { disks: [], isImported }]]));
+      if (event) await callHooks(ownVms, event, { oldOutputs, newOutputs });
+      Object.assign(config, later);
+      return [ownVms.hasCreated("xwk01"), await ownVms.proveCreated("xwk01")];
+    },
+    [
+      ["by its new UUID", created, proven],
+      ["after `replace` has emptied it", emptiedVm, proven],
+      ["not if it has only existed", {}, [false, undefined]],
+      ["not after an ordinary update", { event: "afterUpdate", oldOutputs: vm }, [false, undefined]],
+      ["not if it is imported", { ...created, isImported: true }, [false, undefined]],
+      ["not while it is off", { ...created, newOutputs: { ...vm, started: false } }, [false, undefined]],
+      ["not without a UUID", { ...created, first: { net0: ours.net0 } }, [true, undefined]],
+      ["not if its UUID has changed since", { ...created, later: { smbios1: nas.smbios1 } }, [true, undefined]],
+      [
+        "not if another guest has its ID now",
+        { ...created, later: { ...nas, net0: "virtio=02:00:00:00:00:01" } },
+        [true, undefined],
+      ],
+    ],
+  );
+});
+
+table(
+  "a VM whose UUID is being changed is identified",
+  async ({
+    status = "running",
+    pending = [
+      { key: "name", value: "a" },
+      { key: "smbios1", value: ours.smbios1 },
+    ],
+    known = record,
+  }) => {
+    const api = apiWith({ resources: [{ type: "qemu", vmid: 100, node: "pve", status }], config: nas, pending });
+    const claims = [
+      { name: "xwk02", vmId: 101, isNew: true },
+      { name: "xwk01", vmId: 100, record: known ?? undefined },
+    ];
+    const [{ config }] = (await identifyVms(api, claims)).guests;
+    return `${config.name} ${config.smbios1 === ours.smbios1 ? "running" : "next"}`;
+  },
+  [
+    ["by the one that it runs with", {}, "nas running"],
+    ["by the next one once it is off", { status: "stopped" }, "nas next"],
+    ["by the next one if it runs with a third", { pending: [{ key: "smbios1", value: "uuid=1" }] }, "nas next"],
+    ["by the next one without an answer", { pending: new Error("timeout") }, "nas next"],
+    ["by the next one without a record", { known: null, pending: [] }, "nas next"],
+  ],
+);

@@ -89,7 +89,7 @@ describe("the place of a push", () => {
     it(`needs each of the user's files for a move of ${engine} with ${JSON.stringify(base)}`, async () => {
       const [old, next] = [join(clone, "old"), join(clone, "new")];
       const write = (root: string, file: string) => writeAtomically(join(root, file), "kind: PersistentVolumeClaim");
-      const problem = (withOld = (_, work) => work(old)) =>
+      const problem = (withOld = (remote, work) => work(remote.url === url ? old : next)) =>
         leftFilesProblem(
           { addons: addonsWith({ ...base, path: "b" }, engine) },
           deployedWith({ ...base, path: "a" }, engine),
@@ -117,6 +117,31 @@ describe("the place of a push", () => {
       for (const kind of ["PersistentVolumeClaim", "Namespace", "Cluster", "Application"])
         assert.deepEqual(await kindsFor(kind), ["refusal"], kind);
       for (const kind of ["ConfigMap", "ClusterRole"]) assert.deepEqual(await kindsFor(kind), [], kind);
+    });
+
+    it("only counts the objects of its own Applications, and all with an ApplicationSet", async () => {
+      const status = { resources: [claim] };
+      const other = {
+        apiVersion: "argoproj.io/v1alpha1",
+        kind: "Application",
+        metadata: { name: "shop", namespace: "argocd" },
+        status,
+      };
+      kubectl.respond = () => JSON.stringify({ items: [other] });
+      const textsWith = async (base: object) => {
+        const plan = { facts, config: {}, addons: addonsWith({ ...base, revision: "next" }) };
+        return (await checkRepositoryMove(plan, deployedWith(base))).map(({ text }) => text).join();
+      };
+      assert.equal(await textsWith({}), "");
+      assert.match(
+        await textsWith({ layout: "folders" }),
+        /deletes the PersistentVolumeClaim orders unless.*move-[\da-f]{8} to/,
+      );
+    });
+
+    it("needs no answer before the cluster exists", async () => {
+      const plan = { facts, config: {}, addons: addonsWith({ revision: "next" }) };
+      assert.deepEqual(await checkRepositoryMove(plan, { resources: deployedWith({}).resources }), []);
     });
 
     it("is unknown if the cluster does not answer", async () => {

@@ -14,6 +14,8 @@ import {
   volumeOwnerHazards,
   volumeOwnerWarnings,
 } from "../../../../../stacks/plan/guards/storage/csi-vm-id.ts";
+import { openDecisions } from "../../../../../stacks/plan/guards/open-decisions.ts";
+import { check } from "../images/site.ts";
 import { ownBackupSettings } from "../../../../support/backup-settings.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
 import { table } from "../../../../support/tables.ts";
@@ -22,6 +24,28 @@ import { table } from "../../../../support/tables.ts";
 const answers = (decisions) =>
   decisions.flatMap(({ fix, accept }) => [fix.isShared ? { shared: fix.set } : (fix.set ?? "text"), accept.set]);
 const texts = (decisions) => decisions.map(({ risk, fix }) => `${risk} | ${fix.note}`);
+
+describe("the decisions of add-ons", () => {
+  const { plan } = check({});
+  const [first, second] = ["a", "b"].map((risk) => ({ risk }));
+  const withDecisions = (...decisions: object[]) => [{ ...plan.addons[0], decisions }];
+  table("are listed", (changes) => openDecisions({ ...plan, ...changes }, undefined).map(({ risk }) => risk), [
+    ["not if there are none", {}, []],
+    ["for the cluster", { addons: withDecisions(first) }, ["a"]],
+    [
+      "once for all downstream clusters",
+      {
+        downstream: {
+          clusters: [],
+          templates: [],
+          stackSecrets: [],
+          addons: { x: withDecisions(first, second), y: withDecisions(first) },
+        },
+      },
+      ["a", "b"],
+    ],
+  ]);
+});
 
 describe("the access of Cluster API", () => {
   const planWith = ({ written = { proxmox: {} }, used = {}, firewall = true, ...more }) => ({
