@@ -7,7 +7,8 @@ import {
   splitHazards,
 } from "../../../../../stacks/plan/guards/hazards.ts";
 import { table } from "../../../../support/tables.ts";
-import { check } from "../images/site.ts";
+import { urnOf } from "../../../../../model/urn.ts";
+import { check, clusterWith } from "../images/site.ts";
 
 const base = check({}).plan;
 const [node] = base.facts.nodes;
@@ -54,6 +55,22 @@ describe("a harmful setting", () => {
   }).plan;
   const ofPatch = { config: stacking.config, facts: stacking.facts };
   const downstream = (addons: object) => ({ config: { downstream: { clusters: {}, addons } } });
+  const withMedia = (media = {}) => ({
+    config: { downstream: clusterWith({ downstream: { clusters: { media: { id: 1, ...media } } } }).downstream },
+  });
+  const hiding = withMedia({
+    patches: [{ machine: { disks: [{ device: "/dev/sdb", partitions: [{ mountpoint: "/var/lib" }] }] } }],
+  });
+  const { facts, addons } = check(
+    { addons: { "cert-manager": true, "cluster-api-operator": true } },
+    { talos: "v1.14.1", kubernetes: "1.37.4", charts: { "cluster-api": "v1.12.10" } },
+  ).plan;
+  const unsupported = { facts, addons };
+  const withClusterApi = (version: string) => {
+    const provider = addons.flatMap(({ objects }) => objects).find(({ kind }) => kind === "CoreProvider");
+    const urn = urnOf({ project: "orrery", stack: "x" }, [types.platformAddons, "kubernetes:a/v1:CoreProvider"], "x");
+    return storing({ urn, outputs: { ...provider, spec: { ...provider.spec, version } } });
+  };
   table(
     "is refused or tolerated:",
     ({ deployed, ofNewCluster = [], ...changes }) => {
@@ -128,6 +145,43 @@ describe("a harmful setting", () => {
         [],
       ],
       ["not one without a state", ofPatch, []],
+      [
+        "an extension twice only warns",
+        { config: { nodes: { ...base.config.nodes, extensions: ["a", "a"] } } },
+        ["warning nodes.extensions[1]"],
+      ],
+      [
+        "a value of a downstream add-on",
+        {
+          ...withMedia(),
+          downstream: { addons: { media: [{ name: "b" }, { name: "a", hazards: [{ path: "addons.a.b" }] }] } },
+        },
+        ["decision downstream.addons.a.b"],
+      ],
+      [
+        "a downstream mount that hides the system's files",
+        { ...hiding, deployed: empty },
+        /^refused downstream.clusters.media.patches/,
+      ],
+      [
+        "not that mount if Git delivers it",
+        { ...hiding, downstream: { addons: {}, delivery: "git" }, deployed: empty },
+        [],
+      ],
+      ["not that mount without a state", hiding, []],
+      ["a Kubernetes that Cluster API does not support", { ...unsupported, deployed: empty }, ["refused release"]],
+      ["that version in a recovery", { ...unsupported, deployed: { ...empty, hasSecrets: true } }, ["warning release"]],
+      ["that version without a state", unsupported, ["warning release"]],
+      [
+        "that version in a cluster that runs it",
+        { ...unsupported, deployed: withClusterApi("v1.12.10") },
+        ["warning release"],
+      ],
+      [
+        "a Cluster API that drops that version",
+        { ...unsupported, deployed: withClusterApi("v1.13.0") },
+        ["refused release"],
+      ],
       ["more cores than threads", { ...tooFew, deployed: empty }, ["refused"]],
       ["not as many", { ...threads(node.vm.cores), deployed: empty }, []],
       ["not on bare metal", { ...tooFew, facts: { nodes: [{ ...node, vm: undefined }] }, deployed: empty }, []],
