@@ -504,7 +504,7 @@ table(
       { name: "xwk01", vmId: 100, record: known ?? undefined },
     ];
     const [{ config }] = (await identifyVms(api, claims)).guests;
-    return `${config.name} ${config.smbios1 === ours.smbios1 ? "running" : "next"}`;
+    return `${config.name} ${config.smbios1 === nas.smbios1 ? "next" : config.smbios1 === ours.smbios1 && "running"}`;
   },
   [
     ["by the one that it runs with", {}, "nas running"],

@@ -55,6 +55,9 @@ describe("copies of data on different hosts", () => {
     const fixes = (stored?: AddonPlan, own = {}, nodes = crowded) =>
       plan(ceph, stored, own, nodes).decisions?.map(({ fix }) => fix.set);
     assert.deepEqual(fixes(ceph), [{ spreadDataOver: "hosts" }]);
+    assert.deepEqual(plan(ceph, ceph, {}, crowded).decisions[0].accept.set, {
+      "acceptRisks.replicas-on-one-host": true,
+    });
     const twoHosts = crowded.filter(({ vm }) => vm?.host !== "pve3");
     for (const none of [
       fixes(undefined),

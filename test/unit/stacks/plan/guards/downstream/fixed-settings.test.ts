@@ -3,7 +3,10 @@ import { repositoryObjects } from "../../../../../../components/downstream-clust
 import { readStackFiles } from "../../../../../../config/load.ts";
 import type { Deployed } from "../../../../../../model/facts.ts";
 import { types } from "../../../../../../model/resource-types.ts";
-import { downstreamDatapathWarnings } from "../../../../../../stacks/plan/guards/downstream/fixed-settings.ts";
+import {
+  downstreamDatapathWarnings,
+  renderedDataProblems,
+} from "../../../../../../stacks/plan/guards/downstream/fixed-settings.ts";
 import { checkCluster } from "../../../../../../stacks/plan/plan.ts";
 import { fleet } from "../../../../../support/fleet.ts";
 import { platformConfig } from "../../../../../support/platform.ts";
@@ -35,6 +38,9 @@ for (const settings of [{}, { platform: "argocd" }, { crossplane: true, writeAs:
       const [problem = "", ...others] = check({ clusters, addons: openebs("new") }, deployed).problems;
       assert.match(problem, /downstream\.addons\.openebs\.settings\.path: cannot change, .* \(in media, dev\)$/);
       assert.deepEqual(others, []);
+      const { config, downstream } = check({ clusters, addons: openebs("new") }).plan;
+      const inGit = deployed.resources().map(({ outputs }) => outputs);
+      assert.equal(renderedDataProblems(inGit, config, downstream).length, 1);
     });
 
     it("get any folder in a new cluster, or in one that lacked the add-on", () => {

@@ -12,6 +12,7 @@ import {
   removedRouterProblems,
 } from "../../../../../../stacks/plan/guards/settings/immutable-settings.ts";
 import { fixedDiskProblems, takenDiskProblems } from "../../../../../../stacks/plan/guards/storage/disk-changes.ts";
+import { downstreamDataProblems } from "../../../../../../stacks/plan/guards/downstream/fixed-settings.ts";
 import { table } from "../../../../../support/tables.ts";
 import { check, deploy, machine } from "../../images/site.ts";
 
@@ -80,6 +81,16 @@ describe("a deployed cluster", () => {
         "its recorded ID",
         { nodes: { xwk02: { number: { clusterId: 7, suffix: 22 } } } },
         /^id=50: .*all machines would be replaced \[7\]/,
+      ],
+      [
+        "the ID of a VM behind a lost one",
+        {
+          nodes: {
+            xwk01: { ...unrecorded, vmId: 7021 },
+            xcp01: { ...unrecorded, vmId: undefined, address: "192.0.2.1" },
+          },
+        },
+        /^id=50: .*\[7\]/,
       ],
       ["the ID in its VM IDs", { nodes: { xwk01: { ...unrecorded, vmId: 7021 } } }, /^id=50: .*\[7\]/],
       [
@@ -343,6 +354,27 @@ describe("the data of a deployed add-on", () => {
       ["beside another kind with that name", [[openebs, namespace("openebs", "ConfigMap")]], []],
     ],
   );
+  const withRecords = (leaves: Record<string, string>) => ({
+    records: () => ({
+      values: {},
+      addons: Object.fromEntries(
+        Object.entries(leaves).map(([cluster, leaf]) => [`${cluster}/openebs`, { fixed: { [path.join(".")]: leaf } }]),
+      ),
+    }),
+  });
+  const own = { addons: { openebs: true } };
+  const config = { downstream: { addons: {}, clusters: { a: own, b: own } } };
+  const planned = { addons: { a: [openebs, addon("mine", {})], b: [openebs] } };
+  table(
+    "is safe in downstream clusters",
+    (leaves) => downstreamDataProblems(withRecords(leaves), config, planned).map(({ path }) => path.split(".")[2]),
+    [
+      ["with the folders of their records", { a: "/new", b: "/new" }, []],
+      ["not where one differs", { a: "/new", b: "/old" }, ["b"]],
+      ["not in each that differs", { a: "/old", b: "/old" }, ["a", "b"]],
+    ],
+  );
+
   table("needs no warning", (state) => unprovenSettingWarnings(openebs, deployedAddon(state, "openebs")), [
     ["with its record", recorded("/new"), []],
     ["in a new add-on", {}, []],

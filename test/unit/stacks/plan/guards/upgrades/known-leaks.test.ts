@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { newestDefaults } from "../../../../../../config/defaults.ts";
 import { overridesIn } from "../../../../../../config/overrides.ts";
 import { decisionsProblem } from "../../../../../../stacks/plan/guards/open-decisions.ts";
+import { renderedLeakDecisions } from "../../../../../../stacks/plan/guards/upgrades/known-leaks.ts";
 import { deployedIn } from "../../../../../../stacks/read/deployed.ts";
 import { answerDecisions } from "../../../../../support/decisions.ts";
 import { defaultsSite } from "../../../../../support/defaults-site.ts";
@@ -30,6 +31,13 @@ describe("a version with a known leak", () => {
     assert.equal(asked(), refusal);
     site.release({ defaults: "v1.4", imageTags: { seaweedfs: "4.55" } });
     assert.equal(asked(), "");
+  });
+
+  it("stops a commit only if that deploys it", () => {
+    const plan = site.plan("a");
+    const asks = (delivery: string) =>
+      renderedLeakDecisions({ ...plan, addons: plan.addons.map((addon) => ({ ...addon, delivery })) }).length;
+    assert.deepEqual([asks("direct"), asks("flux")], [0, 1]);
   });
 
   it("can be accepted, as an override", () => {
