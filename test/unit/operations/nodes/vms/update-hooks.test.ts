@@ -114,7 +114,7 @@ describe("the update of a VM", () => {
   const ofDisks = "detach volumes, UPDATE, allow volumes";
   const ofBoth = "detach volumes, drain, UPDATE, wait for the node, allow volumes";
   const hasPair = { pairProblem: async () => "etcd has only two members" };
-  const inUse = { diskUse: async () => [{}, { refusal: "Ceph uses it" }, {}] };
+  const inUse = { diskUse: async () => [{}, { objection: { kind: "refusal", text: "Ceph uses it" } }, {}] };
 
   const allowed: [string, Situation, steps: string, previewed?: RegExp][] = [
     ["new tags", { next: { tags: ["a"] }, gates: { ...hasPair, ...inUse, ...withImage, ...seenAs({}) } }, "UPDATE"],
