@@ -44,7 +44,9 @@ export function volumeOwnerDecisions(
   deployed: Deployed | undefined,
   guests: readonly Guest[],
 ): Decision[] {
-  const guest = guests.find(({ vmId, name }) => vmId === ownerId && name !== placeholderName);
+  // A host that is down reports no names, and repairs must not wait for it.
+  const canBePlaceholder = ({ kind, name }: Guest): boolean => kind === "VM" && [placeholderName, ""].includes(name);
+  const guest = guests.find((each) => each.vmId === ownerId && !canBePlaceholder(each));
   if (!guest || !deployed || !hasPodVolumes(plan) || isNode(deployed) || volumeOwnerHazards(plan).length > 0) return [];
   const risk = `the ${guest.kind} "${guest.name}" on host ${guest.host} ${danger}`;
   return unlessAccepted(plan.config, `vm-${ownerId}`, risk, `clone it to another ID; ${byHand}; ${lostGrantHint()}`);

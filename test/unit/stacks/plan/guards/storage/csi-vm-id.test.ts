@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readGuests } from "../../../../../../cli/doctor/vm-ids.ts";
 import { clusterWarnings } from "../../../../../../stacks/cluster/warnings.ts";
 import { volumeOwnerDecisions } from "../../../../../../stacks/plan/guards/storage/csi-vm-id.ts";
 import { deployedIn } from "../../../../../../stacks/read/deployed.ts";
@@ -35,6 +36,15 @@ describe("the VM ID of the volumes of proxmox-csi", () => {
   it("needs none for the VM that reserves it", () => {
     const placeholder = { ...guests[0], name: "proxmox-csi-volumes" };
     assert.deepEqual(volumeOwnerDecisions(check(csi).plan, deployedIn({}), [placeholder]), []);
+  });
+
+  it("needs none while the host of that VM is down, which then reports no name", async () => {
+    const { plan } = check(csi);
+    const decisionsWith = async (type: string) => {
+      const listed = await readGuests({ plans: {} }, async () => [{ type, vmid: 9999, node: "pve" }]);
+      return volumeOwnerDecisions(plan, deployedIn({}), listed).length;
+    };
+    assert.deepEqual([await decisionsWith("qemu"), await decisionsWith("lxc")], [0, 1]);
   });
 
   it("lets the node that has it leave", () => assert.equal(verdict(csi, deploy(node)), ""));
