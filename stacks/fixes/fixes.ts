@@ -105,6 +105,10 @@ export const fixes: Readonly<Record<string, Fix>> = {
     concerns: withAddon("talos-backup"),
     inDefaults: "v1.8",
   },
+  tenantCredentials: {
+    text: "crossplane: an admission policy refuses a new Secret <cluster>-proxmox without the key insecure, because Cluster API then skips TLS verification. Add that key to those that you wrote",
+    concerns: ({ downstream }) => mentions(downstream?.interfaces, "orrery-proxmox-credentials"),
+  },
   tenantIds: {
     text: "crossplane: an admission policy keeps tenants from requesting the ID, and thus the addresses, of another cluster",
     concerns: ({ config, downstream }) =>

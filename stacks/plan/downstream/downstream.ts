@@ -15,6 +15,7 @@ import {
 } from "../../../components/downstream-clusters/cluster-plan.ts";
 import { applicationsOf } from "../../../components/downstream-clusters/crossplane/applications.ts";
 import { tenantClusterComposition } from "../../../components/downstream-clusters/crossplane/composition.ts";
+import { credentialsPolicy } from "../../../components/downstream-clusters/crossplane/credentials-policy.ts";
 import {
   platformServiceComposition,
   platformServiceDefinition,
@@ -440,6 +441,7 @@ function tenantInterfaces(base: DownstreamCluster, management: Management, downs
   return [
     ...crossplaneAccess(),
     ...tenantPolicy(downstream),
+    ...credentialsPolicy(),
     tenantClusterDefinition(Object.keys(releases), usual, metal, base.waitsForUp ? applied : undefined),
     tenantClusterComposition(base, releases, blocks, {
       hosts: placeOf(downstream, shared).hosts,

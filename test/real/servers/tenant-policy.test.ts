@@ -53,6 +53,23 @@ describe("requests of tenants", () => {
     request("shop", { id: 6 });
   });
 
+  it("need credentials that say whether to verify the certificate", async () => {
+    const token = "--from-literal=url=u --from-literal=token=t --from-literal=secret=s";
+    const create = (rest: string) => servers.kubectl(`create secret generic ${rest} -n shop --dry-run=server`);
+    await eventually(() => assert.throws(() => create(`shop-proxmox ${token}`), /add insecure: "false"/));
+    const secret = (metadata: object) => ({
+      ...{ apiVersion: "v1", kind: "Secret", metadata: { namespace: "shop", ...metadata } },
+      stringData: { url: "u", token: "t", secret: "s" },
+    });
+    const send = (metadata: object) =>
+      servers.run(["kubectl", "create", "--dry-run=server", "-f", "-"], {}, JSON.stringify(secret(metadata)));
+    assert.throws(() => send({ name: "shop-proxmox" }), /add insecure: "false"/);
+    send({ generateName: "other-" });
+    send({ name: "shop-proxmox", labels: { "cluster.x-k8s.io/cluster-name": "shop" } });
+    for (const value of [true, false]) create(`shop-proxmox ${token} --from-literal=insecure=${value}`);
+    for (const other of [`other ${token}`, "shop-proxmox", "shop-proxmox --from-literal=url=u"]) create(other);
+  });
+
   it("can reach each limit", () => {
     request("shop", { id: 6, workers: { count: 3 }, diskGiB: 50 });
     request("shop", { id: 6, workers: { count: 99 }, pools: { a: { min: 1, max: 2 }, b: { count: 1 } } });
