@@ -183,7 +183,8 @@ export class DownstreamClusters extends pulumi.ComponentResource {
       { metadata: { name: servicesNamespace, labels } },
       { ...this.opts, dependsOn: [...after, ...servicesAfter] },
     );
-    for (const secret of services.secrets) this.createSecret(secret, { dependsOn: [namespace] });
+    for (const secret of services.secrets)
+      this.createSecret(secret, { dependsOn: [namespace], hooks: secret.encrypts && this.args.removal.encryptionKey });
     if (delivery === "direct") for (const object of services.objects) this.createObject(object, [namespace]);
     return [namespace];
   }

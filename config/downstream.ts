@@ -196,8 +196,8 @@ const downstreamCluster = z.strictObject({
   allowSharedDisks: z.boolean().optional(),
   /**
    * Secret keys of the stack that its add-ons [get unchanged](downstream-clusters.md#secrets-of-add-ons), such as
-   * `downstreamCloudflareToken`. Adding one replaces the value in the cluster, so never add an encryption key that the
-   * cluster doesn't already use. @default none
+   * `downstreamCloudflareToken`. Adding one replaces a password or token in the cluster. An encryption key only
+   * changes when the cluster is recreated, so its backups must have been made with that one. @default none
    */
   sharedSecrets: z
     .array(z.string().regex(/^downstream[A-Z]\w*$/, 'a secret key such as "downstreamCloudflareToken"'))

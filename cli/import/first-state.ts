@@ -22,7 +22,7 @@ export function markedStack(name: StackName): DeploymentResource[] {
   return [root, { urn, type: types.unfinishedImport, custom: false, parent: root.urn }];
 }
 
-/** An import stores no Secrets. These records have their labels until the first complete `up`, which deletes them. */
+/** An import stores no Kubernetes objects. These records stand in for some until the first complete `up` deletes them. */
 function labelRecords(name: StackName, secrets: KubernetesObject[] = []): DeploymentResource[] {
   const type = types.importedLabels;
   return secrets.map((outputs) => ({

@@ -11,7 +11,7 @@ import { defaultsOf } from "../../model/defaults/defaults.ts";
 import type { NodePlan } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
 import { onlineNodes } from "../../model/offline.ts";
-import { downstreamSecrets } from "../../operations/import/downstream-secrets.ts";
+import { downstreamSecrets, pushSecrets } from "../../operations/import/downstream-secrets.ts";
 import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
 import { discoverCluster, surveyCluster } from "../../operations/import/survey.ts";
 import { inventoryOf } from "../../operations/observed/owner-inventory.ts";
@@ -36,7 +36,7 @@ import { refuseOtherName } from "../project/other-names.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 import { assumedDefaultsWarnings } from "./assumed-defaults.ts";
 import { buildState, type Import, isComplete } from "./build-state.ts";
-import { formerCredentials } from "./downstream-access.compat.ts";
+import { formerCredentials, formerPushes } from "./downstream-access.compat.ts";
 import { hostsOfVms, listedGuests } from "./existing-vms.ts";
 import { firstChanges } from "./first-changes.ts";
 import { requireBootableImages } from "./first-state.ts";
@@ -151,7 +151,12 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   const foreign = survey.releases && (await foreignAddons(inventoryOf(running, 300), plan));
   warn(...(foreign?.warnings ?? []));
   if (request.dryRun) return { ...result, text: readText(join(folders.project, stackFileName(name))) };
-  if (survey.releases) survey.credentials = await formerCredentials(() => downstreamSecrets(running), plan);
+  if (survey.releases) {
+    survey.credentials = [
+      ...(await formerCredentials(() => downstreamSecrets(running), plan)),
+      ...(await formerPushes(() => pushSecrets(running), plan)),
+    ];
+  }
   for (const each of isComplete(shared) ? [name] : [sharedStack, name]) {
     warn(...(await importStack(run, each, each === name ? { plan, survey, hosts, foreign } : undefined)));
     result.stacks.push(each);

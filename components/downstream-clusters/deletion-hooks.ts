@@ -10,6 +10,7 @@ import { decided } from "../../model/guards.ts";
 import { types } from "../../model/resource-types.ts";
 import { chainOf, isPartOf, stackOf, typeOf, urnOf } from "../../model/urn.ts";
 import { allowed, enforce, refused, refusedIf, type Verdict } from "../../model/verdict.ts";
+import { fixedSecretsHook } from "../../operations/addons/fixed-secrets.ts";
 import {
   endInterrupted,
   placeOfRelease,
@@ -35,6 +36,8 @@ import { workerHooks } from "./worker-hooks.ts";
 export type RemovalHooks = ClusterHooks &
   Record<"object" | "machines" | "namespace" | "secret" | "release", pulumi.ResourceHookBinding> & {
     replace?: pulumi.ResourceHookBinding;
+    /** For a secret of the stack that add-ons encrypt their data with. */
+    encryptionKey?: pulumi.ResourceHookBinding;
     /** For a step after all changes of machines. */
     finish?: pulumi.ResourceHookBinding;
   };
@@ -79,6 +82,7 @@ export function removalHooks(
   });
   const whole = replacementHook(name, args);
   const second = secondClusterHook(name, args);
+  const fixed = fixedSecretsHook(`${name}-fixed-sources`, downstream?.services?.secrets ?? [], kubeconfig);
   const guarded = (binding: pulumi.ResourceHookBinding): pulumi.ResourceHookBinding => ({
     ...binding,
     beforeCreate: [whole, takenBack, live.inside, ...(binding.beforeCreate ?? [])],
@@ -94,6 +98,7 @@ export function removalHooks(
     object: guarded({ beforeDelete: [keep] }),
     machines: guarded({ beforeDelete: [keep, guard], ...ofOwners }),
     replace: ofMachines,
+    encryptionKey: { beforeCreate: [fixed], beforeUpdate: [fixed] },
     finish: { beforeCreate: [finish], beforeUpdate: [finish, workers.finish, snapshot] },
     namespace: { beforeCreate: [whole, live.namespace], beforeDelete: [refuseFull] },
     secret: {

@@ -1,11 +1,18 @@
 import { clusterLabel } from "../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
-import { listObjects } from "../clients/kubectl.ts";
+import { listObjects, listType } from "../clients/kubectl.ts";
 
 /** @throws Error if Kubernetes does not answer */
 export function downstreamSecrets(cluster: RunningCluster): Promise<KubernetesObject[]> {
   return new ClusterTools(cluster, AbortSignal.timeout(300_000)).use(async ({ kubectl }) =>
     listObjects<KubernetesObject>((await kubectl()).kubectl, "secrets", "--all-namespaces", "--selector", clusterLabel),
+  );
+}
+
+/** @throws Error if Kubernetes does not answer */
+export function pushSecrets(cluster: RunningCluster): Promise<KubernetesObject[]> {
+  return new ClusterTools(cluster, AbortSignal.timeout(300_000)).use(async ({ kubectl }) =>
+    listType<KubernetesObject>((await kubectl()).kubectl, "pushsecrets.external-secrets.io"),
   );
 }

@@ -29,7 +29,9 @@ export function secretsAccount(): KubernetesObject {
 }
 
 /** A secret of the stack. */
-export function stackSource(key: Pick<ExpectedSecret, "configKey" | "description" | "random" | "tokenId">): Source {
+export function stackSource(
+  key: Pick<ExpectedSecret, "configKey" | "description" | "random" | "tokenId" | "encrypts">,
+): Source {
   const name = key.configKey.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
   const secret = { ...key, name, namespace, keys: { value: secretPlaceholder } };
   return { name, objects: [], secret };
@@ -107,19 +109,31 @@ export function canDerive({ random }: ExpectedSecret): boolean {
 export function derivedInto(cluster: string, secret: ExpectedSecret, source: string): KubernetesObject[] {
   const derive = secret.random && derivations[secret.random];
   if (!derive) throw new Error(`the value of ${secret.configKey} cannot be derived`);
+  return pushedOnce(cluster, secret, source, derive(`printf "${cluster}:%s" .value | sha256sum`));
+}
+
+/** Like {@link pushedInto}, but keeps a value that the cluster already has. */
+export function pushedOnce(cluster: string, secret: Target, source: string, value = plainValue): KubernetesObject[] {
   const store = `${cluster}.${secret.namespace}`;
-  const value = derive(`printf "${cluster}:%s" .value | sha256sum`);
   const push = pushSecret(`${store}.${secret.name}`, store, secret, source, value);
   const spec = { ...(push.spec as object), updatePolicy: "IfNotExists" };
   return [remoteStore(store, cluster, secret.namespace), { ...push, spec }];
 }
 
-/** Returns whether the objects push a source's value unchanged into this Secret of a cluster. */
-export function hasPlainValue(objects: readonly Partial<KubernetesObject>[], cluster: string, secret: Target): boolean {
+/** Returns the object that pushes this Secret into a cluster. */
+export function pushOf<T extends Partial<KubernetesObject>>(
+  objects: readonly T[],
+  cluster: string,
+  secret: Target,
+): T | undefined {
   const name = `${cluster}.${secret.namespace}.${secret.name}`;
-  return objects
-    .filter(({ kind, metadata }) => kind === "PushSecret" && metadata?.name === name)
-    .some(({ spec }) => JSON.stringify(valueAt(spec, ["template", "data"]) ?? {}).includes(plainValue));
+  return objects.find(({ kind, metadata }) => kind === "PushSecret" && metadata?.name === name);
+}
+
+/** Returns whether a PushSecret overwrites its Secret with the unchanged value of the source, which the cluster thus has. */
+export function hasPlainValue({ spec }: Partial<KubernetesObject> = {}): boolean {
+  const isPlain = JSON.stringify(valueAt(spec, ["template", "data"]) ?? {}).includes(plainValue);
+  return isPlain && valueAt(spec, ["updatePolicy"]) !== "IfNotExists";
 }
 
 /** Creates a Secret in another namespace of the management cluster. */

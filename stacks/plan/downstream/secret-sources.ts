@@ -26,7 +26,7 @@ export function isMetricsLogin({ configKey, url = "" }: ExpectedSecret): boolean
  * generated. For others the stack has a secret of its own, so that no cluster gets a credential of the management cluster.
  */
 export function sourceOf(cluster: string, secret: ExpectedSecret, site: Site): Source {
-  const { configKey, description, random } = secret;
+  const { configKey, description, random, encrypts } = secret;
   const metrics = metricsReceiverOf(site)?.authority;
   if (configKey === "vaultAuthority" && site.downstream.vault === true) return openbaoAuthority();
   if (configKey === "metricsAuthority" && metrics) return copiedSource("metrics-authority", metrics);
@@ -37,5 +37,5 @@ export function sourceOf(cluster: string, secret: ExpectedSecret, site: Site): S
   if (isMetricsLogin(secret)) return generatedSource(`${cluster}-metrics-password`);
   if (configKey === "grafanaPassword") return generatedSource(`${cluster}-grafana-password`);
   const key = `downstream${configKey.charAt(0).toUpperCase()}${configKey.slice(1)}`;
-  return stackSource({ configKey: key, description, random, tokenId: secret.tokenId });
+  return stackSource({ configKey: key, description, random, tokenId: secret.tokenId, ...(encrypts && { encrypts }) });
 }

@@ -11,6 +11,7 @@ import {
   clusterAccess,
   derivedInto,
   pushedInto,
+  pushedOnce,
   type Source,
   secretsAccount,
 } from "../../../components/downstream-clusters/services/secrets.ts";
@@ -78,12 +79,11 @@ function servicesWithKubeconfig(
   const { name } = cluster;
   const delivery = (secret: ExpectedSecret): KubernetesObject[] => {
     const source = sourceOf(name, secret, site);
-    const derived = stackSecrets.find(
-      ({ cluster, key, isDerived }) => isDerived && cluster === name && key === source.secret?.configKey,
-    );
-    return derived
-      ? derivedInto(name, { ...secret, random: derived.secret.random }, sources.add(source))
-      : pushedInto(name, secret, sources.add(source));
+    const uses = stackSecrets.filter(({ cluster, key }) => cluster === name && key === source.secret?.configKey);
+    const derived = uses.find(({ isDerived }) => isDerived);
+    if (derived) return derivedInto(name, { ...secret, random: derived.secret.random }, sources.add(source));
+    const push = uses.some(({ canHaveOtherKey }) => canHaveOtherKey) ? pushedOnce : pushedInto;
+    return push(name, secret, sources.add(source));
   };
   const services = [
     ...addons.flatMap((addon) => addon.secrets).flatMap(delivery),

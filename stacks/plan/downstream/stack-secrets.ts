@@ -3,7 +3,7 @@
  * only gets a digest with its own name. It needs no further secret key, and is the same when the cluster is recreated.
  */
 import type { AddonPlan } from "../../../catalogue/addon.ts";
-import { canDerive, hasPlainValue } from "../../../components/downstream-clusters/services/secrets.ts";
+import { canDerive, hasPlainValue, pushOf } from "../../../components/downstream-clusters/services/secrets.ts";
 import type { Deployed, ExpectedSecret } from "../../../model/facts.ts";
 import type { Delivered } from "../../read/delivered.ts";
 import type { Site } from "./implied-addons.ts";
@@ -18,6 +18,8 @@ export interface StackSecret {
   key: string;
   /** Whether the cluster gets its own value instead of that of the key. */
   isDerived: boolean;
+  /** Whether the cluster can have another encryption key, which its data needs. */
+  canHaveOtherKey: boolean;
 }
 
 export function planStackSecrets(
@@ -45,10 +47,16 @@ export function planStackSecrets(
     const random = [...byCluster.values()].every((uses) => uses.some(({ secret }) => canDerive(secret)));
     const isKept =
       site.downstream.clusters[cluster]?.sharedSecrets?.includes(key) ||
-      own.some(({ secret }) => hasPlainValue(objects, cluster, secret)) ||
+      own.some(({ secret }) => hasPlainValue(pushOf(objects, cluster, secret))) ||
       isRecoveredFromEarlier(cluster, observed);
     const format = own.find(({ secret }) => canDerive(secret))?.secret.random;
-    return { ...use, secret: { ...use.secret, random: format ?? use.secret.random }, isDerived: random && !isKept };
+    const push = use.secret.encrypts && pushOf(objects, cluster, use.secret);
+    return {
+      ...use,
+      secret: { ...use.secret, random: format ?? use.secret.random },
+      isDerived: random && !isKept,
+      canHaveOtherKey: push !== undefined && !hasPlainValue(push),
+    };
   });
 }
 

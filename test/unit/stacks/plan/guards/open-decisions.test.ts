@@ -2,22 +2,29 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import * as pulumi from "@pulumi/pulumi";
 import { stringify } from "yaml";
 import { exemptNamespaces, trustedNamespaces } from "../../../../../catalogue/addons/network-policies.ts";
 import { withDeployedPools } from "../../../../../cli/doctor/deployed-pools.ts";
 import { placeOf, tokensOf } from "../../../../../cli/doctor/pod-tokens.ts";
+import { formerPushes } from "../../../../../cli/import/downstream-access.compat.ts";
 import { repositoryObjects } from "../../../../../components/downstream-clusters/cluster-plan.ts";
+import { removalHooks } from "../../../../../components/downstream-clusters/deletion-hooks.ts";
 import { readStackFiles } from "../../../../../config/load.ts";
 import { overridesIn } from "../../../../../config/overrides.ts";
 import { deployedAccess, renderedAccess } from "../../../../../machines/proxmox/cluster-api-access.compat.ts";
 import { labels } from "../../../../../machines/proxmox/cluster-api-access.ts";
 import { vmTemplateArguments } from "../../../../../machines/proxmox/vms/vm-template.ts";
+import { types } from "../../../../../model/resource-types.ts";
+import { DeployedStack } from "../../../../../operations/guards/deployed-stack.ts";
 import { decisionsProblem } from "../../../../../stacks/plan/guards/open-decisions.ts";
 import { planCluster } from "../../../../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../../../../stacks/plan/secrets.ts";
+import { deliveredIn } from "../../../../../stacks/read/delivered.ts";
 import { deployedIn } from "../../../../../stacks/read/deployed.ts";
 import { answerDecisions } from "../../../../support/decisions.ts";
 import { fleet } from "../../../../support/fleet.ts";
+import { callHook } from "../../../../support/guards.ts";
 
 const url = "https://pve01.example.net:8006";
 const image = { source: "factory" };
@@ -412,6 +419,66 @@ describe("open decisions", () => {
       assert.deepEqual([objects(existing), risks(existing).length], [deployed, 2]);
       assert.equal(answer("accept", existing).length, 2);
       assert.deepEqual([objects(existing), objects(), overrides().length], [deployed, deployed, 8]);
+    });
+
+    it("never overwrites a derived encryption key, and returns to it without sharedSecrets", () => {
+      define({ a: both });
+      const first = objects();
+      define({ a: { ...both, sharedSecrets: keys } });
+      const existing = { delivered: () => first };
+      const policies = pushes("a", existing).map(([text, policy = "Replace"]) => `${text} ${policy}`);
+      const each = (policy: string) => Array(2).fill(`{{ .value }} ${policy}`);
+      assert.deepEqual(policies.sort(), [...each("IfNotExists"), ...each("Replace")]);
+      const second = objects(existing);
+      assert.deepEqual(objects({ delivered: () => second }), second);
+      define({ a: both });
+      assert.equal(pushes("a", { delivered: () => second }).filter(([text]) => text.includes("sha256sum")).length, 2);
+    });
+
+    it("refuses another value for a secret of the stack that encrypts their data", async () => {
+      define({ a: both });
+      const { downstream } = plan();
+      const change = (name: string, value: string) =>
+        callHook(
+          () =>
+            removalHooks("x", {
+              downstream,
+              addons: [],
+              kubeconfig: pulumi.output(undefined),
+              deployed: new DeployedStack(),
+            }).encryptionKey.beforeUpdate[0],
+          {
+            oldInputs: { stringData: { value: "a".repeat(32) } },
+            newInputs: {
+              metadata: { name, namespace: "downstream-services" },
+              stringData: { value: value.repeat(32) },
+            },
+          },
+        );
+      await assert.rejects(
+        change("downstream-openbao-unseal-key", "b"),
+        /cannot change orrery:downstreamOpenbaoUnsealKey/,
+      );
+      await assert.rejects(
+        change("downstream-zitadel-masterkey", "b"),
+        /cannot change orrery:downstreamZitadelMasterkey/,
+      );
+      await change("downstream-openbao-unseal-key", "a");
+      await change("downstream-openbao-admin-password", "b");
+    });
+
+    it("keeps the values of an imported cluster, and asks about them", async () => {
+      const { deployed } = earlier("a", "b");
+      define({ a: both, b: both });
+      const records = await formerPushes(async () => deployed, plan());
+      const resources = () =>
+        records.map((outputs) => ({ urn: `urn:pulumi:x::orrery::${types.importedLabels}::record`, outputs }));
+      const existing = { delivered: deliveredIn({ resources }) };
+      assert.deepEqual(
+        [pushes("a", existing), risks(existing).length],
+        [Array(4).fill(["{{ .value }}", undefined]), 2],
+      );
+      assert.deepEqual(await formerPushes(async () => objects(), plan()), []);
     });
 
     it("stops delivering them with the fix", () => {
