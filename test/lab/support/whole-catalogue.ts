@@ -37,7 +37,7 @@ export function prepareForAll(site: TestSite, stack: string): void {
     // Some store three replicas on different nodes.
     config.machine = { scheduleOnControlPlanes: true };
     // The nodes have no data disks for the example of Ceph.
-    config.acceptRisks = { "ceph-selects-pod-volumes": true };
+    config.acceptRisks = { "ceph-selects-pod-volumes": true, "spegel-shares-images": true };
   });
 }
 
