@@ -58,6 +58,11 @@ export const fixes: Readonly<Record<string, Fix>> = {
     concerns: dropsDhcpDomain,
     inDefaults: "v1.7",
   },
+  fileServers: {
+    text: "downstream clusters: a machine that Git or the autoscaler deletes now stays if it runs an NFS or SMB server without a PVC. The pods that check this restart once",
+    concerns: ({ downstream }) =>
+      Boolean(downstream?.clusters.some(({ services }) => mentions(services, "CLUSTER_KUBECONFIG"))),
+  },
   loginReaders: {
     text: "argocd, kube-prometheus-stack: only login.adminGroup and login.readerGroup get access, instead of every account at the issuer. Grafana restarts",
     concerns: (plan) =>

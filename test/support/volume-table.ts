@@ -16,7 +16,7 @@ const size = { storage: "1Gi" };
 const accessModes = ["ReadWriteOnce"];
 
 function object(apiVersion: string, kind: string, name: string, rest: object, labels = {}): KubernetesObject {
-  const isGlobal = apiVersion === "v1" && kind !== "PersistentVolumeClaim";
+  const isGlobal = apiVersion === "v1" && ["Node", "PersistentVolume"].includes(kind);
   return { apiVersion, kind, metadata: { name, labels, ...(!isGlobal && { namespace: "shop" }) }, ...rest };
 }
 
@@ -80,6 +80,24 @@ function ceph(nodes: string[]): KubernetesObject[] {
   ];
 }
 
+const share = (server: string) => volume({ nfs: { server, path: "/db" } });
+const serviceName = "files.shop.svc.cluster.local";
+
+/** A file server on the node, and a pod on `a` that has only some of its labels. */
+function fileServer(node?: string, storage: object = { emptyDir: {} }): KubernetesObject[] {
+  const selector = { app: "files", role: "server" };
+  const pod = (name: string, nodeName: string, labels: object) => {
+    const spec = { nodeName, containers: [{ name, image: name }], volumes: [{ name: "data", ...storage }] };
+    // No kubelet confirms the deletion in a real API server.
+    return object("v1", "Pod", name, { spec: { ...spec, terminationGracePeriodSeconds: 0 } }, labels);
+  };
+  return [
+    object("v1", "Service", "files", { spec: { selector, externalIPs: ["192.0.2.7"], ports: [{ port: 2049 }] } }),
+    pod("client", "a", { app: "files", role: "server-test" }),
+    ...(node ? [pod("server", node, { ...selector, version: "1" })] : []),
+  ];
+}
+
 const later = "2026-02-01T00:00:00Z";
 type Circumstances = Partial<Record<"failed" | "leaving" | "trusted", string[]>>;
 
@@ -87,6 +105,14 @@ const rows: [Situation["verdict"], string, KubernetesObject[], Circumstances?][]
   ["safe", "no volume", []],
   ["safe", "a volume of Proxmox CSI", csi("csi.proxmox.sinextra.dev")],
   ["safe", "a volume on NFS", volume({ nfs: { server: "nas", path: "/db" } })],
+  ["safe", "a share outside the cluster, next to a file server", [...share("192.0.2.70"), ...fileServer("a")]],
+  ["safe", "a share whose server is on another node", [...share(serviceName), ...fileServer("b")]],
+  [
+    "safe",
+    "a share whose server has a PVC",
+    [...share(serviceName), ...fileServer("a", { persistentVolumeClaim: { claimName: "disk" } })],
+  ],
+  ["safe", "a trusted share without a server", [...share(serviceName), ...fileServer()], { trusted: ["nfs"] }],
   ["safe", "a local volume of another node", volume(local(["b"]))],
   ["safe", "a local volume of a deleted node", volume(local(["aa"]))],
   ["safe", "a local volume that is being deleted", volume(local(["a"]), "Released")],
@@ -104,6 +130,17 @@ const rows: [Situation["verdict"], string, KubernetesObject[], Circumstances?][]
   ["loss", "a local volume of one of two nodes", volume(local(["b", "a"]))],
   ["loss", "a local volume that excludes another node", volume(local(["b"], undefined, "NotIn"))],
   ["loss", "a hostPath volume without affinity", volume({ hostPath: { path: "/var/db" } })],
+  ["loss", "a share whose server has no PVC", [...share(serviceName), ...fileServer("a")], { trusted: ["*"] }],
+  ["loss", "a share at the address of a Service", [...share("192.0.2.7"), ...fileServer("a")]],
+  ["loss", "a share of the NFS driver", [...csi("nfs.csi.k8s.io", { server: "files.shop" }), ...fileServer("a")]],
+  [
+    "loss",
+    "a share of the SMB driver",
+    [...csi("smb.csi.k8s.io", { source: `//${serviceName}./db` }), ...fileServer("a")],
+  ],
+  ["loss", "a share whose server does not run", [...share(serviceName), ...fileServer()]],
+  ["loss", "a share of a deleted Service", share(serviceName)],
+  ["loss", "a share that the node serves", share("a.example.net")],
   ["loss", "an unknown driver", csi("my.csi")],
   ["loss", "an only replica", longhorn({ a: {} })],
   ["loss", "an only replica without a PersistentVolume", replicas({ a: {} })],

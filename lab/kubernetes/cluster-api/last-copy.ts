@@ -38,6 +38,6 @@ export function printFields(template: string, object: object): string {
         .flatMap((value) => (key === "*" ? children(value) : [value?.[key.replaceAll("\\", "")]]))
         .filter((value) => value !== undefined && (!type || value.type === type));
     }
-    return values.join(" ");
+    return values.map((value) => (typeof value === "object" ? JSON.stringify(value) : value)).join(" ");
   });
 }

@@ -14,6 +14,7 @@ export const reviewedChanges: Readonly<Record<string, readonly string[]>> = {
     // Files from 1.5 or earlier get the name of their defaults with their first change.
     "file clusters/sol/flux/platform/cluster.yaml",
   ],
+  fileServers: ["update sol-deployment-*-machines: spec", "file clusters/sol/apps/downstream/media.yaml"],
   longhornSettings: ["update sol-longhorn: values"],
   openbaoFirstStart: ["update sol-openbao: values"],
   sharedSnapshots: ["update sol-talos-backup-cronjob-talos-backup: spec", "update sol-cronjob-etcd-*: spec"],

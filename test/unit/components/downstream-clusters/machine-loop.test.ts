@@ -20,6 +20,7 @@ import { type Situation, situations, typeOf } from "../../../support/volume-tabl
 const kubectl = `#!/bin/sh
 case $1 in --kubeconfig) shift 3 ;; esac
 case "$*" in *scale-down-disabled}*) set -- get marks ;; esac
+case "$*" in "get pods"*"--selector app=files,role=server "*) ;; "get pods"*) exit 1 ;; esac
 case $1 in get) cat "$ANSWERS/$2" ;; annotate | label) echo "$3 $5" >>"$ANSWERS/changes" ;; patch) echo "$3 $7" >>"$ANSWERS/changes" ;; esac`;
 
 describe("the script that keeps machines with the only copy of a volume", () => {
@@ -144,9 +145,11 @@ describe("the script that keeps machines with the only copy of a volume", () => 
     const unknown = ["a hook=its volumes are unknown, because the cluster does not answer"];
     assert.deepEqual(round([deleted("a")], {}), unknown);
     for (const type of Object.keys(local())) {
-      const { [type]: _, ...others } = answersOf("no volume");
+      const { [type]: _, ...others } = answersOf("a share whose server is on another node");
       assert.deepEqual(round([deleted("a")], others), unknown, type);
     }
+    const { pods: _, ...withoutPods } = answersOf("a volume on NFS");
+    assert.deepEqual(round([deleted("a")], withoutPods), ["a hook-"], "only a server in the cluster needs pods");
     assert.deepEqual(round([deleted("a")], {}, { trustedVolumeDrivers: ["*"] }), ["a hook-"]);
   });
 
