@@ -20,6 +20,8 @@ import { repositoryName } from "../../model/repository-name.ts";
 import { engineTypes } from "../../operations/clients/custom-objects.ts";
 import { idOfObject, liveObjects, readersIn } from "../../operations/observed/gitops-objects.ts";
 import { observe } from "../../operations/observed/observation.ts";
+import { checkRepositoryMove } from "../../stacks/guards/addons/repository-move.ts";
+import type { ClusterPlan } from "../../stacks/plan/cluster-plan.ts";
 import { firstLine } from "../../stacks/plan/git-repository.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
@@ -85,28 +87,31 @@ export async function missingFilesProblem(
 
 /**
  * Returns the user's files that the engine reads now, and that its new location lacks. If the old repository cannot be
- * read, which can be the reason for the move, only {@link missingFilesProblem} applies.
+ * read, which can be the reason for the move, the new one must have each live object that holds data.
  * @param withOld runs `work` with the folder of a clone
  */
 export async function leftFilesProblem(
-  { addons }: Pick<Plan, "addons">,
-  deployed: Pick<Deployed, "resources">,
+  plan: Pick<ClusterPlan, "facts" | "config" | "addons">,
+  deployed: Pick<Deployed, "resources" | "kubeconfig">,
   clone: string,
   withOld: (remote: Remote, work: (folder: string) => Promise<string[]>) => Promise<string[]>,
 ): Promise<string | undefined> {
-  const pairs = deployedEngineObjects(addons, deployed);
+  const pairs = deployedEngineObjects(plan.addons, deployed);
   // A Kustomization reads the GitRepository.
   const ofFlux = pairs.find(({ before }) => before.kind === "GitRepository")?.before;
   const left = new Set<string>();
+  let isCompared = true;
   for (const { before, after } of pairs.filter(({ before }) => folderOf(before) !== "")) {
     const remote = remoteIn(before) ?? (ofFlux && remoteIn(ofFlux));
     if (!remote) continue;
     const seen = await observe(() => withOld(remote, async (old) => userFilesOf(before, old)));
+    isCompared &&= seen.isKnown;
     const present = userFilesOf(after, clone);
     for (const file of seen.isKnown ? seen.value : [])
       if (!present.includes(file)) left.add(posix.join(rootOf(after), file));
   }
-  if (left.size === 0) return undefined;
+  if (left.size === 0 && isCompared) return undefined;
+  if (left.size === 0) return (await checkRepositoryMove(plan, deployed, copiedObjects(plan.addons, clone)))[0]?.text;
   return `the new repository, branch or folder lacks ${shortened([...left].sort())}, so their objects would be deleted; copy the files, or first delete them from the old one: docs/gitops.md#move-to-another-repository-branch-or-directory`;
 }
 
@@ -115,12 +120,29 @@ function rootOf(object: KubernetesObject): string {
   return folderOf(object).replace(/\/?\*.*/, "");
 }
 
+/** Returns the objects in the folders that the engines will read. A file that is not plain YAML proves nothing. */
+function copiedObjects(addons: Plan["addons"], clone: string): KubernetesObject[] {
+  const readers = engineObjects(addons).filter((object) => folderOf(object) !== "");
+  return [...new Set(readers.flatMap((object) => manifestsIn(join(clone, rootOf(object)))))].flatMap((path) => {
+    const text = readFileSync(path, "utf8");
+    try {
+      return objectsIn(text).filter(({ apiVersion }) => typeof apiVersion === "string");
+    } catch {
+      return [];
+    }
+  });
+}
+
+function manifestsIn(folder: string): string[] {
+  return globSync("**/*.{yaml,yml,json,jsonnet}", { cwd: folder, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name));
+}
+
 /** Returns the manifests that Orrery has not rendered, relative to the folder of an engine's object. */
 function userFilesOf(object: KubernetesObject, clone: string): string[] {
   const folder = join(clone, rootOf(object));
-  return globSync("**/*.{yaml,yml,json,jsonnet}", { cwd: folder, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map(({ parentPath, name }) => join(parentPath, name))
+  return manifestsIn(folder)
     .filter((path) => !readFileSync(path, "utf8").startsWith(firstLine))
     .map((path) => relative(folder, path));
 }

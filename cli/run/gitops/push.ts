@@ -164,7 +164,8 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
   const user = { ...userOf(run.context), signal: run.context.options.stop.run };
   const left =
     isMove &&
-    (await leftFilesProblem(plan, deployed, clone.folder, (remote, work) =>
+    run.plan &&
+    (await leftFilesProblem({ ...plan, config: run.plan.config }, deployed, clone.folder, (remote, work) =>
       withClone(remote, ({ folder }) => work(folder), user),
     ));
   if (left) throw new Error(left);

@@ -9,7 +9,13 @@ import { sha256 } from "../../../machines/tools/checksums.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { type Finding, finding, refusals } from "../../../model/findings.ts";
 import { joinTruncated } from "../../../model/truncate-list.ts";
-import { enginesWithGit, gitReaders } from "../../../operations/observed/gitops-objects.ts";
+import {
+  enginesWithGit,
+  gitReaders,
+  idOfObject,
+  type ObjectIdentity,
+  placeOf,
+} from "../../../operations/observed/gitops-objects.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import type { ClusterPlan } from "../../plan/cluster-plan.ts";
 
@@ -17,9 +23,11 @@ import type { ClusterPlan } from "../../plan/cluster-plan.ts";
 const withData =
   /_(PersistentVolumeClaim|Namespace|CustomResourceDefinition|Cluster|TenantCluster|Application|ApplicationSet|HelmRelease|Kustomization)$/;
 
+/** @param copied objects in the new location, if `up --push` has read that one but not the old one */
 export async function checkRepositoryMove(
   { facts, config, addons }: Pick<ClusterPlan, "facts" | "config" | "addons">,
   deployed: Pick<Deployed, "resources" | "kubeconfig">,
+  copied?: readonly ObjectIdentity[],
 ): Promise<Finding[]> {
   if (!changesSource({ addons }, deployed)) return [];
   const objects = engineObjects(addons);
@@ -27,18 +35,30 @@ export async function checkRepositoryMove(
   const risk = `move-${sha256(objects.map(sourceOf).join()).slice(0, 8)}`;
   const kubeconfig = deployed.kubeconfig?.();
   if (kubeconfig === undefined || config.acceptRisks?.[risk]) return [];
-  const wayOut = `copy all files of the cluster there, then run ${stackFileCommand(`up ${hintedStack(facts.name)} --push`)}, which checks them, or set acceptRisks.${risk} to true`;
+  const push = `then run ${stackFileCommand(`up ${hintedStack(facts.name)} --push`)}, which checks them`;
+  const wayOut = copied
+    ? `the old repository cannot be read, so copy all files of the cluster there; if Helm or Kustomize generates these objects, compare the files yourself, and set acceptRisks.${risk} to true`
+    : `copy all files of the cluster there, ${push}, or set acceptRisks.${risk} to true`;
   const seen = await observe(() => gitReaders(kubeconfig, enginesWithGit(addons)));
   if (!seen.isKnown) return [finding.unknown(`the repository changes, and ${seen.reason}; ${wayOut}`)];
   const own = objects.map(({ kind, metadata }) => `${kind} ${metadata.namespace}/${metadata.name}`);
   const hasSet = objects.some(({ kind }) => kind === "ApplicationSet");
-  const names = seen.value
-    .filter(({ name }) => hasSet || own.includes(name))
-    .flatMap(({ prunable }) => [...prunable].filter((id) => withData.test(id)))
-    .map((id) => `${id.split("_").at(-1)} ${id.split("_")[1]}`);
+  // An Application with its own file has its own source, which does not move.
+  const inFiles = (copied ?? []).map((object) => `${object.kind} ${placeOf(object)}`);
+  const atRisk = seen.value
+    .filter(({ name }) => own.includes(name) || (hasSet && !inFiles.includes(name)))
+    .flatMap(({ prunable }) => [...prunable].filter((id) => withData.test(id)));
+  const names = withoutFiles(atRisk, copied ?? []).map((id) => `${id.split("_").at(-1)} ${id.split("_")[1]}`);
   return refusals(
     names.length > 0
       ? `cannot change the repository, branch or folder, because that deletes the ${joinTruncated([...new Set(names)], 3)} unless the new one has their files; ${wayOut}`
       : undefined,
   );
+}
+
+/** Kustomize and the engines can add a namespace, so a manifest without one stands for one object in any namespace. */
+function withoutFiles(ids: string[], copied: readonly ObjectIdentity[]): string[] {
+  const unused = copied.map(idOfObject);
+  const take = (id: string): boolean => unused.includes(id) && unused.splice(unused.indexOf(id), 1).length > 0;
+  return [...new Set(ids)].filter((id) => !take(id)).filter((id) => !take(id.replace(/^[^_]*/, "")));
 }

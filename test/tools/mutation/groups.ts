@@ -253,7 +253,7 @@ export const groups: Group[] = [
   {
     name: "a move to another repository",
     guards: ["repository-move"],
-    sources: ["stacks/guards/addons/repository-move.ts", "cli/render/push-target.ts#leftFilesProblem"],
+    sources: ["stacks/guards/addons/repository-move.ts", "cli/render/push-target.ts#leftFilesProblem,copiedObjects"],
     tests: ["test/unit/cli/render/push-target.test.ts"],
   },
   {

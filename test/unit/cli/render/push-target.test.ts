@@ -89,21 +89,75 @@ describe("the place of a push", () => {
     it(`needs each of the user's files for a move of ${engine} with ${JSON.stringify(base)}`, async () => {
       const [old, next] = [join(clone, "old"), join(clone, "new")];
       const write = (root: string, file: string) => writeAtomically(join(root, file), "kind: PersistentVolumeClaim");
-      const problem = (withOld = (remote, work) => work(remote.url === url ? old : next)) =>
+      const problem = () =>
         leftFilesProblem(
           { addons: addonsWith({ ...base, path: "b" }, engine) },
           deployedWith({ ...base, path: "a" }, engine),
           next,
-          withOld,
+          (remote, work) => work(remote.url === url ? old : next),
         );
       for (const file of ["a/shop/web.yaml", "a/shop/orders.yaml", "other/file.yaml"]) write(old, file);
       write(next, "b/shop/web.yaml");
       assert.match(await problem(), /lacks b\/shop\/orders.yaml, so/);
-      assert.equal(await problem(() => Promise.reject(new Error("no such repository"))), undefined);
       write(next, "b/shop/orders.yaml");
       assert.equal(await problem(), undefined);
     });
   }
+
+  describe("from a repository that cannot be read", () => {
+    const moved = { url: `${url}2`, path: "b" };
+    const problem = (engine = "argocd", acceptRisks = {}, base = {}) =>
+      leftFilesProblem(
+        { facts, config: { acceptRisks }, addons: addonsWith({ ...base, ...moved }, engine) },
+        deployedWith(base, engine),
+        clone,
+        () => Promise.reject(new Error("no such repository")),
+      );
+    const copy = (file: string, metadata: object, kind = claim.kind, apiVersion = "v1") =>
+      writeAtomically(join(clone, file), JSON.stringify({ apiVersion, kind, metadata }));
+
+    for (const [engine, status] of [
+      ["argocd", { resources: [claim, { ...claim, kind: "ConfigMap" }] }],
+      ["flux", { inventory: { entries: [{ id: "shop_orders__PersistentVolumeClaim" }] } }],
+    ] as const) {
+      it(`needs each object with data that ${engine} applies`, async () => {
+        running(engine, status);
+        copy("b/web.yaml", { namespace: "shop", name: "orders" }, "Service");
+        copy("b/blog.yaml", { namespace: "blog", name: "orders" });
+        copy("elsewhere/orders.yaml", { namespace: "shop", name: "orders" });
+        writeAtomically(join(clone, "b/patch.yaml"), `kind: ${claim.kind}\nmetadata: { name: orders }`);
+        writeAtomically(join(clone, "b/template.yaml"), "a: *missing");
+        const refusal = await problem(engine);
+        assert.match(refusal, /deletes the PersistentVolumeClaim orders unless.*old repository cannot be read/);
+        assert.equal(await problem(engine, { [/acceptRisks\.(\S+)/.exec(refusal)[1]]: true }), undefined);
+        copy("b/orders.yaml", { namespace: "shop", name: "orders" });
+        assert.equal(await problem(engine), undefined);
+      });
+    }
+
+    it("takes a manifest without a namespace for one object", async () => {
+      running("argocd", { resources: [claim, { ...claim, namespace: "blog" }] });
+      copy("b/shop/orders.yaml", { name: "orders" });
+      assert.match(await problem(), /PersistentVolumeClaim orders/);
+      copy("b/blog/orders.yaml", { name: "orders" });
+      assert.equal(await problem(), undefined);
+    });
+
+    it("checks the Applications of an ApplicationSet, but not those with their own file", async () => {
+      const metadata = { namespace: "argocd", name: "shop" };
+      const apiVersion = "argoproj.io/v1alpha1";
+      const items = [{ apiVersion, kind: "Application", metadata, status: { resources: [claim] } }];
+      kubectl.respond = () => JSON.stringify({ items });
+      assert.match(await problem("argocd", {}, { layout: "folders" }), /PersistentVolumeClaim orders/);
+      copy("b/platform/shop.yaml", metadata, "Application", apiVersion);
+      assert.equal(await problem("argocd", {}, { layout: "folders" }), undefined);
+    });
+
+    it("needs an answer from the cluster", async () => {
+      kubectl.respond = () => assert.fail("no answer");
+      assert.match(await problem(), /^the repository changes, and /);
+    });
+  });
 
   describe("without a push", () => {
     const findingsOf = (repository: object, resource = claim, acceptRisks = {}) => {
