@@ -14,12 +14,15 @@ export async function proxmoxOf(engine: Engine, stack: string, server: ProxmoxSe
 
 /** Returns the environment, with the credentials in the configuration of a stack. */
 export async function variablesOf(engine: Engine, stack: string, server: ProxmoxServer): Promise<Variables> {
-  let config: Variables = {};
-  if (hasProxmoxKeys(readText(join(engine.folders.work, stackFileName(stack))))) {
-    const values: Record<string, { value?: string }> = JSON.parse(
-      await engine.run(stack, ["config", "--show-secrets", "--json"]),
-    );
-    config = Object.fromEntries(Object.entries(values).map(([key, { value }]) => [key, value]));
-  }
+  const hasKeys = hasProxmoxKeys(readText(join(engine.folders.work, stackFileName(stack))));
+  const config = hasKeys ? await decryptedConfig(engine, stack) : {};
   return { ...process.env, ...stackVariables(process.env, config, server.endpoint) };
+}
+
+/** Returns the configuration of a stack that exists, with its secrets in plain text. */
+export async function decryptedConfig(engine: Engine, stack: string): Promise<Variables> {
+  const values: Record<string, { value?: string }> = JSON.parse(
+    await engine.run(stack, ["config", "--show-secrets", "--json"]),
+  );
+  return Object.fromEntries(Object.entries(values).map(([key, { value }]) => [key, value]));
 }

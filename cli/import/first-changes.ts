@@ -6,7 +6,7 @@ import { keptIssuerIn } from "../../machines/config/token-issuer.ts";
 import type { PatchForm } from "../../machines/config/types.ts";
 import { messageOf } from "../../model/message.ts";
 import { differencesOf, writtenDocuments } from "../../operations/import/differences.ts";
-import { listedChanges } from "../../operations/import/listed-changes.ts";
+import { listedChanges, secretChanges } from "../../operations/import/listed-changes.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
 import { runsSystem, versionsIn } from "../../operations/observed/configured-versions.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -17,18 +17,24 @@ export function importedFormat(plan: ClusterPlan, controlPlane: RunningNode): st
   return plan.config.kept?.format ?? formatOf(plan, controlPlane);
 }
 
-/** Returns one warning for each change, with the nodes that it affects. @param nodes with a control plane */
-export function firstChanges(plan: ClusterPlan, nodes: readonly RunningNode[]): string[] {
+type Secrets = Record<string, string | undefined>;
+
+/**
+ * Returns one warning for each change, with the nodes that it affects.
+ * @param nodes with a control plane
+ * @param secrets values of the stack's secret keys. @default they were read from the nodes
+ */
+export function firstChanges(plan: ClusterPlan, nodes: readonly RunningNode[], secrets?: Secrets): string[] {
   const controlPlane = nodes.find(({ role }) => role === "controlplane") as RunningNode;
   const tokenIssuer = keptIssuerIn(parseDocuments(controlPlane.configuration), plan.facts.addresses.endpoint);
   const facts = { ...plan.facts, tokenIssuer, configurationVersion: importedFormat(plan, controlPlane) };
-  const changes = nodes.flatMap((node) => changesOf({ ...plan, facts }, node).map((text) => ({ text, node })));
+  const changes = nodes.flatMap((node) => changesOf({ ...plan, facts }, node, secrets).map((text) => ({ text, node })));
   return [...Map.groupBy(changes, ({ text }) => text)].map(
     ([text, group]) => `on ${group.map(({ node }) => node.name).join(", ")}, the first \`up\` ${text}`,
   );
 }
 
-function changesOf(plan: ClusterPlan, node: RunningNode): string[] {
+function changesOf(plan: ClusterPlan, node: RunningNode, secrets?: Secrets): string[] {
   const { name, talos, configuration, schematic } = node;
   const withoutDigest = (text: string) => text.replace(/(installer\S*)@sha256:[0-9a-f]{64}/, "$1");
   const nodes = new Map([[name, { address: node.address, ...timeRecordOf(configuration) }]]);
@@ -36,10 +42,11 @@ function changesOf(plan: ClusterPlan, node: RunningNode): string[] {
   const compare = (form: PatchForm) => {
     const planned = plannedConfiguration(plan, name, { ...form, deployed });
     const [own = [], next = []] = [configuration, planned].map(withoutDigest).map(writtenDocuments);
-    return { planned, differences: differencesOf(own, next) };
+    return { planned, own, next, differences: differencesOf(own, next) };
   };
   try {
-    const { planned, differences } = compare({});
+    const { planned, own, next, differences } = compare({});
+    const ofSecrets = secrets ? secretChanges(own, next, secrets, talos) : [];
     // A node keeps an earlier form of Orrery's patches as long as nothing else changes.
     const forms = [fixedVolumesForm, ...(plan.config.kept ? [] : earlierForms)];
     const isUnchanged = differences.length === 0 || forms.some((form) => compare(form).differences.length === 0);
@@ -50,6 +57,7 @@ function changesOf(plan: ClusterPlan, node: RunningNode): string[] {
         ? []
         : [`replaces ${system} by ${wanted.installer}, with a reboot`]),
       ...(isUnchanged ? [] : listedChanges(differences, talos).map((text) => `changes ${text}`)),
+      ...ofSecrets,
     ];
   } catch (error) {
     return [`can change any setting, because they cannot be compared: ${messageOf(error)}`];

@@ -17,7 +17,8 @@ import { discoverCluster, surveyCluster } from "../../operations/import/survey.t
 import { inventoryOf } from "../../operations/observed/owner-inventory.ts";
 import type { KeptDefaults } from "../../stacks/charts/kept-defaults.ts";
 import { sharedStack } from "../../stacks/names.ts";
-import { checkCluster } from "../../stacks/plan/plan.ts";
+import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
+import { expectedSecrets } from "../../stacks/plan/secrets.ts";
 import { deployedIn } from "../../stacks/read/deployed.ts";
 import { clusterFiles, writeClusterFiles } from "../cluster-state/cluster-files.ts";
 import { select } from "../cluster-state/stack-selection.ts";
@@ -25,8 +26,9 @@ import { readSiteDefaults } from "../cluster-state/stored-defaults.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { withEngine } from "../context/with-engine.ts";
 import type { Engine } from "../engine/engine.ts";
-import { proxmoxOf, variablesOf } from "../engine/proxmox.ts";
-import { hasProxmoxKeys } from "../engine/stack-secrets.ts";
+import { decryptedConfig, proxmoxOf, variablesOf } from "../engine/proxmox.ts";
+import { hasProxmoxKeys, usesEsc } from "../engine/stack-secrets.ts";
+import { configKeys } from "../engine/work-copy.ts";
 import type { LabSettings } from "../lab/enter-lab.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import type { Stop } from "../progress/stop.ts";
@@ -145,7 +147,7 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
     warn(
       ...evenCountWarnings(planned),
       ...mixedVersionWarnings(name, survey.nodes),
-      ...firstChanges(plan, survey.nodes),
+      ...firstChanges(plan, survey.nodes, await readSecrets(run, plan)),
     );
   const running = { ...access, talos: plan.facts.release.talos, nodes: survey.nodes };
   const foreign = survey.releases && (await foreignAddons(inventoryOf(running, 300), plan));
@@ -172,6 +174,19 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
     warn(`Kubernetes does not answer, so all add-ons count as installed; once it does, run \`${refresh}\``);
   }
   return result;
+}
+
+/** Returns the values of the plan's secret keys. The CLI only decrypts those of a stack that exists, and a dry run creates none. */
+async function readSecrets(
+  { engine, request }: ImportRun,
+  plan: ClusterPlan,
+): Promise<Record<string, string | undefined>> {
+  const keys = expectedSecrets(plan).map(({ configKey }) => configKey);
+  const text = readText(join(engine.folders.work, stackFileName(request.stack)));
+  if (!keys.some((key) => usesEsc(text) || configKeys(text).includes(`orrery:${key}`))) return {};
+  const stack = await (request.dryRun ? engine.open(request.stack) : engine.openOrCreate(request.stack));
+  const config = stack ? await decryptedConfig(engine, request.stack) : {};
+  return Object.fromEntries(keys.map((key) => [key, config[`orrery:${key}`]]));
 }
 
 /** Returns the hosts that the plan must use. @throws Error if the provider could not read a VM */

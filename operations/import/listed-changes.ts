@@ -2,12 +2,12 @@
 import { minorNumber } from "../../config/compatibility.ts";
 import { isObject } from "../../config/is-object.ts";
 import { joinPath, pathOf } from "../../config/problems.ts";
-import { secretReference } from "../../config/secret-text.ts";
+import { keysIn, referenceTo, replaceIn, secretReference } from "../../config/secret-text.ts";
 import { documentId, type Plain } from "../../machines/config/patches/stack-patches.ts";
 import { isReadAtBoot } from "../configuration/boot-settings.ts";
 import { isSecretSetting } from "../configuration/secret-settings.ts";
 import { changesStartSettings } from "../configuration/start-settings.ts";
-import { type Difference, differencesBelow } from "./differences.ts";
+import { type Difference, differencesBelow, differencesOf } from "./differences.ts";
 
 const longestValue = 300;
 
@@ -25,6 +25,37 @@ export function listedChanges(differences: readonly Difference[], talos: string)
       (each) =>
         `${joinPath(documentId(document), pathOf(each.path))} ${values(each, [String(document.kind), ...each.path])}${effect}`,
     );
+  });
+}
+
+/**
+ * Returns a text for each setting that a secret would change. It has no value, because either can be the real secret.
+ * @param planned with references
+ * @param secrets values by key
+ */
+export function secretChanges(
+  running: readonly Plain[],
+  planned: readonly Plain[],
+  secrets: Readonly<Record<string, string | undefined>>,
+  talos: string,
+): string[] {
+  const placeOf = ({ path, running, planned }: Difference): string =>
+    path.length > 0 ? pathOf(path) : documentId((running ?? planned) as Plain);
+  const listed = new Map(differencesOf(running, planned).map((each) => [placeOf(each), each]));
+  const contains = (value: unknown, text: string): boolean =>
+    JSON.stringify(value ?? null).includes(JSON.stringify(text).slice(1, -1));
+  const keys = keysIn(JSON.stringify(planned));
+  return keys.flatMap((key) => {
+    const value = secrets[key];
+    if (value === undefined) return `can change the settings with the secret ${key}, whose value is unknown`;
+    const values = keys.map((each) => (each === key ? value : referenceTo(each)));
+    return differencesOf(running, replaceIn(planned, keys, values)).flatMap((difference) => {
+      // Lists and documents are compared as a whole, so another difference can hide that of the secret.
+      const other = listed.get(placeOf(difference));
+      if (other && (!contains(other.planned, referenceTo(key)) || contains(other.running, value))) return [];
+      const effect = needsReboot(difference, talos) ? ", with a reboot" : "";
+      return `changes ${placeOf(difference)}, which lacks the value of the secret ${key}${effect}`;
+    });
   });
 }
 

@@ -29,7 +29,9 @@ describe("import of a cluster from plain talosctl", () => {
 
     const kill = { kind: "kill", operation: "read", token: "Secrets" } as const;
     await assert.rejects(importOf(site, "home", request, [kill]), /failed while storing the secrets/);
-    await importOf(site, "home", request);
+    const continued = await importOf(site, "home", request);
+    assert.match(site.read("Pulumi.home.yaml"), /\$\{secret:/);
+    assert.doesNotMatch(continued.warnings.join("\n"), /the secret /, "the stored secrets are those of the nodes");
     assert.equal(site.read("Pulumi.home.yaml"), text);
     assert.deepEqual(events(site, mark), []);
     const { network, overrides, metal } = parse(site.read("Pulumi.home.yaml")).config["orrery:cluster"];

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { firstChanges } from "../../../../cli/import/first-changes.ts";
 import { plannedConfiguration } from "../../../../cli/import/planned-configuration.ts";
+import { referenceTo } from "../../../../config/secret-text.ts";
 import { mainDocumentOf } from "../../../../machines/config/configuration-diff.ts";
 import { settingAt } from "../../../../machines/config/patches/stack-patches.ts";
+import { secretChanges } from "../../../../operations/import/listed-changes.ts";
 import { emptySchematic, versionsIn } from "../../../../operations/observed/configured-versions.ts";
 import { importForeign, sharedWith } from "../../../support/foreign.ts";
 
@@ -33,6 +35,35 @@ describe("a node in `kept`", () => {
       firstChanges(plan({ metal }), cluster.nodes)[0] ?? "",
       /replaces Talos v1.13.9 without a schematic by factory.*, with a reboot$/,
     );
+  });
+
+  it("gets a warning for each mistyped secret, without its value", () => {
+    const { plan, nodes, secrets } = cluster;
+    const values = Object.fromEntries(secrets);
+    assert.ok(secrets.size >= 2);
+    assert.deepEqual(firstChanges(plan(), nodes, values), []);
+    for (const [key, value] of secrets) {
+      const [warning, ...others] = firstChanges(plan(), nodes, { ...values, [key]: `${value}x` });
+      assert.match(
+        warning,
+        new RegExp(`^on one, .* changes machine\\.\\S+, which lacks the value of the secret ${key}\\b`),
+      );
+      assert.deepEqual([others, /abc-\d/.test(warning)], [[], false]);
+    }
+    assert.match(
+      firstChanges(plan(), nodes, {})[0],
+      /can change the settings with the secret \S+, whose value is unknown/,
+    );
+  });
+
+  it("gets that warning next to another change of the same list", () => {
+    const documents = (content: string, ...more: object[]) => [{ machine: { files: [{ content }, ...more] } }];
+    const changes = (license: string) =>
+      secretChanges(documents('a "1"'), documents(`a ${referenceTo("license")}`, {}), { license }, "v1.13.9");
+    assert.deepEqual(changes('"1"'), []);
+    assert.deepEqual(changes('"2"'), [
+      "changes machine.files, which lacks the value of the secret license, with a reboot",
+    ]);
   });
 
   it("gets the keys of the stack file and what add-ons need, and a new node gets Orrery's settings", () => {
