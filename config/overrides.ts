@@ -48,6 +48,11 @@ const overrides: Rule[] = [
   },
   { paths: ["adopt"], allows: "a takeover of objects that another tool has installed" },
   { paths: ["allowNetworkPluginChange"], allows: "a change of the network plugin, which interrupts all pods" },
+  {
+    paths: ["backup", "downstream.clusters.*.backup"],
+    applies: (value, _, shared) => value === false && shared?.backup !== undefined,
+    allows: "a cluster without backups in the site's bucket",
+  },
   { paths: ["backup.startEmpty"], allows: "a start without the data from its backup" },
   { paths: ofRollouts("requireReady"), applies: isFalse, allows: "changes to a node while others are not ready" },
   { paths: ofRollouts("storageChecks"), applies: isFalse, allows: "reboots while Ceph or Longhorn lacks copies" },

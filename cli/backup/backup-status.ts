@@ -1,4 +1,5 @@
 import { messageOf } from "../../model/message.ts";
+import { type JobAccount, onlyOthersWrite } from "../../operations/backup/kept-snapshots.ts";
 import { isScheduled, type Store } from "../../operations/backup/store.ts";
 
 export interface BackupStatus {
@@ -10,7 +11,12 @@ export interface BackupStatus {
   problem?: string;
 }
 
-export async function backupStatus(store: Store, nowMs = Date.now()): Promise<BackupStatus> {
+/** @param readAccount reads the service account of the cluster's job. @default any snapshot counts as the cluster's */
+export async function backupStatus(
+  store: Store,
+  nowMs = Date.now(),
+  readAccount?: () => Promise<JobAccount | undefined>,
+): Promise<BackupStatus> {
   const { location, access } = store;
   try {
     const all = await store.list();
@@ -21,7 +27,12 @@ export async function backupStatus(store: Store, nowMs = Date.now()): Promise<Ba
     const isOld = (seconds: number) => seconds > access.maxAgeHours * 3600;
     // Snapshots from `backup` and from upgrades must not hide a job that fails.
     const waitedSeconds = ageOf((all.findLast(isScheduled) ?? all[0] ?? last).time);
-    if (!isOld(waitedSeconds)) return { location, newest };
+    if (!isOld(waitedSeconds)) {
+      const isForeign = readAccount && (await onlyOthersWrite(store, readAccount, (time) => !isOld(ageOf(time))));
+      if (!isForeign) return { location, newest };
+      const problem = `the recent etcd snapshots in ${location} are from another cluster with the same name; give each site its own bucket, and check the jobs in the namespace talos-backup`;
+      return { location, newest, problem };
+    }
     const problem = isOld(newest.ageSeconds)
       ? `the newest etcd snapshot is ${ageText(newest.ageSeconds)} old`
       : `the scheduled job has saved no etcd snapshot for ${ageText(waitedSeconds)}`;

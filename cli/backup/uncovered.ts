@@ -42,6 +42,20 @@ export function undeployedGaps(planned: readonly { name: string }[], deployed: t
 }
 
 /**
+ * Returns a gap until the user confirms `backup: false`, because `import` writes that line, and the key of the same name
+ * for VM disks differs only in its indentation.
+ */
+export function optOutGaps(
+  { backup, acceptRisks }: Pick<ClusterConfig, "backup" | "acceptRisks">,
+  hasBucket: boolean,
+  place: string,
+): DataGaps | undefined {
+  if (backup !== false || !hasBucket || acceptRisks?.["no-backups"]) return undefined;
+  const answers = "remove that line and run `up`, or set acceptRisks.no-backups to true";
+  return { missing: [], failing: [`\`backup: false\` in ${place} turns off its backups; ${answers}`] };
+}
+
+/**
  * Returns the warning for items without backups, with the lines for either answer.
  * @param keys path of the setting `backup`, below `orrery:cluster`
  * @param place where the user changes it

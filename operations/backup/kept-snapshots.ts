@@ -7,7 +7,7 @@
  */
 import { randomUUID } from "node:crypto";
 import { messageOf } from "../../model/message.ts";
-import type { Kubectl } from "../clients/kubectl.ts";
+import { type Kubectl, readObject } from "../clients/kubectl.ts";
 import { copyFromEarlierJob } from "./earlier-job.compat.ts";
 import { isRehearsal } from "./rehearsal.ts";
 import type { Store, StoredSnapshot } from "./store.ts";
@@ -49,6 +49,33 @@ export async function keepSnapshots(store: Store, restored: string | undefined, 
  */
 export async function renewJobAccount(kubectl: Kubectl): Promise<void> {
   await kubectl("delete", "serviceaccount", "default", "--namespace", "talos-backup", "--ignore-not-found");
+}
+
+export interface JobAccount {
+  uid: string;
+  creationTimestamp: string;
+}
+
+/** @param name of the service account. @default that of the cluster's own job */
+export async function readJobAccount(kubectl: Kubectl, name = "default"): Promise<JobAccount | undefined> {
+  const place = ["serviceaccount", name, "--namespace", "talos-backup"];
+  return (await readObject<{ metadata: JobAccount }>(kubectl, ...place))?.metadata;
+}
+
+/**
+ * Returns whether another cluster's job hides that this cluster's is overdue. Each job rewrites `writers/<UID>`. After a
+ * restore or a rebuild, the other writer is the cluster's predecessor, so a new account has time for its first job.
+ */
+export async function onlyOthersWrite(
+  store: Store,
+  readAccount: () => Promise<JobAccount | undefined>,
+  isRecent: (time: string) => boolean,
+): Promise<boolean> {
+  const writers = (await store.bucket.list(store.keyOf("writers/"))).filter(({ time }) => isRecent(time));
+  if (writers.length === 0) return false;
+  const own = await readAccount();
+  if (!own) return true;
+  return !isRecent(own.creationTimestamp) && !writers.some(({ key }) => key === store.keyOf(`writers/${own.uid}`));
 }
 
 /** Returns the last snapshot before etcd started empty; undefined if it is deleted, or the cluster has its data again. */

@@ -1,6 +1,8 @@
 import { settingsPlace } from "../../../config/command-name.ts";
 import { coverageAt } from "../../../operations/backup/data/coverage.ts";
+import { readJobAccount } from "../../../operations/backup/kept-snapshots.ts";
 import type { Store } from "../../../operations/backup/store.ts";
+import { quickKubectl } from "../../../operations/clients/query-cluster.ts";
 import type { Condition } from "../../../operations/conditions/conditions.ts";
 import { plannedAbsence } from "../../../operations/conditions/conditions.ts";
 import { adviceText } from "../../../operations/etcd/advice.ts";
@@ -11,7 +13,7 @@ import { otherImages } from "../../../operations/observed/running-release.ts";
 import { expiringCertificates } from "../../../operations/rotation/expiring-certificates.ts";
 import { backupStatus } from "../../backup/backup-status.ts";
 import { dataStatus, dataTimeMs, listedItems, objectStatus } from "../../backup/data-status.ts";
-import { gapsIn, missingText, undeployedGaps } from "../../backup/uncovered.ts";
+import { gapsIn, missingText, optOutGaps, undeployedGaps } from "../../backup/uncovered.ts";
 import { clusterFiles, storeOf } from "../../cluster-state/cluster-files.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { knownFaults } from "../../cluster-state/vulnerabilities.ts";
@@ -85,7 +87,8 @@ async function readHealth({ run, clusterState, summary, conditions }: DeployedCl
 }
 
 async function reportSnapshots({ run, summary }: DeployedCluster, store: Store): Promise<void> {
-  summary.backup = await backupStatus(store);
+  const readAccount = () => readJobAccount(quickKubectl(summary.kubeconfig));
+  summary.backup = await backupStatus(store, Date.now(), isAvailable(summary) ? readAccount : undefined);
   if (summary.backup.problem) run.outcome.warnings.push(summary.backup.problem);
 }
 
@@ -107,11 +110,14 @@ async function reportDataBackups(
   ]);
   summary.data = { ...data, ...saved };
   run.outcome.warnings.push(...data.items.flatMap(({ problem }) => problem ?? []), ...(saved?.objectProblems ?? []));
-  const setting = (run.plan?.config ?? clusterState.settings)?.backup;
+  const config = run.plan?.config ?? clusterState.settings;
+  const setting = config?.backup;
+  const hasBucket = Boolean(store ?? run.context.selection.files.shared.backup);
+  const optedOut = config && optOutGaps(config, hasBucket, settingsPlace());
   // A failed first `up` has recorded no add-ons, and has its own warning.
   const undeployed = summary.addons.length > 0 ? undeployedGaps(run.plan?.addons ?? [], summary.addons) : undefined;
-  run.outcome.warnings.push(...(undeployed?.failing ?? []));
-  const gaps = store ? gapsIn(summary.data, { setting, deployed: listed?.items ?? [] }) : undeployed;
+  run.outcome.warnings.push(...(undeployed?.failing ?? []), ...(optedOut?.failing ?? []));
+  const gaps = optedOut ?? (store ? gapsIn(summary.data, { setting, deployed: listed?.items ?? [] }) : undeployed);
   if (gaps) summary.data.gaps = gaps;
   if (gaps?.missing.length) run.outcome.warnings.push(missingText(gaps.missing, setting, ["backup"], settingsPlace()));
 }

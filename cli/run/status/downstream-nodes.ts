@@ -5,6 +5,8 @@ import { aboutStack } from "../../../config/hint-context.ts";
 import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
 import { coverageAt } from "../../../operations/backup/data/coverage.ts";
+import { readJobAccount } from "../../../operations/backup/kept-snapshots.ts";
+import { downstreamJob } from "../../../operations/backup/scheduled-job.ts";
 import type { Store } from "../../../operations/backup/store.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
 import { describeWait, readWaits } from "../../../operations/downstream/control-plane-waits.ts";
@@ -59,9 +61,10 @@ export async function addDownstreamNodes(
     const backups = clusterState && downstreamBackups(clusterState, store, name);
     const listed = clusterState && store && listedItems(stack, clusterState, store, name);
     const hasData = named.includes(name) || Boolean(listed?.items.length);
+    const readAccount = () => readJobAccount(management.kubectl, downstreamJob(name));
     const [inside, backup, data, saved] = await Promise.all([
       machines?.total ? observe(() => readInside(management, name)) : undefined,
-      backups?.store && backupStatus(backups.store),
+      backups?.store && backupStatus(backups.store, Date.now(), isAvailable ? readAccount : undefined),
       hasData || listed
         ? dataStatus(machines?.total ? withAccess(management, name, coverageAt) : undefined, listed, dataTimeMs())
         : undefined,

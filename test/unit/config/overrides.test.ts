@@ -12,6 +12,14 @@ describe("config/overrides", () => {
     assert.deepEqual(overridesIn(cluster({ protect: true, after: "terra", soak: "1d" })), []);
   });
 
+  it("finds the clusters that do not use the site's bucket", () => {
+    const downstream = { clusters: { media: { id: 1, backup: false }, games: { id: 2, backup: {} } } };
+    const found = (more: object) => lines(overridesIn(cluster(more), undefined, { backup: {}, firewall: {} }));
+    assert.deepEqual(found({ backup: false }), ["backup: false"]);
+    assert.deepEqual(found({ downstream }), ["downstream.clusters.media.backup: false"]);
+    assert.deepEqual(found({ nodes: { backup: false }, backup: {} }), []);
+  });
+
   it("finds those of a cluster, its nodes, its add-ons and its downstream clusters", () => {
     const config = cluster({
       allowDataLoss: ["minio", "downstream/media"],

@@ -6,7 +6,7 @@ import {
   type ListedItems,
   objectStatus,
 } from "../../../../cli/backup/data-status.ts";
-import { gapsIn, missingText, undeployedGaps } from "../../../../cli/backup/uncovered.ts";
+import { gapsIn, missingText, optOutGaps, undeployedGaps } from "../../../../cli/backup/uncovered.ts";
 import { readCoverage } from "../../../../operations/backup/data/coverage.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 
@@ -37,6 +37,17 @@ describe("the status of a cluster's data", () => {
     const [before, after] = [[{ name: "cilium" }], [{ name: "cilium" }, { name: "talos-backup" }]];
     assert.match(undeployedGaps(after, before).failing.join(), /not set up yet/);
     assert.deepEqual([undeployedGaps(after, after), undeployedGaps(before, before)], [undefined, undefined]);
+  });
+
+  it("has a gap until the user confirms that a cluster does not use the bucket", () => {
+    const gapsFor = (config: object, hasBucket = true) => optOutGaps(config, hasBucket, "Pulumi.x.yaml");
+    const [text] = gapsFor({ backup: false, acceptRisks: { other: true } }).failing;
+    assert.match(text, /^`backup: false` in Pulumi.x.yaml turns off its backups/);
+    const risk = /acceptRisks\.(\S+)/.exec(text)[1];
+    assert.equal(gapsFor({ backup: false, acceptRisks: { [risk]: true } }), undefined);
+    assert.ok(gapsFor({ backup: false, acceptRisks: { [risk]: false } }));
+    assert.equal(gapsFor({ backup: false }, false), undefined);
+    for (const config of [{}, { backup: {} }]) assert.equal(gapsFor(config), undefined);
   });
 
   it("has the backups that users have set up themselves", async () => {
