@@ -92,6 +92,7 @@ function fileServer(node?: string, storage: object = { emptyDir: {} }): Kubernet
     return object("v1", "Pod", name, { spec: { ...spec, terminationGracePeriodSeconds: 0 } }, labels);
   };
   return [
+    object("v1", "ServiceAccount", "default", {}),
     object("v1", "Service", "files", { spec: { selector, externalIPs: ["192.0.2.7"], ports: [{ port: 2049 }] } }),
     pod("client", "a", { app: "files", role: "server-test" }),
     ...(node ? [pod("server", node, { ...selector, version: "1" })] : []),
