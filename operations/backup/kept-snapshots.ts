@@ -6,8 +6,10 @@
  *   the last snapshot of the empty cluster.
  */
 import { randomUUID } from "node:crypto";
+import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import { messageOf } from "../../model/message.ts";
 import { type Kubectl, readObject } from "../clients/kubectl.ts";
+import { quickKubectl } from "../clients/query-cluster.ts";
 import { copyFromEarlierJob } from "./earlier-job.compat.ts";
 import { isRehearsal } from "./rehearsal.ts";
 import type { Store, StoredSnapshot } from "./store.ts";
@@ -56,8 +58,11 @@ export interface JobAccount {
   creationTimestamp: string;
 }
 
-/** @param name of the service account. @default that of the cluster's own job */
-export async function readJobAccount(kubectl: Kubectl, name = "default"): Promise<JobAccount | undefined> {
+export function ownJobAccount(kubeconfig: KubeconfigPath): Promise<JobAccount | undefined> {
+  return readJobAccount(quickKubectl(kubeconfig), "default");
+}
+
+export async function readJobAccount(kubectl: Kubectl, name: string): Promise<JobAccount | undefined> {
   const place = ["serviceaccount", name, "--namespace", "talos-backup"];
   return (await readObject<{ metadata: JobAccount }>(kubectl, ...place))?.metadata;
 }

@@ -1,8 +1,7 @@
 import { settingsPlace } from "../../../config/command-name.ts";
 import { coverageAt } from "../../../operations/backup/data/coverage.ts";
-import { readJobAccount } from "../../../operations/backup/kept-snapshots.ts";
+import { ownJobAccount } from "../../../operations/backup/kept-snapshots.ts";
 import type { Store } from "../../../operations/backup/store.ts";
-import { quickKubectl } from "../../../operations/clients/query-cluster.ts";
 import type { Condition } from "../../../operations/conditions/conditions.ts";
 import { plannedAbsence } from "../../../operations/conditions/conditions.ts";
 import { adviceText } from "../../../operations/etcd/advice.ts";
@@ -87,7 +86,7 @@ async function readHealth({ run, clusterState, summary, conditions }: DeployedCl
 }
 
 async function reportSnapshots({ run, summary }: DeployedCluster, store: Store): Promise<void> {
-  const readAccount = () => readJobAccount(quickKubectl(summary.kubeconfig));
+  const readAccount = () => ownJobAccount(summary.kubeconfig);
   summary.backup = await backupStatus(store, Date.now(), isAvailable(summary) ? readAccount : undefined);
   if (summary.backup.problem) run.outcome.warnings.push(summary.backup.problem);
 }

@@ -18,7 +18,7 @@ describe("the status of snapshots in a folder that two sites use", () => {
       ...Object.entries(writers).map(([uid, hours]) => ({ key: `etcd/luna/writers/${uid}`, time: ago(hours) })),
     ];
     store.bucket.list = async (prefix) => objects.filter(({ key }) => key.startsWith(prefix));
-    return (await backupStatus(store, nowMs, () => readJobAccount(kubectl))).problem;
+    return (await backupStatus(store, nowMs, () => readJobAccount(kubectl, "default"))).problem;
   }
 
   it("has a problem if only the other site's job still runs", async () => {
