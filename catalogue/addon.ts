@@ -117,8 +117,6 @@ export interface BreakingVersions {
   preventedBy?: string;
   /** The defaults from which on Orrery prevents the failure. Hints then name them instead of the version. @default none */
   preventedSince?: Defaults;
-  /** True if `up` only warns, even before the cluster has such a version. @default false */
-  onlyWarns?: true;
 }
 
 /** The largest steps from the running version of a chart that its project supports. */

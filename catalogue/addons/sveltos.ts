@@ -19,15 +19,6 @@ export default defineAddon({
     "https://projectsveltos.github.io/sveltos/: the namespace must be projectsveltos",
   ],
   chart: { repository: "https://projectsveltos.github.io/helm-charts", name: "projectsveltos", version: "1.14.0" },
-  breakingVersions: [
-    {
-      // Source: projectsveltos/addon-controller, v1.13.0, controllers/handlers_helm.go (`shouldInstall`, `handleInstall`).
-      versions: "<1.14",
-      effect: "Sveltos can uninstall a chart whose upgrade has failed, even Cilium",
-      hint: "use 1.14 or later",
-      onlyWarns: true,
-    },
-  ],
   namespace: { name: "projectsveltos", podSecurity: "baseline" },
   namespaceReason: "Orrery creates its objects there",
   settings,

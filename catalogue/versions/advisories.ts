@@ -8,7 +8,7 @@ export type Advisory = ({ chart: string } | { image: ImageName }) & {
   versions: string;
   /** Completes "zitadel 9.34.1 ...", without a full stop: `no longer gets security fixes`. */
   text: string;
-  /** ID of a flaw that exposes data or access. `up` refuses the version unless `acceptRisks` has it. @default it only warns */
+  /** ID of a flaw that exposes or deletes data, or gives access. `up` refuses the version unless `acceptRisks` has it. @default it only warns */
   leak?: string;
   /** The version that the warning recommends. It must not have this fault. */
   fix: string;
@@ -54,6 +54,14 @@ export const advisories: readonly Advisory[] = [
     fix: "4.55",
     text: "allows the user of one bucket to read the other buckets",
     leak: "CVE-2026-54917",
+  },
+  // Source: github.com/projectsveltos/addon-controller, v1.13.0: controllers/handlers_helm.go (`shouldInstall`, `handleInstall`).
+  {
+    chart: "sveltos",
+    versions: "<1.14",
+    fix: "1.14.0",
+    text: "can uninstall a chart whose upgrade has failed, with its volumes",
+    leak: "sveltos-uninstalls-charts",
   },
   { image: "zitadel", versions: ">=4.0.0 <4.16.1", fix: "v4.20.5", ...secondFactor },
   // These charts have Zitadel 4 up to 4.15.3.

@@ -50,7 +50,7 @@ export function advisoryWarnings(plan: ChartsPlan, known: readonly Advisory[] = 
   return warningsOf(plannedFaults(plan, known));
 }
 
-/** Returns the planned versions that expose data or access, each with the ID of its flaw. */
+/** Returns the planned versions that expose or delete data, or give access, each with the ID of its flaw. */
 export function knownLeaks(plan: ChartsPlan): { id: string; risk: string; fix: string }[] {
   return groupsOf(plannedFaults(plan, advisories)).flatMap(({ fault: { leak, hint }, subject }) =>
     leak ? { id: leak, risk: subject, fix: hint.replace(/^to fix it, /, "") } : [],

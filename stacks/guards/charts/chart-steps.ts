@@ -75,10 +75,10 @@ function breakingProblems(
   contents: Contents,
 ): Problem[] {
   return plannedCharts(plan).flatMap((each) =>
-    each.breaks.flatMap(({ versions, effect, hint, onlyWarns, preventedBy }) => {
+    each.breaks.flatMap(({ versions, effect, hint, preventedBy }) => {
       const runs = runningOf(each).some((version) => version && inRange(version, versions));
       const wasPrevented = preventedBy && JSON.stringify(contents(each.cluster !== undefined)).includes(preventedBy);
-      if (onlyWarns || (runs && !wasPrevented)) return [];
+      if (runs && !wasPrevented) return [];
       return located(stack, each, {
         message: `does not work in cluster ${each.cluster ?? plan.facts.name}: ${effect}`,
         // `allowBreaking` would delete the object that prevents the failure.

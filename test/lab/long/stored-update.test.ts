@@ -67,7 +67,6 @@ function unexpected(warnings: string[] = []): string[] {
   const known = [
     /alerts have no receiver/,
     /^(add-on|image) .*: version .*; to fix it, set /,
-    /^add-on sveltos: with version 1.13.0/,
     keptForm,
     hubbleRenewal,
     /bootTimeoutSeconds/,

@@ -1,4 +1,4 @@
-/** Refuses chart and image versions that are known to expose data or access. Pure functions. */
+/** Refuses chart and image versions that are known to expose or delete data, or to give access. Pure functions. */
 import { isDeepStrictEqual } from "node:util";
 import type { Release } from "../../../../config/index.ts";
 import type { Decision } from "../../../../model/decisions.ts";

@@ -124,13 +124,6 @@ describe("named versions of charts", () => {
     );
   });
 
-  it("warn about a Sveltos that uninstalls charts, even if it is deployed", () => {
-    const warningsOf = (version: string): string =>
-      limitWarnings(plannedCharts(planOf({ addons: { sveltos: at(version) } }))).join();
-    assert.match(warningsOf("1.13.0"), /can uninstall a chart.*; use 1.14 or later/);
-    assert.doesNotMatch(warningsOf("1.14.0"), /uninstall/);
-  });
-
   it("give one cluster another Cilium, which is guarded and keeps it in its release", () => {
     const plan = planOf({ addons: { cilium: at("v1.18.4") } });
     assert.deepEqual(versionsOf(plan, "cilium", "gateway-api"), ["1.18.4", "1.3.0"]);

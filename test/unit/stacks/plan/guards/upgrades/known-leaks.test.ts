@@ -46,6 +46,15 @@ describe("a version with a known leak", () => {
     assert.equal(overridesIn(site.plan("a").config)[0]?.setting, "acceptRisks.CVE-2026-54917");
   });
 
+  it("includes a Sveltos that uninstalls charts", () => {
+    site.cluster("a", { addons: { sveltos: true } });
+    site.release({ defaults: "v1.4", charts: { sveltos: "1.13.0" } });
+    assert.match(asked(), /can uninstall a chart.*\n.*set releases.stable.charts.sveltos to 1.14.0 in/);
+    assert.match(asked(), /acceptRisks.sveltos-uninstalls-charts: true/);
+    site.release({ defaults: "v1.4", charts: { sveltos: "1.14.0" } });
+    assert.equal(asked(), "");
+  });
+
   it("does not stop a cluster that waits for its fix", () => {
     site.cluster("b", {});
     site.cluster("a", { addons, after: "b" });
