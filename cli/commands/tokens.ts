@@ -1,10 +1,10 @@
 import { clusterKey, describe, locate, stackFileName, usesProxmox } from "../../config/index.ts";
 import { isTokenId, tokenIdRule } from "../../config/token-id.ts";
+import { accountOf } from "../../machines/proxmox/credentials.ts";
 import { select } from "../cluster-state/stack-selection.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import type { Planned } from "../doctor/findings.ts";
-import { accountOf } from "../doctor/missing-privileges.ts";
 import { print } from "../progress/terminal.ts";
 import { projectFolder } from "../project/folders.ts";
 import { narrowingScript, podTokens, tokenScript } from "../tokens/script.ts";

@@ -3,7 +3,13 @@ import { cliWithoutStack } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { usesProxmox } from "../../config/index.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { hasCredentials, stackVariables, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
+import {
+  accountOf,
+  hasCredentials,
+  stackVariables,
+  tokenVariable,
+  type Variables,
+} from "../../machines/proxmox/credentials.ts";
 import { messageOf } from "../../model/message.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { credentialProblems } from "../../stacks/plan/credentials.ts";
@@ -21,7 +27,6 @@ import { type AccessReader, withDeployedPools } from "./deployed-pools.ts";
 import { checkEtcd } from "./etcd.ts";
 import { type CheckResult, error, findingOf, type Get, resultOf, skipped } from "./findings.ts";
 import { checkGroups } from "./groups.ts";
-import { accountOf } from "./missing-privileges.ts";
 import { type Probes, realProbes } from "./probes.ts";
 import { withoutSteps, withSteps } from "./steps.ts";
 import { checkUserVolumes } from "./user-volumes.ts";

@@ -1,12 +1,11 @@
 /** Runs the checks of the data center for each group of hosts, and joins their results. */
 import { type HostGroup, hostGroups } from "../../config/host-groups.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { groupVariables, type Variables } from "../../machines/proxmox/credentials.ts";
+import { accountOf, groupVariables, type Variables } from "../../machines/proxmox/credentials.ts";
 import { checkEndpoints } from "../../machines/proxmox/group-access.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { checkDataCenter } from "./data-center.ts";
 import { error, type Get, type Planned, resultOf } from "./findings.ts";
-import { accountOf } from "./missing-privileges.ts";
 import { placeOf } from "./pod-tokens.ts";
 
 export async function checkGroups(

@@ -3,7 +3,6 @@
  * Source: github.com/proxmox/pve-access-control: src/PVE/API2/AccessControl.pm (`permissions`). Every user can read its
  * own. The value of a privilege only says whether it propagates. The privileges of a pool only apply to its members.
  */
-import type { Variables } from "../../machines/proxmox/credentials.ts";
 import { type Diagnosis, error, type Get, warning } from "./findings.ts";
 import { type Grant, grantCommands, type Role } from "./roles.ts";
 import { inStep } from "./steps.ts";
@@ -18,11 +17,6 @@ export interface Need {
   grant: Grant;
   /** Whether the first `up` succeeds without it. @default false */
   isLater?: boolean;
-}
-
-/** Returns `user@realm`, or `user@realm!token`, without the secret. */
-export function accountOf(env: Variables): string {
-  return /^[^=]+![^=]+(?==)/.exec(env.PROXMOX_VE_API_TOKEN ?? "")?.[0] || env.PROXMOX_VE_USERNAME || "<user>";
 }
 
 /** The privileges of the credentials. Each path is read once. */

@@ -4,6 +4,7 @@ import { orrery } from "../../config/command-name.ts";
 import { imageStorageOf } from "../../config/shared.ts";
 import { bridgeOf } from "../../model/addressing.ts";
 import { shellWord } from "../../model/shell-word.ts";
+import { reachOfOwnToken } from "../../stacks/guards/proxmox/storage-reach.ts";
 import type { Guest } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { downstreamVolumeStorages, volumeStorages } from "../../stacks/plan/volume-storages.ts";
 import { type Diagnosis, error, type Get, type Planned, plannedVms, warning } from "./findings.ts";
@@ -33,15 +34,12 @@ export async function checkPrivileges(planned: Planned, get: Get, account: strin
     .map(({ vmId }) => vmId);
   const permissions = new Permissions(get, account);
   const outside = await permissions.checkMembers(planned.files.shared.proxmox.pool, existing, vmPrivileges);
-  const excess = await checkImageDeletion(planned, get, permissions, account);
+  const excess = await checkImageDeletion(planned, get, account);
   return [...(await permissions.check(needs)), ...outside, ...excess];
 }
 
-/**
- * Reports the role that older token scripts granted on the image storage, if it reaches backups or disks there. The script
- * does not revoke it, because another site can share the user.
- */
-async function checkImageDeletion(planned: Planned, get: Get, permissions: Permissions, account: string) {
+/** Reports the role that older token scripts granted on the image storage, if it reaches backups or disks there. */
+async function checkImageDeletion(planned: Planned, get: Get, account: string) {
   const { proxmox, retiredImages } = planned.files.shared;
   const user = account.replace(/!.*/, "");
   const isForPods = Object.values(planned.plans)
@@ -50,14 +48,11 @@ async function checkImageDeletion(planned: Planned, get: Get, permissions: Permi
   if (retiredImages === "remove" || isForPods) return [];
   const hosts = Object.keys(proxmox.hosts).filter((host) => !proxmox.hosts[host]?.offline);
   const findings: Diagnosis[] = [];
-  for (const [storage, [host]] of Map.groupBy(hosts, (each) => imageStorageOf(proxmox, each))) {
+  for (const [storage, members] of Map.groupBy(hosts, (each) => imageStorageOf(proxmox, each))) {
     const path = `/storage/${storage}`;
-    // An administrator has these privileges from another role.
-    const missing = await permissions.missing(["Datastore.Allocate", "Permissions.Modify"], path);
-    if (missing.join() !== "Permissions.Modify") continue;
     // The check of the storages reports a host that does not answer.
-    const listed = await get<{ storage: string; content: string }[]>(`/nodes/${host}/storage`).catch(() => []);
-    if (!listed.some((each) => each.storage === storage && /backup|images|rootdir/.test(each.content))) continue;
+    const reach = await reachOfOwnToken({ call: (_, asked) => get(asked) }, storage, members).catch(() => []);
+    if (reach.length === 0) continue;
     const roles = await get<Role[]>("/access/roles");
     const grant = grantCommands([path, "OrreryUploads"], user, rolePrivileges.OrreryUploads ?? [], roles);
     findings.push(

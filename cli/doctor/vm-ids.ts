@@ -1,6 +1,6 @@
 /** Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources` omits guests without `VM.Audit`, `nextid`). */
 import { clusterKey, describe, locate, stackFileName } from "../../config/index.ts";
-import { placeholderCommand, volumeOwnerId } from "../../machines/proxmox/pod-volumes.ts";
+import { placeholderCommand, unreservedRisk, volumeOwnerId } from "../../machines/proxmox/pod-volumes.ts";
 import { hasStatus } from "../../model/request-error.ts";
 import { type Guest, takenVmProblems } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { hasPodVolumes } from "../../stacks/plan/guards/storage/csi-vm-id.ts";
@@ -44,8 +44,7 @@ export async function checkVmIds(planned: Planned, get: Get, guests: Guest[]): P
     );
   }
   if (needsPlaceholder(planned) && !guests.some(({ vmId }) => vmId === volumeOwnerId)) {
-    const risk = `a new guest can get the VM ID ${volumeOwnerId}, and its deletion can delete all volumes of proxmox-csi`;
-    findings.push(inStep("tokens", warning(risk, placeholderCommand)));
+    findings.push(inStep("tokens", warning(unreservedRisk, placeholderCommand)));
   }
   return findings;
 }

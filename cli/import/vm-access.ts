@@ -3,11 +3,11 @@
 import { type HostGroup, hostGroups } from "../../config/host-groups.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { groupVariables, type Variables } from "../../machines/proxmox/credentials.ts";
+import { accountOf, groupVariables, type Variables } from "../../machines/proxmox/credentials.ts";
 import { checkEndpoints, describeEndpointProblem } from "../../machines/proxmox/group-access.ts";
 import type { VmAddress } from "../../machines/proxmox/vms/vm-control.ts";
 import { type Get, resultOf } from "../doctor/findings.ts";
-import { accountOf, type Need, Permissions } from "../doctor/missing-privileges.ts";
+import { type Need, Permissions } from "../doctor/missing-privileges.ts";
 import { listedGuests } from "./existing-vms.ts";
 
 const purpose = "read the disks of VMs";

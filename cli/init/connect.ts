@@ -3,7 +3,7 @@
 import { isIPv6 } from "node:net";
 import pRetry from "p-retry";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { hasCredentials, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
+import { accountOf, hasCredentials, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
 import { keychainSteps } from "../../machines/proxmox/macos.ts";
 import { hostOfEndpoint } from "../../model/endpoint.ts";
 import { messageOf } from "../../model/message.ts";
@@ -12,7 +12,6 @@ import { UsageError } from "../command-line/arguments.ts";
 import type { Dialog } from "../command-line/dialog.ts";
 import { agrees } from "../command-line/dialog.ts";
 import type { Get } from "../doctor/findings.ts";
-import { accountOf } from "../doctor/missing-privileges.ts";
 import { canSaveAuthorities } from "../project/saved-access.ts";
 import { authorityOf, confirmCertificate, obstacleOf, readCertificate } from "./certificates.ts";
 

@@ -61,6 +61,7 @@ export function inventory(state: ProxmoxState, pathname: string, query: URLSearc
       return name === undefined ? undefined : { hostname: name, net0 };
     }
     case "/cluster/nextid":
+      if (query.get("vmid") === "9999" && !state.lacksPlaceholder) throw rejected({ vmid: "VM 9999 already exists" });
       if (!guestsOf(state).some(({ vmid }) => String(vmid) === query.get("vmid"))) return query.get("vmid");
       throw rejected({ vmid: `VM ${query.get("vmid")} already exists` });
     default: {

@@ -186,6 +186,10 @@ export interface ProxmoxState {
   tokenPool?: string;
   /** Whether the token lacks `Datastore.Allocate`, like that of the manual. @default false */
   keepsFiles?: boolean;
+  /** Whether the token has `Datastore.Allocate` without being an administrator, like that of older token scripts. @default false */
+  deletesFiles?: boolean;
+  /** Whether the VM that reserves the ID 9999 is missing. The lab only shows that VM in `/cluster/nextid`. @default false */
+  lacksPlaceholder?: boolean;
   /** Whether the token of Cluster API can create VMs outside of pools. @default false */
   clonesAnywhere?: boolean;
 }

@@ -47,6 +47,11 @@ export class ProxmoxApi {
     return this.groups.find(({ hosts, seenHosts }) => hosts.includes(host) || seenHosts.has(host)) ?? this;
   }
 
+  /** Returns the user or token of its first group, without the secret. */
+  async account(): Promise<string> {
+    return (await this.connect()).account;
+  }
+
   /** @param path below `/api2/json` @throws Error with the status and the message of Proxmox VE, without credentials */
   async call<T>(method: Method, path: string, parameters?: Record<string, string>): Promise<T> {
     if (lists.includes(path) && (this.groups.length > 1 || this.foreignHosts.length > 0)) {

@@ -5,7 +5,7 @@ import { labHint } from "../../config/command-name.ts";
 import type { HostGroup, ProxmoxServer } from "../../config/host-groups.ts";
 import { hasStatus, RequestError, type RequestFailure } from "../../model/request-error.ts";
 import { useSystemNetwork } from "../../setup/network/system-network.js";
-import { groupVariables, hasCredentials, usualTokenVariable, type Variables } from "./credentials.ts";
+import { accountOf, groupVariables, hasCredentials, usualTokenVariable, type Variables } from "./credentials.ts";
 import { localNetworkHint } from "./macos.ts";
 
 type Headers = Record<string, string>;
@@ -34,6 +34,10 @@ export class Connection {
     if (!hasCredentials(this.env)) throw new MissingVariable(`${usualTokenVariable(group)} is not set; ${labHint()}`);
     if (!this.env.PROXMOX_VE_ENDPOINT && !env.ORRERY_PROXMOX_MIRROR)
       throw new MissingVariable("PROXMOX_VE_ENDPOINT is not set");
+  }
+
+  get account(): string {
+    return accountOf(this.env);
   }
 
   async reply(method: Method, path: string, parameters?: Record<string, string>): Promise<Reply> {

@@ -73,3 +73,8 @@ export function stackVariables(env: Variables, config: Variables, endpoint: stri
     keys.flatMap(([name, key]) => (config[key] ? [[name, config[key].replace(/\r?\n$/, "")]] : [])),
   );
 }
+
+/** Returns `user@realm`, or `user@realm!token`, without the secret. */
+export function accountOf(env: Variables): string {
+  return /^[^=]+![^=]+(?==)/.exec(env.PROXMOX_VE_API_TOKEN ?? "")?.[0] || env.PROXMOX_VE_USERNAME || "<user>";
+}

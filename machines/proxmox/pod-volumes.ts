@@ -18,6 +18,8 @@ export const volumeOwnerId = 9999;
 /** Name of the empty VM that keeps other guests from getting the ID. The plugin ignores a VM with that ID. */
 export const placeholderName = "proxmox-csi-volumes";
 
+export const unreservedRisk = `a new guest can get the VM ID ${volumeOwnerId}, and its deletion can delete all volumes of proxmox-csi`;
+
 /** Proxmox VE refuses to delete a protected VM, to restore a backup over it, and to remove its disks. */
 export const placeholderCommand = `qm create ${volumeOwnerId} --name ${placeholderName} --protection 1 --description 'Reserves the ID of the volumes of proxmox-csi. Deleting this VM can delete them all.'`;
 

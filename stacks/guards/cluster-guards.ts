@@ -44,9 +44,9 @@ import { checkRunningNodes } from "./nodes/running-nodes.ts";
 import { unsignedUpgradeProblems } from "./nodes/secure-boot.ts";
 import { checkState } from "./outdated-state.ts";
 import { checkOwners } from "./owners/ownership.ts";
+import { hostDecisions } from "./proxmox/host-decisions.ts";
 import { checkHostRequirements } from "./proxmox/host-requirements.ts";
 import { droppedVmWarnings, unseenVmProblem } from "./proxmox/stale-endpoint-refresh.ts";
-import { storageDecisions } from "./proxmox/storage-reach.ts";
 import { newVmProblem, undeletableVmFindings } from "./proxmox/unavailable-hosts.ts";
 import { removedVms } from "./proxmox/vm-ownership.ts";
 import { chartReader } from "./references/chart-providers.ts";
@@ -174,7 +174,7 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
 /** A repair does not wait for the decisions. */
 async function checkDecisions({ stack, plan, run }: GuardContext): Promise<Finding[]> {
   const notes: string[] = [];
-  const ofHosts = await storageDecisions(run.apiContext.api, plan, (text) => notes.push(text));
+  const ofHosts = await hostDecisions(run.apiContext.api, plan, (text) => notes.push(text));
   const problem = decisionsProblem(stack, { decisions: [...(plan.decisions ?? []), ...ofHosts] });
   return [...warnings(...notes), ...(run.isRepair ? warnings(problem) : refusals(problem))];
 }

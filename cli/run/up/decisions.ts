@@ -3,7 +3,7 @@ import { aboutStack } from "../../../config/hint-context.ts";
 import { clientOf } from "../../../machines/proxmox/group-access.ts";
 import type { Decision } from "../../../model/decisions.ts";
 import type { Deployed } from "../../../model/facts.ts";
-import { storageDecisions } from "../../../stacks/guards/proxmox/storage-reach.ts";
+import { hostDecisions } from "../../../stacks/guards/proxmox/host-decisions.ts";
 import { sharedStack } from "../../../stacks/names.ts";
 import { hasPodVolumes, volumeOwnerDecisions } from "../../../stacks/plan/guards/storage/csi-vm-id.ts";
 import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
@@ -26,13 +26,14 @@ export async function withLiveDecisions(
   if (!plan) return {};
   const askHosts = async (): Promise<Decision[]> => {
     const api = await proxmoxOf(engine, sharedStack, plan.shared.proxmox);
-    const ofStorages = await storageDecisions(api, plan, () => {});
-    if (!hasPodVolumes(plan)) return ofStorages;
+    const ofHosts = await hostDecisions(api, plan, () => {});
+    if (!hasPodVolumes(plan)) return ofHosts;
     const group = clientOf(api, plan.facts.nodes.find(({ vm }) => vm)?.vm?.host);
     const guests = await readGuests(selection, (path) => group.call("GET", path));
-    return [...volumeOwnerDecisions(plan, deployed, guests), ...ofStorages];
+    return [...volumeOwnerDecisions(plan, deployed, guests), ...ofHosts];
   };
-  const live = hasPodVolumes(plan) || plan.config.downstream?.proxmox ? await askHosts().catch(() => []) : [];
+  const usesHosts = hasPodVolumes(plan) || plan.config.downstream?.proxmox || plan.facts.nodes.some(({ vm }) => vm);
+  const live = usesHosts ? await askHosts().catch(() => []) : [];
   const { decisions = [] } = plan;
   return { decisions: [...decisions, ...live.filter(({ risk }) => !decisions.some((each) => each.risk === risk))] };
 }

@@ -7,12 +7,14 @@
 import { orrery } from "../../../config/command-name.ts";
 import { imageStorageOf } from "../../../config/shared.ts";
 import { machineHosts } from "../../../machines/proxmox/cluster-api-hosts.ts";
+import { isSilence } from "../../../machines/proxmox/connection.ts";
 import { type Client, clientOf } from "../../../machines/proxmox/group-access.ts";
 import type { Decision } from "../../../model/decisions.ts";
 import { shellWord } from "../../../model/shell-word.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import type { ClusterPlan } from "../../plan/cluster-plan.ts";
 import { unlessAccepted } from "../../plan/guards/accepted-risks.ts";
+import { expectedSecrets } from "../../plan/secrets.ts";
 import { downstreamVolumeStorages, volumeStorages } from "../../plan/volume-storages.ts";
 
 const exposed: Record<string, string> = { backup: "backups", images: "VM disks", rootdir: "container disks" };
@@ -38,8 +40,7 @@ async function volumeStorageDecisions(api: Client, plan: Plan, warn: Warn): Prom
   ];
   const decisions: Decision[] = [];
   for (const [storage, group] of Map.groupBy(uses, (use) => use.storage)) {
-    // A dot would separate the keys of the printed line.
-    const name = `csi-backups-${storage.replace(/[^\w-]/g, "-")}`;
+    const name = riskName("csi-backups", storage);
     const hosts = [...new Set(group.flatMap((use) => use.hosts))].filter(
       (host) => !shared.proxmox.hosts[host]?.offline,
     );
@@ -100,6 +101,55 @@ async function imageStorageDecisions(api: Client, plan: Plan, warn: Warn): Promi
       accept: { set: { "downstream.proxmox.allowMixedImageStorage": true } },
     },
   ];
+}
+
+/**
+ * Returns what the caller's token can read and delete on an image storage without being an administrator, who has these
+ * privileges from another role: `["backups"]`.
+ */
+export async function reachOfOwnToken(api: Client, storage: string, hosts: string[]): Promise<string[]> {
+  const path = `/storage/${storage}`;
+  const query = new URLSearchParams({ path });
+  const { [path]: granted = {} } = await api.call<Record<string, object>>("GET", `/access/permissions?${query}`);
+  if (!("Datastore.Allocate" in granted) || "Permissions.Modify" in granted) return [];
+  return (await contentOf(api, storage, hosts)).flatMap((type) => exposed[type] ?? []);
+}
+
+/** Finds the role that older token scripts granted. The script does not revoke it, because another site can share the user. */
+export async function ownTokenDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
+  const { config, shared, facts } = plan;
+  if (shared.retiredImages === "remove") return [];
+  const hosts = [...new Set(facts.nodes.flatMap(({ vm }) => vm?.host ?? []))].filter(
+    (host) => !shared.proxmox.hosts[host]?.offline,
+  );
+  const decisions: Decision[] = [];
+  for (const [group, members] of Map.groupBy(hosts, (host) => clientOf(api, host))) {
+    for (const [storage, users] of Map.groupBy(members, (host) => imageStorageOf(shared.proxmox, host))) {
+      const name = riskName("token-reaches", storage);
+      if (config.acceptRisks?.[name]) continue;
+      // The run reports a host that is down.
+      const reach = await observe(() =>
+        reachOfOwnToken(group, storage, users).catch((error) => (isSilence(error) ? [] : Promise.reject(error))),
+      );
+      if (!reach.isKnown) warn(`cannot check whether the token can delete backups on ${storage}: ${reach.reason}`);
+      if (!reach.isKnown || reach.value.length === 0) continue;
+      const account = (await group.account?.()) ?? "<user>";
+      const user = account.replace(/!.*/, "");
+      // Pods need the privilege, and their tokens have their own decisions.
+      if (expectedSecrets(plan).some(({ secret }) => secret?.tokenId?.startsWith(`${user}!`))) continue;
+      const risk = `${account} can read and delete the ${reach.value.join(" and ")} on ${storage}, and only \`images --prune\` needs that`;
+      const script = orrery(account === user ? "tokens" : `tokens --token-id ${shellWord(account)}`);
+      const revoke = `pveum acl delete ${shellWord(`/storage/${storage}`)} --users ${shellWord(user)} --roles OrreryImages`;
+      const fix = `run the script of \`${script}\` and then \`${revoke}\` on ${users[0]}, unless Cluster API or another site needs that role of ${user}; if another role grants Datastore.Allocate there, remove that one`;
+      decisions.push(...unlessAccepted(config, name, risk, fix));
+    }
+  }
+  return decisions;
+}
+
+/** A dot would separate the keys of the printed line. */
+function riskName(kind: string, storage: string): string {
+  return `${kind}-${storage.replace(/[^\w-]/g, "-")}`;
 }
 
 /** @throws Error if none of the hosts lists the storage */

@@ -271,8 +271,13 @@ export const groups: Group[] = [
       "stacks/plan/guards/storage/ceph-selectors.ts",
       "stacks/plan/guards/storage/csi-vm-id.ts",
       "stacks/guards/proxmox/storage-reach.ts",
+      "stacks/guards/proxmox/host-decisions.ts",
     ],
-    tests: ["test/unit/stacks/plan/guards/finders.test.ts", "test/unit/stacks/guards/proxmox/storage-reach.test.ts"],
+    tests: [
+      "test/unit/stacks/plan/guards/finders.test.ts",
+      "test/unit/stacks/guards/proxmox/storage-reach.test.ts",
+      "test/unit/stacks/guards/proxmox/host-decisions.test.ts",
+    ],
   },
   {
     name: "the open decisions about add-ons",
