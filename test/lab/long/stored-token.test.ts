@@ -6,12 +6,10 @@ describe("a stored site whose hosts have only run the token script of 1.8", () =
   const { site, interrupted } = storedSite("c23112dd-catalogue");
 
   it("deploys after one edit, which accepts the token's reach and the free VM ID", async () => {
-    site.changeWorld(({ parts }) => {
-      const proxmox = Object.assign(parts.proxmox ?? assert.fail(), { deletesFiles: true, lacksPlaceholder: true });
-      for (const { content } of Object.values(proxmox.storages)) if (content.includes("iso")) content.push("backup");
-    });
+    site.changeWorld(({ parts }) => Object.assign(parts.proxmox, { deletesFiles: true, lacksPlaceholder: true }));
+    site.edit("shared", ({ proxmox }) => proxmox.storages.resources.content.push("images"));
     const stacks = await site.succeed("up sol");
-    assert.match(site.read("Pulumi.sol.yaml"), /token-reaches-[\w-]+: true/);
+    assert.match(site.read("Pulumi.sol.yaml"), /token-reaches-resources: true/);
     assert.match(site.read("Pulumi.sol.yaml"), /vm-9999-free: true/);
     assert.deepEqual([...Object.values(stacks).flatMap(unreviewed), ...interrupted()], []);
   });
