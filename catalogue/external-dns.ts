@@ -45,7 +45,8 @@ export const externalDnsSettings = z.strictObject({
 export const ownedRecordSettings = externalDnsSettings.extend({
   /**
    * Owner in the TXT records. It must differ for all clusters that write to a zone, even in other sites. After a change,
-   * delete the records of the previous owner, which external-dns no longer updates. @default the cluster's name
+   * delete the records of the previous owner, which external-dns no longer updates. @default the cluster's name, plus a
+   * dot and the `siteId` of `orrery:shared` if that is set
    */
   ownerId: z
     .string()
@@ -54,15 +55,20 @@ export const ownedRecordSettings = externalDnsSettings.extend({
 });
 type ExternalDnsSettings = z.output<typeof ownedRecordSettings>;
 
+/** Only depends on the stack files, so that a recovery and a rendering without the state get the same owner. */
+export function defaultOwner({ name, siteId }: ClusterFacts): string {
+  return siteId ? `${name}.${siteId}` : name;
+}
+
 /**
- * Requires an owner for domains that other sites can share. No default can replace the cluster's name, because
+ * Requires an owner for domains that other sites can share. Without a site ID, no default can replace the name, because
  * external-dns would abandon the existing records, and its migration flag also takes those of the other site.
  * Source: github.com/kubernetes-sigs/external-dns, v0.21.0: plan/plan.go (`calculateChanges`), registry/txt/registry.go.
  */
 export function sharedZoneHazards(facts: ClusterFacts, { domains = [], ownerId }: ExternalDnsSettings): Problem[] {
-  const { name, domain } = facts;
+  const { name, domain, siteId } = facts;
   const shared = domains.find((each) => domain === undefined || !isInZone(each, domain));
-  return problemIf(shared && ownerId === undefined, {
+  return problemIf(shared && !siteId && ownerId === undefined, {
     path: "domains",
     value: shared,
     message: `is outside the cluster's domain, and external-dns would change or delete the records of any other cluster named ${name} there`,
@@ -123,18 +129,18 @@ export function externalDnsEntry(name: string, { configKey, description, key }: 
 export function externalDnsValues(
   entry: string,
   provider: DnsProvider,
-  { name, domain }: ClusterFacts,
+  facts: ClusterFacts,
   { sources, domains, policy, annotationPrefix, ownerId }: ExternalDnsSettings,
 ): Values {
   return {
     fullnameOverride: entry,
     sources,
     policy,
-    domainFilters: domains ?? (domain ? [domain] : []),
+    domainFilters: domains ?? (facts.domain ? [facts.domain] : []),
     annotationPrefix: annotationPrefix ?? usualPrefix,
     // TXT records store the owner, so that clusters can share a zone.
     registry: "txt",
-    txtOwnerId: ownerId ?? name,
+    txtOwnerId: ownerId ?? defaultOwner(facts),
     // A TXT record cannot have the same name as a CNAME.
     txtPrefix: "%{record_type}-owner.",
     // Processes changed objects immediately, and all objects every five minutes, because providers limit requests.

@@ -297,6 +297,14 @@ const proxmoxSchema = z.strictObject({
 
 /** Schema of `orrery:shared` in `Pulumi.shared.yaml`. */
 export const sharedSchema = z.strictObject({
+  /**
+   * Tells this site's clusters from those with the same name in other sites. `init` writes a random one. It's part of
+   * external-dns' default `ownerId`, so set that to the current owner before you add, change or remove it. @default none
+   */
+  siteId: z
+    .string()
+    .regex(/^[a-z0-9]{1,16}$/, "up to 16 lowercase letters and digits")
+    .optional(),
   /** Proxmox VE hosts. Leave it out if all nodes are bare-metal machines. @default none */
   proxmox: proxmoxSchema.default({
     hosts: {},

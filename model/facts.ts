@@ -177,6 +177,8 @@ export interface ClusterRelease extends Release {
 /** Facts about a cluster for its add-ons. */
 export interface ClusterFacts {
   name: string;
+  /** Distinguishes it from a cluster with the same name in another site. @default none */
+  siteId?: string;
   domain?: string;
   /** DNS domain of services and pods. @default cluster.local */
   dnsDomain?: string;

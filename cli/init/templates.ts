@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { stringify } from "yaml";
 import { newestDefaults } from "../../config/defaults.ts";
 import type { Answers } from "./answers.ts";
@@ -107,6 +108,9 @@ export function sharedText({ pool }: Answers, layout: Layout): string {
   return `${schemaLine}
 config:
   orrery:shared:
+    # Part of the owner of your DNS records. Don't change it, or copy it to another site.
+    siteId: "${randomBytes(4).toString("hex")}"
+
     proxmox:${block(server, 6)}
       hosts:${block(hosts, 8) || " {}"}
       storages:${block(storages, 8)}

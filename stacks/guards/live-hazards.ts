@@ -13,6 +13,7 @@ import { possiblePlugins, runningChartProblem } from "../plan/guards/network/cni
 import { schedulingWarnings } from "../plan/guards/settings/immutable-settings.ts";
 import { settingsRefusal } from "../plan/guards/settings/settings-verdict.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
+import { dnsOwnerHazards } from "./network/dns-owner.ts";
 import { podFamilyHazards } from "./network/pod-ip-families.ts";
 
 type Check = (plan: ClusterPlan, deployed: Deployed, live: LiveFacts) => Promise<Observation<Hazard[]>>;
@@ -56,6 +57,7 @@ const checks: Record<string, Check> = {
   "the pod ranges of the nodes before Cilium gets another address family": podFamilyHazards,
   "the volumes on control plane nodes before the first workers join": firstWorkerHazards,
   "the names of downstream control plane nodes before they are replaced": renameHazards,
+  "the owner of the DNS records": dnsOwnerHazards,
 };
 
 export async function checkLiveHazards(

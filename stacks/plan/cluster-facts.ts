@@ -49,6 +49,7 @@ function clusterFacts(
   const { domain, purpose, owner, contacts, labels, machine } = config;
   return {
     name: config.name ?? stack,
+    ...(shared.siteId ? { siteId: shared.siteId } : {}),
     ...(domain === undefined ? {} : { domain }),
     ...(dnsDomain ? { dnsDomain } : {}),
     ...{ purpose, owner, contacts, labels, releaseName: config.release, release, addresses, nodes },

@@ -25,10 +25,11 @@ describe(`the commands of ${page}, in the lab`, function () {
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
 
-  it("write the stack files that the page shows", () => {
+  it("write the stack files that the page shows, except for the random ID", () => {
+    const parsed = (text: string) => parse(text.replace(/siteId: "[0-9a-f]{8}"/, "siteId: random"));
     assert.deepEqual(
-      ["shared", "luna"].map((stack) => parse(readFileSync(join(folder, `Pulumi.${stack}.yaml`), "utf8"))),
-      blocksOf("yaml").map((text) => parse(text)),
+      ["shared", "luna"].map((stack) => parsed(readFileSync(join(folder, `Pulumi.${stack}.yaml`), "utf8"))),
+      blocksOf("yaml").map(parsed),
     );
   });
 

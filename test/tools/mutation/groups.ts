@@ -294,6 +294,12 @@ export const groups: Group[] = [
     ],
   },
   {
+    name: "the owner of DNS records",
+    guards: ["hazards"],
+    sources: ["stacks/guards/network/dns-owner.ts"],
+    tests: ["test/unit/stacks/guards/network/dns-owner.test.ts"],
+  },
+  {
     name: "harmful settings",
     guards: ["harmful-settings", "open-decisions"],
     sources: ["stacks/plan/guards/hazards.ts"],

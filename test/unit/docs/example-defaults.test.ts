@@ -9,7 +9,7 @@ import { projectFolder } from "../../../setup/places.js";
 
 /** Keys in which sites differ. Every other key that `init` writes is a default, which the examples must have too. */
 const ownKeys = {
-  shared: ["proxmox", "releases"],
+  shared: ["siteId", "proxmox", "releases"],
   release: ["talos", "kubernetes", "cilium", "gatewayApi", "image", "extensions"],
   cluster: ["id", "release", "network", "controlPlanes", "workers", "addons"],
 };

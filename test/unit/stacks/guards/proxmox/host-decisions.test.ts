@@ -49,7 +49,11 @@ describe("the reach of Orrery's own token on the image storage", () => {
     ["pods with the same user", { cluster: { addons: csi({ tokenId: "orrery@pve!csi" }) }, nextid: used() }, []],
     ["pods with another user", { cluster: { addons: csi() }, nextid: used() }, asks],
     ["a host that is down", { granted: new RequestError("down", { code: "ETIMEDOUT" }) }, []],
-    ["a failed request", { granted: new Error("down") }, ["cannot check whether the token can delete backups on local: down"]],
+    [
+      "a failed request",
+      { granted: new Error("down") },
+      ["cannot check whether the token can delete backups on local: down"],
+    ],
   ];
   for (const [name, given, expected] of table)
     it(`with ${name}`, async () => assert.deepEqual((await ask({ granted: older, ...given })).found, expected));
