@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import { identifyVms } from "../../../machines/proxmox/vms/identify-vms.ts";
-import { emptied } from "../../../machines/proxmox/vms/vm-changes.ts";
-import { table } from "../../support/tables.ts";
 import { CustomResource, output, type ResourceHook, runtime } from "@pulumi/pulumi";
 import { deployedOf } from "../../../cli/state/deployed.ts";
+import { identifyVms } from "../../../machines/proxmox/vms/identify-vms.ts";
+import { emptied } from "../../../machines/proxmox/vms/vm-changes.ts";
 import { types } from "../../../model/resource-types.ts";
 import { urnOf } from "../../../model/urn.ts";
 import { OwnVms } from "../../../operations/nodes/vms/own-vms.ts";
 import { ownDisksOf, recordsAfterSuccess, recordsAtStart } from "../../../operations/observed/vm-records.ts";
 import { apiWith, testGuard, toolReplies, withHooks } from "../../support/guards.ts";
+import { table } from "../../support/tables.ts";
 
 const uuid = "7d3a01ca-1d21-4a74-b2c4-6acf5985d315";
 const ours = { smbios1: `uuid=${uuid}`, net0: "virtio=BC:24:11:05:00:21" };

@@ -17,14 +17,12 @@ const resource = (chain: string[], name = "x", more = {}) => ({
 });
 /** @param states of two control planes and a worker */
 const nodesIn = (states: string) =>
-  states
-    .split(" ")
-    .map((state, index) => ({
-      name: `n${index}`,
-      role: index < 2 ? "controlplane" : "worker",
-      state,
-      reason: `n${index} is silent`,
-    }));
+  states.split(" ").map((state, index) => ({
+    name: `n${index}`,
+    role: index < 2 ? "controlplane" : "worker",
+    state,
+    reason: `n${index} is silent`,
+  }));
 
 describe("a recovery", () => {
   afterEach(() => mock.reset());
@@ -348,7 +346,9 @@ describe("a recovery", () => {
   table(
     "is rehearsed beside a former endpoint",
     async ({ answers, planned = "spare" }) => {
-      mock.method(ProxmoxApi.prototype, "reply", async () => ({ data: answers.map((node) => ({ node })) }));
+      mock.method(ProxmoxApi.prototype, "reply", async function () {
+        return { data: this.hosts.includes("a") ? answers.map((node) => ({ node })) : [] };
+      });
       const outputs = { endpoint: "https://a.invalid:8006", ssh: hostList(["a"]) };
       const state = {
         deployment: { resources: [resource([types.proxmoxProvider], "proxmox-a", { custom: true, outputs })] },

@@ -188,3 +188,20 @@ describe("the deletion of a VM", () => {
     });
   }
 });
+
+describe("the guests that can use a VM's disk", () => {
+  it("are unknown while the endpoint of its host is silent", async () => {
+    const answering = (hosts: string[]) => ({
+      hosts,
+      call: async (_, path) => (path === "/nodes" ? hosts.map((node) => ({ node })) : []),
+    });
+    const api = { ...answering([]), groups: [{ hosts: ["a"], call: () => Promise.reject(unread) }, answering(["b"])] };
+    const owned = { claim: { name: "wk", vmId: 100 }, ownership: { kind: "own", guest: { host: "a", config: {} } } };
+    const found = await new VmDeletions(api, []).findings(owned, { cause: "removal", deployed: { nodes: new Map() } });
+    assert.deepEqual(
+      found.map(({ kind }) => kind),
+      ["unknown"],
+    );
+    assert.match(found[0].text, /no route/);
+  });
+});

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { attachedDisks } from "../../../../../machines/proxmox/vms/attached-disks.ts";
-import { provenDisks } from "../../../../../machines/proxmox/vms/disk-ownership.ts";
+import { isOwnDisk, provenDisks } from "../../../../../machines/proxmox/vms/disk-ownership.ts";
 import { keptDisks } from "../../../../../machines/proxmox/vms/kept-disks.ts";
+import { table } from "../../../../support/tables.ts";
 import { data, disk, mistaken, ours, record, scsi0, system, volume } from "../../../../support/vm-disks.ts";
 
 describe("the options of a disk", () => {
@@ -191,3 +192,14 @@ describe("a disk of 100 GiB on lvm that was changed by hand to 150 GiB on tank",
   it("is planned as in the stack file if it is not proven", () =>
     assert.deepEqual(keptDisks([data], { disks: [present], formerDisks: [] }), [data]));
 });
+
+table(
+  "a disk without the provider's options is ours",
+  ([config, known]) => isOwnDisk(attachedDisks(config)[0], [known]),
+  [
+    ["on its recorded storage", [{ scsi1: disk(1, 100) }, data], true],
+    ["not on another one", [{ scsi1: disk(1, 100) }, { ...data, storage: "tank" }], false],
+    ["as a larger system disk", [{ scsi0: disk(0, 500) }, system], true],
+    ["not as a smaller one", [{ scsi0: disk(0, 1) }, system], false],
+  ],
+);

@@ -330,6 +330,29 @@ describe("a change of the stack shared", () => {
     ],
   );
 
+  it("keeps an image that is in one of several drives", async () => {
+    const outputs = {
+      [urnInApp("a")]: { outputs: { cdrom } },
+      [urnInApp("b")]: { outputs: { cdrom: { fileId: "nas:iso/a.iso" } } },
+    };
+    const functions = {
+      "pulumi:pulumi:readStackResourceOutputs": () => ({ outputs }),
+      "proxmoxve:index/getVmsLegacy:getVmsLegacy": () => ({ vms: [lunacp01] }),
+      "proxmoxve:index/getContainersLegacy:getContainersLegacy": () => ({ containers: [] }),
+    };
+    const check = () => {
+      const groups = [{ hosts: [], suffix: "", provider: new Provider("proxmox", {}) }];
+      return checkLostResources(
+        { image: image("local") },
+        { shared: site({}), clusters: renamed },
+        { groups, api },
+        [],
+      );
+    };
+    const { result } = await runMocked(check, {}, "shared", functions);
+    assert.match(lines(result).join(), /would lose their boot image/);
+  });
+
   table(
     "in an empty state is allowed",
     ([stacks, vms, changes]) =>

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { types } from "../../../../../model/resource-types.ts";
 import { VmDeletions } from "../../../../../operations/observed/vm-deletions.ts";
 import { deletedDisks } from "../../../../../stacks/guards/storage/disks-deleted-with-vm.ts";
 import { apiWith } from "../../../../support/guards.ts";
@@ -24,4 +25,11 @@ describe("the disks of a removed node", () => {
       );
     });
   }
+
+  it("are judged with the VM in the state, whose host the provider uses", async () => {
+    const resources = () => [{ type: types.vm, name: "wk", outputs: { nodeName: "b" } }];
+    const removed = [{ claim: { name: "wk", vmId: 100 }, ownership: own({}) }];
+    const [{ text }] = await deletedDisks(new VmDeletions(apiWith(), []), removed, { resources }, false);
+    assert.match(text, /it was moved to a/);
+  });
 });

@@ -8,17 +8,17 @@ import {
 import { neighborDecisions, volumeDecisions } from "../../../../../stacks/plan/guards/downstream/shared-disks.ts";
 import { secretDecisions } from "../../../../../stacks/plan/guards/downstream/shared-secrets.ts";
 import { exitNodeDecisions } from "../../../../../stacks/plan/guards/network/exit-nodes.ts";
+import { openDecisions } from "../../../../../stacks/plan/guards/open-decisions.ts";
 import { cephSelectorDecisions } from "../../../../../stacks/plan/guards/storage/ceph-selectors.ts";
 import {
   volumeOwnerDecisions,
   volumeOwnerHazards,
   volumeOwnerWarnings,
 } from "../../../../../stacks/plan/guards/storage/csi-vm-id.ts";
-import { openDecisions } from "../../../../../stacks/plan/guards/open-decisions.ts";
-import { check } from "../images/site.ts";
 import { ownBackupSettings } from "../../../../support/backup-settings.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
 import { table } from "../../../../support/tables.ts";
+import { check } from "../images/site.ts";
 
 /** Returns the lines that fix each risk, and those that accept it. */
 const answers = (decisions) =>

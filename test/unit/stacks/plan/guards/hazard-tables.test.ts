@@ -1,5 +1,6 @@
 import { exampleKey } from "../../../../../catalogue/addons/talos-backup/backup-store.ts";
 import { types } from "../../../../../model/resource-types.ts";
+import { urnOf } from "../../../../../model/urn.ts";
 import {
   exampleKeyProblems,
   hazardDecisions,
@@ -7,7 +8,6 @@ import {
   splitHazards,
 } from "../../../../../stacks/plan/guards/hazards.ts";
 import { table } from "../../../../support/tables.ts";
-import { urnOf } from "../../../../../model/urn.ts";
 import { check, clusterWith } from "../images/site.ts";
 
 const base = check({}).plan;

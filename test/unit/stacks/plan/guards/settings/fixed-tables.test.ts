@@ -6,13 +6,13 @@ import {
 } from "../../../../../../catalogue/plan/fixed-settings.ts";
 import { types } from "../../../../../../model/resource-types.ts";
 import { urnOf } from "../../../../../../model/urn.ts";
+import { downstreamDataProblems } from "../../../../../../stacks/plan/guards/downstream/fixed-settings.ts";
 import {
   fixedSettingProblems,
   removedClusterProblems,
   removedRouterProblems,
 } from "../../../../../../stacks/plan/guards/settings/immutable-settings.ts";
 import { fixedDiskProblems, takenDiskProblems } from "../../../../../../stacks/plan/guards/storage/disk-changes.ts";
-import { downstreamDataProblems } from "../../../../../../stacks/plan/guards/downstream/fixed-settings.ts";
 import { table } from "../../../../../support/tables.ts";
 import { check, deploy, machine } from "../../images/site.ts";
 
