@@ -138,7 +138,11 @@ describe("named versions of charts", () => {
   for (const delivery of ["argocd", "flux", "sveltos"]) {
     it(`are rendered for ${delivery}, unless they skip a minor version`, () => {
       const withRook = (version: string): ClusterPlan =>
-        planOf({ delivery, addons: { "rook-ceph": at(version), spegel: at("v0.9.0") } });
+        planOf({
+          delivery,
+          addons: { "rook-ceph": at(version), spegel: at("v0.9.0") },
+          acceptRisks: { "spegel-shares-images": true },
+        });
       const files = filesOf(withRook("1.17.0"));
       assert.equal(renderedCharts(files)({ addon: "spegel" }), "0.9.0");
       assert.throws(
