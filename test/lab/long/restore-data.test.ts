@@ -139,6 +139,16 @@ describe("the commands restore and drill for the data of applications", () => {
     await runCommand(site, 0, "status", "luna", "--strict");
   });
 
+  it("fail `status --strict` with `backup: false`, until the stack file confirms it", async () => {
+    const { backup } = parse(site.read("Pulumi.luna.yaml")).config["orrery:cluster"];
+    site.edit("luna", (config) => Object.assign(config, { backup: false }));
+    const { stacks } = await runCommand(site, 1, "status", "luna", "--strict");
+    assert.match(stacks[0].warnings.join("\n"), /`backup: false` in .* turns off its backups/);
+    site.edit("luna", (config) => Object.assign(config, { acceptRisks: { "no-backups": true } }));
+    await runCommand(site, 0, "status", "luna", "--strict");
+    site.edit("luna", (config) => delete Object.assign(config, { backup }).acceptRisks);
+  });
+
   it("fail `backup` if a listed item is not deployed, or does not exist", async () => {
     const list = (...volumes: string[]) => site.edit("luna", ({ backup }) => Object.assign(backup, { volumes }));
     const errorOfBackup = async () => {
