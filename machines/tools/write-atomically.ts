@@ -1,6 +1,10 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
+
+const ownerWrites = 0o200;
+const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+let release: NodeJS.Immediate | undefined;
 
 /**
  * Writes a file so that other processes see all of its new content, or none of it. A symbolic link stays one.
@@ -12,5 +16,35 @@ export function writeAtomically(path: string, content: Buffer | string, mode?: n
   const writeFileAtomic: typeof import("write-file-atomic") = createRequire(import.meta.url)("write-file-atomic");
   mkdirSync(dirname(path), { recursive: true });
   // The library ignores a short write, so a full disk would replace the file with a part of the content.
-  writeFileAtomic.sync(path, "", { mode, fsync, tmpfileCreated: (temporary) => writeFileSync(temporary, content) });
+  const tmpfileCreated = (temporary: string): void => {
+    // It has the mode of the file, which can be read-only. The library sets that again.
+    const created = statSync(temporary).mode;
+    if (!(created & ownerWrites)) chmodSync(temporary, created | ownerWrites);
+    writeFileSync(temporary, content);
+  };
+  holdSignals();
+  writeFileAtomic.sync(path, "", { mode, fsync, tmpfileCreated });
+}
+
+/**
+ * The library only listens for signals during a write, and Node.js drops a signal whose listeners are gone before the
+ * event loop delivers it. These listeners stay until then, and end the process unless another one has been added.
+ */
+function holdSignals(): void {
+  const held = signals.filter((signal) => process.listenerCount(signal) === 0);
+  for (const signal of held) process.on(signal, resend);
+  clearImmediate(release);
+  // Only the second callback is certain to follow a poll for signals.
+  release = setImmediate(() => {
+    release = setImmediate(stopHolding);
+  });
+}
+
+function stopHolding(): void {
+  for (const signal of signals) process.off(signal, resend);
+}
+
+function resend(signal: NodeJS.Signals): void {
+  stopHolding();
+  if (process.listenerCount(signal) === 0) process.kill(process.pid, signal);
 }

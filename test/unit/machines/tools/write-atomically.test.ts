@@ -49,9 +49,34 @@ describe("an atomic write", () => {
   });
 
   it("leaves no signal handler, which would keep a private folder's handler from ending the process", () => {
-    const listeners = () => ["SIGINT", "SIGTERM", "SIGHUP"].map((signal) => process.listenerCount(signal));
-    const before = listeners();
-    writeAtomically(file, "a");
-    assert.deepEqual(listeners(), before);
+    const count = '["SIGINT", "SIGTERM", "SIGHUP"].map((signal) => process.listenerCount(signal)).join()';
+    const code = `writeAtomically(file, "a"); process.once("beforeExit", () => console.log(${count}));`;
+    assert.equal(runAfter("true", code).stdout, "0,0,0\n");
+  });
+
+  const interrupted = `
+    const fs = process.getBuiltinModule("fs");
+    fs.fsyncSync = () => process.kill(process.pid, "SIGTERM");
+    await fs.promises.readdir(".");
+    writeAtomically(file, "a");`;
+
+  it("finishes, and then obeys a signal that has arrived in the meantime", () => {
+    assert.equal(runAfter("true", interrupted).signal, "SIGTERM");
+    assert.deepEqual([readdirSync(folder), readFileSync(file, "utf8")], [["file"], "a"]);
+  });
+
+  it("leaves such a signal to a handler that is added after it", () => {
+    const handler = 'process.on("SIGTERM", () => console.log(process.listenerCount("SIGTERM")));';
+    const { status, stdout } = runAfter("true", interrupted + handler);
+    assert.deepEqual([status, stdout], [0, "1\n"]);
+  });
+
+  it("replaces a read-only file, which stays so", () => {
+    chmodSync(folder, 0o777);
+    // Root can write to any file.
+    const asUser = "if (process.getuid() === 0) process.setuid(65534);";
+    const { stderr } = runAfter("true", `writeAtomically(file, "old", 0o444); ${asUser} writeAtomically(file, "new");`);
+    assert.doesNotMatch(stderr, /EACCES/);
+    assert.deepEqual([modeOf(file), readFileSync(file, "utf8")], [0o444, "new"]);
   });
 });
