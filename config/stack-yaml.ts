@@ -3,7 +3,7 @@
  * each value. Source: github.com/pulumi/pulumi, v3.279.0: sdk/go/common/util/yamlutil/edit.go.
  */
 
-import { Document, isCollection, isScalar, Lexer, type ScalarTag, type ToStringOptions, visit } from "yaml";
+import { CST, Document, isCollection, isScalar, Lexer, type ScalarTag, type ToStringOptions, visit } from "yaml";
 import { goText } from "./go-yaml.ts";
 import { leavesOf } from "./leaf-values.ts";
 import { exceededLimit, limits, type TextProblem } from "./limits.ts";
@@ -61,19 +61,28 @@ export const stackContent: typeof parseStackYaml = withRecentResults(parseStackY
 
 /** If text in single quotes ends with a line break, the CLI puts the closing quote in column 1, which YAML 1.2 forbids. */
 export function withIndentedQuotes(text: string): string {
-  let result = text;
+  const lexer = new Lexer();
+  const parts: string[] = [];
+  let start = 0;
+  // The lexer keeps an unfinished token until it gets the rest.
+  let unfinished = "";
+  let indentation = "";
   for (const { index } of text.matchAll(/(?<=\n\r?\n)'/g)) {
-    const at = index + result.length - text.length;
-    const before = result.slice(0, at);
-    let last = "";
-    for (const lexeme of new Lexer().lex(before)) last = lexeme;
-    // Only a text without its closing quote includes the line breaks at the end.
-    if (!last.startsWith("'")) continue;
-    const lastLine = before.trimEnd().split("\n").at(-1) ?? "";
-    result = `${before}${" ".repeat(lastLine.length)}${result.slice(at)}`;
+    const part = indentation + text.slice(start, index);
+    const lexemes = [...lexer.lex(part, true)].filter((lexeme) => !withoutSource.includes(lexeme));
+    // No token of a stack file continues past a quote in column 1.
+    if (unfinished && lexemes.length === 0) break;
+    unfinished = (unfinished + part).slice(lexemes.join("").length);
+    const lines = part.trimEnd();
+    indentation = unfinished.startsWith("'") ? " ".repeat(lines.length - lines.lastIndexOf("\n") - 1) : "";
+    parts.push(part);
+    start = index;
   }
-  return result;
+  return parts.join("") + indentation + text.slice(start);
 }
+
+/** The lexer adds these control characters to the text. */
+const withoutSource: string[] = [CST.DOCUMENT, CST.FLOW_END, CST.SCALAR];
 
 /** Writes a number as its source has it: as a label, `1.30` is not `1.3`. */
 const writtenNumber: ScalarTag = {

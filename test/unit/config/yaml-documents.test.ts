@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
-import { parseStackFile, parseStackYaml } from "../../../config/stack-yaml.ts";
+import { mock } from "node:test";
+import { Lexer } from "yaml";
+import { parseStackFile, parseStackYaml, withIndentedQuotes } from "../../../config/stack-yaml.ts";
 import { parseDocuments } from "../../../config/yaml-documents.ts";
 import { readDocuments, readYaml } from "../../../config/yaml-text.ts";
 
@@ -62,4 +64,26 @@ describe("the parser for the user's YAML", () => {
       assert.throws(() => parseStackYaml(text), { message: `invalid YAML in line ${line}` });
     });
   }
+});
+
+describe("quotes in the first column", () => {
+  afterEach(() => mock.restoreAll());
+
+  for (const [name, text, expected = text] of [
+    ["are indented if they end a text", "a: 'x\n\n'\nb:\n  c: 'y\n\n'\n", "a: 'x\n\n     '\nb:\n  c: 'y\n\n       '\n"],
+    ["are indented after CRLF", "a: 'x\r\n\r\n'\r\n", "a: 'x\r\n\r\n     '\r\n"],
+    ["stay if they start a key", "a: 'x'\n\n'b': it's # it's\n\n'c': y\n\n'd': 1\n"],
+    ["stay after a block of text", "a: |\n  'x\n\n'b': 'y\n\n'\n", "a: |\n  'x\n\n'b': 'y\n\n       '\n"],
+  ])
+    it(name, () => assert.equal(withIndentedQuotes(text), expected));
+
+  it("are found in one pass over the file, however many there are", () => {
+    const { mock: lex } = mock.method(Lexer.prototype, "lex");
+    for (const line of ["'k': 1\n\n", "k: 'v\n\n'\n", "''\n\n"]) {
+      const text = `a: 1\n\n${line.repeat(200)}`;
+      lex.resetCalls();
+      withIndentedQuotes(text);
+      assert.ok(lex.calls.reduce((sum, call) => sum + call.arguments[0].length, 0) < 2 * text.length, line);
+    }
+  });
 });
