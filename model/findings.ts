@@ -52,7 +52,7 @@ export interface Conclusion {
 
 /**
  * Turns the findings of a guard into verdicts, and publishes them. Plain warnings get none.
- * An unknown never permits the guarded step. The guard's entry in guards.ts says at which point it stops the run.
+ * The guard's entry in guards.ts says whether an unknown stops the run, and at which point.
  */
 export function conclude(guard: GuardName, findings: readonly Finding[], isPreview: boolean): Conclusion[] {
   const conclusions = conclusionsFrom(findings, guards[guard].unknown, isPreview);
@@ -95,14 +95,22 @@ function joined(findings: readonly Finding[]): string {
   return [...new Set(findings.map(({ text }) => text))].join("\n");
 }
 
+/** Like {@link conclude}, for a guard whose findings lead to one verdict. */
+export function concludeOne(guard: GuardName<"plan">, findings: readonly Finding[], isPreview = false): Verdict {
+  return conclude(guard, findings, isPreview)[0]?.verdict ?? allowed;
+}
+
 /**
  * Throws immediately if the findings stop `up`. Use it if no other guard can run after a refusal.
+ * @returns the other verdicts, which the caller must report
  * @throws Failure with the reasons
  */
 export function enforceFindings(
   guard: GuardName<"plan">,
   findings: readonly Finding[],
   Failure: new (message: string) => Error = Error,
-): void {
-  for (const { verdict } of conclude(guard, findings, false)) if (stopsRun(verdict)) throw new Failure(verdict.text);
+): Verdict[] {
+  const verdicts = conclude(guard, findings, false).map(({ verdict }) => verdict);
+  for (const verdict of verdicts) if (stopsRun(verdict)) throw new Failure(verdict.text);
+  return verdicts;
 }

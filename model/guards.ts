@@ -8,15 +8,16 @@ interface Policy {
   /** With `waitsForGit`, a refusal stops `up`, but neither `render` nor a push, because the commit resolves it. */
   refusal: "stops" | "waitsForGit";
   /**
-   * A missing answer never permits the guarded step. For a guard of the plan, it also stops these:
+   * A missing answer never permits a step that deletes or takes over. For a guard of the plan, it also stops these:
    * - `stopsPreview`: a push, `up` before its first change, and a preview.
    * - `stops`: a push, and `up` before its first change.
    * - `stopsPush`: a push. `up` starts, and its step waits for the answer.
    * - `askedAgain`: nothing, because the step checks again.
+   * - `reported`: nothing, because the step neither deletes nor takes over anything.
    *
    * For a hook, `up` always starts, so only the effect on a push applies.
    */
-  unknown: "stopsPreview" | "stops" | "stopsPush" | "askedAgain";
+  unknown: "stopsPreview" | "stops" | "stopsPush" | "askedAgain" | "reported";
 }
 
 /** Nothing is pushed unless the guard allows the change. Use it if a commit alone can do the harm, and if in doubt. */
@@ -27,6 +28,8 @@ const proven: Policy = { refusal: "stops", unknown: "stopsPreview" };
 const awaited: Policy = { refusal: "stops", unknown: "stopsPush" };
 /** The harm needs a step of `up`, which can also be the repair of the system that does not answer. */
 const atStep: Policy = { refusal: "stops", unknown: "askedAgain" };
+/** The step neither deletes nor takes over anything, and must stay possible during an outage. */
+const advisory: Policy = { refusal: "stops", unknown: "reported" };
 /** The guard refuses a step of `up` until Argo CD or Flux has applied the commit. */
 const afterPush: Policy = { refusal: "waitsForGit", unknown: "askedAgain" };
 
@@ -107,8 +110,8 @@ export const guardGroups = {
   plan: {
     "older-commit": warns(strict, "other", "a [checkout that is behind](ci.md#work-in-a-team) the deployed changes"),
     "older-orrery": warns(strict, "other", "an older Orrery version than the one that deployed the stack"),
-    endpoints: ends(strict, "deletions", "a Proxmox VE endpoint that points to different hosts, or rejects its token"),
-    "former-endpoints": ends(strict, "deletions", "removing an endpoint whose resources cannot be deleted"),
+    endpoints: ends(atStep, "deletions", "a Proxmox VE endpoint that points to different hosts, or rejects its token"),
+    "former-endpoints": ends(proven, "deletions", "removing an endpoint whose resources cannot be deleted"),
     "misread-vms": ends(strict, "deletions", "a state in which a refresh mistook another endpoint's VM for a node"),
     "reused-vms": ends(strict, "deletions", "a state with a VM ID that another guest has taken"),
     "lost-vms": affecting(
@@ -128,7 +131,7 @@ export const guardGroups = {
     ),
     "open-decisions": affecting(
       addons,
-      warns(strict, "access", "a risk that the stack file neither [fixes nor accepts](#open-decisions)"),
+      warns(advisory, "access", "a risk that the stack file neither [fixes nor accepts](#open-decisions)"),
       ["create"],
     ),
     rehearsal: affecting(addons, fails(strict, "data", "add-ons that would affect production during a rehearsal"), [
@@ -151,7 +154,7 @@ export const guardGroups = {
       fails(strict, "deletions", "deleting a VM on a host that is down, or one that may not be ours"),
       ["delete"],
     ),
-    "unfit-hosts": affecting(nodes, fails(strict, "other", "a new VM or `ha` that Proxmox VE would reject"), [
+    "unfit-hosts": affecting(nodes, fails(advisory, "other", "a new VM or `ha` that Proxmox VE would reject"), [
       "create",
       "update",
     ]),
@@ -179,10 +182,11 @@ export const guardGroups = {
       "other",
       "a new control plane node that would install another network plugin, kube-proxy or CoreDNS",
     ),
-    "chart-versions": affecting(addons, fails(strict, "other", "a chart version outside its upgrade path or limits"), [
-      "create",
-      "update",
-    ]),
+    "chart-versions": affecting(
+      addons,
+      fails(advisory, "other", "a chart version outside its upgrade path or limits"),
+      ["create", "update"],
+    ),
     hazards: fails(strict, "other", "a change that would break running pods or downstream control plane nodes"),
     "used-objects": affecting(
       addons,
@@ -222,7 +226,7 @@ export const guardGroups = {
       "create",
       "update",
     ]),
-    "removed-storage": ends(strict, "data", "removing a storage add-on whose volumes are in use"),
+    "removed-storage": ends(proven, "data", "removing a storage add-on whose volumes are in use"),
     "foreign-vms": ends(strict, "deletions", "an empty `shared` state while clusters still have VMs"),
     "used-hosts": ends(strict, "references", "removing an endpoint whose hosts have VMs"),
     "used-resources": fails(strict, "references", "removing a network or boot image that guests use"),
@@ -404,7 +408,11 @@ export function waitsForGit(verdict: ReportedVerdict): boolean {
 
 /** Returns whether a verdict is a missing answer that must stop a push. A loss that a setting allows does not. */
 export function needsAnswerBeforePush(verdict: ReportedVerdict): boolean {
-  return verdict.kind === "unknown" && !verdict.losesData && policyOf(verdict).unknown !== "askedAgain";
+  return verdict.kind === "unknown" && !verdict.losesData && pushNeedsAnswer(policyOf(verdict));
+}
+
+export function pushNeedsAnswer({ unknown }: Policy): boolean {
+  return unknown !== "askedAgain" && unknown !== "reported";
 }
 
 /** Receives `{ guard, verdict }` for each decision. The tests use it to confirm that a guard has run. */

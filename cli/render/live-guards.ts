@@ -7,10 +7,10 @@ import { deployedNamespaces, withDeployedNamespaces } from "../../catalogue/plan
 import { deletionRiskOf } from "../../catalogue/plan/lost-volumes.ts";
 import type { UncheckedRelease } from "../../model/chart-changes.ts";
 import { type Deployed, groupOf, type KubernetesObject } from "../../model/facts.ts";
-import { conclude, textsOf } from "../../model/findings.ts";
+import { concludeOne, textsOf } from "../../model/findings.ts";
 import { decided, waitsForGit } from "../../model/guards.ts";
 import { messageOf } from "../../model/message.ts";
-import { allowed, type ReportedVerdict, refusedIf, stopsRun, unknown, type Verdict } from "../../model/verdict.ts";
+import { type ReportedVerdict, refusedIf, stopsRun, unknown, type Verdict } from "../../model/verdict.ts";
 import { keepClaims } from "../../operations/charts/kept-claims.ts";
 import { readClustersWith } from "../../operations/downstream/pause.ts";
 import { downstreamKubeconfig } from "../../operations/downstream/running-cluster.ts";
@@ -95,7 +95,7 @@ export async function usedObjectsVerdict(
   const options = { inGit: objectsInGit(plan), readChart: chartReader(project) };
   const findings = await checkUsedObjects(plan, deployed, options);
   for (const text of textsOf(findings, "warning")) warn(text);
-  return conclude("used-objects", findings, true)[0]?.verdict ?? allowed;
+  return concludeOne("used-objects", findings, true);
 }
 
 export function objectsInGit(plan: Pick<RenderPlan, "facts" | "addons" | "earlier" | "generated">): InGit {

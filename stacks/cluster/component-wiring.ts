@@ -1,5 +1,4 @@
 import type * as pulumi from "@pulumi/pulumi";
-import { refuseRemovedStorage } from "../../catalogue/delivery/removed-storage.ts";
 import { machineRequirements } from "../../catalogue/plan/addon-plan.ts";
 import type { NetworkArgs } from "../../components/network/args.ts";
 import type { Network } from "../../components/network.ts";
@@ -15,6 +14,7 @@ import type { SharedFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import type { HeldResources } from "../../operations/guards/held-resources.ts";
 import { guardEmptyData } from "../guards/backups/empty-data.ts";
+import { refuseRemovedStorage } from "../guards/storage/removed-storage.ts";
 import { withRevertedImages } from "../plan/images/reverted.ts";
 import { backupStoreOf } from "./backup-store.ts";
 import { platformBeforeRestore } from "./before-restore.ts";

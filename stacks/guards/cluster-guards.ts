@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { UnfinishedVm } from "../../machines/proxmox/leftovers.ts";
 import type { Warning, WarningLog } from "../../model/effects.ts";
 import type { SharedFacts } from "../../model/facts.ts";
-import { type Finding, refusals, warnings } from "../../model/findings.ts";
+import { type Finding, finding, refusals, warnings } from "../../model/findings.ts";
 import type { GuardName } from "../../model/guards.ts";
 import type { Confirmed, Located } from "../../model/observed.ts";
 import { onlineNodes } from "../../model/offline.ts";
@@ -97,7 +97,9 @@ const planGuards = {
   hosts: (context) => refusals(placementProblem(context)),
   "removed-vms": checkRemovedVms,
   "unfit-hosts": ({ run, plan, deployed, guests }) =>
-    checkHostRequirements(run.apiContext.api, plan.shared, onlineNodes(plan.facts.nodes), deployed, guests),
+    isMocked()
+      ? []
+      : checkHostRequirements(run.apiContext.api, plan.shared, onlineNodes(plan.facts.nodes), deployed, guests),
   "unpaused-upgrade": ({ stack, plan, deployed, published }) =>
     checkUnpausedUpgrade(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic),
   "offline-nodes": checkOfflineNodes,
@@ -173,10 +175,10 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
 
 /** A repair does not wait for the decisions. */
 async function checkDecisions({ stack, plan, run }: GuardContext): Promise<Finding[]> {
-  const notes: string[] = [];
-  const ofHosts = await hostDecisions(run.apiContext.api, plan, (text) => notes.push(text));
+  const unknowns: Finding[] = [];
+  const ofHosts = await hostDecisions(run.apiContext.api, plan, (text) => unknowns.push(finding.unknown(text)));
   const problem = decisionsProblem(stack, { decisions: [...(plan.decisions ?? []), ...ofHosts] });
-  return [...warnings(...notes), ...(run.isRepair ? warnings(problem) : refusals(problem))];
+  return [...unknowns, ...(run.isRepair ? warnings(problem) : refusals(problem))];
 }
 
 function placementProblem({ run, plan, deployed }: GuardContext): string | undefined {

@@ -6,7 +6,7 @@ const root = resolve(import.meta.dirname, "../..");
 
 /** A call that publishes a verdict. The name of the guard is its first argument, or follows that of the stack. */
 const call =
-  /\b(decided|conclude|enforce(?:Guard|Findings|OnPlan)|(?:guard|refusal)Hook|refuseReplacement|waitReasons|verdicts\.ask|guards\.by)\(\s*(?:\w*[sS]tack,\s*)?"([\w-]+)"/g;
+  /\b(decided|conclude(?:One)?|enforce(?:Guard|Findings|OnPlan)|(?:guard|refusal)Hook|refuseReplacement|waitReasons|verdicts\.ask|guards\.by)\(\s*(?:\w*[sS]tack,\s*)?"([\w-]+)"/g;
 
 /** A constant such as `planGuards`, with a function for each name. */
 const table = /^const \w+Guards\b(?:.*\n)*?.* = \{\n((?: {2}.*\n)+)\}/gm;

@@ -1,7 +1,7 @@
-import { guardSources } from "./guard-sources.ts";
-import { type GuardEntry, type GuardName, guardGroups } from "../../model/guards.ts";
+import { type GuardEntry, type GuardName, guardGroups, pushNeedsAnswer } from "../../model/guards.ts";
 import { conditionsSections } from "./conditions-sections.ts";
 import { remedies } from "./guard-remedies.ts";
+import { guardSources } from "./guard-sources.ts";
 import { fillSections, markdownTable } from "./markdown.ts";
 
 const effectOnPreview = { warns: "warns", fails: "fails", ends: "aborts" };
@@ -25,8 +25,8 @@ function table(group: Record<string, GuardEntry>, sources: ReadonlyMap<string, s
   return markdownTable(["guard", "refuses", "way out", ...(hasPreview ? ["preview", "push"] : []), "source"], rows);
 }
 
-function effectOnPush({ preview, refusal, unknown }: GuardEntry): string {
-  if (!preview) return "not checked";
-  if (refusal === "waitsForGit") return "pushes first";
-  return unknown === "askedAgain" ? "blocked if refused" : "must pass";
+function effectOnPush(entry: GuardEntry): string {
+  if (!entry.preview) return "not checked";
+  if (entry.refusal === "waitsForGit") return "pushes first";
+  return pushNeedsAnswer(entry) ? "must pass" : "blocked if refused";
 }

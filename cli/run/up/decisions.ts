@@ -51,6 +51,7 @@ export function previewedDecisions(
     if (context.request.lab) await setLabSecrets(name, context.engine.folders, run.plan);
     await previewStack(run, stack, afterShared, false).catch(() => undefined);
     run.begin("waiting");
-    return verdictsIn(run.tracker.reported).find(({ guard }) => guard === "open-decisions")?.text;
+    return verdictsIn(run.tracker.reported).find(({ guard, kind }) => guard === "open-decisions" && kind === "refused")
+      ?.text;
   });
 }

@@ -213,7 +213,7 @@ export async function checkChartSteps(stack: string, plan: ChartsPlan, deployed:
   // Sveltos delivers the chart whenever the cluster returns, so there is no later step to check.
   for (const each of unchecked.filter(({ cluster }) => cluster))
     findings.push(
-      finding.warning(
+      finding.unknown(
         `add-on ${chartKey(each)}: the running version is unknown, because ${each.cluster} does not answer`,
       ),
     );

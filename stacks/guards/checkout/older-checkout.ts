@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import semver from "semver";
 import { printable } from "../../../config/printable.ts";
 import { type Checkout, describeCommit, rollBackTargets, rollBackVariable, shortId } from "../../../model/checkout.ts";
-import { decided } from "../../../model/guards.ts";
-import { allowed, refused, type Verdict } from "../../../model/verdict.ts";
+import { concludeOne, type Finding, finding } from "../../../model/findings.ts";
+import type { Verdict } from "../../../model/verdict.ts";
 import { GitHistory } from "../../read/git-history.ts";
 import { compareSite } from "./compare-site.ts";
 
@@ -48,10 +48,11 @@ export async function compareCheckout(
 
   const targets = rollBackTargets(env);
   const needed = [isBehind && shortId(head), isDowngrade && ownVersion].filter(Boolean).join(",");
-  const verdictOn = (problem: string, hint: string, isWanted: boolean): Verdict =>
+  const findingsOn = (problem: string, hint: string, isWanted: boolean): Finding[] => [
     isWanted
-      ? { kind: "overridden", setting: rollBackVariable, text: `${problem}; ${rollBackVariable} allows that` }
-      : refused(`${problem}; ${hint}. To go back on purpose, set ${rollBackVariable}=${needed}`);
+      ? finding.warning(`${problem}; ${rollBackVariable} allows that`, { allowedBy: rollBackVariable })
+      : finding.refusal(`${problem}; ${hint}. To go back on purpose, set ${rollBackVariable}=${needed}`),
+  ];
   const origin = stored?.commit && printable(`stack ${stack} was deployed from ${describeCommit(stored.commit)}`);
   const uncommitted = stored?.commit?.isDirty ? " with uncommitted changes" : "";
   const files = printable(lacking.slice(0, 3).join(", ")) + (lacking.length > 3 ? " and other files" : "");
@@ -59,24 +60,24 @@ export async function compareCheckout(
     ? ". If they were edited again or abandoned, run `up` in the clone that has deployed them"
     : "";
   const ofCommit = isBehind
-    ? verdictOn(
+    ? findingsOn(
         `${origin}${uncommitted}, and this checkout is behind it`,
         `run \`git pull\` to get the deployed changes of ${files}, or have them committed and merged first${again}`,
         targets.some((target) => target.length >= 7 && head.id.startsWith(target)),
       )
-    : allowed;
+    : [];
   const ofVersion = isDowngrade
-    ? verdictOn(
+    ? findingsOn(
         `stack ${stack} was deployed with Orrery ${stored.version}, and this is the older ${ownVersion}`,
         "update the checkout, and run `npm ci`",
         targets.includes(ownVersion),
       )
-    : allowed;
+    : [];
 
   const warning = lacking.length > 0 ? `and this checkout undoes the deployed changes of ${files}` : doubt;
   return {
     own: { version: ownVersion, ...record },
-    verdicts: [decided("older-commit", ofCommit), decided("older-orrery", ofVersion)],
+    verdicts: [concludeOne("older-commit", ofCommit), concludeOne("older-orrery", ofVersion)],
     warnings: origin && warning && !isBehind ? [`${origin}${uncommitted}, ${printable(warning)}`] : [],
     needsRecord,
   };

@@ -1,4 +1,4 @@
-/** Finds what would make Proxmox VE refuse new objects after `up` has created others. It reports unreadable hosts itself. */
+/** Finds what would make Proxmox VE refuse new objects after `up` has created others. */
 
 import { settingsPlace } from "../../../config/command-name.ts";
 import type { SharedConfig } from "../../../config/index.ts";
@@ -6,7 +6,7 @@ import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { haHost, isManaged } from "../../../machines/proxmox/ha/anti-affinity.ts";
 import { freeingHint, isDriveOf, volumesOn } from "../../../machines/proxmox/leftover-volumes.ts";
 import type { Deployed, NodePlan } from "../../../model/facts.ts";
-import { type Finding, refusals } from "../../../model/findings.ts";
+import { type Finding, finding, refusals } from "../../../model/findings.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import type { Guest } from "../../plan/guards/proxmox/vm-id-conflicts.ts";
 
@@ -29,30 +29,33 @@ export async function checkHostRequirements(
   const places = Map.groupBy(created, ({ host, storage }) =>
     [proxmox.storages[storage]?.shared ? api.of(host).hosts[0] : host, storage].join("/"),
   );
-  const found = [haProblems(api, joining), ...[...places.values()].map((vms) => leftoverProblems(api, vms))];
-  return refusals(...(await Promise.all(found)).flat());
+  const found = [checkHaVersion(api, joining), ...[...places.values()].map((vms) => checkLeftovers(api, vms))];
+  return (await Promise.all(found)).flat();
 }
 
 /** Rules and the option `failback` came with pve-ha-manager 5. Source: github.com/proxmox/pve-ha-manager, debian/changelog. */
-async function haProblems(api: ProxmoxApi, joining: NodePlan[]): Promise<string[]> {
+async function checkHaVersion(api: ProxmoxApi, joining: NodePlan[]): Promise<Finding[]> {
   if (joining.length === 0) return [];
   const found = await observe(() => api.of(haHost(joining)).call<{ release: string }>("GET", "/version"));
-  if (!found.isKnown || Number.parseFloat(found.value.release) >= 9) return [];
+  if (!found.isKnown) return [finding.unknown(`cannot check whether Proxmox VE supports \`ha\`: ${found.reason}`)];
+  if (Number.parseFloat(found.value.release) >= 9) return [];
   const names = joining.map(({ name }) => name).join(", ");
-  return [
+  return refusals(
     `cannot enable \`ha\` for ${names}, because it needs Proxmox VE 9, and the endpoint runs ${found.value.release}; remove \`ha\` from ${settingsPlace()}, or upgrade all hosts`,
-  ];
+  );
 }
 
 /** @param vms on the same storage */
-async function leftoverProblems(
+async function checkLeftovers(
   api: ProxmoxApi,
   vms: { name: string; vmId: number; host: string; storage: string }[],
-): Promise<string[]> {
+): Promise<Finding[]> {
   const { host = "", storage = "" } = vms[0] ?? {};
   const volumes = await observe(() => volumesOn(api, host, storage));
+  if (!volumes.isKnown)
+    return [finding.unknown(`cannot check the storage ${storage} on ${host} for leftover volumes: ${volumes.reason}`)];
   return vms.flatMap(({ name, vmId }) => {
-    const left = volumes.isKnown ? volumes.value.filter((volume) => isDriveOf(vmId, volume)) : [];
-    return left.length > 0 ? `a leftover volume blocks the VM of ${name}; ${freeingHint(left, host)}` : [];
+    const left = volumes.value.filter((volume) => isDriveOf(vmId, volume));
+    return left.length > 0 ? refusals(`a leftover volume blocks the VM of ${name}; ${freeingHint(left, host)}`) : [];
   });
 }

@@ -9,8 +9,7 @@ import type { Problem } from "../../../config/problems.ts";
 import { type Canaries, describeCanaries } from "../../../model/canaries.ts";
 import type { Warning } from "../../../model/effects.ts";
 import type { ClusterFacts, Deployed, SharedFacts } from "../../../model/facts.ts";
-import { decided } from "../../../model/guards.ts";
-import { allowed, refused } from "../../../model/verdict.ts";
+import { concludeOne, refusals } from "../../../model/findings.ts";
 import { withRunningVersions } from "../../../operations/observed/running-release.ts";
 import { upgradeOrder } from "../../../operations/upgrade/upgrade-order.ts";
 import { startedIn, withStarted } from "../../charts/started-defaults.ts";
@@ -45,8 +44,8 @@ export async function pauseAtCanaries(
   staged?: Hold,
 ): Promise<Pause> {
   const pause = await planPause(stack, files, available, deployed, staged);
-  const verdict = pause.problems.length > 0 ? refused(new ConfigError(pause.problems).message) : allowed;
-  return decided("canary-pause", verdict).kind === "allowed" ? { ...pause, problems: [] } : pause;
+  const findings = pause.problems.length > 0 ? refusals(new ConfigError(pause.problems).message) : [];
+  return concludeOne("canary-pause", findings).kind === "allowed" ? { ...pause, problems: [] } : pause;
 }
 
 async function planPause(
@@ -61,7 +60,7 @@ async function planPause(
   const { release: before, upgradingTo } = deployed;
   const { nodes: wanted = [], release } =
     (staged ? deployed.canaries : { nodes: rollout?.canaries, release: available.releases[name] }) ?? {};
-  // Without a record of the release, `unpausedUpgradeVerdict` asks the nodes.
+  // Without a record of the release, `checkUnpausedUpgrade` asks the nodes.
   if (!release || !before?.since || isSameRelease(before, release)) return unpaused;
   const refuse = (message: string, hint = "remove it to upgrade all nodes"): Pause => ({
     problems: locate([{ path, message, hint }], stackFileName(stack), clusterKey),

@@ -340,7 +340,7 @@ export const groups: Group[] = [
       "stacks/guards/outdated-state.ts",
       "stacks/guards/nodes/running-nodes.ts",
       "machines/proxmox/group-access.ts#checkEndpoints",
-      "stacks/proxmox-groups.ts#formerProblem,isOfGroup",
+      "stacks/guards/proxmox/endpoints.ts",
     ],
     tests: [
       "test/unit/stacks/guards/proxmox/reused-vms.test.ts",
@@ -378,7 +378,7 @@ export const groups: Group[] = [
     guards: ["addon-deletion", "removed-storage", "own-namespace", "recreated-namespace", "used-pools"],
     sources: [
       "catalogue/delivery/deletion-hook.ts",
-      "catalogue/delivery/removed-storage.ts",
+      "stacks/guards/storage/removed-storage.ts",
       "catalogue/delivery/recreated-namespace.ts",
       "catalogue/delivery/storage-classes.ts#usedPoolsHook",
       "catalogue/plan/ceph-pool-values.ts#removedPools,isInPool",

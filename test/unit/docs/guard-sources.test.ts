@@ -25,10 +25,10 @@ describe("the sources in docs/guards.md", () => {
     );
   });
 
-  it("are in stacks/guards for each guard of the plan, unless it runs before there is a plan or in a lower layer", () => {
+  it("are in stacks/guards for each guard of the plan", () => {
     const elsewhere = Object.keys(guardGroups.plan).filter(
       (name) => !sources.get(name).some((file) => file.startsWith("stacks/guards/")),
     );
-    assert.deepEqual(elsewhere, ["endpoints", "former-endpoints", "removed-storage"]);
+    assert.deepEqual(elsewhere, []);
   });
 });

@@ -81,6 +81,11 @@ describe("the list of guards", () => {
     }
   });
 
+  it("lets a commit pass without an answer if its step neither deletes nor takes over anything", () => {
+    for (const guard of ["open-decisions", "unfit-hosts", "chart-versions", "endpoints"])
+      assert.ok(!needsAnswerBeforePush({ ...unknown("no answer"), guard }), guard);
+  });
+
   it("lets a commit pass beside a silent node or downstream cluster, which it can repair", () => {
     for (const guard of [undefined, "offline-nodes", "node-removal", "downstream-machines"])
       assert.ok(!needsAnswerBeforePush({ ...unknown("no answer"), guard }), guard);

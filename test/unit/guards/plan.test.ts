@@ -149,6 +149,23 @@ describe("the guards of a cluster's plan", () => {
     up({ next: worker, api: { content: [{ volid: `lvm:vm-${isHarmful ? 50_021 : 100}-cloudinit` }] } }),
   );
 
+  it("reports a storage that cannot be checked for leftover volumes, and lets `up` start", async () => {
+    const verdicts = [];
+    const warn = (_text, meaning) => verdicts.push(...(meaning?.verdict ? [meaning.verdict] : []));
+    const options = { api: { content: new Error("forbidden") }, warn };
+    await withHooks(() => checkUp({ ...check(worker).plan, addons: [] }, { ...deploy({}), talosconfig: () => "context: x" }, options));
+    assert.deepEqual(
+      verdicts.filter(({ guard }) => guard === "unfit-hosts"),
+      [
+        {
+          guard: "unfit-hosts",
+          kind: "unknown",
+          text: "cannot check the storage lvm on pve for leftover volumes: forbidden",
+        },
+      ],
+    );
+  });
+
   testGuard("unpaused-upgrade", /cannot pause the upgrade/, (isHarmful) =>
     up({
       before: { ...worker, rollout: { canaries: isHarmful ? ["xwk01"] : ["xwk01", "xcp01"] } },

@@ -15,6 +15,7 @@ describe("the conclusion from findings", () => {
     ["used-objects", "unknown doubt", "refused doubt", "refused doubt\nno"],
     ["user-volumes", "unknown doubt", "unknown doubt", "refused no"],
     ["router-lines", "unknown doubt", "unknown doubt", "refused no"],
+    ["unfit-hosts", "unknown doubt", "unknown doubt", "refused no"],
   ]) {
     it(`follows the policy of ${guard} for an unknown`, () => {
       assert.equal(words(guard, [note, doubt], true), inPreview);
@@ -53,7 +54,8 @@ describe("the conclusion from findings", () => {
   });
 
   it("is enforced with the error of the caller", () => {
-    assert.throws(() => enforceFindings("endpoints", [doubt], RangeError), new RangeError("doubt"));
-    enforceFindings("endpoints", [note]);
+    assert.throws(() => enforceFindings("former-endpoints", [doubt], RangeError), new RangeError("doubt"));
+    assert.deepEqual(enforceFindings("former-endpoints", [note]), []);
+    assert.deepEqual(enforceFindings("endpoints", [doubt]), [{ guard: "endpoints", kind: "unknown", text: "doubt" }]);
   });
 });

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { refuseRemovedStorage } from "../../../../catalogue/delivery/removed-storage.ts";
-import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
-import { testGuard } from "../../../support/guards.ts";
-import { fakeKubectl } from "../../../support/kubectl.ts";
-import { configOf, factsOf } from "../facts.ts";
+import { planAddons } from "../../../../../catalogue/plan/addon-plan.ts";
+import { refuseRemovedStorage } from "../../../../../stacks/guards/storage/removed-storage.ts";
+import { testGuard } from "../../../../support/guards.ts";
+import { fakeKubectl } from "../../../../support/kubectl.ts";
+import { configOf, factsOf } from "../../../catalogue/facts.ts";
 
 describe("removed storage", () => {
   const kubectl = fakeKubectl();
@@ -32,6 +32,13 @@ describe("removed storage", () => {
       message:
         "cannot delete add-on openebs: 1 claim would lose its volume: shop/data-0; enable openebs again, or permanently delete the data with `allowDataLoss: [openebs]` in the stack file",
     });
+  });
+
+  it("is rejected if its volumes cannot be read", async () => {
+    kubectl.respond = () => {
+      throw new Error("connection refused");
+    };
+    await assert.rejects(run({}), { message: /^cannot remove add-on openebs: .*connection refused/s });
   });
 
   testGuard("removed-storage", /cannot delete add-on openebs/, (isHarmful) => run({}, isHarmful ? [] : ["openebs"]));

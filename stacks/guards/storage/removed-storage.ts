@@ -1,11 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
-import { enforceFindings, refusals } from "../../model/findings.ts";
-import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { nameOf } from "../../model/urn.ts";
-import { readVolumes } from "../../operations/observed/storage/claimed-volumes.ts";
-import { chartKinds } from "../addon.ts";
-import { catalogue } from "../addons/index.ts";
-import { type Context, deletionRiskOf, describeLoss } from "../plan/lost-volumes.ts";
+import { chartKinds } from "../../../catalogue/addon.ts";
+import { catalogue } from "../../../catalogue/addons/index.ts";
+import { type Context, deletionRiskOf, describeLoss } from "../../../catalogue/plan/lost-volumes.ts";
+import { enforceFindings, type Finding, finding, refusals } from "../../../model/findings.ts";
+import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { nameOf } from "../../../model/urn.ts";
+import { observe } from "../../../operations/observed/observation.ts";
+import { readVolumes } from "../../../operations/observed/storage/claimed-volumes.ts";
 
 const engineKinds = Object.values(chartKinds).flatMap((kind) => kind?.toLowerCase() ?? []);
 
@@ -21,14 +22,14 @@ export async function refuseRemovedStorage(
   urns: readonly string[],
   kubeconfig: KubeconfigText,
 ): Promise<void> {
-  enforceFindings("removed-storage", refusals(await removalProblem(context, urns, kubeconfig)), pulumi.RunError);
+  enforceFindings("removed-storage", await checkRemovedStorage(context, urns, kubeconfig), pulumi.RunError);
 }
 
-async function removalProblem(
+async function checkRemovedStorage(
   context: Omit<Context, "catalogue">,
   urns: readonly string[],
   kubeconfig: KubeconfigText,
-): Promise<string | undefined> {
+): Promise<Finding[]> {
   const { cluster, addons } = context;
   const removed = catalogue().filter(
     ({ name, namespace, machine, volumeDrivers }) =>
@@ -43,8 +44,10 @@ async function removalProblem(
   for (const { name } of removed) {
     const risk = deletionRiskOf({ resource: `${cluster}-${name}`, name }, { ...context, catalogue: catalogue() });
     if (!risk || risk.isAllowed) continue;
-    const lost = (await readVolumes(kubeconfig, `cannot remove ${risk.subject}`)).filter(risk.isLost);
-    if (lost.length > 0) return `cannot delete ${risk.subject}: ${describeLoss(lost)}; ${risk.hint}`;
+    const volumes = await observe(() => readVolumes(kubeconfig, `cannot remove ${risk.subject}`));
+    if (!volumes.isKnown) return [finding.unknown(volumes.reason)];
+    const lost = volumes.value.filter(risk.isLost);
+    if (lost.length > 0) return refusals(`cannot delete ${risk.subject}: ${describeLoss(lost)}; ${risk.hint}`);
   }
-  return undefined;
+  return [];
 }
