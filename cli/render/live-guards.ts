@@ -10,7 +10,7 @@ import { type Deployed, groupOf, type KubernetesObject } from "../../model/facts
 import { concludeOne, textsOf } from "../../model/findings.ts";
 import { decided, waitsForGit } from "../../model/guards.ts";
 import { messageOf } from "../../model/message.ts";
-import { type ReportedVerdict, refusedIf, stopsRun, unknown, type Verdict } from "../../model/verdict.ts";
+import { allowed, type ReportedVerdict, refusedIf, stopsRun, unknown, type Verdict } from "../../model/verdict.ts";
 import { keepClaims } from "../../operations/charts/kept-claims.ts";
 import { readClustersWith } from "../../operations/downstream/pause.ts";
 import { downstreamKubeconfig } from "../../operations/downstream/running-cluster.ts";
