@@ -41,6 +41,9 @@ describe("examples/sveltos-flux, deployed by commits", function () {
   it("creates a cluster, and keeps the machines of the other", async () => {
     const shop = site.machines("shop");
     editBlog({ id: 2, workers: 1 });
+    site.edit("hub", (config) => {
+      config.acceptRisks = { ...config.acceptRisks, "downstream-proxmox-csi": true };
+    });
     await site.merge();
     assert.deepEqual([vms("blog"), routeOf("blog"), site.machines("shop")], [2, undefined, shop]);
     assert.ok(site.cluster("blog").objects["DaemonSet.apps/kube-system/cilium"]);
