@@ -207,7 +207,7 @@ export const guardGroups = {
     ),
     "install-disks": affecting(
       nodes,
-      warns(atStep, "data", "installing to a disk that is not empty, or on the wrong machine"),
+      warns(atStep, "data", "installing to a disk that is not empty, to a stray USB disk, or on the wrong machine"),
       ["create"],
     ),
     "user-volumes": affecting(

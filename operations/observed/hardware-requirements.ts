@@ -10,7 +10,7 @@ import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { userVolumeDocument } from "../../machines/config/disk-volumes.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { configuredDisk, selectedDisks, selects } from "./install-disk.ts";
+import { configuredDisk, isStrayUsbDisk, isWritable, selectedDisks, selects } from "./install-disk.ts";
 import { wantedVolumesIn } from "./storage/desired-volumes.ts";
 import { describeDisk, listDisks, readDisks, type SeenDisk, wipeHint } from "./storage/disk-contents.ts";
 import { overwriteProblem, usedDiskProblem } from "./storage/volume-disks.ts";
@@ -90,7 +90,14 @@ async function inspectDisk(
     return isVm ? {} : { problem: `\`installDisk\` selects no writable disk; ${otherDiskHint(node, disks)}` };
   if (!target.contents) throw new Error(`Talos has not read ${target.dev_path}; if that lasts, check the disk`);
   const several = others.length > 0 ? `, the first of ${others.length + 1} matching disks` : "";
-  if (target.contents.length === 0) return checkVolumes(target, `installs Talos on ${describeDisk(target)}${several}`);
+  if (target.contents.length === 0) {
+    const alternatives = disks.filter((disk) => disk !== target && isWritable(disk) && !disk.isBootMedium);
+    if (!isStrayUsbDisk(wanted, target, alternatives))
+      return checkVolumes(target, `installs Talos on ${describeDisk(target)}${several}`);
+    return {
+      problem: `the installation would erase ${describeDisk(target)}${several}, a USB disk that \`installDisk\` does not identify and that can hold data which Talos does not recognize; unplug it, or ${otherDiskHint(node, disks)}`,
+    };
+  }
   const next = target.isBootMedium ? ", which is a boot medium;" : `; ${wipeHint(target, command)}; otherwise`;
   return {
     problem: `the installation would erase ${describeDisk(target)}${several}${next} ${otherDiskHint(node, disks)}`,

@@ -29,6 +29,19 @@ export function isWritable({ transport, readonly, cdrom }: Disk): boolean {
   return Boolean(transport) && !readonly && !cdrom;
 }
 
+/**
+ * Returns whether `installDisk` may have selected a USB disk by accident. One that was left plugged in can take the name
+ * `/dev/sda`, and looks empty if it has no partitions and a format that Talos does not know, such as NTFS.
+ * @param others the machine's other disks on which Talos could be installed
+ */
+export function isStrayUsbDisk(wanted: InstallDisk, target: Disk, others: readonly Disk[]): boolean {
+  if (target.transport !== "usb" || others.length === 0) return false;
+  if (typeof wanted === "string") return !/^\/dev\/disk\/by-(id|path)\//.test(wanted);
+  const { type: _type, size: _size, ...identity } = wanted;
+  const isNamed = Object.values(identity).some((pattern) => /[^*]/.test(pattern));
+  return !isNamed || others.some((disk) => disk.transport !== "usb" && selects(identity, disk));
+}
+
 /** Returns the disk in a machine configuration; undefined if it has conditions that {@link selects} does not support. */
 export function configuredDisk(configuration: string): InstallDisk | undefined {
   const install = settingAt(mainDocumentOf(configuration), "machine.install") ?? {};

@@ -32,6 +32,7 @@ import type { ClusterPlan } from "../plan/plan.ts";
 import { checkRepositoryMove } from "./addons/repository-move.ts";
 import { unstartedWarnings } from "./addons/unstarted-addons.ts";
 import { rehearsalProblem } from "./backups/rehearsal-isolation.ts";
+import { tenantDecisions } from "./backups/tenant-keys.ts";
 import { checkChartSteps } from "./charts/chart-steps.ts";
 import { provideCharts } from "./charts/missing-charts.ts";
 import { ReleaseGuard } from "./charts/release-guard.ts";
@@ -174,10 +175,13 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
 }
 
 /** A repair does not wait for the decisions. */
-async function checkDecisions({ stack, plan, run }: GuardContext): Promise<Finding[]> {
+async function checkDecisions({ stack, plan, run, deployed, isPreview }: GuardContext): Promise<Finding[]> {
   const unknowns: Finding[] = [];
-  const ofHosts = await hostDecisions(run.apiContext.api, plan, (text) => unknowns.push(finding.unknown(text)));
-  const problem = decisionsProblem(stack, { decisions: [...(plan.decisions ?? []), ...ofHosts] });
+  const warn = (text: string) => unknowns.push(finding.unknown(text));
+  const ofHosts = await hostDecisions(run.apiContext.api, plan, warn);
+  const ask = () => liveFacts(plan.facts.name, deployed, isPreview ? 15 : 60).tenantNamespaces();
+  const ofTenants = deployed.isBootstrapped && !run.isRepair ? await tenantDecisions(plan, ask, warn) : [];
+  const problem = decisionsProblem(stack, { decisions: [...(plan.decisions ?? []), ...ofHosts, ...ofTenants] });
   return [...unknowns, ...(run.isRepair ? warnings(problem) : refusals(problem))];
 }
 

@@ -16,6 +16,7 @@ import { secretDecisions } from "./downstream/shared-secrets.ts";
 import { hazardDecisions } from "./hazards.ts";
 import { exitNodeDecisions } from "./network/exit-nodes.ts";
 import type { Guest } from "./proxmox/vm-id-conflicts.ts";
+import { productionKeyDecisions } from "./storage/backup-key.ts";
 import { cephSelectorDecisions } from "./storage/ceph-selectors.ts";
 import { volumeOwnerDecisions } from "./storage/csi-vm-id.ts";
 import { leakDecisions } from "./upgrades/known-leaks.ts";
@@ -43,6 +44,7 @@ const finders: Finder[] = [
   neighborDecisions,
   secretDecisions,
   backupKeyDecisions,
+  (plan, _deployed, _guests, clusters) => productionKeyDecisions(plan, clusters),
   addonDecisions,
   leakDecisions,
   hazardDecisions,

@@ -268,6 +268,8 @@ export const groups: Group[] = [
       "stacks/plan/guards/downstream/shared-disks.ts",
       "stacks/plan/guards/downstream/shared-secrets.ts",
       "stacks/plan/guards/network/exit-nodes.ts",
+      "stacks/plan/guards/storage/backup-key.ts",
+      "stacks/guards/backups/tenant-keys.ts",
       "stacks/plan/guards/storage/ceph-selectors.ts",
       "stacks/plan/guards/storage/csi-vm-id.ts",
       "stacks/guards/proxmox/storage-reach.ts",
@@ -275,6 +277,7 @@ export const groups: Group[] = [
     ],
     tests: [
       "test/unit/stacks/plan/guards/finders.test.ts",
+      "test/unit/stacks/plan/guards/backup-key.test.ts",
       "test/unit/stacks/guards/proxmox/storage-reach.test.ts",
       "test/unit/stacks/guards/proxmox/host-decisions.test.ts",
     ],

@@ -8,6 +8,7 @@ import { checkRetiredKeys } from "../../../stacks/guards/backups/retired-keys.ts
 import { lossFinding } from "../../../stacks/guards/charts/release-refusals.ts";
 import { checkRepeatedEntries } from "../../../stacks/guards/shared-guards.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { testGuard, toolReplies, withHooks } from "../../support/guards.ts";
 import { chartChecksWith, checkUp } from "../../support/plan-guards.ts";
 import { replyTo, restoreNetwork } from "../catalogue/charts/server.ts";
@@ -106,6 +107,25 @@ describe("the guards of a cluster's plan", () => {
     await up({ decisions, isRepair: true });
   });
 
+  it("asks the cluster whether a namespace with backups is a tenant's", async () => {
+    const before = {
+      addons: { "talos-backup": { settings: ownBackupSettings }, reloader: true },
+      provided: ["crd:capsule.clastix.io", "crd:volsync.backube"],
+      backup: { volumes: ["shop/files"] },
+    };
+    const upWith = (tenant: string) => {
+      const labelsOf = (name: string) => (name === tenant ? { "capsule.clastix.io/tenant": "oil" } : undefined);
+      replies.clear();
+      replies.set(
+        /get namespaces|\/namespaces\?/,
+        ["shop", "wiki"].map((name) => ({ metadata: { name, labels: labelsOf(name) } })),
+      );
+      return up({ before, addon: "reloader", state: { kubeconfig: () => "current-context: x" } });
+    };
+    await assert.rejects(upWith("shop"), /the tenant that owns the namespace shop/);
+    await upWith("wiki");
+  });
+
   testGuard("rehearsal", /would disturb production/, (isHarmful) => {
     process.env[rehearsalVariable] = "1";
     const addons = { "external-dns-pihole": { settings: { url: "http://pihole.example.net" } }, reloader: true };
@@ -153,7 +173,9 @@ describe("the guards of a cluster's plan", () => {
     const verdicts = [];
     const warn = (_text, meaning) => verdicts.push(...(meaning?.verdict ? [meaning.verdict] : []));
     const options = { api: { content: new Error("forbidden") }, warn };
-    await withHooks(() => checkUp({ ...check(worker).plan, addons: [] }, { ...deploy({}), talosconfig: () => "context: x" }, options));
+    await withHooks(() =>
+      checkUp({ ...check(worker).plan, addons: [] }, { ...deploy({}), talosconfig: () => "context: x" }, options),
+    );
     assert.deepEqual(
       verdicts.filter(({ guard }) => guard === "unfit-hosts"),
       [

@@ -152,9 +152,15 @@ describe("the disk of an installation", () => {
     }
   });
 
-  it("can be an empty USB disk, and one of several", async () => {
-    await boot({ contents: table("gpt"), properties: { transport: "usb" } });
-    const what = "installs Talos on /dev/sda (4.3 TB, usb, empty), the first of 2 matching disks";
+  it("is only a USB disk that looks empty with the selector of the refusal", async () => {
+    await boot({ contents: table("gpt"), properties: { transport: "usb", serial: "U1" } });
+    await assert.rejects(check(), /a USB disk that `installDisk` does not identify.*installDisk: { serial: "U1" }/s);
+    await check({ installDisk: { serial: "U1" } });
+  });
+
+  it("can be one of several", async () => {
+    await boot({ contents: table("gpt") });
+    const what = "installs Talos on /dev/sda (4.3 TB, sata, empty), the first of 2 matching disks";
     assert.deepEqual(await preview({ installDisk: { type: "ssd" } }), { what, impact: "none" });
   });
 

@@ -2,6 +2,7 @@ import { inspectMachine } from "../../../../../operations/observed/hardware-requ
 import {
   bytesIn,
   configuredDisk,
+  isStrayUsbDisk,
   otherSystemDisk,
   selectedDisks,
   selects,
@@ -68,10 +69,29 @@ describe("the install disk", () => {
     ],
   );
 
+  const stick = disk("sda", { transport: "usb", model: "Flash", serial: "U", wwid: "w", bus_path: "/pci0/usb2" });
+  const [inner, twin] = [disk("sdb", { bus_path: "/pci0/ata1" }), { ...stick, dev_path: "/dev/sdc", serial: "V" }];
+  table("is a stray USB disk", ([wanted, others = [inner], target = stick]) => isStrayUsbDisk(wanted, target, others), [
+    ["by its device name", ["/dev/sda"], true],
+    ["by its type or size", [{ type: "ssd", size: "500GB" }], true],
+    ["among USB disks", [{ type: "ssd" }, [twin]], true],
+    ["by a bare wildcard", [{ model: "*" }, [twin]], true],
+    ["by a pattern that an internal disk matches too", [{ busPath: "/pci*" }, [inner, twin]], true],
+    ["not by its ID", ["/dev/disk/by-id/usb-Flash_U"], false],
+    ["not by its port", ["/dev/disk/by-path/pci-0-usb-0:2"], false],
+    ["not by its serial number", [{ serial: "U" }], false],
+    ["not by its WWID", [{ wwid: "w" }], false],
+    ["not by its bus", [{ busPath: "*usb*" }], false],
+    ["not by its model, even with a twin", [{ model: "Fl*" }, [inner, twin]], false],
+    ["not if it is the only disk", ["/dev/sda", []], false],
+    ["not if it is internal", ["/dev/sdb", [stick], inner], false],
+  ]);
+
   const talos = { label: "META", format: "", size: 2 ** 20, index: 3 };
   const [vm, kept] = [{ installDisk: undefined }, { isKept: true }];
   const erases =
     /^refused: the installation would erase \/dev\/sda [^;]*; .*talosctl -n 192.0.2.51 wipe disk sda.* --insecure/;
+  const usb = { contents: { sda: "", sdb: "" }, properties: { sda: { transport: "usb" } } };
   const volume = { name: "bulk", diskMatch: "!system_disk", minSizeGiB: 100 };
   const hidden = { contents: { sda: "", sdb: { format: "", size: 500e9 } }, partitioned: ["/dev/sdb"] };
   const document = {
@@ -90,10 +110,11 @@ describe("the install disk", () => {
       partitioned = [],
       isContainer = false,
       at,
+      properties = {},
     }) => {
       const names = Object.keys(contents);
       const talosctl = {
-        disks: async () => names.map((name) => disk(name, { serial: name })),
+        disks: async () => names.map((name) => disk(name, { serial: name, ...properties[name] })),
         volumes: async () =>
           names.flatMap((name) => {
             const content = typeof contents[name] === "string" ? { format: contents[name], label: "" } : contents[name];
@@ -121,6 +142,18 @@ describe("the install disk", () => {
         "a boot medium is not wiped",
         { contents: { sda: { format: "iso9660", size: 500e9 } } },
         /^refused: .*, which is a boot medium;/,
+      ],
+      ["a USB disk that looks empty is refused", usb, /^refused: .* a USB disk .*\n {2}installDisk: { serial: "sda" }/],
+      ["its selector allows it", { ...usb, node: { installDisk: { serial: "sda" } } }, /^installs Talos/],
+      [
+        "a boot medium is no alternative to it",
+        { ...usb, contents: { sda: "", sdb: { format: "iso9660", size: 500e9 } } },
+        /^installs Talos/,
+      ],
+      [
+        "nor is a read-only disk",
+        { ...usb, properties: { ...usb.properties, sdb: { readonly: true } } },
+        /^installs Talos/,
       ],
       ["one that Talos has not read is unknown", { contents: { sda: null } }, /^error: Talos has not read \/dev\/sda/],
       [
