@@ -70,6 +70,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
     for (const addon of planned.addons) withShortTraces(() => resources.apply(addon, backups));
     backups?.finish();
     resources.retainCiliumObjects();
+    resources.retainCephDrivers();
     setFinalCheck(this, { resources: resources.all, failures: resources.hooks.failures });
 
     this.kubernetes = provider;

@@ -7,6 +7,7 @@ import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts
 import { archivePath } from "../../catalogue/charts/archive.ts";
 import { type DeliveryHooks, deliveryHooks } from "../../catalogue/delivery/delivery-hooks.ts";
 import { type EngineObjects, engineObjectsOf } from "../../catalogue/delivery/engine-objects.ts";
+import { leftDrivers } from "../../catalogue/delivery/left-drivers.ts";
 import { formerApiVersion, movedObjects } from "../../catalogue/delivery/moved-objects.ts";
 import { inputsOfObject } from "../../catalogue/delivery/new-definitions.ts";
 import {
@@ -135,6 +136,15 @@ export class AddonResources {
     const opts = { ...this.opts, retainOnDelete: true, ignoreChanges: ["metadata", "spec", "specs"] };
     for (const object of this.args.ciliumObjects ?? []) {
       const resource = `${this.name}-cilium-${object.kind.toLowerCase()}-${object.metadata.name}`;
+      if (![...this.moved.values()].includes(resource)) new KubernetesResource(resource, object, opts);
+    }
+  }
+
+  /** Keeps the CSI drivers of Ceph that another add-on takes over, and stops changing them. */
+  retainCephDrivers(): void {
+    const ignoreChanges = ["metadata", "spec", "rules", "roleRef", "subjects"];
+    const opts = { ...this.opts, retainOnDelete: true, ignoreChanges };
+    for (const [resource, object] of leftDrivers(this.name, this.args.addons, this.args.storedInputs)) {
       if (![...this.moved.values()].includes(resource)) new KubernetesResource(resource, object, opts);
     }
   }

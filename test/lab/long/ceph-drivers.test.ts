@@ -61,4 +61,20 @@ describe("the upgrade of Rook from 1.19 to 1.20 in the lab", () => {
     assert.doesNotMatch(failures, /allowBreaking/);
     assert.equal(drivers().length, 2);
   });
+
+  it("leaves them and their accounts to a chart that is added later", async () => {
+    const kept = () =>
+      Object.values(site.world().parts.kubernetes?.clusters ?? {})
+        .flatMap(({ objects }) => Object.values(objects))
+        .filter(({ kind, metadata }) => kind === "Driver" || /plugin-sa$|^rook-ceph-csi/.test(metadata.name))
+        .map(({ metadata }) => metadata.uid);
+    const before = kept();
+    assert.ok(before.length >= 12);
+    setDefaults("v1.5");
+    const chart = { repository: "https://charts.example.net", name: "ceph-csi-drivers", version: "1.0.4" };
+    site.edit("x", ({ addons }) => Object.assign(Object(addons), { drivers: { chart } }));
+    await site.succeed("up x");
+    assert.deepEqual(kept(), before);
+    assert.equal((await site.succeed("preview x")).x?.result, "unchanged");
+  });
 });
