@@ -61,11 +61,21 @@ export async function fullBackup(
 /** @param acceptsData whether the data of this cluster replaces all that other clusters or objects have backed up */
 function backUpData(found: ClusterCommand, errors: string[], acceptsData = false): Promise<string[] | undefined> {
   errors.push(...undeployedItems(found));
+  return backUpItems(found, errors, { acceptsData });
+}
+
+/** Returns the items with a new backup, and adds the failures of the others to `errors`. */
+export function backUpItems(
+  found: ClusterCommand,
+  errors: string[],
+  { only, acceptsData = false }: { only?: BackupItem[]; acceptsData?: boolean },
+): Promise<string[] | undefined> {
   return withDataContext(found, async (context) => {
     const done: string[] = [];
     const cluster = hintedStack(context.cluster);
-    const lost = await readLosses(found.cluster, context.kubectl, { cluster, items: context.items });
-    for (const item of context.items) {
+    const items = only ?? context.items;
+    const lost = await readLosses(found.cluster, context.kubectl, { cluster, items });
+    for (const item of items) {
       try {
         // The job of a backup would wait for a volume that it cannot mount.
         const loss = lossOf(item, lost);

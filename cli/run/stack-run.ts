@@ -54,6 +54,10 @@ export class StackRun {
   announcedInGit: Effect[] = [];
   /** Effects of the plans that this run deploys. @default it has made no preview */
   plannedEffects?: Effect[];
+  /** The objects in the rendered files that the announced steps in Git start from. */
+  objectsBeforePush: Objects = [];
+  /** Add-ons whose backup before an upgrade this run has started. */
+  readonly savedAddons = new Set<string>();
   /** The objects in the rendered files of the repository, once this run has compared them. */
   objectsInGit?: Objects;
   /** Resources that a refresh must skip, and the warnings that say why. @default none */

@@ -55,6 +55,10 @@ async function previewAndApply(run: StackRun, stack: EngineStack): Promise<Stack
   }
   if (run.stack === sharedStack) await checkClusters(run);
   await confirmDeployment(run, stack);
+  if (run.plannedEffects?.some(({ kind }) => kind === "irreversible")) {
+    const { backUpBeforeUpgrades } = await import("./up/upgrade-backups.ts");
+    await backUpBeforeUpgrades(run, stack);
+  }
   return apply(run, stack);
 }
 

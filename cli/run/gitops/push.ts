@@ -18,6 +18,7 @@ import { protectClaims, prunedDataVerdicts, unappliedFiles, usedObjectsVerdict }
 import { changesBeforeUp } from "../../render/push-order.ts";
 import { type PushPlan, type PushStep, pushSteps } from "../../render/push-steps.ts";
 import { leftFilesProblem, missingFilesProblem, sharedFolderProblem } from "../../render/push-target.ts";
+import { objectsIn } from "../../render/removed-files.ts";
 import { checkCharts, type RenderPlan, renderStack } from "../../render/render-stack.ts";
 import type { Clone, FileChanges } from "../../render/repository.ts";
 import { withClone } from "../../render/repository.ts";
@@ -31,6 +32,7 @@ import type { StackRun } from "../stack-run.ts";
 import { dependsOnGit, planClone } from "../status/git-status.ts";
 import { confirmDeployment } from "../up/confirm.ts";
 import { previewedDecisions, withLiveDecisions } from "../up/decisions.ts";
+import { backUpBeforeUpgrades } from "../up/upgrade-backups.ts";
 import { stopIfRefused } from "../verdicts.ts";
 import { filesOnlyInGit, waitForAddons, waitForClusters, waitForSync } from "./git-waits.ts";
 import { userOf, withRepository } from "./push-access.ts";
@@ -100,6 +102,7 @@ async function take(step: PushStep, { run, stack, clone, plan, deploy }: Push): 
     case "check-guards":
       return preparePush(run, stack, plan);
     case "push":
+      if (run.announcedInGit.some(({ kind }) => kind === "irreversible")) await backUpBeforeUpgrades(run, stack);
       return push(run, clone, step.changes, plan.part.folders);
     case "sync":
       return waitForSync(run, clone, step.goal);
@@ -180,6 +183,7 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
   const problem = reasonsIn([...(await prunedDataVerdicts(plan, wanted, deployed)), used]);
   if (problem) throw new Error(problem);
   if (deployed.hasSecrets) run.announcedInGit = announcedInFiles(plan, plan.earlier);
+  if (run.announcedInGit.length > 0) run.objectsBeforePush = Object.values(plan.earlier).flatMap(objectsIn);
   const { added, changed, removed, kept } = rendered;
   const texts = renderedAgain(clone.folder, { ...plan.part, files: { ...plan.earlier, ...plan.part.files } });
   const written = new Map([...added, ...changed, ...removed].map((path) => [path, texts[path]]));

@@ -31,24 +31,29 @@ interface StackPlan {
  */
 export async function confirmDeployment(run: StackRun, stack: EngineStack): Promise<void> {
   const { context, phase, tracker } = run;
-  const { ask, previewFirst } = context.options;
-  if (!previewFirst) return;
+  if (!context.options.previewFirst) return;
   const own = planOf(run, stack);
   const earlier = (run.plannedEffects ?? []).filter(({ text }) => !own.effects.some((each) => each.text === text));
   run.plannedEffects = [...earlier, ...own.effects];
-  if (!ask || context.request.yes || context.selection.files.shared.confirm === false)
-    return announceSteps(context, own);
+  const ask = questionOf(context);
+  if (!ask) return announceSteps(context, own);
   if (run.stack === sharedStack) run.begin("waiting for the plans of the clusters");
   const all = run.stack === sharedStack ? [own, ...(await planClusters(context))] : [own];
   const plans = all.filter((plan) => keysOf(plan).some((key) => !context.confirmed?.includes(key)));
   if (plans.length > 0) {
     run.begin("waiting for an answer");
     const lines = plans.flatMap((plan) => [`${plan.stack}: ${plan.counts}`, ...consequenceLines(plan.consequences)]);
-    const question = (): Promise<boolean> => ask(lines);
-    if (!(await (context.display.pause?.(question) ?? question()))) throw new NotConfirmed();
+    if (!(await ask(lines))) throw new NotConfirmed();
     context.confirmed = [...(context.confirmed ?? []), ...plans.flatMap(keysOf)];
   }
   if (run.tracker !== tracker) run.returnTo(phase, tracker);
+}
+
+/** Returns a function that asks whether to continue; undefined in a run without questions. */
+export function questionOf(context: RunContext): ((lines: string[]) => Promise<boolean>) | undefined {
+  const { ask } = context.options;
+  if (!ask || context.request.yes || context.selection.files.shared.confirm === false) return undefined;
+  return (lines) => context.display.pause?.(() => ask(lines)) ?? ask(lines);
 }
 
 async function announceSteps(context: RunContext, { stack, consequences }: StackPlan): Promise<void> {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { renderStack } from "../../../cli/render/render-stack.ts";
 import { types } from "../../../model/resource-types.ts";
+import { upgradedData } from "../../../stacks/guards/backups/upgraded-data.ts";
 import { checkChartSteps } from "../../../stacks/guards/charts/chart-steps.ts";
 import { irreversibleSteps } from "../../../stacks/guards/upgrades/irreversible-steps.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
@@ -10,8 +11,9 @@ import { problemIn } from "../../support/findings.ts";
 
 describe("the images of servers with data", () => {
   const site = defaultsSite();
-  const cluster = (delivery: string) =>
+  const cluster = (delivery: string, more = {}) =>
     site.cluster("a", {
+      ...more,
       domain: "example.net",
       addons: {
         ...Object.fromEntries(["cloudnative-pg", "cert-manager", "flux", "sveltos"].map((name) => [name, true])),
@@ -34,6 +36,30 @@ describe("the images of servers with data", () => {
     assert.match(String(irreversibleSteps(site.plan("a"), before)), upgrades);
     site.release({ defaults: "v1.5", imageTags: { ...older, zitadel: "v4.13.2" } });
     assert.deepEqual(irreversibleSteps(site.plan("a"), before), []);
+  });
+
+  it("get a backup of their own data before an upgrade, and before nothing else", () => {
+    cluster("direct");
+    const old = objects();
+    const own = { kind: "database", namespace: "zitadel", name: "db", addon: "zitadel" };
+    const listed = { kind: "volume", namespace: "seaweedfs", name: "data" };
+    const others = [
+      { kind: "volume", namespace: "shop", name: "files" },
+      { kind: "database", namespace: "seaweedfs", name: "orders" },
+    ];
+    const saved = (before: typeof old, items = [own, listed, ...others]) =>
+      upgradedData(site.plan("a"), before, { backups: { items } }).map(({ addon, items }) => [addon, items]);
+    assert.deepEqual(saved(old), []);
+    site.release({ defaults: "v1.5" });
+    assert.deepEqual(saved(old), [
+      ["seaweedfs", [listed]],
+      ["zitadel", [own]],
+    ]);
+    assert.deepEqual(saved(old, others), []);
+    assert.deepEqual(saved([]), []);
+    const upgraded = objects();
+    site.release({ defaults: "v1.5", imageTags: older });
+    assert.deepEqual(saved(upgraded), []);
   });
 
   it("have the same rules with digests", () => {
@@ -67,7 +93,7 @@ describe("the images of servers with data", () => {
         site.release(release);
         return renderStack({ verb: "render", stack: "a", to: join(site.folder, "git"), json: false }, site.folder);
       };
-      cluster(delivery);
+      cluster(delivery, { acceptRisks: { "CVE-2026-85056": true, "CVE-2026-54917": true } });
       render({ defaults: "v1.4" });
       assert.match(String(render({ defaults: "v1.5" }).warnings), upgrades);
       assert.throws(() => render({ defaults: "v1.4" }), downgrades);
