@@ -14,6 +14,7 @@ import { clusterOutputs, outputsAfterNodes } from "./cluster/outputs.ts";
 import { observeRuleLists } from "./cluster/rule-lists.ts";
 import { beginClusterRun } from "./cluster/run.ts";
 import { readStackInputs } from "./cluster/stack-inputs.ts";
+import { backUpUpgradedAddons } from "./cluster/upgraded-addons.ts";
 import { keepEarlierKeys } from "./guards/backups/earlier-keys.ts";
 import { mockedCluster } from "./mocked-stack.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
@@ -43,6 +44,7 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
     await observeRuleLists(plan);
     const recoveryFile = RecoveryFileSaver.of(stack, files, options);
     await recoveryFile?.begin(backupStoreOf(plan) !== undefined && !run.deployed.outputs?.().backupStore);
+    await backUpUpgradedAddons(plan);
 
     // Build the components, followed by `DownstreamClusters` if the stack file has any.
     const composed = await composeCluster(plan, stackInputs, compose, options.checkProviders);

@@ -75,6 +75,13 @@ export interface Purpose {
   isRepair?: boolean;
   /** Checks of charts from a preview of the same command. @default each chart is fully checked */
   chartChecks?: CheckMemory;
+  /** Shares the backups before upgrades with the caller. @default the run takes them all, and warns of a failure */
+  upgradeBackups?: {
+    /** Add-ons whose backup the same command has started. */
+    saved: Set<string>;
+    /** Is called after a backup has failed. It throws to end the run. */
+    confirm(warnings: string[]): Promise<void>;
+  };
 }
 
 /** Connects a run with a `Cluster` in the user's own program. */

@@ -1,13 +1,9 @@
 /** The command `backup`: etcd, the data, and the recovery file. A part that fails does not stop the others. */
 
 import { orrery } from "../../config/command-name.ts";
-import { hintedStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../model/message.ts";
-import { lossOf, readLosses } from "../../operations/backup/data/lost-causes.ts";
-import { methodOf } from "../../operations/backup/data/methods.ts";
+import { backUpItems } from "../../operations/backup/data/back-up-items.ts";
 import { backupsIn, itemId } from "../../operations/backup/data/record.ts";
-import type { BackupItem, DataContext } from "../../operations/backup/data/types.ts";
-import { readClaim } from "../../operations/backup/data/volsync/claims.ts";
 import { isRehearsal, rehearsalText } from "../../operations/backup/rehearsal.ts";
 import { NotDeployed } from "../backend/missing-stack.ts";
 import { isBadInput, UsageError } from "../command-line/arguments.ts";
@@ -61,47 +57,7 @@ export async function fullBackup(
 /** @param acceptsData whether the data of this cluster replaces all that other clusters or objects have backed up */
 function backUpData(found: ClusterCommand, errors: string[], acceptsData = false): Promise<string[] | undefined> {
   errors.push(...undeployedItems(found));
-  return backUpItems(found, errors, { acceptsData });
-}
-
-/** Returns the items with a new backup, and adds the failures of the others to `errors`. */
-export function backUpItems(
-  found: ClusterCommand,
-  errors: string[],
-  { only, acceptsData = false }: { only?: BackupItem[]; acceptsData?: boolean },
-): Promise<string[] | undefined> {
-  return withDataContext(found, async (context) => {
-    const done: string[] = [];
-    const cluster = hintedStack(context.cluster);
-    const items = only ?? context.items;
-    const lost = await readLosses(found.cluster, context.kubectl, { cluster, items });
-    for (const item of items) {
-      try {
-        // The job of a backup would wait for a volume that it cannot mount.
-        const loss = lossOf(item, lost);
-        if (loss) throw new Error(`${loss.reason}; ${loss.next}`);
-        if (await methodOf(item).protect(acceptsData ? { ...item, startEmpty: true } : item, context)) {
-          if ((await methodOf(item).backUp(item, context)) !== "empty") done.push(itemId(item));
-        } else found.log(`warning: ${itemId(item)} has no new backup, because ${await harmlessAbsence(item, context)}`);
-      } catch (error) {
-        errors.push(`cannot back up ${itemId(item)}: ${messageOf(error)}`);
-      }
-    }
-    return done;
-  });
-}
-
-/** Returns why an item that cannot be backed up has no data. @throws Error if it can have data, or should exist */
-async function harmlessAbsence(item: BackupItem, { kubectl }: DataContext): Promise<string> {
-  // An add-on creates its Secrets late, and its settings can disable them.
-  if (item.kind === "secret" && item.addon) return "it does not exist";
-  const claim = item.kind === "volume" ? await readClaim(item, kubectl) : undefined;
-  if (claim && !claim.spec.volumeName) return "it has no volume yet";
-  if (claim) throw new Error(`its PVC is ${claim.status?.phase ?? "not bound"}`);
-  const hint = item.addon
-    ? `check the add-on ${item.addon}`
-    : `correct or remove its entry in backup.${item.kind}s, and run \`up\``;
-  throw new Error(`it does not exist; ${hint}`);
+  return withDataContext(found, (context) => backUpItems(found.cluster, context.items, context, errors, acceptsData));
 }
 
 /** Returns errors for the items that the stack file lists, but that no `up` has given backups yet. */

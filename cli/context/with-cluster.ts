@@ -18,7 +18,6 @@ import { sharedStack } from "../../stacks/names.ts";
 import { NotDeployed } from "../backend/missing-stack.ts";
 import type { ClusterCommand } from "../cluster-state/cluster-command.ts";
 import { storeOf } from "../cluster-state/cluster-files.ts";
-import type { ClusterState } from "../cluster-state/cluster-state.ts";
 import { downstreamCommand } from "../cluster-state/downstream-command.ts";
 import { readClusterStates } from "../cluster-state/many-stacks.ts";
 import { emptyFileHint, withoutSettings } from "../cluster-state/program-clusters.ts";
@@ -138,34 +137,23 @@ async function withStack<T>(
       if (action) throw unfinishedUp(name);
       return undefined;
     }
-    return work(storedCommand(engine, clusterState, cluster, { shared, clusters }, log));
+    const { folders } = engine;
+    const addons = (clusterState.outputs.addons ?? []) as { name: string }[];
+    return work({
+      clusterState,
+      cluster,
+      files: join(folders.root, name),
+      folder: join(folders.root, "snapshots"),
+      earlierFolder: join(project, ".orrery", "snapshots"),
+      store: withGivenKey(storeOf(folders, name), shared?.backup, clusters[name] ?? clusterState.settings),
+      hasJob: addons.some((addon) => addon.name === backupAddon),
+      identity: async () => identityIn(machineSecretsIn(resourcesOf(clusterState.state)), `the state of stack ${name}`),
+      authority: async (api) => authorityIn(resourcesOf(clusterState.state), api),
+      kubeconfig: () => clusterState.kubeconfig(),
+      log,
+    });
   };
   return aboutStack({ name }, () => withEngine(request, { ...options, files, skipped: invalid }, run));
-}
-
-/** Returns the inputs of a command for a stack whose state has been read. */
-export function storedCommand(
-  { folders }: Engine,
-  clusterState: ClusterState,
-  cluster: ClusterCommand["cluster"],
-  { shared, clusters }: Pick<ReturnType<typeof checkStackFiles>, "shared" | "clusters">,
-  log: ClusterCommand["log"],
-): ClusterCommand {
-  const { name } = clusterState.stack;
-  const addons = (clusterState.outputs.addons ?? []) as { name: string }[];
-  return {
-    clusterState,
-    cluster,
-    files: join(folders.root, name),
-    folder: join(folders.root, "snapshots"),
-    earlierFolder: join(folders.project, ".orrery", "snapshots"),
-    store: withGivenKey(storeOf(folders, name), shared?.backup, clusters[name] ?? clusterState.settings),
-    hasJob: addons.some((addon) => addon.name === backupAddon),
-    identity: async () => identityIn(machineSecretsIn(resourcesOf(clusterState.state)), `the state of stack ${name}`),
-    authority: async (api) => authorityIn(resourcesOf(clusterState.state), api),
-    kubeconfig: () => clusterState.kubeconfig(),
-    log,
-  };
 }
 
 /** Returns the stack of a cluster, which can be a downstream cluster. @throws UsageError if it is unknown */

@@ -14,6 +14,7 @@ import { confirmDeployment } from "./up/confirm.ts";
 import { checkCheckout, checkPushAccess, leaveToGit, prepareProgram, readStack, repairState } from "./up/prepare.ts";
 import { checkClusters, needsUpdate, outputsOf, previewChanges, skipIfUpToDate } from "./up/preview.ts";
 import { reportResult } from "./up/report.ts";
+import { withUpgradeBackups } from "./up/upgrade-backups.ts";
 
 export async function up(run: StackRun): Promise<void> {
   // Read, plan and check.
@@ -55,11 +56,7 @@ async function previewAndApply(run: StackRun, stack: EngineStack): Promise<Stack
   }
   if (run.stack === sharedStack) await checkClusters(run);
   await confirmDeployment(run, stack);
-  if (run.plannedEffects?.some(({ kind }) => kind === "irreversible")) {
-    const { backUpBeforeUpgrades } = await import("./up/upgrade-backups.ts");
-    await backUpBeforeUpgrades(run, stack);
-  }
-  return apply(run, stack);
+  return withUpgradeBackups(run, stack, () => apply(run, stack));
 }
 
 /** Pushes the files for Argo CD or Flux before and after the deployment, in the order that their changes need. */

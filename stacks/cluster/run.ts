@@ -124,6 +124,7 @@ function purposeOf(options: ProgramOptions): ClusterPurpose {
     recovery,
     isRepair: options.isRepair || recovery !== undefined,
     chartChecks,
+    upgradeBackups: options.upgradeBackups,
     own,
     signal,
     compose,

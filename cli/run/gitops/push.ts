@@ -7,6 +7,7 @@ import type { Deployed } from "../../../model/facts.ts";
 import { enforceGuard, needsAnswerBeforePush, reasonsIn, waitsForGit } from "../../../model/guards.ts";
 import { messageOf } from "../../../model/message.ts";
 import { enforce } from "../../../model/verdict.ts";
+import { backUpBeforeUpgrades } from "../../../stacks/guards/backups/upgrade-backups.ts";
 import { decisionsProblem } from "../../../stacks/plan/guards/open-decisions.ts";
 import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { verdictsIn } from "../../../stacks/summary/reports.ts";
@@ -32,7 +33,7 @@ import type { StackRun } from "../stack-run.ts";
 import { dependsOnGit, planClone } from "../status/git-status.ts";
 import { confirmDeployment } from "../up/confirm.ts";
 import { previewedDecisions, withLiveDecisions } from "../up/decisions.ts";
-import { backUpBeforeUpgrades } from "../up/upgrade-backups.ts";
+import { upgradeBackupsOf } from "../up/upgrade-backups.ts";
 import { stopIfRefused } from "../verdicts.ts";
 import { filesOnlyInGit, waitForAddons, waitForClusters, waitForSync } from "./git-waits.ts";
 import { userOf, withRepository } from "./push-access.ts";
@@ -102,7 +103,7 @@ async function take(step: PushStep, { run, stack, clone, plan, deploy }: Push): 
     case "check-guards":
       return preparePush(run, stack, plan);
     case "push":
-      if (run.announcedInGit.some(({ kind }) => kind === "irreversible")) await backUpBeforeUpgrades(run, stack);
+      if (run.announcedInGit.some(({ kind }) => kind === "irreversible")) await backUpBeforePush(run, stack);
       return push(run, clone, step.changes, plan.part.folders);
     case "sync":
       return waitForSync(run, clone, step.goal);
@@ -116,6 +117,21 @@ async function take(step: PushStep, { run, stack, clone, plan, deploy }: Push): 
     case "finish":
       return finish(run, clone, plan, deploy);
   }
+}
+
+/** A push upgrades add-ons before the program runs, and the state does not show those that only Git manages. */
+async function backUpBeforePush(run: StackRun, { purpose }: EngineStack): Promise<void> {
+  if (!run.plan) return;
+  const { phase, tracker, context } = run;
+  run.begin("backing up");
+  await backUpBeforeUpgrades(run.plan, run.objectsBeforePush, {
+    ...purpose,
+    deployed: await readerOf(context.engine)(run.stack),
+    upgradeBackups: upgradeBackupsOf(run),
+    progress: (text) => run.tracker.show(text),
+    warn: (text) => run.outcome.warnings.push(text),
+  });
+  run.returnTo(phase, tracker);
 }
 
 async function checkAccess(run: StackRun, clone: Clone, changes: FileChanges): Promise<void> {

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { decodeRecord } from "../../../operations/clients/helm-storage.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
-import { silent, TestSite } from "../support/site.ts";
+import { withPlainStack } from "../support/plain-stack.ts";
+import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 describe("the backup before an upgrade of OpenBAO", () => {
   const site = new TestSite();
@@ -12,13 +13,29 @@ describe("the backup before an upgrade of OpenBAO", () => {
       .flatMap(({ objects }) => Object.values(objects))
       .map((each) => (each.metadata.name.startsWith("sh.helm.release.v1.openbao.") ? decodeRecord(each) : each))
       .some((each) => JSON.stringify(each).includes(`"tag":"${tag}"`));
-  /** Returns the outcome, and whether the new version was deployed at the start of each backup. */
+  const job = { provider: "kubectl", argument: "openbao-manual-backup" };
+  const failing = [{ ...job, kind: "error", message: "no answer" }];
+  /** Notes whether a version was deployed at each request about the backup's job. */
+  function watch(tag: string) {
+    const requests: boolean[] = [];
+    return { requests, faults: [{ ...job, kind: "meanwhile", happens: () => void requests.push(runs(tag)) }] };
+  }
+  let ofOneBackup: boolean[] = [];
   async function up(tag: string, options: object = {}) {
-    const backups: boolean[] = [];
-    const phase = (_: string, name: string): void => void (name === "backing up openbao" && backups.push(runs(tag)));
     pin(tag);
-    const { stacks } = await site.run("up luna --push", { ...silent, phase }, { previewFirst: true, ...options });
-    return { ...stacks.at(-1), backups };
+    const { stacks } = await site.run("up luna --push", silent, { previewFirst: true, ...options });
+    return { ...stacks.at(-1) };
+  }
+  /** Returns the warnings. */
+  async function plainUp(tag: string, faults: object[]): Promise<string> {
+    pin(tag);
+    await site.succeed("up shared");
+    const warnings: string[] = [];
+    const onEvent = ({ diagnosticEvent: event }) => event?.severity === "warning" && warnings.push(event.message);
+    await withPlainStack(site.folder, "luna", { faults }, (stack) =>
+      stack.up({ onEvent, signal: neverStopped.engine }),
+    );
+    return warnings.join();
   }
 
   before(async () => {
@@ -37,27 +54,40 @@ describe("the backup before an upgrade of OpenBAO", () => {
   });
   after(() => site.remove());
 
-  it("is taken before the new version starts", async () => {
-    const { failure, warnings, backups } = await up("2.7.0");
-    assert.deepEqual([failure, backups, runs("2.7.0")], [undefined, [false], true]);
-    assert.doesNotMatch(String(warnings), /no new backup/);
+  it("is taken by plain Pulumi before the new version starts", async () => {
+    const { requests, faults } = watch("2.7.0");
+    assert.doesNotMatch(await plainUp("2.7.0", faults), /no new backup/);
+    assert.deepEqual([[...new Set(requests)], runs("2.7.0")], [[false], true]);
+    ofOneBackup = requests;
   });
 
-  it("lets the user stop if it fails, and only warns without questions", async () => {
-    const faults = [{ provider: "kubectl", kind: "error", argument: "openbao-manual-backup", message: "no answer" }];
+  it("is not taken for a patch version", async () => {
+    const { requests, faults } = watch("2.7.1");
+    await plainUp("2.7.1", faults);
+    assert.deepEqual([requests, runs("2.7.1")], [[], true]);
+  });
+
+  it("lets the user stop if it fails, and only warns with plain Pulumi", async () => {
     const ask = async (lines: string[]) => !/no new backup.*openbao/.test(lines.join());
-    await up("2.8.0", { faults, ask });
-    assert.equal(runs("2.8.0"), false);
-    const { failure, warnings } = await up("2.8.0", { faults });
-    assert.deepEqual([failure, runs("2.8.0")], [undefined, true]);
-    assert.match(String(warnings), /no new backup before an upgrade that cannot be undone: .*no answer/);
+    const { result } = await up("2.8.0", { faults: failing, ask });
+    assert.deepEqual([result, runs("2.8.0")], ["skipped", false]);
+    assert.match(await plainUp("2.8.0", failing), /no new backup before an upgrade that cannot be undone: .*no answer/);
+    assert.equal(runs("2.8.0"), true);
   });
 
-  it("is taken once before the push if only Git manages the add-on", async () => {
-    site.edit("luna", ({ addons }) => Object.assign(Object(addons).openbao, { delivery: "argocd" }));
-    await site.succeed("up luna --push");
-    const { failure, warnings, backups } = await up("2.9.0");
-    assert.deepEqual([failure, backups, runs("2.9.0")], [undefined, [false], true]);
-    assert.doesNotMatch(String(warnings), /no new backup/);
-  });
+  for (const [delivery, tag] of [
+    ["direct", "2.9.0"],
+    ["argocd", "2.10.0"],
+  ]) {
+    it(`is taken once by up --push with the delivery ${delivery}`, async () => {
+      if (delivery !== "direct") {
+        site.edit("luna", ({ addons }) => Object.assign(Object(addons).openbao, { delivery }));
+        await site.succeed("up luna --push");
+      }
+      const { requests, faults } = watch(tag);
+      const { failure, warnings } = await up(tag, { faults });
+      assert.deepEqual([failure, requests, runs(tag)], [undefined, ofOneBackup, true]);
+      assert.doesNotMatch(String(warnings), /no new backup/);
+    });
+  }
 });

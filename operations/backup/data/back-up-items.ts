@@ -1,0 +1,51 @@
+/** Takes backups outside of their schedule. */
+import { hintedStack } from "../../../config/hint-context.ts";
+import { messageOf } from "../../../model/message.ts";
+import type { RunningCluster } from "../../clients/cluster-tools.ts";
+import { lossOf, readLosses } from "./lost-causes.ts";
+import { methodOf } from "./methods.ts";
+import { itemId } from "./record.ts";
+import type { BackupItem, DataContext } from "./types.ts";
+import { readClaim } from "./volsync/claims.ts";
+
+/**
+ * Returns the items with a new backup, and adds the failures of the others to `errors`.
+ * @param acceptsData whether the data of this cluster replaces all that other clusters or objects have backed up
+ */
+export async function backUpItems(
+  cluster: RunningCluster,
+  items: readonly BackupItem[],
+  context: DataContext,
+  errors: string[],
+  acceptsData = false,
+): Promise<string[]> {
+  const done: string[] = [];
+  const { warn = context.progress } = context;
+  const lost = await readLosses(cluster, context.kubectl, { cluster: hintedStack(context.cluster), items });
+  for (const item of items) {
+    try {
+      // The job of a backup would wait for a volume that it cannot mount.
+      const loss = lossOf(item, lost);
+      if (loss) throw new Error(`${loss.reason}; ${loss.next}`);
+      if (await methodOf(item).protect(acceptsData ? { ...item, startEmpty: true } : item, context)) {
+        if ((await methodOf(item).backUp(item, context)) !== "empty") done.push(itemId(item));
+      } else warn(`${itemId(item)} has no new backup, because ${await harmlessAbsence(item, context)}`);
+    } catch (error) {
+      errors.push(`cannot back up ${itemId(item)}: ${messageOf(error)}`);
+    }
+  }
+  return done;
+}
+
+/** Returns why an item that cannot be backed up has no data. @throws Error if it can have data, or should exist */
+async function harmlessAbsence(item: BackupItem, { kubectl }: DataContext): Promise<string> {
+  // An add-on creates its Secrets late, and its settings can disable them.
+  if (item.kind === "secret" && item.addon) return "it does not exist";
+  const claim = item.kind === "volume" ? await readClaim(item, kubectl) : undefined;
+  if (claim && !claim.spec.volumeName) return "it has no volume yet";
+  if (claim) throw new Error(`its PVC is ${claim.status?.phase ?? "not bound"}`);
+  const hint = item.addon
+    ? `check the add-on ${item.addon}`
+    : `correct or remove its entry in backup.${item.kind}s, and run \`up\``;
+  throw new Error(`it does not exist; ${hint}`);
+}

@@ -1,0 +1,79 @@
+/** Backs up the data of add-ons before an upgrade after which their earlier version may not read it. */
+import { valueAt } from "../../../config/schema-tree.ts";
+import { requireCredential } from "../../../model/credentials.ts";
+import type { Deployed } from "../../../model/facts.ts";
+import { messageOf } from "../../../model/message.ts";
+import { types } from "../../../model/resource-types.ts";
+import { isPartOf } from "../../../model/urn.ts";
+import { backUpItems } from "../../../operations/backup/data/back-up-items.ts";
+import { withClusterAccess } from "../../../operations/backup/data/context.ts";
+import { backupsIn, dataAccess, dataOwner, dataPasswords } from "../../../operations/backup/data/record.ts";
+import type { DataContext } from "../../../operations/backup/data/types.ts";
+import { earlierPasswordsIn } from "../../../operations/backup/earlier-keys.ts";
+import { type IdentitySecrets, identityIn } from "../../../operations/backup/identity.ts";
+import { isRehearsal } from "../../../operations/backup/rehearsal.ts";
+import { downstreamPrefix, type StoreAccess } from "../../../operations/backup/store.ts";
+import { readKubeconfig } from "../../../operations/downstream/connect.ts";
+import { managementOf, readDownstreamCluster } from "../../../operations/downstream/running-cluster.ts";
+import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
+import type { Objects } from "../../charts/delivered-addons.ts";
+import type { ChartsPlan } from "../../charts/planned-charts.ts";
+import type { Purpose } from "../../options.ts";
+import { upgradedData } from "./upgraded-data.ts";
+
+interface UpgradeRun extends Pick<Purpose, "isRepair" | "recovery" | "upgradeBackups">, Pick<DataContext, "progress"> {
+  deployed: Deployed;
+  warn(text: string): void;
+}
+
+/**
+ * A failure only warns, because the upgrade can be the repair of the add-on or of its bucket.
+ * @param before of a state or of rendered files
+ * @throws what `upgradeBackups.confirm` throws
+ */
+export async function backUpBeforeUpgrades(plan: ChartsPlan, before: Objects, run: UpgradeRun): Promise<void> {
+  if (run.isRepair || run.recovery || isRehearsal()) return;
+  const { saved = new Set<string>(), confirm } = run.upgradeBackups ?? {};
+  const problems: string[] = [];
+  for (const data of upgradedData(plan, before, run.deployed.outputs?.() ?? {})) {
+    const name = data.cluster ? `${data.cluster}/${data.addon}` : data.addon;
+    if (saved.has(name)) continue;
+    saved.add(name);
+    run.progress(`backing up ${name}`);
+    await backUp(plan.facts.name, data, run, problems).catch((error: unknown) =>
+      problems.push(`${name}: ${messageOf(error)}`),
+    );
+  }
+  const warnings = problems.map((problem) => `no new backup before an upgrade that cannot be undone: ${problem}`);
+  for (const warning of warnings) run.warn(warning);
+  if (warnings.length > 0) await confirm?.(warnings);
+}
+
+/** Uses the settings of the last successful `up`, like the scheduled backups. */
+async function backUp(
+  name: string,
+  { cluster: child, items }: ReturnType<typeof upgradedData>[number],
+  { deployed, progress, warn }: UpgradeRun,
+  problems: string[],
+): Promise<void> {
+  const [outputs, resources] = [deployed.outputs?.(), deployed.resources?.() ?? []];
+  const backups = backupsIn(outputs, child);
+  const store = outputs?.backupStore as StoreAccess | undefined;
+  if (!backups || !store) throw new Error("the state has no access to the bucket");
+  const keys = resources.findLast(({ type, urn }) => type === types.secrets && isPartOf(urn, types.talosCluster));
+  const { password } = identityIn((keys?.outputs.machineSecrets ?? {}) as IdentitySecrets, "the state");
+  const prefix = child ? downstreamPrefix(store.prefix, child) : store.prefix;
+  const ownSecret = child && valueAt(outputs, ["downstreamBackupKeys", child]);
+  const rest = {
+    ...backups,
+    ...dataPasswords(password, earlierPasswordsIn(resources), child),
+    access: dataAccess({ ...store, prefix }, backups, ownSecret),
+    cluster: dataOwner(name, child),
+    progress,
+    warn,
+  };
+  const [own, ownConfig] = [clusterInState(deployed, name), requireCredential(deployed.kubeconfig?.(), "kubeconfig")];
+  const kubeconfig = child ? await readKubeconfig(ownConfig, child) : ownConfig;
+  const cluster = child ? await readDownstreamCluster(managementOf(own), child) : own;
+  await withClusterAccess(kubeconfig, rest, (context) => backUpItems(cluster, items, context, problems));
+}
