@@ -126,7 +126,11 @@ export const groups: Group[] = [
     name: "whose router lines they are",
     guards: ["router-lines", "router-script"],
     sources: ["components/network/router-record.ts", "stacks/guards/network/router-lines.ts"],
-    tests: ["test/unit/components/network/router-record.test.ts", "test/lab/parts/vyos/guards.test.ts"],
+    tests: [
+      "test/unit/components/network/router-record.test.ts",
+      "test/lab/parts/vyos/guards.test.ts",
+      "test/lab/parts/vyos/own-lines.test.ts",
+    ],
   },
   {
     name: "whose secret keys they are",
