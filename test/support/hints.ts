@@ -1,5 +1,8 @@
 import { type Invocation, setInvocation } from "../../config/hint-context.ts";
 
+/** A command that runs in a test sets its command line for the whole worker, which goes on to other files. */
+export const mochaHooks = { afterAll: (): void => setInvocation(undefined) };
+
 /**
  * Runs `work` with the hints of a command line.
  * @param ofPrograms stacks that a `Cluster` with arguments defines
