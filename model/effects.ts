@@ -6,7 +6,7 @@ import { type Refused, type ReportedVerdict, refused, unknown } from "./verdict.
  * `drain` includes drains that `up` only makes if it must. `wipe` resets a machine that is not deleted. `unknown` means that
  * the preview cannot tell whether a node reboots. `new-machine` replaces a machine of a downstream cluster.
  * `irreversible` is an upgrade whose reversal Orrery refuses. `preparation` is what to know or to do before a chart changes.
- * `eviction` is a taint that deletes pods without a drain.
+ * `eviction` is a taint that deletes pods without a drain. `prune` names objects that Argo CD or Flux can delete.
  */
 export type EffectKind =
   | "reboot"
@@ -16,6 +16,7 @@ export type EffectKind =
   | "data-loss"
   | "device-loss"
   | "eviction"
+  | "prune"
   | "irreversible"
   | "preparation"
   | "unknown"

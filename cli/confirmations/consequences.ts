@@ -10,6 +10,7 @@ import { sorted } from "../review/stack-review.ts";
 const headings = {
   replace: "replaces",
   delete: "deletes",
+  prune: "may prune",
   drain: "drains",
   eviction: "evicts pods",
   unknown: "may reboot",

@@ -14,7 +14,9 @@ import {
 import { shortened } from "../../catalogue/plan/lost-volumes.ts";
 import type { StackFiles } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import { type Effect, effectsOfWarning } from "../../model/effects.ts";
 import type { Deployed, KubernetesObject } from "../../model/facts.ts";
+import { textsOf } from "../../model/findings.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { repositoryName } from "../../model/repository-name.ts";
 import { engineTypes } from "../../operations/clients/custom-objects.ts";
@@ -89,12 +91,14 @@ export async function missingFilesProblem(
  * Returns the user's files that the engine reads now, and that its new location lacks. If the old repository cannot be
  * read, which can be the reason for the move, the new one must have each live object that holds data.
  * @param withOld runs `work` with the folder of a clone
+ * @param announce receives the other live objects that the new one lacks, which the user must confirm
  */
 export async function leftFilesProblem(
   plan: Pick<ClusterPlan, "facts" | "config" | "addons">,
   deployed: Pick<Deployed, "resources" | "kubeconfig">,
   clone: string,
   withOld: (remote: Remote, work: (folder: string) => Promise<string[]>) => Promise<string[]>,
+  announce: (effects: Effect[]) => void,
 ): Promise<string | undefined> {
   const pairs = deployedEngineObjects(plan.addons, deployed);
   // A Kustomization reads the GitRepository.
@@ -111,7 +115,11 @@ export async function leftFilesProblem(
       if (!present.includes(file)) left.add(posix.join(rootOf(after), file));
   }
   if (left.size === 0 && isCompared) return undefined;
-  if (left.size === 0) return (await checkRepositoryMove(plan, deployed, copiedObjects(plan.addons, clone)))[0]?.text;
+  if (left.size === 0) {
+    const findings = await checkRepositoryMove(plan, deployed, copiedObjects(plan.addons, clone));
+    announce(findings.flatMap(effectsOfWarning));
+    return textsOf(findings, "refusal", "unknown")[0];
+  }
   return `the new repository, branch or folder lacks ${shortened([...left].sort())}, so their objects would be deleted; copy the files, or first delete them from the old one: docs/gitops.md#move-to-another-repository-branch-or-directory`;
 }
 

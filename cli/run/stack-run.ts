@@ -50,7 +50,7 @@ export class StackRun {
   hasUnrecordedFiles = false;
   /** Changes of an earlier deployment in the same run. */
   earlierChanges: Change[] = [];
-  /** Steps that need a preparation or cannot be undone, in the files that this run pushes. */
+  /** Steps that need a preparation or cannot be undone, in the files that this run pushes, and what a move can prune. */
   announcedInGit: Effect[] = [];
   /** Effects of the plans that this run deploys. @default it has made no preview */
   plannedEffects?: Effect[];

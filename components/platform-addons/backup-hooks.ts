@@ -14,12 +14,14 @@ import { methodOf } from "../../operations/backup/data/methods.ts";
 import { presentItems, waitForOperator } from "../../operations/backup/data/presence.ts";
 import { type DataBackups, dataOwner, itemId, restoreNotice } from "../../operations/backup/data/record.ts";
 import { type StepRecord, stepIn } from "../../operations/backup/data/step-record.ts";
+import { requireKeyAllowed, type TenantKeyRules } from "../../operations/backup/data/tenant-key.ts";
 import type { BackupItem, DataContext } from "../../operations/backup/data/types.ts";
+import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import type { StoreAccess } from "../../operations/backup/store.ts";
 import { waitForApi } from "../../operations/downstream/connect.ts";
 import { changeLog, hookLog, progressLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
 
-export interface BackupHooksArgs {
+export interface BackupHooksArgs extends TenantKeyRules {
   backups: DataBackups;
   addons: readonly AddonPlan[];
   /** Of the stack's cluster, also for a downstream cluster. */
@@ -47,7 +49,19 @@ interface Step {
 
 export function backupHooks(
   cluster: string,
-  { backups, addons, kubeconfig, downstream, until, line, access, password, earlierPasswords }: BackupHooksArgs,
+  {
+    backups,
+    addons,
+    kubeconfig,
+    downstream,
+    until,
+    line,
+    access,
+    password,
+    earlierPasswords,
+    acceptRisks,
+    isRepair,
+  }: BackupHooksArgs,
   resourceOf: (name: string) => pulumi.Resource | undefined,
 ): BackupHooks {
   const [report, reportChange, warn] = [progressLog(), changeLog(), warningLog(downstream)];
@@ -85,7 +99,7 @@ export function backupHooks(
   return {
     hold: binding("hold", holdStep(addons, again)),
     restore: binding("restore", restoreStep(addons, again)),
-    schedule: binding("schedule", scheduleStep(again)),
+    schedule: binding("schedule", scheduleStep(again, { acceptRisks, isRepair, downstream })),
   };
 }
 
@@ -160,7 +174,7 @@ function restoreStep(addons: readonly AddonPlan[], again: string): Step {
   };
 }
 
-function scheduleStep(again: string): Step {
+function scheduleStep(again: string, rules: TenantKeyRules): Step {
   return {
     purpose: "cannot schedule backups",
     describe: ({ items, barmanPlugin }, { present = {}, ...last }) =>
@@ -174,7 +188,10 @@ function scheduleStep(again: string): Step {
       await forEach(
         items.filter((item) => itemId(item) in present),
         again,
-        (item) => methodOf(item).protect(item, context),
+        async (item) => {
+          if (!isRehearsal()) await requireKeyAllowed(item, context, rules);
+          await methodOf(item).protect(item, context);
+        },
       );
     },
   };

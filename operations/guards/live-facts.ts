@@ -23,8 +23,6 @@ export interface LiveFacts {
   podSubnets: () => Promise<Observation<string[]>>;
   /** DaemonSets and Deployments of all namespaces. */
   workloads: () => Promise<Observation<KubernetesObject[]>>;
-  /** Namespaces that belong to a tenant of Capsule. */
-  tenantNamespaces: () => Promise<Observation<string[]>>;
   /** OSDs of Rook in all namespaces. */
   osds: () => Promise<Observation<Osd[]>>;
   /** Longhorn replicas on a node. */
@@ -59,10 +57,6 @@ export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: numb
       const api = await kubectl();
       const lists = ["daemonsets", "deployments"].map((type) => listType<KubernetesObject>(api.kubectl, type));
       return (await Promise.all(lists)).flat();
-    }),
-    tenantNamespaces: reader(async ({ kubectl }) => {
-      const found = await listObjects<KubernetesObject>((await kubectl()).kubectl, "namespaces");
-      return found.flatMap(({ metadata }) => (metadata.labels?.["capsule.clastix.io/tenant"] ? metadata.name : []));
     }),
     osds: reader(async ({ kubectl }) => readOsds((await kubectl()).kubectl)),
     replicas: (node) => reader(async ({ kubectl }) => readReplicasOn((await kubectl()).kubectl, node))(),

@@ -41,6 +41,8 @@ export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: Downs
     scheduled,
     lastUid: steps[0]?.clusterUid ?? "",
     isRefreshed,
+    acceptRisks: plan.config.acceptRisks,
+    isRepair: plan.isRepair,
     until: plan.recovery?.until,
     line: plan.recovery?.line,
   };

@@ -9,6 +9,7 @@ import type { GuardName } from "../../model/guards.ts";
 import type { Confirmed, Located } from "../../model/observed.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { exposedWarnings } from "../../operations/backup/exposed-snapshots.compat.ts";
+import { tenantReader } from "../../operations/downstream/tenant-namespaces.ts";
 import { liveFacts } from "../../operations/guards/live-facts.ts";
 import { PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
 import { hookLog, reportFix } from "../../operations/hooks/hooks.ts";
@@ -177,9 +178,11 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
 /** A repair does not wait for the decisions. */
 async function checkDecisions({ stack, plan, run, deployed, isPreview }: GuardContext): Promise<Finding[]> {
   const unknowns: Finding[] = [];
-  const warn = (text: string) => unknowns.push(finding.unknown(text));
+  // A downstream cluster that is down must not block its repair. Its backup step checks again before it writes the key.
+  const warn = (text: string, downstream?: string) =>
+    unknowns.push(downstream ? finding.warning(text) : finding.unknown(text));
   const ofHosts = await hostDecisions(run.apiContext.api, plan, warn);
-  const ask = () => liveFacts(plan.facts.name, deployed, isPreview ? 15 : 60).tenantNamespaces();
+  const ask = tenantReader(plan.facts.name, deployed, isPreview ? 15 : 60);
   const ofTenants = deployed.isBootstrapped && !run.isRepair ? await tenantDecisions(plan, ask, warn) : [];
   const problem = decisionsProblem(stack, { decisions: [...(plan.decisions ?? []), ...ofHosts, ...ofTenants] });
   return [...unknowns, ...(run.isRepair ? warnings(problem) : refusals(problem))];

@@ -54,10 +54,11 @@ export async function previewPush(run: StackRun): Promise<void> {
   if (outcome.result === "skipped") return;
   await withRepository(run, async (clone) => {
     const { before, after } = await render(run, await run.context.engine.openOrCreate(run.stack), clone);
-    if (before.size + after.size === 0) return;
-    outcome.result = "planned";
-    await warnOfTrial(run, clone);
+    const hasFiles = before.size + after.size > 0;
+    if (hasFiles) await warnOfTrial(run, clone);
     outcome.warnings.push(...run.announcedInGit.flatMap(({ text }) => (run.warnings.includes(text) ? [] : text)));
+    if (!hasFiles) return;
+    outcome.result = "planned";
     delete outcome.upToDate;
     if (before.size > 0) dropWaitingRefusals(tracker);
   });
@@ -184,8 +185,14 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
   const left =
     isMove &&
     run.plan &&
-    (await leftFilesProblem({ ...plan, config: run.plan.config }, deployed, clone.folder, (remote, work) =>
-      withClone(remote, ({ folder }) => work(folder), user),
+    (await leftFilesProblem(
+      { ...plan, config: run.plan.config },
+      deployed,
+      clone.folder,
+      (remote, work) => withClone(remote, ({ folder }) => work(folder), user),
+      (effects) => {
+        run.announcedInGit = effects;
+      },
     ));
   if (left) throw new Error(left);
   stack.purpose.checksRepository = true;
@@ -198,8 +205,9 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
   );
   const problem = reasonsIn([...(await prunedDataVerdicts(plan, wanted, deployed)), used]);
   if (problem) throw new Error(problem);
-  if (deployed.hasSecrets) run.announcedInGit = announcedInFiles(plan, plan.earlier);
-  if (run.announcedInGit.length > 0) run.objectsBeforePush = Object.values(plan.earlier).flatMap(objectsIn);
+  const steps = deployed.hasSecrets ? announcedInFiles(plan, plan.earlier) : [];
+  run.announcedInGit = [...run.announcedInGit.filter(({ kind }) => kind === "prune"), ...steps];
+  if (steps.length > 0) run.objectsBeforePush = Object.values(plan.earlier).flatMap(objectsIn);
   const { added, changed, removed, kept } = rendered;
   const texts = renderedAgain(clone.folder, { ...plan.part, files: { ...plan.earlier, ...plan.part.files } });
   const written = new Map([...added, ...changed, ...removed].map((path) => [path, texts[path]]));

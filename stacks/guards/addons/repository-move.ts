@@ -1,13 +1,14 @@
 /**
  * Argo CD and Flux delete every object that their new repository, branch or folder lacks. The program cannot read Git, so
- * a move that can delete data needs the check of `up --push`, or the user's word.
+ * a move that can delete data needs the check of `up --push`, or the user's word. Other objects only need a
+ * confirmation, because Helm or Kustomize can generate them.
  */
 import { changesSource, engineObjects, sourceOf } from "../../../catalogue/delivery/git-source.ts";
 import { stackFileCommand } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
 import type { Deployed } from "../../../model/facts.ts";
-import { type Finding, finding, refusals } from "../../../model/findings.ts";
+import { type Finding, finding } from "../../../model/findings.ts";
 import { joinTruncated } from "../../../model/truncate-list.ts";
 import {
   enginesWithGit,
@@ -47,13 +48,24 @@ export async function checkRepositoryMove(
   const inFiles = (copied ?? []).map((object) => `${object.kind} ${placeOf(object)}`);
   const atRisk = seen.value
     .filter(({ name }) => own.includes(name) || (hasSet && !inFiles.includes(name)))
-    .flatMap(({ prunable }) => [...prunable].filter((id) => withData.test(id)));
-  const names = withoutFiles(atRisk, copied ?? []).map((id) => `${id.split("_").at(-1)} ${id.split("_")[1]}`);
-  return refusals(
-    names.length > 0
-      ? `cannot change the repository, branch or folder, because that deletes the ${joinTruncated([...new Set(names)], 3)} unless the new one has their files; ${wayOut}`
-      : undefined,
-  );
+    .flatMap(({ prunable }) => [...prunable]);
+  const missing = withoutFiles(atRisk, copied ?? []);
+  const data = missing.filter((id) => withData.test(id)).map((id) => `${id.split("_").at(-1)} ${id.split("_")[1]}`);
+  if (data.length > 0) {
+    const text = `cannot change the repository, branch or folder, because that deletes the ${joinTruncated([...new Set(data)], 3)} unless the new one has their files; ${wayOut}`;
+    return [finding.refusal(text)];
+  }
+  if (missing.length === 0) return [];
+  const hint = copied
+    ? "the old repository cannot be read, so check that you have copied or generate them"
+    : `copy all files of the cluster there, ${push}`;
+  const text = `the move deletes the ${joinTruncated(missing.map(nameOf), 20)}, unless the new repository, branch or folder has them; ${hint}`;
+  return [finding.warning(text, { effects: ["prune"] })];
+}
+
+function nameOf(id: string): string {
+  const [namespace, name] = id.split("_");
+  return `${id.split("_").at(-1)} ${namespace ? `${namespace}/` : ""}${name}`;
 }
 
 /** Kustomize and the engines can add a namespace, so a manifest without one stands for one object in any namespace. */

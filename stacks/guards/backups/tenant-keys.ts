@@ -1,20 +1,34 @@
 /** The open decision about backups in tenants' namespaces. Only the running cluster knows which these are. */
+
 import type { Decision } from "../../../model/decisions.ts";
-import type { LiveFacts } from "../../../operations/guards/live-facts.ts";
+import type { TenantReader } from "../../../operations/downstream/tenant-namespaces.ts";
 import type { ClusterPlan } from "../../plan/cluster-plan.ts";
 import { namespacesWithKey, tenantKeyDecisions } from "../../plan/guards/storage/backup-key.ts";
 
-/** @param ask only called if its answer can open a decision */
+/**
+ * Covers the stack's cluster and its running downstream clusters.
+ * @param ask only called if its answer can open a decision
+ */
 export async function tenantDecisions(
   plan: ClusterPlan,
-  ask: LiveFacts["tenantNamespaces"],
-  warn: (text: string) => void,
+  ask: TenantReader,
+  warn: (text: string, downstream?: string) => void,
 ): Promise<Decision[]> {
-  const provided = [...plan.config.provided, ...plan.addons.flatMap(({ provides }) => provides)];
-  if (!provided.includes("crd:capsule.clastix.io")) return [];
-  if (tenantKeyDecisions(plan, namespacesWithKey(plan)).length === 0) return [];
-  const tenants = await ask();
-  if (tenants.isKnown) return tenantKeyDecisions(plan, tenants.value);
-  warn(`cannot check whether a namespace with backups belongs to a tenant: ${tenants.reason}`);
-  return [];
+  const running = (plan.downstream?.clusters ?? []).filter(({ isParked }) => !isParked);
+  const found = [undefined, ...running].map(async (child) => {
+    if (!hasCapsule(plan, child?.name)) return [];
+    if (tenantKeyDecisions(plan, namespacesWithKey(child ?? plan), child).length === 0) return [];
+    const tenants = await ask(child?.name);
+    if (tenants.isKnown) return tenantKeyDecisions(plan, tenants.value, child);
+    const place = child ? ` in ${child.name}` : "";
+    warn(`cannot check whether a namespace with backups${place} belongs to a tenant: ${tenants.reason}`, child?.name);
+    return [];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+function hasCapsule({ config, addons, downstream }: ClusterPlan, child: string | undefined): boolean {
+  const planned = child === undefined ? addons : (downstream?.addons[child] ?? []);
+  const provided = child === undefined ? config.provided : (config.downstream?.provided ?? []);
+  return [...provided, ...planned.flatMap(({ provides }) => provides)].includes("crd:capsule.clastix.io");
 }

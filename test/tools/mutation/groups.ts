@@ -274,6 +274,7 @@ export const groups: Group[] = [
       "stacks/plan/guards/network/exit-nodes.ts",
       "stacks/plan/guards/storage/backup-key.ts",
       "stacks/guards/backups/tenant-keys.ts",
+      "operations/backup/data/tenant-key.ts",
       "stacks/plan/guards/storage/ceph-selectors.ts",
       "stacks/plan/guards/storage/csi-vm-id.ts",
       "stacks/guards/proxmox/storage-reach.ts",

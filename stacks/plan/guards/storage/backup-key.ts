@@ -6,6 +6,7 @@ import { backupAddon } from "../../../../catalogue/addons/talos-backup/backup-st
 import { orrery } from "../../../../config/command-name.ts";
 import type { ClusterConfig, StackFiles } from "../../../../config/index.ts";
 import type { Decision } from "../../../../model/decisions.ts";
+import { needsKey, tenantKeyRisk } from "../../../../operations/backup/data/tenant-key.ts";
 import { bucketOf, usesSiteBucket, withBackupAddons } from "../../backups/settings.ts";
 import type { ClusterPlan } from "../../cluster-plan.ts";
 import { unlessAccepted } from "../accepted-risks.ts";
@@ -34,25 +35,31 @@ export function productionKeyDecisions(plan: ClusterPlan, clusters: StackFiles["
 /**
  * A key for one cluster is no fix, because it still opens the backups of the cluster's other namespaces.
  * @param tenants the namespaces that belong to tenants of Capsule
+ * @param child the downstream cluster that has them. @default the cluster of the stack
  */
-export function tenantKeyDecisions(plan: ClusterPlan, tenants: readonly string[]): Decision[] {
-  return namespacesWithKey(plan)
+export function tenantKeyDecisions(
+  plan: ClusterPlan,
+  tenants: readonly string[],
+  child?: Pick<ClusterPlan, "backups"> & { name: string },
+): Decision[] {
+  const path = child ? `downstream.clusters.${child.name}.backup` : "backup";
+  return namespacesWithKey(child ?? plan)
     .filter((namespace) => tenants.includes(namespace))
     .flatMap((namespace) =>
       unlessAccepted(
         plan.config,
-        `backup-key-in-${namespace}`,
-        `the tenant that owns the namespace ${namespace} gets an access key that reads and deletes all backups of ${plan.facts.name}`,
-        `remove the entries for ${namespace} from backup.volumes and backup.databases, which ends their backups; if they were deployed, replace the key`,
+        tenantKeyRisk(namespace, child?.name),
+        `the tenant that owns the namespace ${namespace} gets an access key that reads and deletes all backups of ${child?.name ?? plan.facts.name}`,
+        `remove the entries for ${namespace} from ${path}.volumes and ${path}.databases, which ends their backups; if they were deployed, replace the key`,
       ),
     );
 }
 
-/** Orrery saves Secrets itself, so they need no key in their namespace. */
-export function namespacesWithKey({ backups }: ClusterPlan): string[] {
-  return [...new Set(backups?.items.filter(({ kind }) => kind !== "secret").map(({ namespace }) => namespace))];
+export function namespacesWithKey({ backups }: Pick<ClusterPlan, "backups">): string[] {
+  return [...new Set(backups?.items.filter(needsKey).map(({ namespace }) => namespace))];
 }
 
+/** A cluster without a purpose can be production. */
 function isProduction({ purpose, protect, after }: ClusterConfig): boolean {
-  return /^prod(uction)?\b/i.test(purpose) || Boolean(protect) || after !== undefined;
+  return purpose === "" || /^prod(uction)?\b/i.test(purpose) || Boolean(protect) || after !== undefined;
 }

@@ -10,6 +10,7 @@ import { writeAtomically } from "../../../../machines/tools/write-atomically.ts"
 import { checkRepositoryMove } from "../../../../stacks/guards/addons/repository-move.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
+import { table } from "../../../support/tables.ts";
 import { configOf, factsOf } from "../../catalogue/facts.ts";
 
 describe("the place of a push", () => {
@@ -106,12 +107,13 @@ describe("the place of a push", () => {
 
   describe("from a repository that cannot be read", () => {
     const moved = { url: `${url}2`, path: "b" };
-    const problem = (engine = "argocd", acceptRisks = {}, base = {}) =>
+    const problem = (engine = "argocd", acceptRisks = {}, base = {}, announce = (_effects) => {}) =>
       leftFilesProblem(
         { facts, config: { acceptRisks }, addons: addonsWith({ ...base, ...moved }, engine) },
         deployedWith(base, engine),
         clone,
         () => Promise.reject(new Error("no such repository")),
+        announce,
       );
     const copy = (file: string, metadata: object, kind = claim.kind, apiVersion = "v1") =>
       writeAtomically(join(clone, file), JSON.stringify({ apiVersion, kind, metadata }));
@@ -134,6 +136,34 @@ describe("the place of a push", () => {
         assert.equal(await problem(engine), undefined);
       });
     }
+
+    const web = { group: "apps", kind: "Deployment", namespace: "shop", name: "web" };
+    const ofFlux = { inventory: { entries: [{ id: "shop_web_apps_Deployment" }] } };
+    const asks = /^prune: the move deletes the Deployment shop\/web, unless .*cannot be read[^\n]*$/;
+    table(
+      "announces other objects without a manifest",
+      async ({ engine = "argocd", status = { resources: [web] }, copied }) => {
+        running(engine, status);
+        if (copied) copy("b/web.yaml", copied, "Deployment", "apps/v1");
+        const effects = [];
+        const refusal = await problem(engine, {}, {}, (found) => effects.push(...found));
+        return [...effects.map(({ kind, text }) => `${kind}: ${text}`), ...(refusal ? ["refused"] : [])];
+      },
+      [
+        ["of Argo CD", {}, asks],
+        ["of Flux", { engine: "flux", status: ofFlux }, asks],
+        ["if the copy is for another namespace", { copied: { namespace: "blog", name: "web" } }, asks],
+        [
+          "that have no namespace",
+          { status: { resources: [{ kind: "ClusterRole", name: "view" }] } },
+          /ClusterRole view,/,
+        ],
+        ["not if they are copied", { copied: { namespace: "shop", name: "web" } }, []],
+        ["not if Kustomize adds the namespace", { copied: { name: "web" } }, []],
+        ["not without objects", { status: {} }, []],
+        ["not next to a refusal", { status: { resources: [web, claim] } }, ["refused"]],
+      ],
+    );
 
     it("takes a manifest without a namespace for one object", async () => {
       running("argocd", { resources: [claim, { ...claim, namespace: "blog" }] });
@@ -165,12 +195,14 @@ describe("the place of a push", () => {
       return checkRepositoryMove({ facts, config: { acceptRisks }, addons: addonsWith(repository) }, deployedWith({}));
     };
 
-    it("can only delete objects without data", async () => {
+    it("refuses to delete objects with data, and announces the others", async () => {
       const kindsFor = async (kind) =>
         (await findingsOf({ revision: "next" }, { ...claim, kind })).map((each) => each.kind);
       for (const kind of ["PersistentVolumeClaim", "Namespace", "Cluster", "Application"])
         assert.deepEqual(await kindsFor(kind), ["refusal"], kind);
-      for (const kind of ["ConfigMap", "ClusterRole"]) assert.deepEqual(await kindsFor(kind), [], kind);
+      for (const kind of ["ConfigMap", "ClusterRole"]) assert.deepEqual(await kindsFor(kind), ["warning"], kind);
+      const [{ effects }] = await findingsOf({ revision: "next" }, { ...claim, kind: "Service" });
+      assert.deepEqual(effects, ["prune"]);
     });
 
     it("only counts the objects of its own Applications, and all with an ApplicationSet", async () => {

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
+import { requireKeyAllowed } from "../../../../../operations/backup/data/tenant-key.ts";
+import { downstreamTenants } from "../../../../../operations/downstream/tenant-namespaces.ts";
 import { tenantDecisions } from "../../../../../stacks/guards/backups/tenant-keys.ts";
 import { checkCluster } from "../../../../../stacks/plan/plan.ts";
 import { ownBackupSettings } from "../../../../support/backup-settings.ts";
+import { fakeKubectl } from "../../../../support/kubectl.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
 import { table } from "../../../../support/tables.ts";
 
@@ -25,8 +28,9 @@ describe("the bucket's access key in applications' namespaces", () => {
   table("needs a decision", (site) => decisionsOf(site).length, [
     ["if production has the same key", {}, 1],
     ["if that is abbreviated", { sol: { purpose: "Prod EU" } }, 1],
-    ["if the other cluster is protected", { sol: { protect: true } }, 1],
-    ["if it waits for this one", { sol: { after: "luna" } }, 1],
+    ["if the other cluster is protected", { sol: { purpose: "demos", protect: true } }, 1],
+    ["if it waits for this one", { sol: { purpose: "demos", after: "luna" } }, 1],
+    ["if it has no purpose", { sol: {} }, 1],
     ["if it has its own key in the site's bucket", { sol: { ...production, ...withBucket(own) } }, 1],
     ["if it has the site's key for another bucket", { sol: { ...production, ...withBucket({ bucket: "sol" }) } }, 1],
     ["if both have the same other key", { luna: withBucket(own), sol: { ...production, ...withBucket(own) } }, 1],
@@ -37,7 +41,7 @@ describe("the bucket's access key in applications' namespaces", () => {
     ["not if it has no backups", { sol: { ...production, backup: false } }, 0],
     ["not for a cluster before production", { sol: { purpose: "pre-production" } }, 0],
     ["not for another purpose", { sol: { purpose: "product demos" } }, 0],
-    ["not in the only production cluster", { luna: { ...production, name: "moon" }, sol: {} }, 0],
+    ["not in the only production cluster", { luna: { ...production, name: "moon" }, sol: { purpose: "staging" } }, 0],
     ["not for etcd alone", { luna: { backup: {} } }, 0],
     ["not for Secrets", { luna: { backup: { secrets: ["shop/login"] } } }, 0],
     ["not after its acceptance", { luna: { acceptRisks: { "backup-key-opens-production": true } } }, 0],
@@ -71,6 +75,93 @@ describe("the bucket's access key in applications' namespaces", () => {
       ["unknown without an answer", { tenants: null }, /^cannot check whether .* tenant: timeout$/],
       ["no request without Capsule", { luna: {}, tenants: null }, []],
       ["none if all is accepted", { luna: { ...capsule, acceptRisks: accepted("shop", "blog") }, tenants: null }, []],
+    ],
+  );
+
+  const inMedia = "acceptRisks.backup-key-in-media/shop";
+  table(
+    "needs a decision for a tenant of a downstream cluster",
+    async ({
+      provides = ["crd:capsule.clastix.io"],
+      provided = [],
+      isParked = false,
+      acceptRisks,
+      tenants = ["shop"],
+    }) => {
+      const plan = planOf({ luna: { acceptRisks } });
+      const downstream = {
+        clusters: [{ name: "media", backups: plan.backups, isParked }],
+        addons: { media: [{ provides }] },
+      };
+      const config = { ...plan.config, downstream: { provided } };
+      const warnings: string[] = [];
+      const ask = async (name) =>
+        name === "media" && tenants ? { isKnown: true, value: tenants } : { isKnown: false, reason: "timeout" };
+      const found = await tenantDecisions({ ...plan, config, downstream }, ask, (text, name) =>
+        warnings.push(`${name}: ${text}`),
+      );
+      return [...found.flatMap(({ accept }) => Object.keys(accept.set)), ...warnings];
+    },
+    [
+      ["whose data is listed", {}, [inMedia]],
+      ["if another tool installs Capsule", { provides: [], provided: ["crd:capsule.clastix.io"] }, [inMedia]],
+      ["after the acceptance for the management cluster", { acceptRisks: accepted("shop") }, [inMedia]],
+      ["not after its own", { acceptRisks: accepted("media/shop") }, []],
+      ["not for other namespaces", { tenants: ["wiki"] }, []],
+      [
+        "a warning without an answer",
+        { tenants: null },
+        /^media: cannot check .* in media belongs to a tenant: timeout$/,
+      ],
+      ["no request without Capsule", { provides: [], tenants: null }, []],
+      ["none while it is off", { isParked: true, tenants: null }, []],
+    ],
+  );
+
+  describe("in a downstream cluster", () => {
+    const kubectl = fakeKubectl();
+    const secret = JSON.stringify({ data: { value: btoa("current-context: media") } });
+    const items = [
+      { metadata: { name: "shop", labels: { "capsule.clastix.io/tenant": "oil" } } },
+      { metadata: { name: "wiki" } },
+    ];
+    table(
+      "reads the tenants",
+      async ({ credentials = secret, list = () => JSON.stringify({ items }) }) => {
+        kubectl.respond = list;
+        return downstreamTenants(async () => credentials, "media");
+      },
+      [
+        ["of a running one", {}, ["shop"]],
+        ["of a new one", { credentials: "" }, []],
+        ["of one that is down", { list: () => assert.fail("no answer") }, /^error: .*no answer/],
+      ],
+    );
+  });
+
+  const media = { downstream: { name: "media" } };
+  const stops = /^error: backups give the tenant .* acceptRisks.backup-key-in-shop to true$/;
+  table(
+    "is checked again before `up` writes it",
+    async ({ kind = "volume", labels = { "capsule.clastix.io/tenant": "oil" }, reply, ...rules }) => {
+      const warnings: string[] = [];
+      const kubectl = async () => reply?.() ?? JSON.stringify({ metadata: { name: "shop", labels } });
+      const context = { kubectl, progress() {}, warn: (text) => warnings.push(text) };
+      await requireKeyAllowed({ kind, namespace: "shop", name: "files" }, context, rules);
+      return warnings;
+    },
+    [
+      ["for a tenant's volume", {}, stops],
+      ["for a tenant's database", { kind: "database" }, stops],
+      ["despite the acceptance for another namespace", { acceptRisks: accepted("blog") }, stops],
+      ["in a downstream cluster", { ...media, acceptRisks: accepted("shop") }, /^error: .*in-media\/shop to true$/],
+      ["without an answer", { reply: () => assert.fail("timeout") }, /^error: .*timeout/],
+      ["not after its acceptance", { acceptRisks: accepted("shop") }, []],
+      ["not after that of a downstream cluster", { ...media, acceptRisks: accepted("media/shop") }, []],
+      ["not for another owner", { labels: { team: "oil" } }, []],
+      ["not without the namespace", { reply: () => "" }, []],
+      ["not for a Secret", { kind: "secret" }, []],
+      ["with only a warning in a repair", { isRepair: true }, /^backups give the tenant/],
     ],
   );
 });
