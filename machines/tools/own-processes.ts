@@ -1,18 +1,22 @@
+import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { uptime } from "node:os";
 
 export interface OwnProcess {
   startMs: number;
-  /** Its arguments and its environment, with NUL between them. */
+  /** Its arguments. On Linux, its environment follows, with NUL between all of them. */
   text: string;
 }
 
 /** Linux counts the start of a process in hundredths of a second since the boot. */
 const tickMs = 10;
 
-/** Returns the processes whose environment this user can read; undefined on a system without /proc. */
+/** Returns the processes of this user; undefined if they cannot be listed. */
 export function ownProcesses(): OwnProcess[] | undefined {
-  if (process.platform !== "linux") return undefined;
+  if (process.platform !== "linux") {
+    const { status, stdout } = spawnSync("ps", ["-xww", "-o", "etime=", "-o", "command="], { encoding: "utf8" });
+    return status === 0 ? processesIn(stdout, Date.now()) : undefined;
+  }
   const bootMs = Date.now() - uptime() * 1000;
   const pids = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
   return pids.flatMap((pid) => {
@@ -28,4 +32,14 @@ export function ownProcesses(): OwnProcess[] | undefined {
       return [];
     }
   });
+}
+
+/** @param list lines of `ps`, with the age as `[[days-]hours:]minutes:seconds` and the command */
+export function processesIn(list: string, nowMs: number): OwnProcess[] {
+  return [...list.matchAll(/^ *(?:(?:(\d+)-)?(\d+):)?(\d+):(\d+) +(.*)$/gm)].map(
+    ([, days = 0, hours = 0, minutes, seconds, text = ""]) => ({
+      startMs: nowMs - (((Number(days) * 24 + Number(hours)) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1000,
+      text,
+    }),
+  );
 }
