@@ -75,12 +75,12 @@ export interface Purpose {
   isRepair?: boolean;
   /** Checks of charts from a preview of the same command. @default each chart is fully checked */
   chartChecks?: CheckMemory;
-  /** Shares the backups before upgrades with the caller. @default the run takes them all, and warns of a failure */
+  /** Shares the backups before upgrades with the caller. @default the run takes them all */
   upgradeBackups?: {
     /** Add-ons whose backup the same command has started. */
     saved: Set<string>;
-    /** Is called after a backup has failed. It throws to end the run. */
-    confirm(warnings: string[]): Promise<void>;
+    /** Asks the user after a backup has failed, and throws to end the run. @default the failure ends it */
+    confirm?: ((warnings: string[]) => Promise<void>) | undefined;
   };
 }
 

@@ -8,10 +8,11 @@ import { questionOf } from "./confirm.ts";
 /** Backs up each add-on once in a run, and asks whether to continue after a failure. */
 export function upgradeBackupsOf({ context, stack, savedAddons }: StackRun): NonNullable<Purpose["upgradeBackups"]> {
   const ask = questionOf(context);
+  if (!ask) return { saved: savedAddons };
   return {
     saved: savedAddons,
     async confirm(warnings) {
-      if (ask && !(await ask(warnings.map((text) => `${stack}: ${text}`)))) throw new NotConfirmed();
+      if (!(await ask(warnings.map((text) => `${stack}: ${text}`)))) throw new NotConfirmed();
     },
   };
 }
@@ -24,7 +25,7 @@ export async function withUpgradeBackups<T>(run: StackRun, stack: EngineStack, d
     answer = error;
     throw error;
   };
-  stack.purpose.upgradeBackups = { saved, confirm: (warnings) => confirm(warnings).catch(remember) };
+  stack.purpose.upgradeBackups = { saved, confirm: confirm && ((warnings) => confirm(warnings).catch(remember)) };
   try {
     return await deploy();
   } catch (error) {

@@ -1,4 +1,6 @@
 /** Backs up the data of add-ons before an upgrade after which their earlier version may not read it. */
+import * as pulumi from "@pulumi/pulumi";
+import { settingsPlace } from "../../../config/command-name.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { requireCredential } from "../../../model/credentials.ts";
 import type { Deployed } from "../../../model/facts.ts";
@@ -27,26 +29,34 @@ interface UpgradeRun extends Pick<Purpose, "isRepair" | "recovery" | "upgradeBac
 }
 
 /**
- * A failure only warns, because the upgrade can be the repair of the add-on or of its bucket.
+ * After a failure, the user or the stack file must allow the upgrade, which can be the repair of the add-on or its bucket.
  * @param before of a state or of rendered files
- * @throws what `upgradeBackups.confirm` throws
+ * @throws if neither does
  */
 export async function backUpBeforeUpgrades(plan: ChartsPlan, before: Objects, run: UpgradeRun): Promise<void> {
   if (run.isRepair || run.recovery || isRehearsal()) return;
   const { saved = new Set<string>(), confirm } = run.upgradeBackups ?? {};
-  const problems: string[] = [];
+  const failures: { risk: string; text: string }[] = [];
   for (const data of upgradedData(plan, before, run.deployed.outputs?.() ?? {})) {
     const name = data.cluster ? `${data.cluster}/${data.addon}` : data.addon;
     if (saved.has(name)) continue;
     saved.add(name);
     run.progress(`backing up ${name}`);
+    const problems: string[] = [];
     await backUp(plan.facts.name, data, run, problems).catch((error: unknown) =>
       problems.push(`${name}: ${messageOf(error)}`),
     );
+    const text = `no new backup before an upgrade that cannot be undone: ${problems.join("; ")}`;
+    if (problems.length > 0) failures.push({ risk: `upgrade-without-backup-${name}`, text });
   }
-  const warnings = problems.map((problem) => `no new backup before an upgrade that cannot be undone: ${problem}`);
-  for (const warning of warnings) run.warn(warning);
-  if (warnings.length > 0) await confirm?.(warnings);
+  const open = failures.filter(({ risk }) => !plan.config.acceptRisks?.[risk]);
+  if (open.length > 0 && !confirm) {
+    const refusal = ({ risk, text }: (typeof open)[number]): string =>
+      `${text}; fix that and try again, or set \`acceptRisks.${risk}: true\` in ${settingsPlace()} to upgrade without it`;
+    throw new pulumi.RunError(open.map(refusal).join("\n"));
+  }
+  for (const { text } of failures) run.warn(text);
+  if (open.length > 0) await confirm?.(open.map(({ text }) => text));
 }
 
 /** Uses the settings of the last successful `up`, like the scheduled backups. */

@@ -67,10 +67,15 @@ describe("the backup before an upgrade of OpenBAO", () => {
     assert.deepEqual([requests, runs("2.7.1")], [[], true]);
   });
 
-  it("lets the user stop if it fails, and only warns with plain Pulumi", async () => {
+  it("stops the upgrade if it fails, until the user accepts that", async () => {
     const ask = async (lines: string[]) => !/no new backup.*openbao/.test(lines.join());
     const { result } = await up("2.8.0", { faults: failing, ask });
     assert.deepEqual([result, runs("2.8.0")], ["skipped", false]);
+    const refusal = /no new backup .*no answer.*`acceptRisks\.upgrade-without-backup-openbao: true`/s;
+    assert.match(JSON.stringify((await up("2.8.0", { faults: failing })).failure), refusal);
+    await assert.rejects(plainUp("2.8.0", failing), refusal);
+    assert.equal(runs("2.8.0"), false);
+    site.edit("luna", (config) => Object.assign(config, { acceptRisks: { "upgrade-without-backup-openbao": true } }));
     assert.match(await plainUp("2.8.0", failing), /no new backup before an upgrade that cannot be undone: .*no answer/);
     assert.equal(runs("2.8.0"), true);
   });
