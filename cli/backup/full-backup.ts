@@ -1,6 +1,7 @@
 /** The command `backup`: etcd, the data, and the recovery file. A part that fails does not stop the others. */
 
 import { orrery } from "../../config/command-name.ts";
+import type { ClusterConfig } from "../../config/index.ts";
 import { messageOf } from "../../model/message.ts";
 import { backUpItems } from "../../operations/backup/data/back-up-items.ts";
 import { backupsIn, itemId } from "../../operations/backup/data/record.ts";
@@ -57,13 +58,21 @@ export async function fullBackup(
 /** @param acceptsData whether the data of this cluster replaces all that other clusters or objects have backed up */
 function backUpData(found: ClusterCommand, errors: string[], acceptsData = false): Promise<string[] | undefined> {
   errors.push(...undeployedItems(found));
-  return withDataContext(found, (context) => backUpItems(found.cluster, context.items, context, errors, acceptsData));
+  const downstream = found.downstream && { name: found.downstream.cluster };
+  const rules = { acceptsData, acceptRisks: settingsOf(found)?.acceptRisks, downstream };
+  return withDataContext(found, (context) => backUpItems(found.cluster, context.items, context, errors, rules));
+}
+
+function settingsOf({ clusterState }: ClusterCommand): ClusterConfig | undefined {
+  const { name, engine } = clusterState.stack;
+  return usableFiles(engine.folders).clusters[name];
 }
 
 /** Returns errors for the items that the stack file lists, but that no `up` has given backups yet. */
-function undeployedItems({ clusterState, downstream }: ClusterCommand): string[] {
-  const { name, engine } = clusterState.stack;
-  const config = usableFiles(engine.folders).clusters[name];
+function undeployedItems(found: ClusterCommand): string[] {
+  const { clusterState, downstream } = found;
+  const { name } = clusterState.stack;
+  const config = settingsOf(found);
   const setting = (downstream ? config?.downstream?.clusters[downstream.cluster] : config)?.backup || {};
   const deployed = backupsIn(clusterState.outputs, downstream?.cluster)?.items.map(itemId) ?? [];
   return (["volume", "database", "secret"] as const)

@@ -5,19 +5,22 @@ import type { RunningCluster } from "../../clients/cluster-tools.ts";
 import { lossOf, readLosses } from "./lost-causes.ts";
 import { methodOf } from "./methods.ts";
 import { itemId } from "./record.ts";
+import { requireKeyAllowed, type TenantKeyRules } from "./tenant-key.ts";
 import type { BackupItem, DataContext } from "./types.ts";
 import { readClaim } from "./volsync/claims.ts";
 
-/**
- * Returns the items with a new backup, and adds the failures of the others to `errors`.
- * @param acceptsData whether the data of this cluster replaces all that other clusters or objects have backed up
- */
+interface BackupRules extends TenantKeyRules {
+  /** Whether the data of this cluster replaces all that other clusters or objects have backed up. @default false */
+  acceptsData?: boolean;
+}
+
+/** Returns the items with a new backup, and adds the failures of the others to `errors`. */
 export async function backUpItems(
   cluster: RunningCluster,
   items: readonly BackupItem[],
   context: DataContext,
   errors: string[],
-  acceptsData = false,
+  { acceptsData, ...rules }: BackupRules,
 ): Promise<string[]> {
   const done: string[] = [];
   const { warn = context.progress } = context;
@@ -27,6 +30,10 @@ export async function backUpItems(
       // The job of a backup would wait for a volume that it cannot mount.
       const loss = lossOf(item, lost);
       if (loss) throw new Error(`${loss.reason}; ${loss.next}`);
+      await requireKeyAllowed(item, context, rules).catch(async (error: unknown) => {
+        // The namespace of an item with backups has had the key before, and these never wait for a decision.
+        if ((await methodOf(item).list(item, context)).length === 0) throw error;
+      });
       if (await methodOf(item).protect(acceptsData ? { ...item, startEmpty: true } : item, context)) {
         if ((await methodOf(item).backUp(item, context)) !== "empty") done.push(itemId(item));
       } else warn(`${itemId(item)} has no new backup, because ${await harmlessAbsence(item, context)}`);

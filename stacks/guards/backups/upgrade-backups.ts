@@ -43,9 +43,7 @@ export async function backUpBeforeUpgrades(plan: ChartsPlan, before: Objects, ru
     saved.add(name);
     run.progress(`backing up ${name}`);
     const problems: string[] = [];
-    await backUp(plan.facts.name, data, run, problems).catch((error: unknown) =>
-      problems.push(`${name}: ${messageOf(error)}`),
-    );
+    await backUp(plan, data, run, problems).catch((error: unknown) => problems.push(`${name}: ${messageOf(error)}`));
     const text = `no new backup before an upgrade that cannot be undone: ${problems.join("; ")}`;
     if (problems.length > 0) failures.push({ risk: `upgrade-without-backup-${name}`, text });
   }
@@ -61,7 +59,7 @@ export async function backUpBeforeUpgrades(plan: ChartsPlan, before: Objects, ru
 
 /** Uses the settings of the last successful `up`, like the scheduled backups. */
 async function backUp(
-  name: string,
+  { facts: { name }, config: { acceptRisks } }: ChartsPlan,
   { cluster: child, items }: ReturnType<typeof upgradedData>[number],
   { deployed, progress, warn }: UpgradeRun,
   problems: string[],
@@ -85,5 +83,6 @@ async function backUp(
   const [own, ownConfig] = [clusterInState(deployed, name), requireCredential(deployed.kubeconfig?.(), "kubeconfig")];
   const kubeconfig = child ? await readKubeconfig(ownConfig, child) : ownConfig;
   const cluster = child ? await readDownstreamCluster(managementOf(own), child) : own;
-  await withClusterAccess(kubeconfig, rest, (context) => backUpItems(cluster, items, context, problems));
+  const rules = { acceptRisks, downstream: child ? { name: child } : undefined };
+  await withClusterAccess(kubeconfig, rest, (context) => backUpItems(cluster, items, context, problems, rules));
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { onlyForRoot } from "../../../../../lab/kubernetes/restic.ts";
 import { volumeFiles } from "../../../../../lab/kubernetes/volsync.ts";
+import { backUpItems } from "../../../../../operations/backup/data/back-up-items.ts";
 import { changedObjects } from "../../../../../operations/backup/data/changed-objects.ts";
 import { latestOf } from "../../../../../operations/backup/data/folders.ts";
 import { holdIfDue, requireCurrentStartEmpty } from "../../../../../operations/backup/data/hold-step.ts";
@@ -77,6 +78,23 @@ describe("backups of volumes", () => {
     assert.deepEqual(names("replicationsources"), [source]);
   });
   afterEach(() => rig.close());
+
+  it("only start in a tenant's namespace if the stack file accepts that, but continue there", async () => {
+    putNamespace({ labels: { "capsule.clastix.io/tenant": "oil" } });
+    const added = { ...item, name: "albums" };
+    const metadata = { name: added.name, namespace };
+    rig.api.apply({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec: { storageClassName: "disk" } });
+    const backUp = async (rules: object) => {
+      const errors: string[] = [];
+      const done = await backUpItems({ nodes: [] }, [item, added], context, errors, rules);
+      return [...done, ...errors].join();
+    };
+    const before = names("secrets");
+    assert.match(await backUp({}), /^volume photos\/library,cannot back up .*albums: .*backup-key-in-photos/);
+    assert.deepEqual(names("secrets"), before);
+    assert.doesNotMatch(await backUp({ acceptRisks: { "backup-key-in-photos": true } }), /cannot/);
+    assert.ok(names("secrets").includes("orrery-backup-albums"));
+  });
 
   it("restore a lost volume before a pod can use it, and continue in a new folder", async () => {
     const point = await latest();
