@@ -151,8 +151,8 @@ describe("the check of a release with the real Helm", () => {
     assert.deepEqual(await from("new"), []);
     const [{ kind, text }] = await from("old");
     const [, entry = ""] = /allowDataLoss: \[(.*data-old-0)\]/.exec(text) ?? assert.fail(text);
-    assert.equal(kind, "refused");
-    assert.ok((await from("old", [entry])).every((each) => each.kind !== "refused"));
+    assert.equal(kind, "refusal");
+    assert.ok((await from("old", [entry])).every((each) => each.kind !== "refusal"));
   });
 
   it("refuses a dropped claim without the cluster", async () => {
