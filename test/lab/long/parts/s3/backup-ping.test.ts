@@ -68,6 +68,7 @@ describe("the job of backup.ping in examples/platform, with rclone, curl and Sea
     for (const cluster of ["media", "dev"]) await upload(`etcd/sol/downstream/${cluster}/a.snap.age`, 2);
     await upload("data/sol/openbao/openbao/openbao/1/a.snap", 48);
     await upload("data/sol/database/powerdns/powerdns-database/1/base/a/data.tar.gz");
+    await upload("data/sol/volume/seaweedfs/seaweedfs/1/snapshots/a");
     await upload("etcd/sol/a.snap.age", 4);
     await upload(`${database}/1/base/a/backup.info`);
     await upload(`${volume}/1/snapshots/a`, 50);

@@ -174,10 +174,14 @@ describe("init with endpoints", function () {
 
   it("gives a script the same files with and without the variables of an endpoint", async () => {
     const options = { endpoint: [], fingerprint: [] };
-    const plain = await init({ options, env: {} });
+    const withoutSiteId = async (env: object) => {
+      const text = JSON.stringify(await init({ options, env }));
+      return text.replaceAll(/"siteId":"(\w+)"/.exec(text)[1], "random");
+    };
+    const plain = await withoutSiteId({});
     for (const PROXMOX_VE_ENDPOINT of [hosts[0].url, "http://not a URL"]) {
       const env = { PROXMOX_VE_ENDPOINT, PROXMOX_VE_API_TOKEN: token, PROXMOX_VE_INSECURE: "true" };
-      assert.deepEqual(await init({ options, env }), plain);
+      assert.equal(await withoutSiteId(env), plain);
     }
     assert.deepEqual(hosts[0].requests, []);
   });
