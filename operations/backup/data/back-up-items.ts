@@ -33,6 +33,7 @@ export async function backUpItems(
       await requireKeyAllowed(item, context, rules).catch(async (error: unknown) => {
         // The namespace of an item with backups has had the key before, and these never wait for a decision.
         if ((await methodOf(item).list(item, context)).length === 0) throw error;
+        warn(messageOf(error));
       });
       if (await methodOf(item).protect(acceptsData ? { ...item, startEmpty: true } : item, context)) {
         if ((await methodOf(item).backUp(item, context)) !== "empty") done.push(itemId(item));
