@@ -22,6 +22,7 @@ import {
 } from "../../operations/observed/gitops-objects.ts";
 import type { AddonPlan, Delivery } from "../addon.ts";
 import { namespacesOf } from "../plan/namespaces.ts";
+import { deletedWithRootProblem, typesWithData } from "./deleted-with-root.ts";
 import { isAddonResource, type PlatformHookArgs } from "./deletion-hook.ts";
 import { fluxNamespaceName } from "./flux.ts";
 import { deletesDelivered, objectId, ownedByGit } from "./from-git.ts";
@@ -106,7 +107,10 @@ async function removedEnginesProblem(
   const types = [engineTypes.argocd, engineTypes.flux];
   const objects = await liveObjects(kubeconfig, "cannot read which add-ons only Git manages", types);
   const lost = objects.filter((object) => deletesDelivered(object) && readerWith(object, readers));
-  if (lost.length === 0) return undefined;
+  if (lost.length === 0) {
+    if (!engines.includes("flux")) return undefined;
+    return deletedWithRootProblem(await liveObjects(kubeconfig, "cannot read what Flux would delete", typesWithData));
+  }
   const names = lost.map(({ metadata }) => metadata.name).sort();
   return `cannot remove ${engines.map((engine) => engineNames[engine]).join(" and ")} or its repository, because only Git manages ${names.join(", ")}, which would be deleted: restore both and set settings.repository.takesOver to false, and run ${stackFileCommand(`up ${hintedStack()} --push`)}; then remove it. In your own Applications, delete the finalizers`;
 }

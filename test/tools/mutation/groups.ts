@@ -472,8 +472,13 @@ export const groups: Group[] = [
   {
     name: "objects that Git still has",
     guards: ["left-in-git", "taken-back"],
-    sources: ["catalogue/delivery/left-in-git.ts", "components/downstream-clusters/gitops-handover.ts"],
+    sources: [
+      "catalogue/delivery/left-in-git.ts",
+      "catalogue/delivery/deleted-with-root.ts",
+      "components/downstream-clusters/gitops-handover.ts",
+    ],
     tests: [
+      "test/unit/catalogue/delivery/deleted-with-root.test.ts",
       "test/unit/catalogue/delivery/git-hooks.test.ts",
       "test/unit/components/downstream-clusters/gitops-handover.test.ts",
       "test/unit/catalogue/delivery/left-in-git.test.ts",

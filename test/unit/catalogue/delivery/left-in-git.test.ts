@@ -232,6 +232,18 @@ describe("objects of an add-on in Git", () => {
       await removeWith("post-delete-finalizer.argocd.argoproj.io");
     });
 
+    it("refuses it while the root Kustomization would delete the user's PVC", async () => {
+      const git = { ...kustomization("shop_data__PersistentVolumeClaim"), spec: { prune: true } };
+      const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data", namespace: "shop" } };
+      const items = { kustomizations: [git], persistentvolumeclaims: [claim] };
+      kubectl.respond = (command) => JSON.stringify({ items: items[command.split(/[ .]/)[1]] ?? [] });
+      const deployed = new DeployedStack(["urn:pulumi:sol::orrery::any::sol-flux-kustomization-flux-system"]);
+      const args = { ...newPlatform(), addons: planned({ flux: true }), deployed };
+      const { result } = await runMocked(() => deliveryHooks("sol", args), {}, "sol");
+      const remove = (result as DeliveryHooks).objects("").beforeDelete?.at(-1) as pulumi.ResourceHook;
+      await assert.rejects(async () => remove.callback({ oldInputs: git }), /deletes your \w+ shop\/data/);
+    });
+
     for (const [what, prune] of [
       ["refuses it while only Git manages add-ons, which Flux would delete", "enabled"],
       ["allows it if Pulumi manages them as well", "disabled"],

@@ -1,0 +1,41 @@
+/**
+ * Flux deletes all objects of a Kustomization with it. An adopted root Kustomization can apply the user's applications.
+ * Source: github.com/fluxcd/kustomize-controller, internal/controller/kustomization_controller.go (`finalize`).
+ */
+import { cli } from "../../config/command-name.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import type { KubernetesObject } from "../../model/facts.ts";
+import { joinTruncated } from "../../model/truncate-list.ts";
+import { engineTypes } from "../../operations/clients/custom-objects.ts";
+import { idOfObject, isPruneDisabled, placeOf, readersIn } from "../../operations/observed/gitops-objects.ts";
+import { originOf } from "../../operations/observed/origin.ts";
+import { fluxNamespaceName } from "./flux.ts";
+
+/** Types whose deletion can delete data. */
+export const typesWithData: readonly string[] = [
+  "kustomizations.kustomize.toolkit.fluxcd.io",
+  engineTypes.flux,
+  "namespaces",
+  "persistentvolumeclaims",
+];
+
+/** Returns why the root Kustomization must stay; undefined if it can go. @param objects of {@link typesWithData} */
+export function deletedWithRootProblem(objects: readonly KubernetesObject[]): string | undefined {
+  const name = fluxNamespaceName;
+  const root = objects.find((each) => each.kind === "Kustomization" && placeOf(each) === `${name}/${name}`);
+  if (!root || !deletesObjects(root)) return undefined;
+  const readers = readersIn("flux", [root]);
+  const lost = objects
+    .filter((each) => each !== root && readers.some(({ prunable }) => prunable.has(idOfObject(each))))
+    .filter((each) => originOf(each).kind !== "orrery" && !isPruneDisabled("flux", each))
+    .filter((each) => each.kind !== "Kustomization" || deletesObjects(each))
+    .map((each) => `${each.kind} ${placeOf(each)}`);
+  if (lost.length === 0) return undefined;
+  const patch = `patch kustomization ${name} -n ${name} --type merge -p '{"spec":{"deletionPolicy":"Orphan"}}'`;
+  return `cannot remove Flux or its repository, because that deletes your ${joinTruncated(lost, 3)}; to keep them, first run: ${cli("kubectl")} ${patch}`;
+}
+
+function deletesObjects(kustomization: KubernetesObject): boolean {
+  const policy = valueAt(kustomization, ["spec", "deletionPolicy"]) ?? "MirrorPrune";
+  return policy === "MirrorPrune" ? valueAt(kustomization, ["spec", "prune"]) === true : policy !== "Orphan";
+}
