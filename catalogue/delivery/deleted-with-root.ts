@@ -1,5 +1,5 @@
 /**
- * Flux deletes all objects of a Kustomization with it. An adopted root Kustomization can apply the user's applications.
+ * An adopted root Kustomization or Application can apply the user's applications, and delete them with itself.
  * Source: github.com/fluxcd/kustomize-controller, internal/controller/kustomization_controller.go (`finalize`).
  */
 import { cli } from "../../config/command-name.ts";
@@ -10,6 +10,7 @@ import { engineTypes } from "../../operations/clients/custom-objects.ts";
 import { idOfObject, isPruneDisabled, placeOf, readersIn } from "../../operations/observed/gitops-objects.ts";
 import { originOf } from "../../operations/observed/origin.ts";
 import { fluxNamespaceName } from "./flux.ts";
+import { deletesDelivered } from "./from-git.ts";
 
 /** Types whose deletion can delete data. */
 export const typesWithData: readonly string[] = [
@@ -38,4 +39,13 @@ export function deletedWithRootProblem(objects: readonly KubernetesObject[]): st
 function deletesObjects(kustomization: KubernetesObject): boolean {
   const policy = valueAt(kustomization, ["spec", "deletionPolicy"]) ?? "MirrorPrune";
   return policy === "MirrorPrune" ? valueAt(kustomization, ["spec", "prune"]) === true : policy !== "Orphan";
+}
+
+/** Returns why the root Application must stay; undefined if it can go. Only a user gives it the deletion finalizer. */
+export function deletedWithRootApplicationProblem(applications: readonly KubernetesObject[]): string | undefined {
+  const root = applications.find((each) => each.kind === "Application" && placeOf(each) === "argocd/apps");
+  if (!root || !deletesDelivered(root)) return undefined;
+  if (readersIn("argocd", [root]).every(({ prunable }) => prunable.size === 0)) return undefined;
+  const patch = `patch application apps -n argocd --type merge -p '{"metadata":{"finalizers":null}}'`;
+  return `cannot remove Argo CD or its repository, because the finalizer of the Application argocd/apps deletes all that it applies; to keep that, first run: ${cli("kubectl")} ${patch}`;
 }

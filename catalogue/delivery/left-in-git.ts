@@ -22,7 +22,7 @@ import {
 } from "../../operations/observed/gitops-objects.ts";
 import type { AddonPlan, Delivery } from "../addon.ts";
 import { namespacesOf } from "../plan/namespaces.ts";
-import { deletedWithRootProblem, typesWithData } from "./deleted-with-root.ts";
+import { deletedWithRootApplicationProblem, deletedWithRootProblem, typesWithData } from "./deleted-with-root.ts";
 import { isAddonResource, type PlatformHookArgs } from "./deletion-hook.ts";
 import { fluxNamespaceName } from "./flux.ts";
 import { deletesDelivered, objectId, ownedByGit } from "./from-git.ts";
@@ -108,7 +108,8 @@ async function removedEnginesProblem(
   const objects = await liveObjects(kubeconfig, "cannot read which add-ons only Git manages", types);
   const lost = objects.filter((object) => deletesDelivered(object) && readerWith(object, readers));
   if (lost.length === 0) {
-    if (!engines.includes("flux")) return undefined;
+    const ofArgoCd = engines.includes("argocd") ? deletedWithRootApplicationProblem(objects) : undefined;
+    if (ofArgoCd || !engines.includes("flux")) return ofArgoCd;
     return deletedWithRootProblem(await liveObjects(kubeconfig, "cannot read what Flux would delete", typesWithData));
   }
   const names = lost.map(({ metadata }) => metadata.name).sort();

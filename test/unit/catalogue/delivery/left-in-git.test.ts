@@ -232,6 +232,26 @@ describe("objects of an add-on in Git", () => {
       await removeWith("post-delete-finalizer.argocd.argoproj.io");
     });
 
+    const finalizer = "resources-finalizer.argocd.argoproj.io";
+    const volume = { kind: "PersistentVolumeClaim", namespace: "shop", name: "data" };
+    for (const [finalizers, resources, isRefused] of [
+      [[finalizer], [volume], true],
+      [[`${finalizer}/background`], [volume], true],
+      [undefined, [volume], false],
+      [[finalizer], [], false],
+    ]) {
+      it(`${isRefused ? "refuses" : "allows"} it for a root with ${finalizers} and ${resources.length} objects`, async () => {
+        const root = { ...application(resources), metadata: { name: "apps", namespace: "argocd", finalizers } };
+        kubectl.respond = (command) => JSON.stringify({ items: command.startsWith("get applications") ? [root] : [] });
+        const deployed = new DeployedStack(["urn:pulumi:sol::orrery::any::sol-argocd"]);
+        const args = { ...newPlatform(), addons: planned({ reloader: true }), deployed };
+        const { result } = await runMocked(() => deliveryHooks("sol", args), {}, "sol");
+        const remove = (result as DeliveryHooks).objects("").beforeDelete?.at(-1) as pulumi.ResourceHook;
+        const run = async () => remove.callback({ oldInputs: root });
+        await (isRefused ? assert.rejects(run, /argocd\/apps deletes .* patch application apps/) : run());
+      });
+    }
+
     it("refuses it while the root Kustomization would delete the user's PVC", async () => {
       const git = { ...kustomization("shop_data__PersistentVolumeClaim"), spec: { prune: true } };
       const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data", namespace: "shop" } };
