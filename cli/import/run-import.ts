@@ -16,6 +16,7 @@ import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
 import { discoverCluster, surveyCluster } from "../../operations/import/survey.ts";
 import { inventoryOf } from "../../operations/observed/owner-inventory.ts";
 import type { KeptDefaults } from "../../stacks/charts/kept-defaults.ts";
+import { formerRecords } from "../../stacks/guards/former-downstream.compat.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../stacks/plan/secrets.ts";
@@ -38,7 +39,6 @@ import { refuseOtherName } from "../project/other-names.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 import { assumedDefaultsWarnings } from "./assumed-defaults.ts";
 import { buildState, type Import, isComplete } from "./build-state.ts";
-import { formerCredentials, formerPushes } from "./downstream-access.compat.ts";
 import { hostsOfVms, listedGuests } from "./existing-vms.ts";
 import { firstChanges } from "./first-changes.ts";
 import { requireBootableImages } from "./first-state.ts";
@@ -153,12 +153,8 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   const foreign = survey.releases && (await foreignAddons(inventoryOf(running, 300), plan));
   warn(...(foreign?.warnings ?? []));
   if (request.dryRun) return { ...result, text: readText(join(folders.project, stackFileName(name))) };
-  if (survey.releases) {
-    survey.credentials = [
-      ...(await formerCredentials(() => downstreamSecrets(running), plan)),
-      ...(await formerPushes(() => pushSecrets(running), plan)),
-    ];
-  }
+  const read = { secrets: () => downstreamSecrets(running), pushes: () => pushSecrets(running) };
+  survey.credentials = await formerRecords(plan, survey.releases && read);
   for (const each of isComplete(shared) ? [name] : [sharedStack, name]) {
     warn(...(await importStack(run, each, each === name ? { plan, survey, hosts, foreign } : undefined)));
     result.stacks.push(each);

@@ -2,6 +2,7 @@
 
 import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { listAt } from "../../machines/config/patches/stack-patches.ts";
+import { clusterLabel } from "../../model/downstream-names.ts";
 import type { Deployed, KubernetesObject } from "../../model/facts.ts";
 import type { StartCheck } from "../addons/start-check.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
@@ -35,6 +36,10 @@ export interface LiveFacts {
   startReasons: (start: StartCheck, namespace: string) => Promise<Observation<string[]>>;
   /** Downstream control planes that Cluster API knows by another name than etcd does. */
   misnamedMachines: () => Promise<Observation<string[]>>;
+  /** Secrets with the label of a downstream cluster. */
+  downstreamSecrets: () => Promise<Observation<KubernetesObject[]>>;
+  /** PushSecrets of all namespaces. */
+  pushSecrets: () => Promise<Observation<KubernetesObject[]>>;
 }
 
 export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: number): LiveFacts {
@@ -74,6 +79,18 @@ export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: numb
       const machines = await listType<MachineObject>((await kubectl()).kubectl, resourceTypes.machine);
       return machines.filter(isMisnamedMachine).map(({ metadata }) => metadata.name);
     }),
+    downstreamSecrets: reader(async ({ kubectl }) =>
+      listObjects<KubernetesObject>(
+        (await kubectl()).kubectl,
+        "secrets",
+        "--all-namespaces",
+        "--selector",
+        clusterLabel,
+      ),
+    ),
+    pushSecrets: reader(async ({ kubectl }) =>
+      listType<KubernetesObject>((await kubectl()).kubectl, "pushsecrets.external-secrets.io"),
+    ),
   };
 }
 

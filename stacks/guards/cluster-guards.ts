@@ -37,6 +37,7 @@ import { tenantDecisions } from "./backups/tenant-keys.ts";
 import { checkChartSteps } from "./charts/chart-steps.ts";
 import { provideCharts } from "./charts/missing-charts.ts";
 import { ReleaseGuard } from "./charts/release-guard.ts";
+import { checkUnreadDownstream } from "./former-downstream.compat.ts";
 import { checkLiveHazards } from "./live-hazards.ts";
 import { checkRemovedRouters, checkRouterLines } from "./network/router-lines.ts";
 import { checkInstallDisks } from "./nodes/install-disks.ts";
@@ -112,7 +113,10 @@ const planGuards = {
   "joining-control-planes": ({ stack, plan, deployed, run }) =>
     checkJoiningControlPlanes(stack, plan, deployed, run.emptiedNode),
   "chart-versions": ({ stack, plan, deployed }) => checkChartSteps(stack, plan, deployed),
-  hazards: ({ stack, plan, deployed, isPreview }) => checkLiveHazards(stack, plan, deployed, isPreview),
+  hazards: async ({ stack, plan, deployed, isPreview, run }) => [
+    ...(await checkLiveHazards(stack, plan, deployed, isPreview)),
+    ...(await checkUnreadDownstream(stack, plan, deployed, { isPreview, isRepair: run.isRepair })),
+  ],
   "used-objects": checkReferences,
   storage: checkStorage,
   disks: checkDisks,

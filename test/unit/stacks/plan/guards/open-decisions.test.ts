@@ -7,7 +7,7 @@ import { stringify } from "yaml";
 import { exemptNamespaces, trustedNamespaces } from "../../../../../catalogue/addons/network-policies.ts";
 import { withDeployedPools } from "../../../../../cli/doctor/deployed-pools.ts";
 import { placeOf, tokensOf } from "../../../../../cli/doctor/pod-tokens.ts";
-import { formerPushes } from "../../../../../cli/import/downstream-access.compat.ts";
+import { runningCluster } from "../../../../../cli/import/first-state.ts";
 import { repositoryObjects } from "../../../../../components/downstream-clusters/cluster-plan.ts";
 import { removalHooks } from "../../../../../components/downstream-clusters/deletion-hooks.ts";
 import { readStackFiles } from "../../../../../config/load.ts";
@@ -15,8 +15,15 @@ import { overridesIn } from "../../../../../config/overrides.ts";
 import { deployedAccess, renderedAccess } from "../../../../../machines/proxmox/cluster-api-access.compat.ts";
 import { labels } from "../../../../../machines/proxmox/cluster-api-access.ts";
 import { vmTemplateArguments } from "../../../../../machines/proxmox/vms/vm-template.ts";
+import { clusterLabel } from "../../../../../model/downstream-names.ts";
 import { types } from "../../../../../model/resource-types.ts";
 import { DeployedStack } from "../../../../../operations/guards/deployed-stack.ts";
+import { known } from "../../../../../operations/observed/observation.ts";
+import {
+  checkUnreadDownstream,
+  formerPushes,
+  formerRecords,
+} from "../../../../../stacks/guards/former-downstream.compat.ts";
 import { decisionsProblem } from "../../../../../stacks/plan/guards/open-decisions.ts";
 import { planCluster } from "../../../../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../../../../stacks/plan/secrets.ts";
@@ -479,6 +486,51 @@ describe("open decisions", () => {
         [Array(4).fill(["{{ .value }}", undefined]), 2],
       );
       assert.deepEqual(await formerPushes(async () => objects(), plan()), []);
+    });
+
+    it("reads legacy settings before the next up, if the import could not", async () => {
+      const { deployed: plainKeys } = earlier("a");
+      define({ a: both });
+      const imported = async (read) => {
+        const survey = { nodes: [], silent: [], credentials: await formerRecords(plan(), read) };
+        const resources = runningCluster({ project: "orrery", stack: "x" }, plan(), survey, "v1.14");
+        return deployedIn(Object.fromEntries(resources.map((each) => [each.urn, { outputs: {}, ...each }])));
+      };
+      const secret = (own) => ({
+        kind: "Secret",
+        metadata: { name: "a-proxmox", namespace: "a", labels: { [clusterLabel]: "a", ...own } },
+      });
+      const current = [secret(Object.fromEntries(Object.values(labels).map((label) => [label, "true"])))];
+      const down = { isKnown: false, reason: "no answer" };
+      const check = (deployed, secrets, pushes, { isRepair = false, nodes = known({}) } = {}) =>
+        checkUnreadDownstream(
+          "x",
+          plan(),
+          deployed,
+          { isPreview: false, isRepair },
+          {
+            downstreamSecrets: async () => secrets,
+            pushSecrets: async () => pushes,
+            podRanges: async () => nodes,
+          },
+        );
+      const kinds = async (...args) => (await check(...args)).map(({ kind }) => kind);
+      const [unread, legacy] = [await imported(undefined), known([secret({})])];
+
+      const [refusal] = await check(unread, legacy, known([]));
+      assert.equal(refusal.kind, "refusal");
+      assert.match(refusal.text, /stack rm x --force --preserve-config.*\n.*import x/);
+      assert.deepEqual(await kinds(unread, known(current), known(plainKeys)), ["refusal"]);
+      assert.deepEqual(await kinds(unread, known(current), known(objects())), []);
+      assert.deepEqual(await kinds(unread, legacy, known([]), { isRepair: true }), ["warning"]);
+      assert.deepEqual(await kinds(unread, down, down, { nodes: down }), ["warning"]);
+      assert.deepEqual(await kinds(unread, known(current), down), ["unknown"]);
+
+      const again = await imported({ secrets: async () => legacy.value, pushes: async () => plainKeys });
+      assert.deepEqual(await kinds(again, legacy, known(plainKeys)), []);
+      assert.equal(again.downstreamAccess.hasMachineNames, true);
+      write({});
+      assert.deepEqual(await formerRecords(plan(), undefined), []);
     });
 
     it("stops delivering them with the fix", () => {

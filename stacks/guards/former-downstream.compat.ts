@@ -1,0 +1,100 @@
+/** Keeps the defaults with which an earlier release has created downstream clusters. The current ones replace machines. */
+import { isDeepStrictEqual } from "node:util";
+import { hasPlainValue, pushOf } from "../../components/downstream-clusters/services/secrets.ts";
+import { cliWithoutStack, orrery } from "../../config/command-name.ts";
+import { deployedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
+import { withAccess } from "../../machines/proxmox/cluster-api-access.ts";
+import type { Deployed, KubernetesObject } from "../../model/facts.ts";
+import { type Finding, finding, refusals, warnings } from "../../model/findings.ts";
+import { types } from "../../model/resource-types.ts";
+import { type LiveFacts, liveFacts } from "../../operations/guards/live-facts.ts";
+import { errorBehind, type Observation, observe } from "../../operations/observed/observation.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+
+type Read = () => Promise<KubernetesObject[]>;
+
+const unreadMark = { apiVersion: "v1", kind: "List", metadata: { name: "unread-downstream-settings" } };
+
+/**
+ * Returns the records of former defaults for an imported state.
+ * @param read undefined if Kubernetes does not answer; a mark then stands in for the records
+ */
+export async function formerRecords(
+  plan: ClusterPlan,
+  read: { secrets: Read; pushes: Read } | undefined,
+): Promise<KubernetesObject[]> {
+  if (read) return [...(await formerCredentials(read.secrets, plan)), ...(await formerPushes(read.pushes, plan))];
+  return Object.keys(plan.config.downstream?.clusters ?? {}).length > 0 ? [unreadMark] : [];
+}
+
+/** Reads what the import could not, and refuses a plan that lacks former defaults. A repair does not wait. */
+export async function checkUnreadDownstream(
+  stack: string,
+  plan: ClusterPlan,
+  deployed: Deployed,
+  { isPreview, isRepair }: { isPreview: boolean; isRepair?: boolean },
+  given?: LiveFacts,
+): Promise<Finding[]> {
+  const records = deployed.resources?.().filter(({ type }) => type === types.importedLabels) ?? [];
+  if (!records.some(({ name }) => name === unreadMark.metadata.name)) return [];
+  const live = given ?? liveFacts(plan.facts.name, deployed, isPreview ? 15 : 60);
+  const read = { secrets: required(live.downstreamSecrets), pushes: required(live.pushSecrets) };
+  const found = await observe(() => formerRecords(plan, read));
+  if (!found.isKnown) {
+    const text = `cannot check whether downstream clusters have legacy settings: ${found.reason}`;
+    // Before etcd can be restored, `up` must recreate the lost control planes.
+    const canWait = !isRepair && (await live.podRanges()).isKnown;
+    return canWait ? [finding.unknown(`${text}; run the command again`)] : warnings(text);
+  }
+  if (found.value.length === 0) return [];
+  const pulumi = cliWithoutStack("pulumi");
+  const problem = [
+    `${stack} was imported while Kubernetes did not answer, so its state lacks the legacy settings of its downstream clusters, and this run could replace their machines or change their keys; import it again:`,
+    `${pulumi} stack export -s ${stack} > ${stack}-state.json`,
+    `${pulumi} stack rm ${stack} --force --preserve-config`,
+    `${orrery(`import ${stack}`)}    # add --talosconfig <file> if .orrery has none`,
+  ].join("\n  ");
+  return isRepair ? warnings(problem) : refusals(problem);
+}
+
+function required(read: () => Promise<Observation<KubernetesObject[]>>): Read {
+  return async () => {
+    const seen = await read();
+    if (!seen.isKnown) throw errorBehind(seen);
+    return seen.value;
+  };
+}
+
+/**
+ * Returns the names and labels of the credentials that record such defaults; empty if the current ones apply.
+ * @throws Error if Kubernetes does not answer
+ */
+async function formerCredentials(read: Read, plan: ClusterPlan): Promise<KubernetesObject[]> {
+  const { downstream } = plan.config;
+  if (!downstream?.proxmox) return [];
+  const secrets = await read();
+  const found = secrets.flatMap(({ metadata: { name, namespace = "", labels } }) =>
+    namespace in downstream.clusters && name === `${namespace}-proxmox`
+      ? { apiVersion: "v1", kind: "Secret", metadata: { name, labels } }
+      : [],
+  );
+  const access = deployedAccess(found);
+  const isSame = isDeepStrictEqual(withAccess(downstream, plan.shared, access), withAccess(downstream, plan.shared));
+  // The check before a renaming also reads the record.
+  const isRenamed = access?.hasMachineNames && downstream.proxmox.controlPlaneNames === "vm";
+  return isSame && !isRenamed ? [] : found;
+}
+
+/**
+ * Returns the PushSecrets with which add-ons have got a secret of the stack unchanged. Without them, a recreated cluster
+ * would get a derived key, which does not open its backups.
+ * @throws Error if Kubernetes does not answer
+ */
+export async function formerPushes(read: Read, { downstream }: ClusterPlan): Promise<KubernetesObject[]> {
+  const derived = downstream?.stackSecrets.filter(({ isDerived }) => isDerived) ?? [];
+  const live = derived.length > 0 ? await read() : [];
+  const pushes = new Set(derived.flatMap(({ cluster, secret }) => pushOf(live, cluster, secret) ?? []));
+  return [...pushes]
+    .filter((push) => hasPlainValue(push))
+    .map(({ apiVersion, kind, metadata: { name }, spec }) => ({ apiVersion, kind, metadata: { name }, spec }));
+}
