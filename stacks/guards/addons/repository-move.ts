@@ -20,7 +20,7 @@ import {
 import { observe } from "../../../operations/observed/observation.ts";
 import type { ClusterPlan } from "../../plan/cluster-plan.ts";
 
-/** Kinds whose deletion can take data along, directly or through the objects that they manage. */
+/** Kinds whose deletion can delete data, directly or through the objects that they manage. */
 const withData =
   /_(PersistentVolumeClaim|Namespace|CustomResourceDefinition|Cluster|TenantCluster|Application|ApplicationSet|HelmRelease|Kustomization)$/;
 

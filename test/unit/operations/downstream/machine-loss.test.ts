@@ -204,7 +204,7 @@ describe("the deletion of downstream machines", () => {
       return [...lines(verdict), ...seen];
     },
     [
-      ["a cluster that answers is asked for its budgets", { isEarly: true }, ["budgets"]],
+      ["reads the budgets of a cluster that answers", { isEarly: true }, ["budgets"]],
       ["its data stays", { volumes: { holdings: [local] }, isEarly: true }, /^refused: .*only copy/],
       [
         "a volume on one host gets a warning",
