@@ -197,7 +197,7 @@ const downstreamCluster = z.strictObject({
   /**
    * Secret keys of the stack that its add-ons [get unchanged](downstream-clusters.md#secrets-of-add-ons), such as
    * `downstreamCloudflareToken`. Adding one replaces a password or token in the cluster. An encryption key only
-   * changes when the cluster is recreated, so its backups must have been made with that one. @default none
+   * changes when the cluster is recreated, so its backups must be created with that one. @default none
    */
   sharedSecrets: z
     .array(z.string().regex(/^downstream[A-Z]\w*$/, 'a secret key such as "downstreamCloudflareToken"'))

@@ -301,7 +301,7 @@ export interface DeployedNode {
   growsVolumes?: true;
   /** Digests of the values that its patches had in plain text in the last `up`. @default none are known */
   publicValues?: string;
-  /** Form of its patches since the last `up` that has started to change it. @default it has to be guessed */
+  /** Form of its patches since the last `up` that has started to change it. @default it must be guessed */
   patchForm?: FormRecord;
   /** SHA-256 of the machine configuration that was last applied. */
   configurationHash?: string;

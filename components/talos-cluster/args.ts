@@ -13,7 +13,7 @@ export interface TalosClusterArgs extends ConfigurationArgs {
   network: pulumi.Resource[];
   /** Systems that the nodes must run. */
   systems: PlannedSystems;
-  /** Folder for snapshots of etcd. */
+  /** Folder for etcd snapshots. */
   snapshotFolder: string;
   /** Bucket that also receives them. @default none */
   backupStore?: pulumi.Output<StoreAccess>;

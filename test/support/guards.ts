@@ -19,7 +19,7 @@ type Scenario = (isHarmful: boolean) => unknown;
 
 /**
  * Adds three tests: the guard refuses the harmful variant of a scenario, it allows the other one, and the first test
- * fails if the guard is switched off.
+ * fails if the guard is disabled.
  */
 export function testGuard(name: GuardName, reason: RegExp, scenario: Scenario): void {
   it(`${name} refuses: ${reason.source}`, () => assertRefuses(name, reason, scenario));

@@ -1,6 +1,6 @@
 import { type Invocation, setInvocation } from "../../config/hint-context.ts";
 
-/** A command that runs in a test sets its command line for the whole worker, which goes on to other files. */
+/** A command that runs in a test sets its command line for the whole worker, which then runs other files. */
 export const mochaHooks = { afterAll: (): void => setInvocation(undefined) };
 
 /**

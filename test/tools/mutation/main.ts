@@ -44,7 +44,7 @@ async function main(): Promise<void> {
 
   const results = await mutateAll(selected, Number(values.jobs));
   if (results.size > 0) console.log(["", ...groupLines(results)].join("\n"));
-  // The score of some of its files says little about a group.
+  // The score of some files is not the score of their group.
   const isWhole = (name: string): boolean => sizeOf(selected, name) === sizeOf(groups, name);
   for (const problem of shortfalls(new Map([...results].filter(([name]) => isWhole(name))), minimumScore))
     fail(problem);

@@ -77,7 +77,7 @@ describe("quotes in the first column", () => {
   ])
     it(name, () => assert.equal(withIndentedQuotes(text), expected));
 
-  it("are found in one pass over the file, however many there are", () => {
+  it("are found in one scan of the file, however many there are", () => {
     const { mock: lex } = mock.method(Lexer.prototype, "lex");
     for (const line of ["'k': 1\n\n", "k: 'v\n\n'\n", "''\n\n"]) {
       const text = `a: 1\n\n${line.repeat(200)}`;

@@ -38,7 +38,7 @@ describe("the images of servers with data", () => {
     assert.deepEqual(irreversibleSteps(site.plan("a"), before), []);
   });
 
-  it("get a backup of their own data before an upgrade, and before nothing else", () => {
+  it("get a backup of their data before an upgrade, and before nothing else", () => {
     cluster("direct");
     const old = objects();
     const own = { kind: "database", namespace: "zitadel", name: "db", addon: "zitadel" };

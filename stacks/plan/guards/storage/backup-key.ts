@@ -33,7 +33,7 @@ export function productionKeyDecisions(plan: ClusterPlan, clusters: StackFiles["
 }
 
 /**
- * A key for one cluster is no fix, because it still opens the backups of the cluster's other namespaces.
+ * A key for one cluster is not a fix, because it still opens the backups of the cluster's other namespaces.
  * @param tenants the namespaces that belong to tenants of Capsule
  * @param child the downstream cluster that has them. @default the cluster of the stack
  */

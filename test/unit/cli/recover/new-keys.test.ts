@@ -33,7 +33,7 @@ describe("a cluster that gets new keys", () => {
       ["none without the option if it is lost", { ...withoutOption, assessment: rebuilt(noSnapshot) }, []],
       ["its old keys go if it is lost", { assessment: rebuilt(noSnapshot) }, ["drop"]],
       ["they go in each rehearsal", { ...withoutOption, assessment: rebuilt(noSnapshot), isRehearsal: true }, ["drop"]],
-      ["they stay for a snapshot of etcd", { assessment: rebuilt("latest") }, partial],
+      ["they stay for an etcd snapshot", { assessment: rebuilt("latest") }, partial],
       ["they stay while one node is left", { assessment: rebuilt(noSnapshot), nodes: ["xcp01", "xwk01"] }, partial],
       ["they stay while its nodes are unknown", { assessment: { step: rebuilt(noSnapshot).step } }, partial],
       [

@@ -170,7 +170,7 @@ describe("a recovery", () => {
         { ...earlier, fates: {} },
       ],
       [
-        "anew after a further loss",
+        "again after a further loss",
         {
           earlier: { ...earlier, etcd: "none", line: 1, scheduled: ["b"] },
           step: { ...deploy, lostNodes: ["a", "b"] },
@@ -187,7 +187,7 @@ describe("a recovery", () => {
         },
       ],
       [
-        "anew for another restore of etcd",
+        "again for another restore of etcd",
         {
           earlier: { ...earlier, fates: {} },
           step: { ...deploy, action: "rebuild", etcd: "latest" },

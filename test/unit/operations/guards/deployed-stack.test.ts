@@ -48,7 +48,7 @@ describe("the resources of a custom network plugin", () => {
       ["x-net-daemonset-agent"],
     ],
     [
-      "also those of a known plugin",
+      "even those of a known plugin",
       [addon("net", [], object("ConfigMap", "a"), object("DaemonSet", "calico-node"))],
       ["x-net-configmap-a", "x-net-daemonset-calico-node"],
     ],

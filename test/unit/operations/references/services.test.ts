@@ -54,7 +54,7 @@ describe("the address of a Service", () => {
     ["it requests some of the pool's", service({}, pinned("10.0.0.1, 10.9.0.1,10.0.0.2")), [], "10.0.0.1, 10.0.0.2"],
     ["it has Cilium's class", service({ loadBalancerClass: "io.cilium/l2-announcer" }), [], lost],
     ["it has another class", service({ loadBalancerClass: "metallb" }), []],
-    ["it is no load balancer", service({ type: "ClusterIP" }), []],
+    ["it is not a load balancer", service({ type: "ClusterIP" }), []],
     ["it is of another kind", service({}, { kind: "Shop" }), []],
     ["it has none", service({}, { status: undefined }), []],
     ["its status is empty", service({}, { status: {} }), []],
@@ -132,7 +132,7 @@ describe("the announcement of a Service", () => {
     ["it has the other method's class", service({ loadBalancerClass: "io.cilium/l2-announcer" }), bgp({}), []],
     ["it has no address", service({}, { status: {} }), l2(), []],
     ["it has no status", service({}, { status: undefined }), l2(), []],
-    ["it is no load balancer", service({ type: "ClusterIP" }), l2(), []],
+    ["it is not a load balancer", service({ type: "ClusterIP" }), l2(), []],
   ];
   for (const [title, user, provider, providers, expected, hasNodeWith] of cases) {
     it(`is ${expected ? "lost" : "not lost"} if ${title}`, () => {

@@ -146,7 +146,7 @@ describe("the install disk", () => {
       ["a USB disk that looks empty is refused", usb, /^refused: .* a USB disk .*\n {2}installDisk: { serial: "sda" }/],
       ["its selector allows it", { ...usb, node: { installDisk: { serial: "sda" } } }, /^installs Talos/],
       [
-        "a boot medium is no alternative to it",
+        "a boot medium is not an alternative to it",
         { ...usb, contents: { sda: "", sdb: { format: "iso9660", size: 500e9 } } },
         /^installs Talos/,
       ],

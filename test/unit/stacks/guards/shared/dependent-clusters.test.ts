@@ -326,7 +326,7 @@ describe("a change of the stack shared", () => {
         [],
       ],
       ["if its storage is unknown", { state: { image: image("gone") }, shared: site({}) }, []],
-      ["if the resource is no image", { state: { image: image("local", types.vm) }, shared: site({}) }, []],
+      ["if the resource is not an image", { state: { image: image("local", types.vm) }, shared: site({}) }, []],
     ],
   );
 

@@ -34,7 +34,7 @@ describe("the bucket's access key in applications' namespaces", () => {
     ["if it has its own key in the site's bucket", { sol: { ...production, ...withBucket(own) } }, 1],
     ["if it has the site's key for another bucket", { sol: { ...production, ...withBucket({ bucket: "sol" }) } }, 1],
     ["if both have the same other key", { luna: withBucket(own), sol: { ...production, ...withBucket(own) } }, 1],
-    ["not with an own key", { luna: withBucket(own) }, 0],
+    ["not with its own key", { luna: withBucket(own) }, 0],
     ["not if each has one", { luna: withBucket(own), sol: { ...production, ...withBucket(another) } }, 0],
     ["not if production has its own bucket", { sol: { ...production, ...withBucket({ ...own, bucket: "sol" }) } }, 0],
     ["not if it uses another server", { sol: { ...production, ...withBucket(elsewhere) } }, 0],
