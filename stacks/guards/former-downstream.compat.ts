@@ -1,7 +1,7 @@
 /** Keeps the defaults with which an earlier release has created downstream clusters. The current ones replace machines. */
 import { isDeepStrictEqual } from "node:util";
 import { hasPlainValue, pushOf } from "../../components/downstream-clusters/services/secrets.ts";
-import { cliWithoutStack, orrery } from "../../config/command-name.ts";
+import { cliWithoutStack, stackFileCommand } from "../../config/command-name.ts";
 import { deployedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
 import { withAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import type { Deployed, KubernetesObject } from "../../model/facts.ts";
@@ -52,7 +52,7 @@ export async function checkUnreadDownstream(
     `${stack} was imported while Kubernetes did not answer, so its state lacks the legacy settings of its downstream clusters, and this run could replace their machines or change their keys; import it again:`,
     `${pulumi} stack export -s ${stack} > ${stack}-state.json`,
     `${pulumi} stack rm ${stack} --force --preserve-config`,
-    `${orrery(`import ${stack}`)}    # add --talosconfig <file> if .orrery has none`,
+    `${stackFileCommand(`import ${stack}`)}    # add --talosconfig <file> if .orrery has none`,
   ].join("\n  ");
   return isRepair ? warnings(problem) : refusals(problem);
 }
