@@ -5,7 +5,7 @@
 import type { KubernetesObject } from "../talos/interface.ts";
 import type { ClusterState } from "./state.ts";
 
-const names = ["openbao-unseal", "zitadel-masterkey"];
+const names = ["openbao-unseal", "zitadel-masterkey", "downstream-openbao-unseal-key", "downstream-zitadel-masterkey"];
 
 /** @param stored the same Secret with digests instead of `data` */
 export function keepKeys(state: ClusterState, stored: KubernetesObject, data: Record<string, unknown>): void {
