@@ -184,7 +184,11 @@ export const guardGroups = {
     ),
     "chart-versions": affecting(
       addons,
-      fails(advisory, "other", "a chart version outside its upgrade path or limits"),
+      fails(
+        advisory,
+        "other",
+        "a chart version outside its upgrade path or limits, or an irreversible upgrade whose backup has failed",
+      ),
       ["create", "update"],
     ),
     hazards: fails(strict, "other", "a change that would break running pods or downstream control plane nodes"),

@@ -1,4 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
+import { refusals } from "../../model/findings.ts";
+import { enforceOnPlan } from "../../operations/guards/plan-verdicts.ts";
 import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { backUpBeforeUpgrades } from "../guards/backups/upgrade-backups.ts";
@@ -8,6 +10,10 @@ import type { CheckedPlan } from "./checked-plan.ts";
 /** Must be called before the components exist, so that the backups precede the upgrade with every delivery. */
 export async function backUpUpgradedAddons(plan: CheckedPlan): Promise<void> {
   if (pulumi.runtime.isDryRun() || plan.destroying || plan.importing) return;
-  const run = { ...plan, progress: hookLog("info"), warn: hookLog("warn") };
+  const problems: string[] = [];
+  const refuse = (text: string): void => void problems.push(text);
+  const run = { ...plan, progress: hookLog("info"), warn: hookLog("warn"), refuse };
   await endsWithEngine(backUpBeforeUpgrades)(plan, deliveredIn(plan.deployed)(), run);
+  // Plain `pulumi destroy` also gets here, and must pass.
+  if (problems.length > 0) await enforceOnPlan(pulumi.getStack(), "chart-versions", refusals(problems.join("\n")));
 }

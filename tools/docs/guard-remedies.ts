@@ -44,7 +44,7 @@ export const remedies: Record<GuardName, string> = {
   "router-script": "set the router's `updateScript`, and run `up` first",
   owners: "list it in `adopt`, or leave it to the other tool",
   "joining-control-planes": "add the patch in the message, or set `allowNetworkPluginChange`",
-  "chart-versions": "deploy the versions in between, or set `chart.allowFrom`",
+  "chart-versions": "deploy the versions in between, or set `chart.allowFrom`; repair the backup, or accept the risk",
   hazards: "revert the edit, or first take the steps in the message",
   "used-objects": "move your objects first, or list it in `allowDataLoss`",
   storage: "add nodes, or reduce the replica count",

@@ -26,6 +26,8 @@ import { upgradedData } from "./upgraded-data.ts";
 interface UpgradeRun extends Pick<Purpose, "isRepair" | "recovery" | "upgradeBackups">, Pick<DataContext, "progress"> {
   deployed: Deployed;
   warn(text: string): void;
+  /** Receives the reason why the upgrade must not start. @default throws it */
+  refuse?(text: string): void;
 }
 
 /**
@@ -51,7 +53,9 @@ export async function backUpBeforeUpgrades(plan: ChartsPlan, before: Objects, ru
   if (open.length > 0 && !confirm) {
     const refusal = ({ risk, text }: (typeof open)[number]): string =>
       `${text}; fix that and try again, or set \`acceptRisks.${risk}: true\` in ${settingsPlace()} to upgrade without it`;
-    throw new pulumi.RunError(open.map(refusal).join("\n"));
+    const problem = open.map(refusal).join("\n");
+    if (run.refuse) return run.refuse(problem);
+    throw new pulumi.RunError(problem);
   }
   for (const { text } of failures) run.warn(text);
   if (open.length > 0) await confirm?.(open.map(({ text }) => text));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { decodeRecord } from "../../../operations/clients/helm-storage.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
+import { runPulumi } from "../support/plain-pulumi.ts";
 import { withPlainStack } from "../support/plain-stack.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
@@ -95,4 +96,16 @@ describe("the backup before an upgrade of OpenBAO", () => {
       assert.doesNotMatch(String(warnings), /no new backup/);
     });
   }
+
+  it("does not stop a plain destroy if it fails", async () => {
+    site.edit("luna", (config) => {
+      delete config.acceptRisks;
+      Object(config.addons).argocd.settings.repository.takesOver = false;
+    });
+    await site.succeed("up luna --push");
+    await assert.rejects(plainUp("2.11.0", failing), /no new backup/);
+    const { changes, failure } = await runPulumi(site.folder, "luna", "destroy", { faults: failing });
+    assert.equal(failure, undefined);
+    assert.ok(changes.length > 0);
+  });
 });
