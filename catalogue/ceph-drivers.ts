@@ -64,6 +64,12 @@ export function driverObjects(csi: Values): KubernetesObject[] {
   }));
 }
 
+/** Returns every driver that Orrery can create, and their accounts. */
+export function allDriverObjects(): KubernetesObject[] {
+  const allTypes = { nfs: { enabled: true } };
+  return [...driverAccounts(allTypes), ...driverObjects(allTypes)];
+}
+
 function optionalTypes(csi: Values): string[] {
   return String(valueAt(csi, ["nfs", "enabled"])) === "true" ? ["nfs"] : [];
 }

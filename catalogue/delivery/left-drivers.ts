@@ -1,6 +1,6 @@
 /** Finds the CSI drivers of Ceph that another add-on takes over. Pure functions. */
 import type { AddonPlan, KubernetesObject } from "../addon.ts";
-import { driverAccounts, driverObjects, hasCephDrivers } from "../ceph-drivers.ts";
+import { allDriverObjects, hasCephDrivers } from "../ceph-drivers.ts";
 import { plannedObjects } from "./moved-objects.ts";
 import { objectResourceName } from "./object-names.ts";
 
@@ -17,9 +17,8 @@ export function leftDrivers(
   const rook = addons.find(({ name }) => name === "rook-ceph");
   if (!rook || !addons.some((addon) => addon !== rook && hasCephDrivers(addon))) return new Map();
   const planned = plannedObjects(cluster, addons);
-  const allTypes = { nfs: { enabled: true } };
   return new Map(
-    [...driverAccounts(allTypes), ...driverObjects(allTypes)]
+    allDriverObjects()
       .map((object) => [objectResourceName(cluster, rook, object), object] as const)
       .filter(([resource]) => stored.has(resource) && !planned.has(resource)),
   );

@@ -7,6 +7,7 @@ import { posix } from "node:path";
 import { parseAllDocuments } from "yaml";
 import type { Addon, AddonPlan, KubernetesObject } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
+import { allDriverObjects, hasCephDrivers } from "../../catalogue/ceph-drivers.ts";
 import { deletesDelivered } from "../../catalogue/delivery/from-git.ts";
 import { manifestText } from "../../catalogue/delivery/manifests.ts";
 import { deployedNamespaces } from "../../catalogue/plan/addon-namespaces.ts";
@@ -49,6 +50,12 @@ export function movedObjectsProblem(earlier: Files, addons: readonly AddonPlan[]
   const planned = addons.flatMap((addon) =>
     [...addon.objectsBefore, ...addon.objects].map((object) => ({ addon, id: idOfObject(object) })),
   );
+  // Another add-on with Ceph's drivers takes over those of Rook, and needs their accounts.
+  const adopted = new Set(
+    addons.some((addon) => addon.name !== "rook-ceph" && hasCephDrivers(addon))
+      ? allDriverObjects().map(idOfObject)
+      : [],
+  );
   const rendered = Object.entries(earlier)
     .filter(([path]) => !path.includes("/downstream/"))
     .flatMap(([path, text]) => objectsIn(text).map((object) => ({ path, object })));
@@ -59,7 +66,7 @@ export function movedObjectsProblem(earlier: Files, addons: readonly AddonPlan[]
     const owners = planned.flatMap(({ addon, id }) => (id === idOfObject(object) ? addon : []));
     const isUsedNamespace =
       object.kind === "Namespace" && addons.some(({ namespace }) => namespace.name === object.metadata.name);
-    if (owners.length === 0 && !isUsedNamespace) return false;
+    if (owners.length === 0 && !isUsedNamespace && !adopted.has(idOfObject(object))) return false;
     const folder = pruning.find(({ spec }) => valueAt(spec, ["path"]) === `./${posix.dirname(path)}`);
     const former = /^(.+)-(objects|before)$/.exec(folder?.metadata.name ?? "")?.[1];
     if (former !== undefined) {

@@ -80,8 +80,8 @@ export class SiteRig {
   }
 
   /** Commits what `render` writes for the stack file. */
-  render(config: Record<string, unknown>): void {
-    const { facts, addons, downstream } = SiteRig.plan(config);
+  render(config: Record<string, unknown>, shared = testShared()): void {
+    const { facts, addons, downstream } = SiteRig.plan(config, shared);
     const { files } = repositoryPart(facts, addons, downstream);
     this.git.push({ ...Object.fromEntries(this.rendered.map((path) => [path, undefined])), ...files });
     this.rendered = Object.keys(files);

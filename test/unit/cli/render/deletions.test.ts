@@ -162,6 +162,33 @@ describe("a commit that moves something", () => {
   });
   const moved = /^cannot move PersistentVolumeClaim shop\/data to another add-on or delivery/;
   const other = addon("other", "argocd", { objects: [database] });
+  const driver = (more = {}) =>
+    object("csi.ceph.io/v1", "Driver", "rook-ceph.rbd.csi.ceph.com", { namespace: "rook-ceph", ...more });
+  const rook = (delivery: string, objects = []) => addon("rook-ceph", delivery, { objects });
+  const drivers = addon("drivers", "argocd", { chart: { name: "ceph-csi-drivers" }, objects: [] });
+  const account = object("v1", "ServiceAccount", "rbd-nodeplugin-sa", { namespace: "rook-ceph" });
+  table(
+    "keeps the drivers of Ceph for a chart that is added later",
+    ([old, addons, folders = []]) =>
+      movedObjectsProblem({ "sol/flux.yaml": file(...folders), "sol/shop/objects.yaml": file(old) }, addons),
+    [
+      ["with Argo CD", [driver(prunedByArgo), [rook("argocd"), drivers]], /^cannot move Driver rook-ceph\/.*takesOver/],
+      ["with Flux", [driver(), [rook("flux"), drivers], [folder("rook-ceph-objects")]], /^cannot move Driver /],
+      ["and their accounts", [account, [rook("flux"), drivers], [folder("rook-ceph-before")]], /^cannot move Service/],
+      ["unless Argo CD does not prune them", [driver(keptByArgo), [rook("argocd"), drivers]], undefined],
+      [
+        "unless Flux does not prune them",
+        [driver(), [rook("flux"), drivers], [folder("rook-ceph-objects", { prune: false })]],
+        undefined,
+      ],
+      ["unless no add-on takes them over", [driver(prunedByArgo), [rook("argocd")]], undefined],
+      [
+        "unless Rook only disables one",
+        [driver(prunedByArgo), [rook("argocd", [driver({ name: "rook-ceph.cephfs.csi.ceph.com" })])]],
+        undefined,
+      ],
+    ],
+  );
   table(
     "keeps the owner of an object",
     ([old, addons, folders = [], at = "sol/shop/objects.yaml"]) =>
