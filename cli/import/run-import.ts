@@ -11,7 +11,7 @@ import { defaultsOf } from "../../model/defaults/defaults.ts";
 import type { NodePlan } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
 import { onlineNodes } from "../../model/offline.ts";
-import { downstreamSecrets, pushSecrets } from "../../operations/import/downstream-secrets.ts";
+import { downstreamSecrets, pushSecrets, talosControlPlanes } from "../../operations/import/downstream-secrets.ts";
 import { requireSecrets } from "../../operations/import/secrets-bundle.ts";
 import { discoverCluster, surveyCluster } from "../../operations/import/survey.ts";
 import { inventoryOf } from "../../operations/observed/owner-inventory.ts";
@@ -153,7 +153,11 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   const foreign = survey.releases && (await foreignAddons(inventoryOf(running, 300), plan));
   warn(...(foreign?.warnings ?? []));
   if (request.dryRun) return { ...result, text: readText(join(folders.project, stackFileName(name))) };
-  const read = { secrets: () => downstreamSecrets(running), pushes: () => pushSecrets(running) };
+  const read = {
+    secrets: () => downstreamSecrets(running),
+    pushes: () => pushSecrets(running),
+    controlPlanes: () => talosControlPlanes(running),
+  };
   survey.credentials = await formerRecords(plan, survey.releases && read);
   for (const each of isComplete(shared) ? [name] : [sharedStack, name]) {
     warn(...(await importStack(run, each, each === name ? { plan, survey, hosts, foreign } : undefined)));

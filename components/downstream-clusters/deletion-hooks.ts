@@ -49,6 +49,8 @@ export type RemovalHooks = ClusterHooks &
 export function removalHooks(
   name: string,
   args: DeletionArgs & LossSettings & RolloutArgs & SecondClusterArgs & MachinePreflightArgs,
+  /** Must pass before any object is created. @default none */
+  check?: () => Promise<void>,
 ): Required<RemovalHooks> {
   const { downstream, addons, kubeconfig, deployed } = args;
   const clusters = downstream?.clusters ?? [];
@@ -83,9 +85,10 @@ export function removalHooks(
   const whole = replacementHook(name, args);
   const second = secondClusterHook(name, args);
   const fixed = fixedSecretsHook(`${name}-fixed-sources`, downstream?.services?.secrets ?? [], kubeconfig);
+  const first = check ? [resourceHook(`${name}-before-objects`, check)] : [];
   const guarded = (binding: pulumi.ResourceHookBinding): pulumi.ResourceHookBinding => ({
     ...binding,
-    beforeCreate: [whole, takenBack, live.inside, ...(binding.beforeCreate ?? [])],
+    beforeCreate: [...first, whole, takenBack, live.inside, ...(binding.beforeCreate ?? [])],
   });
   const release = (what: string, work: (place: ReleasePlace) => Promise<void>) =>
     resourceHook(`${name}-${what}`, async ({ newInputs }) =>
@@ -99,10 +102,10 @@ export function removalHooks(
     machines: guarded({ beforeDelete: [keep, guard], ...ofOwners }),
     replace: ofMachines,
     encryptionKey: { beforeCreate: [fixed], beforeUpdate: [fixed] },
-    finish: { beforeCreate: [finish], beforeUpdate: [finish, workers.finish, snapshot] },
-    namespace: { beforeCreate: [whole, live.namespace], beforeDelete: [refuseFull] },
+    finish: { beforeCreate: [...first, finish], beforeUpdate: [finish, workers.finish, snapshot] },
+    namespace: { beforeCreate: [...first, whole, live.namespace], beforeDelete: [refuseFull] },
     secret: {
-      beforeCreate: [live.inside, second],
+      beforeCreate: [...first, live.inside, second],
       // If Pulumi also applies the cluster, it is deleted first.
       ...(downstream?.delivery === "git" ? { beforeDelete: [refuseFull] } : {}),
     },

@@ -40,6 +40,8 @@ export interface LiveFacts {
   downstreamSecrets: () => Promise<Observation<KubernetesObject[]>>;
   /** PushSecrets of all namespaces. */
   pushSecrets: () => Promise<Observation<KubernetesObject[]>>;
+  /** TalosControlPlanes of all namespaces. */
+  talosControlPlanes: () => Promise<Observation<KubernetesObject[]>>;
 }
 
 export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: number): LiveFacts {
@@ -90,6 +92,9 @@ export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: numb
     ),
     pushSecrets: reader(async ({ kubectl }) =>
       listType<KubernetesObject>((await kubectl()).kubectl, "pushsecrets.external-secrets.io"),
+    ),
+    talosControlPlanes: reader(async ({ kubectl }) =>
+      listType<KubernetesObject>((await kubectl()).kubectl, resourceTypes.controlPlane),
     ),
   };
 }

@@ -1,6 +1,7 @@
 import { clusterLabel } from "../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
 import { listObjects, listType } from "../clients/kubectl.ts";
 
 /** @throws Error if Kubernetes does not answer */
@@ -14,5 +15,12 @@ export function downstreamSecrets(cluster: RunningCluster): Promise<KubernetesOb
 export function pushSecrets(cluster: RunningCluster): Promise<KubernetesObject[]> {
   return new ClusterTools(cluster, AbortSignal.timeout(300_000)).use(async ({ kubectl }) =>
     listType<KubernetesObject>((await kubectl()).kubectl, "pushsecrets.external-secrets.io"),
+  );
+}
+
+/** @throws Error if Kubernetes does not answer */
+export function talosControlPlanes(cluster: RunningCluster): Promise<KubernetesObject[]> {
+  return new ClusterTools(cluster, AbortSignal.timeout(300_000)).use(async ({ kubectl }) =>
+    listType<KubernetesObject>((await kubectl()).kubectl, resourceTypes.controlPlane),
   );
 }

@@ -15,7 +15,7 @@ type Access = Pick<RunningCluster, "name" | "talos" | "talosconfig">;
 
 /** Running parts of a cluster that has a stack file. */
 export interface Survey {
-  /** Secrets and PushSecrets of downstream clusters that record former defaults, without secret data. @default none */
+  /** Objects of downstream clusters that record former defaults, without secret data. @default none */
   credentials?: KubernetesObject[];
   /** Nodes that accept the credentials; at least one control plane. */
   nodes: RunningNode[];

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import type { Input } from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
 import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { withResetProfiles } from "../../catalogue/delivery/release-options.ts";
 import { storedInputs } from "../../catalogue/delivery/stored-inputs.ts";
@@ -28,6 +29,7 @@ import { chartRecords } from "../charts/changed-releases.ts";
 import { startedDefaults } from "../charts/started-defaults.ts";
 import { finishedCharts } from "../charts/stored-charts.ts";
 import { startedCharts } from "../guards/charts/chart-steps.ts";
+import { isUnread, unreadDownstreamCheck } from "../guards/former-downstream.compat.ts";
 import { downstreamRouterOf, routerKey, routerOf } from "../plan/network/router-access.ts";
 import { storedObjects } from "../read/stored-objects.ts";
 import { backupArgs } from "./backup-args.ts";
@@ -130,19 +132,23 @@ export function downstreamArgs(
   { network, talos, platform }: Omit<Components, "image">,
 ): DownstreamClustersArgs | undefined {
   const { facts, config, addons, downstream, secrets, deployedStack, groups } = plan;
-  const removal = removalHooks(facts.name, {
-    downstream,
-    addons,
-    kubeconfig: talos.kubeconfig,
-    deployed: deployedStack,
-    component: platform,
-    proxmox: plan.apiContext.api,
-    allowDataLoss: config.allowDataLoss,
-    policy: config,
-    wait: downstream?.wait,
-    templateHosts: downstream?.templates.map(({ host }) => host),
-    management: managementArgs(plan, talos),
-  });
+  const removal = removalHooks(
+    facts.name,
+    {
+      downstream,
+      addons,
+      kubeconfig: talos.kubeconfig,
+      deployed: deployedStack,
+      component: platform,
+      proxmox: plan.apiContext.api,
+      allowDataLoss: config.allowDataLoss,
+      policy: config,
+      wait: downstream?.wait,
+      templateHosts: downstream?.templates.map(({ host }) => host),
+      management: managementArgs(plan, talos),
+    },
+    isUnread(plan.deployed) ? unreadDownstreamCheck(pulumi.getStack(), plan, plan.deployed) : undefined,
+  );
   if (!downstream) return undefined;
   return {
     ...downstream,

@@ -1,14 +1,19 @@
 /** Keeps the defaults with which an earlier release has created downstream clusters. The current ones replace machines. */
 import { isDeepStrictEqual } from "node:util";
+import { repositoryObjects } from "../../components/downstream-clusters/cluster-plan.ts";
 import { hasPlainValue, pushOf } from "../../components/downstream-clusters/services/secrets.ts";
+import { withoutDigest } from "../../components/talos-image/image-names.ts";
 import { cliWithoutStack, stackFileCommand } from "../../config/command-name.ts";
 import { deployedAccess } from "../../machines/proxmox/cluster-api-access.compat.ts";
 import { withAccess } from "../../machines/proxmox/cluster-api-access.ts";
+import { installerIn } from "../../model/downstream-talos.ts";
 import type { Deployed, KubernetesObject } from "../../model/facts.ts";
 import { type Finding, finding, refusals, warnings } from "../../model/findings.ts";
 import { types } from "../../model/resource-types.ts";
 import { type LiveFacts, liveFacts } from "../../operations/guards/live-facts.ts";
 import { errorBehind, type Observation, observe } from "../../operations/observed/observation.ts";
+import { formsIn, requestsIn } from "../plan/downstream/talos-form.compat.ts";
+import { unpinnedInstallers } from "../plan/downstream/unpinned-installers.compat.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 
 type Read = () => Promise<KubernetesObject[]>;
@@ -21,10 +26,37 @@ const unreadMark = { apiVersion: "v1", kind: "List", metadata: { name: "unread-d
  */
 export async function formerRecords(
   plan: ClusterPlan,
-  read: { secrets: Read; pushes: Read } | undefined,
+  read: { secrets: Read; pushes: Read; controlPlanes: Read } | undefined,
 ): Promise<KubernetesObject[]> {
-  if (read) return [...(await formerCredentials(read.secrets, plan)), ...(await formerPushes(read.pushes, plan))];
-  return Object.keys(plan.config.downstream?.clusters ?? {}).length > 0 ? [unreadMark] : [];
+  if (!read) return Object.keys(plan.config.downstream?.clusters ?? {}).length > 0 ? [unreadMark] : [];
+  return [
+    ...(await formerCredentials(read.secrets, plan)),
+    ...(await formerPushes(read.pushes, plan)),
+    ...(await formerMachines(read.controlPlanes, plan)),
+  ];
+}
+
+export function isUnread(deployed: Deployed): boolean {
+  const records = deployed.resources?.().filter(({ type }) => type === types.importedLabels) ?? [];
+  return records.some(({ name }) => name === unreadMark.metadata.name);
+}
+
+/**
+ * Returns a check for the steps of downstream clusters, which come after the repair of the nodes. It throws what
+ * {@link checkUnreadDownstream} has only warned of.
+ */
+export function unreadDownstreamCheck(
+  stack: string,
+  plan: ClusterPlan,
+  deployed: Deployed,
+  live?: LiveFacts,
+): () => Promise<void> {
+  let found: Promise<Finding[]> | undefined;
+  return async () => {
+    found ??= checkUnreadDownstream(stack, plan, deployed, { isPreview: false }, live);
+    const [first] = await found;
+    if (first) throw new Error(`the downstream clusters were not changed: ${first.text}`);
+  };
 }
 
 /** Reads what the import could not, and refuses a plan that lacks former defaults. A repair does not wait. */
@@ -35,10 +67,13 @@ export async function checkUnreadDownstream(
   { isPreview, isRepair }: { isPreview: boolean; isRepair?: boolean },
   given?: LiveFacts,
 ): Promise<Finding[]> {
-  const records = deployed.resources?.().filter(({ type }) => type === types.importedLabels) ?? [];
-  if (!records.some(({ name }) => name === unreadMark.metadata.name)) return [];
+  if (!isUnread(deployed)) return [];
   const live = given ?? liveFacts(plan.facts.name, deployed, isPreview ? 15 : 60);
-  const read = { secrets: required(live.downstreamSecrets), pushes: required(live.pushSecrets) };
+  const read = {
+    secrets: required(live.downstreamSecrets),
+    pushes: required(live.pushSecrets),
+    controlPlanes: required(live.talosControlPlanes),
+  };
   const found = await observe(() => formerRecords(plan, read));
   if (!found.isKnown) {
     const text = `cannot check whether downstream clusters have legacy settings: ${found.reason}`;
@@ -46,7 +81,7 @@ export async function checkUnreadDownstream(
     const canWait = !isRepair && (await live.podRanges()).isKnown;
     return canWait ? [finding.unknown(`${text}; run the command again`)] : warnings(text);
   }
-  if (found.value.length === 0) return [];
+  if (found.value.every((record) => isPlanned(record, plan))) return [];
   const pulumi = cliWithoutStack("pulumi");
   const problem = [
     `${stack} was imported while Kubernetes did not answer, so its state lacks the legacy settings of its downstream clusters, and this run could replace their machines or change their keys; import it again:`,
@@ -55,6 +90,40 @@ export async function checkUnreadDownstream(
     `${stackFileCommand(`import ${stack}`)}    # add --talosconfig <file> if .orrery has none`,
   ].join("\n  ");
   return isRepair ? warnings(problem) : refusals(problem);
+}
+
+/** Returns whether the plan already keeps the form and the installer in a record of {@link formerMachines}. */
+function isPlanned(record: KubernetesObject, { config, downstream }: ClusterPlan): boolean {
+  if (requestsIn([record]).length === 0) return false;
+  if (formsIn([record])?.length && !config.downstream?.talosForm) return false;
+  const planned = requestsIn(downstream ? repositoryObjects(downstream) : []).flatMap(
+    ({ installer }) => installerIn(installer) ?? [],
+  );
+  return unpinnedInstallers([record]).every((live) =>
+    planned.every((each) => each === live || withoutDigest(each) !== live),
+  );
+}
+
+/**
+ * Returns the form and the installer of the clusters that request the newer form, or whose installer has no digest.
+ * @throws Error if Kubernetes does not answer
+ */
+async function formerMachines(read: Read, { config }: ClusterPlan): Promise<KubernetesObject[]> {
+  const live = config.downstream ? await read() : [];
+  return live
+    .filter((object) => formsIn([object])?.length || unpinnedInstallers([object]).length > 0)
+    .flatMap((object) =>
+      requestsIn([object]).map(({ talos, installer }) => ({
+        // Other readers of the state would take a TalosControlPlane for a complete one.
+        ...unreadMark,
+        metadata: { name: `${object.metadata.namespace}.${object.metadata.name}` },
+        spec: {
+          controlPlaneConfig: {
+            controlplane: { talosVersion: talos, strategicPatches: [installerIn(installer) ?? ""] },
+          },
+        },
+      })),
+    );
 }
 
 function required(read: () => Promise<Observation<KubernetesObject[]>>): Read {

@@ -19,6 +19,7 @@ import { withDeployedPrefix } from "./dns/annotation-prefix.compat.ts";
 import { capacityWarnings } from "./downstream/capacity.ts";
 import { type Downstream, planDownstream } from "./downstream/downstream.ts";
 import { deployedForms } from "./downstream/talos-form.compat.ts";
+import { pinnableInstallers } from "./downstream/unpinned-installers.compat.ts";
 import type { Draft } from "./draft.ts";
 import { contractProblems } from "./guards/downstream/cluster-api-versions.ts";
 import { downstreamDataProblems, downstreamDatapathProblems } from "./guards/downstream/fixed-settings.ts";
@@ -94,6 +95,7 @@ export function planManagedClusters(
   const { stack, site, config, shared, existing, delivered } = draft;
   const { deployed, published, installers, guests } = existing;
   const others = Object.entries(site.clusters).filter(([name]) => name !== stack);
+  const ofShared = Object.values(published?.images ?? {}).flatMap((image) => image.downstreamInstaller ?? []);
   const { downstream, problems: downstreamProblems } = planDownstream({
     config,
     shared,
@@ -110,8 +112,7 @@ export function planManagedClusters(
     delivered,
     forms: existing.forms ?? (() => deployedForms(deployed)),
     access: deployed?.downstreamAccess ?? existing.downstreamAccess,
-    installers:
-      installers ?? Object.values(published?.images ?? {}).flatMap((image) => image.downstreamInstaller ?? []),
+    installers: installers ?? pinnableInstallers(ofShared, config.downstream ? delivered() : []),
   });
   draft.problems.push(...contractProblems(addons), ...downstreamProblems);
   if (downstream && deployed) {

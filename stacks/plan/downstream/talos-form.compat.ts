@@ -19,14 +19,19 @@ import { type BootstrapConfig, installerVersion } from "../../../model/downstrea
 import type { Deployed } from "../../../model/facts.ts";
 import { type Delivered, deliveredIn } from "../../read/delivered.ts";
 
-/** Returns the Talos versions for which objects ask for the newer form; undefined if no object configures machines. */
-export function formsIn(objects: ReturnType<Delivered>): string[] | undefined {
-  const requests = objects.flatMap((object): { talos?: string; installer?: string }[] => {
+/** Returns the form and the patch with the installer of each configuration of machines in the objects. */
+export function requestsIn(objects: ReturnType<Delivered>): { talos?: string; installer?: string }[] {
+  return objects.flatMap((object) => {
     const path = object.kind === "TalosConfigTemplate" ? ["template", "spec"] : ["controlPlaneConfig", "controlplane"];
     const config = valueAt(object.spec, path) as BootstrapConfig | undefined;
     if (config) return [{ talos: config.talosVersion, installer: config.strategicPatches?.[0] }];
     return Object.values(compositionValues(object).releases) as object[];
   });
+}
+
+/** Returns the Talos versions for which objects ask for the newer form; undefined if no object configures machines. */
+export function formsIn(objects: ReturnType<Delivered>): string[] | undefined {
+  const requests = requestsIn(objects);
   if (requests.length === 0) return undefined;
   return requests.flatMap(({ talos = "", installer }) => (hasDocuments(talos) && installerVersion(installer)) || []);
 }

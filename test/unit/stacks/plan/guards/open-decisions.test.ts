@@ -16,6 +16,7 @@ import { deployedAccess, renderedAccess } from "../../../../../machines/proxmox/
 import { labels } from "../../../../../machines/proxmox/cluster-api-access.ts";
 import { vmTemplateArguments } from "../../../../../machines/proxmox/vms/vm-template.ts";
 import { clusterLabel } from "../../../../../model/downstream-names.ts";
+import { installerIn } from "../../../../../model/downstream-talos.ts";
 import { types } from "../../../../../model/resource-types.ts";
 import { DeployedStack } from "../../../../../operations/guards/deployed-stack.ts";
 import { known } from "../../../../../operations/observed/observation.ts";
@@ -23,7 +24,9 @@ import {
   checkUnreadDownstream,
   formerPushes,
   formerRecords,
+  unreadDownstreamCheck,
 } from "../../../../../stacks/guards/former-downstream.compat.ts";
+import { deployedForms } from "../../../../../stacks/plan/downstream/talos-form.compat.ts";
 import { decisionsProblem } from "../../../../../stacks/plan/guards/open-decisions.ts";
 import { planCluster } from "../../../../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../../../../stacks/plan/secrets.ts";
@@ -511,6 +514,7 @@ describe("open decisions", () => {
           {
             downstreamSecrets: async () => secrets,
             pushSecrets: async () => pushes,
+            talosControlPlanes: async () => known([]),
             podRanges: async () => nodes,
           },
         );
@@ -526,11 +530,82 @@ describe("open decisions", () => {
       assert.deepEqual(await kinds(unread, down, down, { nodes: down }), ["warning"]);
       assert.deepEqual(await kinds(unread, known(current), down), ["unknown"]);
 
-      const again = await imported({ secrets: async () => legacy.value, pushes: async () => plainKeys });
+      // A run that has only warned stops before its first downstream object, once Kubernetes answers.
+      const create = (secrets) => {
+        const [downstreamSecrets, none] = [async () => secrets, async () => known([])];
+        const live = { downstreamSecrets, pushSecrets: none, talosControlPlanes: none, podRanges: async () => down };
+        const args = { addons: [], kubeconfig: pulumi.output(undefined), deployed: new DeployedStack() };
+        return callHook(() => {
+          const hooks = removalHooks("x", args, unreadDownstreamCheck("x", plan(), unread, live));
+          const kinds = ["namespace", "secret", "object", "machines", "cluster", "tenant", "finish"];
+          assert.equal(new Set(kinds.map((kind) => hooks[kind].beforeCreate[0])).size, 1);
+          return hooks.namespace.beforeCreate[0];
+        });
+      };
+      await assert.rejects(create(legacy), /downstream clusters were not changed: .*import it again/);
+      await assert.rejects(create(down), /were not changed: cannot check/);
+      await create(known(current));
+
+      const again = await imported({
+        secrets: async () => legacy.value,
+        pushes: async () => plainKeys,
+        controlPlanes: async () => [],
+      });
       assert.deepEqual(await kinds(again, legacy, known(plainKeys)), []);
       assert.equal(again.downstreamAccess.hasMachineNames, true);
       write({});
       assert.deepEqual(await formerRecords(plan(), undefined), []);
+    });
+
+    it("keeps the Talos format and the installer of imported machines", async () => {
+      const planes = (existing = {}) => objects(existing).filter(({ kind }) => kind === "TalosControlPlane");
+      const configs = (found) => found.map(({ spec }) => spec.controlPlaneConfig);
+      define({ a: {} }, { talosForm: "release" });
+      const live = planes();
+      define({ a: {} });
+      const installer = installerIn(configs(live)[0].controlplane.strategicPatches[0]);
+      const published = {
+        releases: plan().shared.releases,
+        images: { stable: { downstreamInstaller: `${installer}@sha256:${"a".repeat(64)}` } },
+      };
+      const current = planes({ published });
+      assert.match(JSON.stringify(current), /@sha256:a{64}/);
+
+      const none = async () => [];
+      const imported = async (read) => {
+        const survey = { nodes: [], silent: [], credentials: await formerRecords(plan(), read) };
+        const resources = runningCluster({ project: "orrery", stack: "x" }, plan(), survey, "v1.14");
+        return deployedIn(Object.fromEntries(resources.map((each) => [each.urn, { outputs: {}, ...each }])));
+      };
+      const afterImport = async (found) => {
+        const deployed = await imported({ secrets: none, pushes: none, controlPlanes: async () => found });
+        return planes({ published, delivered: deliveredIn(deployed), forms: () => deployedForms(deployed) });
+      };
+      assert.deepEqual(configs(await afterImport(live)), configs(live));
+      assert.deepEqual(configs(await afterImport(current)), configs(current));
+      // The objects of the first `up` take the place of the records.
+      const unpinned = planes();
+      assert.deepEqual(configs(planes({ published, delivered: () => unpinned })), configs(unpinned));
+
+      const unread = await imported(undefined);
+      const refusals = async (found, existing) => {
+        const nothing = async () => known([]);
+        const facts = {
+          downstreamSecrets: nothing,
+          pushSecrets: nothing,
+          talosControlPlanes: async () => known(found),
+        };
+        return (await checkUnreadDownstream("x", plan(existing), unread, { isPreview: false }, facts)).length;
+      };
+      assert.deepEqual(
+        [
+          await refusals(live, {}),
+          await refusals(unpinned, { published }),
+          await refusals(unpinned, {}),
+          await refusals(current, { published }),
+        ],
+        [1, 1, 0, 0],
+      );
     });
 
     it("stops delivering them with the fix", () => {
