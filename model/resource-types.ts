@@ -15,6 +15,10 @@ export const types = {
   downstreamClusters: "orrery:index:DownstreamClusters",
   /** Is deleted first when a stack is destroyed. */
   deletionGuard: "orrery:index:DeletionGuard",
+  /** One for each release of the stack `shared`. */
+  release: "orrery:index:Release",
+  /** Is updated whenever the outputs of its stack change. */
+  outputs: "orrery:index:Outputs",
   /** Is in a state until a rotation has finished. */
   rotation: "orrery:index:Rotation",
   /** Is in a state once the cluster has got new keys. */

@@ -11,6 +11,7 @@ import { outputsBeforeRestore } from "./cluster/before-restore.ts";
 import { checkedPlan } from "./cluster/checked-plan.ts";
 import { composeCluster } from "./cluster/composition.ts";
 import { clusterOutputs, outputsAfterNodes } from "./cluster/outputs.ts";
+import { plannedRecords } from "./cluster/record.ts";
 import { observeRuleLists } from "./cluster/rule-lists.ts";
 import { beginClusterRun } from "./cluster/run.ts";
 import { readStackInputs } from "./cluster/stack-inputs.ts";
@@ -18,6 +19,8 @@ import { backUpUpgradedAddons } from "./cluster/upgraded-addons.ts";
 import { keepEarlierKeys } from "./guards/backups/earlier-keys.ts";
 import { mockedCluster } from "./mocked-stack.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
+import { registerOutputChanges } from "./output-changes.ts";
+import { clusterOutputsIn } from "./read/cluster-outputs.ts";
 import { RecoveryFileSaver } from "./recovery-file.ts";
 
 /** The four components of a cluster. A site's program can pass its own function `compose` instead. */
@@ -53,6 +56,9 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
     // Apply: the engine now calls the providers, and hooks decide when a running node can change. The program only
     // waits for that, and returns the outputs.
     if (plan.recovery?.awaitsEtcd) return outputsBeforeRestore(plan, composed.talos);
-    return { ...clusterOutputs(plan, composed), nodeChanges: outputsAfterNodes(plan, composed) };
+    const outputs = clusterOutputs(plan, composed);
+    const { state } = run.apiContext;
+    if (!plan.destroying) registerOutputChanges(state, plannedRecords(outputs), clusterOutputsIn(state));
+    return { ...outputs, nodeChanges: outputsAfterNodes(plan, composed) };
   });
 }

@@ -12,6 +12,7 @@ import type { SharedConfig } from "../config/index.ts";
 import { clusterStacksIn, type StackFiles } from "../config/load.ts";
 import { ProxmoxApi } from "../machines/proxmox/api.ts";
 import type { PublishedImage } from "../model/facts.ts";
+import { types } from "../model/resource-types.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
 import { fullStackName } from "../operations/hooks/read-state.ts";
 import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
@@ -23,6 +24,7 @@ import { guardStack } from "./guards/stack-guard.ts";
 import { mockedHosts } from "./mocked-stack.ts";
 import { openStack } from "./open-stack.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
+import { registerOutputChanges, registerReleases } from "./output-changes.ts";
 import { connectGroups, type ProxmoxGroups } from "./proxmox-groups.ts";
 import { isEmpty, scriptsIn } from "./read/deployed.ts";
 import { RecoveryFileSaver } from "./recovery-file.ts";
@@ -34,6 +36,9 @@ import { imagesToKeep, otherFactories, type PreviousImages } from "./shared/imag
 import { keyOutputs } from "./shared/key-outputs.ts";
 import { pinnedImages } from "./shared/published-images.ts";
 import { evpnZone } from "./shared/sdn.ts";
+
+/** All outputs except the secret of the bucket, which has its own resource. */
+const plainOutputs = ["releases", "retiredReleases", "images", "sdn", "orreryDefaults", "publicKeys", "retiredKeys"];
 
 /** Registers the resources of the stack `shared`, and returns its outputs. */
 export async function runShared(stack: string, files: StackFiles, options: ProgramOptions): Promise<Outputs> {
@@ -73,7 +78,13 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     const keys = destroying ? {} : await keyOutputs(state, files);
     const stored = { urns: Object.keys(state), builds: scriptsIn(state) };
     const project = { ...stored, folder, destroying, usedFiles, isImport: importing !== undefined };
-    return { ...(await shared(config, proxmox, project, guard.apiContext)), ...keys };
+    const outputs = { ...(await shared(config, proxmox, project, guard.apiContext)), ...keys };
+    if (!destroying) {
+      registerReleases(config.releases);
+      const next = Object.fromEntries(plainOutputs.map((name) => [name, outputs[name]]));
+      registerOutputChanges(state, next, Object.values(state).find(({ type }) => type === types.stack)?.outputs ?? {});
+    }
+    return outputs;
   });
 }
 

@@ -37,3 +37,9 @@ export function recordOf(outputs: Outputs): Outputs {
   const known = Object.entries(outputs).filter(([name]) => plain.includes(name) || secret.includes(name));
   return Object.fromEntries(known.map(([name, value]) => [name, secret.includes(name) ? pulumi.secret(value) : value]));
 }
+
+/** Returns the recorded outputs that are known before the nodes change, without secrets. Absent ones are undefined. */
+export function plannedRecords(outputs: Outputs): Outputs {
+  const names = plain.filter((name) => name !== "upgradeTimes" && name !== "canaries");
+  return Object.fromEntries(names.map((name) => [name, outputs[name]]));
+}

@@ -32,7 +32,7 @@ export function planLines(stack: Plan, isPlanned: boolean, verboseOption?: strin
   ];
 }
 
-/** Returns the new versions of `shared`. They are only outputs, so no resource shows them. */
+/** Returns the new versions of `shared`. The list of changes leaves out components, such as those of the releases. */
 function releaseLines({ comparison }: Plan): string[] {
   if (!comparison || Object.keys(comparison.before.releases).length === 0) return [];
   return changedReleases(comparison).flatMap(({ name, text }) => {

@@ -1,0 +1,58 @@
+/**
+ * Makes changes of stack outputs visible as steps. Pulumi does not count them as changes, so a script that skips
+ * unchanged stacks would never publish a release, or record that a staging cluster runs it.
+ */
+import * as pulumi from "@pulumi/pulumi";
+import type { SharedConfig } from "../config/index.ts";
+import { isObject } from "../config/is-object.ts";
+import { types } from "../model/resource-types.ts";
+import { revealed } from "../model/secret-marks.ts";
+import { afterUp, knownValue } from "../operations/hooks/after-up.ts";
+import type { State } from "../operations/hooks/read-state.ts";
+import type { Outputs } from "./options.ts";
+
+type Values = Record<string, unknown>;
+
+/** Has no effect, except that the engine compares its inputs. A program can only read outputs from the state. */
+class Recorded extends pulumi.ComponentResource {
+  constructor(type: string, name: string, inputs: pulumi.Inputs, outputs: pulumi.Inputs = {}) {
+    super(type, name, inputs);
+    this.registerOutputs(outputs);
+  }
+}
+
+/** Registers a resource for each release, with its settings as inputs. */
+export function registerReleases(releases: SharedConfig["releases"]): void {
+  for (const [name, release] of Object.entries(releases)) new Recorded(types.release, name, release);
+}
+
+/**
+ * Registers a resource with a revision of each output, which rises while the output differs from the stored one.
+ * The values themselves would not do: a failed `up` stores the inputs of a resource, but not the outputs of the stack.
+ * @param next the outputs of this run, with undefined for absent ones; none of them secret
+ * @param stored those of the last successful `up`
+ */
+export function registerOutputChanges(state: State, next: Outputs, stored: Values): void {
+  const before = Object.values(state).find(({ type }) => type === types.outputs)?.outputs ?? {};
+  const revisions = Object.fromEntries(
+    Object.entries(next).map(([name, value]) => [name, revisionOf(value, stored[name], Number(before[name] ?? 0))]),
+  );
+  new Recorded(types.outputs, "outputs", revisions, revisions);
+}
+
+/** Awaits the value, so that the resource gets no dependencies. */
+async function revisionOf(next: unknown, stored: unknown, last: number): Promise<number | string> {
+  const known = await knownValue(pulumi.output({ next })).catch(() => undefined);
+  // An unknown value can turn out to be the same, which a saved plan must accept too.
+  if (!known) return afterUp(last + 1);
+  return isSame(known.next, revealed(stored)) ? last : last + 1;
+}
+
+/** The state has no properties that are undefined or null. */
+function isSame(next: unknown, stored: unknown): boolean {
+  if (Array.isArray(next) && Array.isArray(stored))
+    return next.length === stored.length && next.every((item, index) => isSame(item, stored[index]));
+  if (isObject(next) && isObject(stored))
+    return Object.keys({ ...next, ...stored }).every((key) => isSame(next[key], stored[key]));
+  return (next ?? undefined) === (stored ?? undefined);
+}
