@@ -31,6 +31,7 @@ import { KubernetesResource } from "./downstream-clusters/kubernetes-object.ts";
 import { awaited, awaitedTenant } from "./downstream-clusters/readiness.ts";
 import { deletedInBackground } from "./downstream-clusters/removed-pools.ts";
 import { SavedKeys, type SavedKeysArgs } from "./downstream-clusters/saved-keys.ts";
+import { changedSourceHooks } from "./downstream-clusters/services/changed-source.ts";
 import { servicesNamespace } from "./downstream-clusters/services/objects.ts";
 import { type SecretKeys, secretInputs } from "./secrets/secret-references.ts";
 
@@ -183,8 +184,13 @@ export class DownstreamClusters extends pulumi.ComponentResource {
       { metadata: { name: servicesNamespace, labels } },
       { ...this.opts, dependsOn: [...after, ...servicesAfter] },
     );
-    for (const secret of services.secrets)
-      this.createSecret(secret, { dependsOn: [namespace], hooks: secret.encrypts && this.args.removal.encryptionKey });
+    for (const secret of services.secrets) {
+      const kept = services.kept?.filter(({ source }) => source.name === secret.name) ?? [];
+      const hooks = secret.encrypts
+        ? this.args.removal.encryptionKey
+        : changedSourceHooks(`${this.name}-changed-${secret.name}`, kept);
+      this.createSecret(secret, { dependsOn: [namespace], hooks });
+    }
     if (delivery === "direct") for (const object of services.objects) this.createObject(object, [namespace]);
     return [namespace];
   }

@@ -15,6 +15,7 @@ import { readRevisions } from "../../operations/addons/revisions.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
 import { readKubeconfig } from "../../operations/downstream/connect.ts";
+import { isOutdated, replacementSteps } from "../../operations/downstream/kept-secrets.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import { ClusterState } from "../cluster-state/cluster-state.ts";
 import type { EngineStack } from "../engine/engine.ts";
@@ -64,6 +65,15 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
         applications ??= own().then(readApplications);
         const texts = outOfSync(await applications, cluster ? `${cluster}-${addon.name}` : addon.name);
         drift.findings.push(...texts.map((text) => ({ addon, cluster, text: about(addon, text) })));
+      }
+      for (const { addon: name, secret, source, cluster: keeper } of plan.downstream?.services?.kept ?? []) {
+        const addon = addons.find((each) => each.name === name);
+        if (keeper !== cluster || !addon) continue;
+        const management = await own();
+        const downstream = await readKubeconfig(management, keeper);
+        if (!(await isOutdated({ management, downstream }, keeper, secret, source))) continue;
+        const text = `Secret ${secret.namespace}/${secret.name} does not match orrery:${source.configKey}; ${replacementSteps(secret)}`;
+        drift.findings.push({ addon, cluster, text: about(addon, text) });
       }
       if (byHelm.length === 0) return;
       const kubeconfig = cluster ? await readKubeconfig(await own(), cluster) : await own();

@@ -59,6 +59,16 @@ export interface DownstreamPlan {
 export interface SharedServices {
   secrets: ExpectedSecret[];
   objects: KubernetesObject[];
+  /** @default none */
+  kept?: KeptSecret[];
+}
+
+/** A Secret with a password that a cluster keeps when its source, a secret of the stack, changes. */
+export interface KeptSecret {
+  cluster: string;
+  addon: string;
+  secret: ExpectedSecret;
+  source: ExpectedSecret;
 }
 
 /** Kinds whose objects create and delete machines. */

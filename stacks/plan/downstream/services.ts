@@ -64,6 +64,12 @@ export function planServices(
 
   // The shared part comes last, because it creates the sources that the clusters have added.
   const shared = sharedServices(sources.list(), metricsObjects(clusters, addonsByCluster, site), site);
+  const kept = stackSecrets.flatMap(({ cluster, addon, secret, key, isDerived }) => {
+    const source = shared?.secrets.find(({ configKey }) => configKey === key);
+    // A guard refuses to change an encryption key.
+    return isDerived && source && !source.encrypts ? { cluster, addon, secret, source } : [];
+  });
+  if (shared && kept.length > 0) shared.kept = kept;
   return { ...(shared && { shared }), byCluster, apps: pushedApplications(clusters, site) };
 }
 
