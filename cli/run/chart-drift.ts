@@ -116,15 +116,21 @@ export function findingOf(
   object: DriftedObject,
   { cluster, items = [], isPaused }: { cluster: string; items?: readonly BackupItem[]; isPaused: boolean },
 ): Pick<ChartFinding, "object" | "text"> {
-  const { title, difference, data } = object;
+  const { title, difference, data, reservedVolume } = object;
   const text = `${title} ${difference}`;
-  if (data && items.some((item) => itemId(item) === itemId(data) && !item.startEmpty)) {
+  if (
+    data &&
+    !reservedVolume &&
+    !object.obstacle &&
+    items.some((item) => itemId(item) === itemId(data) && !item.startEmpty)
+  ) {
     const option = data.kind === "volume" ? "--volume" : "--database";
     const restore = orrery(`restore ${cluster} ${option} ${data.namespace}/${data.name} --at latest`);
     return { text: `${text}; to get it back with its data, run \`${restore}\`, or add it to backup.startEmpty` };
   }
   const obstacle = isPaused ? "its HelmRelease is suspended; resume that first" : object.obstacle;
   if (obstacle) return { text: `${text}, and is not restored, because ${obstacle}` };
+  if (reservedVolume) return { object, text: `${text}, and comes back with the PV ${reservedVolume}` };
   return { object, text: data ? `${text}, and comes back empty` : text };
 }
 

@@ -16,6 +16,7 @@ import { listType, readObject, withKubectl } from "../clients/kubectl.ts";
 import { isOfRelease, originOf, releaseAnnotations } from "../observed/origin.ts";
 import type { ReleasePlace } from "./helm-records.ts";
 import { editsOf, isDatabase, riskOf } from "./manual-edits.ts";
+import { retainedVolumeOf } from "./retained-volumes.ts";
 
 export interface DriftedObject {
   /** `Deployment shop/web`. */
@@ -24,6 +25,8 @@ export interface DriftedObject {
   difference: string;
   /** Set if the object is a missing PVC or database. Recreating it does not restore its data. */
   data?: { kind: "volume" | "database"; namespace: string; name: string };
+  /** Name of the PV with the data of a missing PVC, if it is reserved for that. @default none */
+  reservedVolume?: string;
   /** Why the object must not be restored, with the next step. @default it can be restored */
   obstacle?: string;
   /** @throws Error without secrets if the cluster refuses the change */
@@ -74,7 +77,9 @@ export async function driftOfRelease(
       const original = complete.find((each) => [idOf(each), idOf(each, "")].includes(idOf(result))) ?? result;
       const item = { namespace: result.metadata.namespace ?? namespace, name: result.metadata.name };
       const kind = isClaim ? "volume" : isDatabase(result) ? "database" : undefined;
-      drifted.push({ title, difference: "is missing", data: kind && { kind, ...item }, restore: restorer(original) });
+      const retained = isClaim ? await retainedVolumeOf(kubeconfig, item) : {};
+      const data: DriftedObject["data"] = kind && { kind, ...item };
+      drifted.push({ title, difference: "is missing", data, ...retained, restore: restorer(original) });
       continue;
     }
     const origin = originOf(live);

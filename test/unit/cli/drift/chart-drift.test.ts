@@ -90,6 +90,27 @@ describe("drift of charts", () => {
     assert.match(findingOf(claim, { ...site, items: [{ ...item, startEmpty: true }] }).text, /comes back empty$/);
   });
 
+  it("brings no volume back empty whose PV has survived", async () => {
+    const found = async (persistentVolumeReclaimPolicy, claim = {}, items = []) => {
+      const claimRef = { ...metadata, uid: "1", ...claim };
+      const volumes = [{ metadata: { name: "pv1" }, spec: { persistentVolumeReclaimPolicy, claimRef } }];
+      const answers = { "get persistentvolumes": JSON.stringify({ items: volumes }) };
+      return findingOf(await driftOf("v1 PersistentVolumeClaim", {}, undefined, answers), { ...site, items });
+    };
+    for (const items of [[], [{ kind: "volume", ...metadata }]]) {
+      const { object, text } = await found("Retain", {}, items);
+      assert.equal(object, undefined);
+      const patch = JSON.parse(/kubectl patch pv pv1 --type merge --patch '(.*)'/.exec(text)[1]);
+      const rebound = await found("Retain", patch.spec.claimRef, items);
+      assert.ok(rebound.object);
+      assert.match(rebound.text, /comes back with the PV pv1$/);
+    }
+    for (const args of [["Delete"], ["Retain", { name: "b" }], ["Retain", { namespace: "other" }]])
+      assert.match((await found(...args)).text, /comes back empty$/);
+    const down = { "get persistentvolumes": new Error("error: the server is down") };
+    await assert.rejects(driftOf("v1 PersistentVolumeClaim", {}, undefined, down), /the server is down/);
+  });
+
   it("keeps the values of a controller while it restores others", async () => {
     const managedFields = [{ manager: "rotator", fieldsV1: { "f:data": { "f:tls.key": {} } } }];
     const edits = { metadata: { ...metadata, managedFields }, data: { "tls.key": "bmV3" } };
