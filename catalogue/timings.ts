@@ -70,7 +70,7 @@ const databaseSize = { note: "if the class can expand volumes; otherwise, `up` l
 const dnsDomains = [
   keys("domains", "immediately", {
     note: "also for the cluster's domain, which is its default",
-    removal: "**the records of the previous domain stay; delete them at the DNS provider**",
+    removal: "`up` names the previous domain, whose records you must delete at the DNS provider",
   }),
 ];
 

@@ -16,6 +16,7 @@ import type { KeptDefaults } from "../../stacks/charts/kept-defaults.ts";
 import { plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import { disabledAddonWarnings } from "../../stacks/guards/downstream/disabled-addons.ts";
+import { abandonedRecordWarnings } from "../../stacks/guards/network/abandoned-records.ts";
 import { addedForBarman, pluginAddon } from "../../stacks/plan/backups/barman-plugin.ts";
 import { formsIn } from "../../stacks/plan/downstream/talos-form.compat.ts";
 import { firstLine, type RepositoryPart, repositoryPart } from "../../stacks/plan/git-repository.ts";
@@ -246,6 +247,7 @@ export function renderStack(
   warnings.push(...announcedInFiles(plan, applied(plan.earlier, plan)).map(({ text }) => text));
   if (downstream?.delivery === "git")
     warnings.push(...disabledAddonWarnings(downstream, Object.values(plan.earlier).flatMap(objectsIn)));
+  warnings.push(...abandonedRecordWarnings(plan, Object.values(plan.earlier).flatMap(objectsIn)));
   warnings.push(...engineWarnings(plan, Object.keys(plan.earlier), folder));
   return {
     stack,

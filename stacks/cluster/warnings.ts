@@ -23,6 +23,7 @@ import { fitWarnings } from "../guards/addons/resource-requests.ts";
 import { bucketEndpointWarnings } from "../guards/backups/bucket-endpoint.ts";
 import { bucketRegionWarnings } from "../guards/backups/bucket-region.ts";
 import { disabledAddonWarnings } from "../guards/downstream/disabled-addons.ts";
+import { abandonedRecordWarnings } from "../guards/network/abandoned-records.ts";
 import { leavingPolicyWarnings } from "../guards/network/removed-policies.ts";
 import { onlyKeptWarnings } from "../guards/nodes/joining-control-planes.ts";
 import { postponedWarnings } from "../guards/proxmox/unavailable-hosts.ts";
@@ -44,6 +45,7 @@ import { volumeOwnerWarnings } from "../plan/guards/storage/csi-vm-id.ts";
 import { addonWarnings, releaseWarnings } from "../plan/guards/upgrades/version-changes.ts";
 import { networkWarnings } from "../plan/network/warnings.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
+import { deliveredIn } from "../read/delivered.ts";
 import { storedObjects } from "../read/stored-objects.ts";
 import { unstagedWarnings } from "../staging/unstaged-downstream.ts";
 
@@ -82,6 +84,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...fitWarnings(addons, facts),
     ...addons.flatMap((addon) => unprovenSettingWarnings(addon, deployedAddon(deployed, addon.name))),
     ...leavingPolicyWarnings(addons, deployed),
+    ...abandonedRecordWarnings(plan, deliveredIn(deployed)()),
     ...openbaoSetUpWarnings(addons, deployed),
     ...lostVmWarnings(online, guests, deployed, stack).map((text): Warning => ({ text, reason: "lost-vm" })),
     ...movedVmWarnings(online, guests, deployed, stack),
