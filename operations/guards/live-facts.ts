@@ -8,7 +8,7 @@ import type { StartCheck } from "../addons/start-check.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type Tools } from "../clients/cluster-tools.ts";
 import type { MachineObject } from "../clients/custom-objects.ts";
-import { resourceTypes } from "../clients/custom-objects.ts";
+import { engineTypes, resourceTypes } from "../clients/custom-objects.ts";
 import { listObjects, listType } from "../clients/kubectl.ts";
 import type { NodeObject } from "../clients/objects.ts";
 import { clusterInState } from "../observed/deployed-nodes.ts";
@@ -38,6 +38,8 @@ export interface LiveFacts {
   misnamedMachines: () => Promise<Observation<string[]>>;
   /** Secrets with the label of a downstream cluster. */
   downstreamSecrets: () => Promise<Observation<KubernetesObject[]>>;
+  /** Applications of Argo CD in all namespaces. */
+  applications: () => Promise<Observation<KubernetesObject[]>>;
   /** PushSecrets of all namespaces. */
   pushSecrets: () => Promise<Observation<KubernetesObject[]>>;
   /** TalosControlPlanes of all namespaces. */
@@ -89,6 +91,9 @@ export function liveFacts(name: string, deployed: Deployed, timeoutSeconds: numb
         "--selector",
         clusterLabel,
       ),
+    ),
+    applications: reader(async ({ kubectl }) =>
+      listType<KubernetesObject>((await kubectl()).kubectl, engineTypes.argocd),
     ),
     pushSecrets: reader(async ({ kubectl }) =>
       listType<KubernetesObject>((await kubectl()).kubectl, "pushsecrets.external-secrets.io"),

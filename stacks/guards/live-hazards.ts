@@ -13,6 +13,7 @@ import { possiblePlugins, runningChartProblem } from "../plan/guards/network/cni
 import { schedulingWarnings } from "../plan/guards/settings/immutable-settings.ts";
 import { settingsRefusal } from "../plan/guards/settings/settings-verdict.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
+import { appsLayoutHazards } from "./downstream/apps-layout.ts";
 import { dnsOwnerHazards } from "./network/dns-owner.ts";
 import { podFamilyHazards } from "./network/pod-ip-families.ts";
 
@@ -58,6 +59,7 @@ const checks: Record<string, Check> = {
   "the volumes on control plane nodes before the first workers join": firstWorkerHazards,
   "the names of downstream control plane nodes before they are replaced": renameHazards,
   "the owner of the DNS records": dnsOwnerHazards,
+  "whether the applications of a downstream cluster have a kustomization": appsLayoutHazards,
 };
 
 export async function checkLiveHazards(

@@ -308,6 +308,12 @@ export const groups: Group[] = [
     tests: ["test/unit/stacks/guards/network/dns-owner.test.ts"],
   },
   {
+    name: "the layout of downstream applications",
+    guards: ["hazards"],
+    sources: ["stacks/guards/downstream/apps-layout.ts"],
+    tests: ["test/unit/stacks/guards/downstream/apps-layout.test.ts"],
+  },
+  {
     name: "harmful settings",
     guards: ["harmful-settings", "open-decisions"],
     sources: ["stacks/plan/guards/hazards.ts"],

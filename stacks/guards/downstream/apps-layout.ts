@@ -1,0 +1,57 @@
+/**
+ * An Application for each workload ignores the kustomization of the whole folder. The program cannot read Git, so it
+ * asks Argo CD whether there is one. An agent copies its Applications to the management cluster.
+ */
+import { valueAt } from "../../../config/schema-tree.ts";
+import type { Deployed } from "../../../model/facts.ts";
+import type { LiveFacts } from "../../../operations/guards/live-facts.ts";
+import { known, type Observation } from "../../../operations/observed/observation.ts";
+import { type Objects, objectsOfAddon } from "../../charts/delivered-addons.ts";
+import type { ClusterPlan } from "../../plan/cluster-plan.ts";
+import { appsLayoutOf, appsOf } from "../../plan/downstream/implied-addons.ts";
+import type { Hazard } from "../../plan/guards/hazards.ts";
+import { deliveredIn } from "../../read/delivered.ts";
+
+const riskOf = (cluster: string): string => `kustomization-${cluster}`;
+
+export async function appsLayoutHazards(
+  { config: { downstream, acceptRisks } }: ClusterPlan,
+  deployed: Deployed,
+  live: LiveFacts,
+): Promise<Observation<Hazard[]>> {
+  if (!downstream) return known([]);
+  const switching = Object.entries(downstream.clusters).filter(
+    ([name, cluster]) =>
+      appsOf(cluster, downstream) &&
+      appsLayoutOf(cluster, downstream) === "workloads" &&
+      !acceptRisks?.[riskOf(name)] &&
+      hasSingleApplication(name, deliveredIn(deployed)()),
+  );
+  if (switching.length === 0) return known([]);
+  const applications = await live.applications();
+  if (!applications.isKnown) return applications;
+  const kustomized = applications.value.filter(({ status }) => valueAt(status, ["sourceType"]) === "Kustomize");
+  return known(
+    switching.flatMap(([name, { appsLayout }]) => {
+      if (!kustomized.some(({ metadata }) => metadata.name === `${name}-apps`)) return [];
+      const problem = {
+        path: appsLayout ? `downstream.clusters.${name}.appsLayout` : "downstream.appsLayout",
+        message: `would make Argo CD ignore the kustomization.yaml of clusters/${name}, and apply the workloads without its namespace, patches and images`,
+        hint: `move everything but its list of resources into the workloads, push that, and set acceptRisks.${riskOf(name)} to true`,
+      };
+      return { problem, isNew: true };
+    }),
+  );
+}
+
+/** Only the generator of that layout looks for this file. In a shared profile, the cluster's name is a template. */
+function hasSingleApplication(cluster: string, objects: Objects): boolean {
+  const pushed = objects.filter(({ metadata }) => metadata?.name === "downstream-apps");
+  const ofAgent = (["-values", "-objects"] as const).flatMap((suffix) =>
+    objectsOfAddon(objects, { addon: "argocd", cluster }, suffix),
+  );
+  return (
+    JSON.stringify(pushed).includes(`clusters/${cluster}/kustomization.yaml`) ||
+    JSON.stringify(ofAgent).includes("/kustomization.yaml")
+  );
+}
