@@ -13,6 +13,7 @@ import { sharedStack } from "../../stacks/names.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { fileBackend, runCli } from "./cli.ts";
 import { DamagedState, damagedStates } from "./damaged-states.ts";
+import { productionBackendOf } from "./rehearsal-backend.ts";
 import { StateFolder } from "./state-folder.ts";
 
 const manual = "docs/state.md";
@@ -25,7 +26,7 @@ export function newBackendUrl(projectName: string): string {
 /** Returns the folder with the state and the passphrase; undefined if the site has another backend. */
 export function localBackendOf(project: string): string | undefined {
   try {
-    return folderOf(String(projectSettings(project).backend?.url));
+    return folderOf(productionBackendOf(project) ?? String(projectSettings(project).backend?.url));
   } catch {
     // The commands that need the project file report its errors. `support` and `shutdown` continue without it.
     return undefined;
