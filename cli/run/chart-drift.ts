@@ -11,6 +11,7 @@ import {
   isSuspended,
   readApplications,
 } from "../../operations/addons/chart-drift.ts";
+import { releasedObstacle } from "../../operations/addons/retained-volumes.ts";
 import { readRevisions } from "../../operations/addons/revisions.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
@@ -116,14 +117,10 @@ export function findingOf(
   object: DriftedObject,
   { cluster, items = [], isPaused }: { cluster: string; items?: readonly BackupItem[]; isPaused: boolean },
 ): Pick<ChartFinding, "object" | "text"> {
-  const { title, difference, data, reservedVolume } = object;
+  const { title, difference, data, reservedVolume, releasedVolumes } = object;
   const text = `${title} ${difference}`;
-  if (
-    data &&
-    !reservedVolume &&
-    !object.obstacle &&
-    items.some((item) => itemId(item) === itemId(data) && !item.startEmpty)
-  ) {
+  if (releasedVolumes) return { text: `${text}, and ${releasedObstacle(cluster, releasedVolumes)}` };
+  if (data && !reservedVolume && items.some((item) => itemId(item) === itemId(data) && !item.startEmpty)) {
     const option = data.kind === "volume" ? "--volume" : "--database";
     const restore = orrery(`restore ${cluster} ${option} ${data.namespace}/${data.name} --at latest`);
     return { text: `${text}; to get it back with its data, run \`${restore}\`, or add it to backup.startEmpty` };

@@ -16,17 +16,15 @@ import { listType, readObject, withKubectl } from "../clients/kubectl.ts";
 import { isOfRelease, originOf, releaseAnnotations } from "../observed/origin.ts";
 import type { ReleasePlace } from "./helm-records.ts";
 import { editsOf, isDatabase, riskOf } from "./manual-edits.ts";
-import { retainedVolumeOf } from "./retained-volumes.ts";
+import { type RetainedVolumes, retainedVolumesOf } from "./retained-volumes.ts";
 
-export interface DriftedObject {
+export interface DriftedObject extends RetainedVolumes {
   /** `Deployment shop/web`. */
   title: string;
   /** `is missing`, or `differs in spec.replicas`. It contains no values. */
   difference: string;
   /** Set if the object is a missing PVC or database. Recreating it does not restore its data. */
   data?: { kind: "volume" | "database"; namespace: string; name: string };
-  /** Name of the PV with the data of a missing PVC, if it is reserved for that. @default none */
-  reservedVolume?: string;
   /** Why the object must not be restored, with the next step. @default it can be restored */
   obstacle?: string;
   /** @throws Error without secrets if the cluster refuses the change */
@@ -77,7 +75,7 @@ export async function driftOfRelease(
       const original = complete.find((each) => [idOf(each), idOf(each, "")].includes(idOf(result))) ?? result;
       const item = { namespace: result.metadata.namespace ?? namespace, name: result.metadata.name };
       const kind = isClaim ? "volume" : isDatabase(result) ? "database" : undefined;
-      const retained = isClaim ? await retainedVolumeOf(kubeconfig, item) : {};
+      const retained = isClaim ? await retainedVolumesOf(kubeconfig, item) : {};
       const data: DriftedObject["data"] = kind && { kind, ...item };
       drifted.push({ title, difference: "is missing", data, ...retained, restore: restorer(original) });
       continue;

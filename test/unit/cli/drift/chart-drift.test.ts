@@ -100,7 +100,7 @@ describe("drift of charts", () => {
     for (const items of [[], [{ kind: "volume", ...metadata }]]) {
       const { object, text } = await found("Retain", {}, items);
       assert.equal(object, undefined);
-      const patch = JSON.parse(/kubectl patch pv pv1 --type merge --patch '(.*)'/.exec(text)[1]);
+      const patch = JSON.parse(/luna kubectl patch pv pv1 --type merge --patch '(.*)'/.exec(text)[1]);
       const rebound = await found("Retain", patch.spec.claimRef, items);
       assert.ok(rebound.object);
       assert.match(rebound.text, /comes back with the PV pv1$/);
