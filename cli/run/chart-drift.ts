@@ -73,7 +73,7 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
         const management = await own();
         const downstream = await readKubeconfig(management, keeper);
         if (!(await isOutdated({ management, downstream }, keeper, secret, source))) continue;
-        const text = `Secret ${secret.namespace}/${secret.name} does not match orrery:${source.configKey}; ${replacementSteps(secret)}`;
+        const text = `Secret ${secret.namespace}/${secret.name} does not match orrery:${source.configKey}; ${replacementSteps(keeper, secret)}`;
         drift.findings.push({ addon, cluster, text: about(addon, text) });
       }
       if (byHelm.length === 0) return;

@@ -3,14 +3,15 @@
  * This file finds such Secrets, and describes how to replace them.
  */
 import { createHash } from "node:crypto";
+import { downstreamCli } from "../../config/command-name.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { type SecretContent, textsIn } from "../addons/key-records.ts";
 import { readObject, withKubectl } from "../clients/kubectl.ts";
 
-export function replacementSteps({ name, namespace }: Pick<ExpectedSecret, "name" | "namespace">): string {
+export function replacementSteps(cluster: string, { name, namespace }: ExpectedSecret): string {
   return (
-    `run \`kubectl delete secret ${name} -n ${namespace}\` in that cluster, wait up to five minutes for the new one, and restart the pods that use it. ` +
+    `run \`${downstreamCli("kubectl", cluster)} delete secret ${name} -n ${namespace}\`, wait up to five minutes for the new one, and restart the pods that use it. ` +
     "If the add-on has stored the password, change it there too"
   );
 }

@@ -22,6 +22,6 @@ export async function changedSourceWarnings(
   if (old.value === next.value) return [];
   return kept.map(
     ({ cluster, addon, secret, source }) =>
-      `add-on ${cluster}/${addon} keeps the previous value of orrery:${source.configKey}; after \`up\`, ${replacementSteps(secret)}`,
+      `add-on ${cluster}/${addon} keeps the previous value of orrery:${source.configKey}; after \`up\`, ${replacementSteps(cluster, secret)}`,
   );
 }
