@@ -34,11 +34,6 @@ export function describeLosses(commit: string): void {
       const before = defaults();
       rmSync(join(site.folder, ".orrery/lab/state"), { recursive: true });
       assert.deepEqual((await importOf(site, "sol")).stacks, ["shared", "sol"]);
-      if (commit === "ab304d04") {
-        // The new state of `shared` adds a digest to the installer, which would replace downstream control planes.
-        await assert.rejects(site.succeed("up sol"), /media: would get a new control plane.*Rename control planes/);
-        return assert.deepEqual(interrupted(), []);
-      }
       assertReady(await site.succeed("up sol"));
       assert.deepEqual(defaults(), before);
       await site.pass(1800);
