@@ -274,6 +274,7 @@ export const guardGroups = {
       "a VM change that would fail, replace its UUID, or remove a disk or a device that you added",
     ),
     "node-configuration": warns(atStep, "other", "a machine configuration that cannot work on its node"),
+    "partial-upgrade": fails(atStep, "other", "an upgrade from which `--target` or `--exclude` leaves out a node"),
     "node-removal": warns(atStep, "data", "removing a node with the only copy of a volume"),
     "proxmox-objects": warns(atStep, "deletions", "a firewall or SDN change that conflicts with an administrator's"),
     "security-group": warns(atStep, "access", "taking over an administrator's security group"),

@@ -73,3 +73,8 @@ export function providerNameOf(reference: string): string | undefined {
 export function isRepairStep(urn: string): boolean {
   return fullTypeOf(urn) === types.localCommand && nameOf(urn).endsWith("-repairs");
 }
+
+/** Returns whether a resource is the step that stands for the upgrade of a cluster. */
+export function isUpgradeStep(urn: string): boolean {
+  return isPartOf(urn, types.talosCluster, types.localCommand) && nameOf(urn).endsWith("-upgrade");
+}

@@ -8,6 +8,7 @@ import { readText } from "../../config/text-file.ts";
 import { readYaml } from "../../config/yaml-text.ts";
 import { withTemporaryFolder } from "../../machines/tools/private-folder.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
+import { selectionVariables } from "../../model/selection.ts";
 import { compileCacheFolder } from "../../setup/places.js";
 import { requiredVersions } from "../../setup/talosctl.js";
 import { sharedStack } from "../../stacks/names.ts";
@@ -83,6 +84,7 @@ runs in that folder.`,
         ...(lab && { KUBECONFIG: join(folders.root, "kubeconfig"), TALOSCONFIG: join(folders.root, "talosconfig") }),
         ...(lab && { ORRERY_LAB_WORK: folders.work }),
         ...(isPulumi && screenVariables(pulumiCall(args).command, args)),
+        ...(isPulumi && selectionVariables(args)),
         ...variables,
         ...(stack && { PULUMI_STACK: stack }),
         PATH,

@@ -5,7 +5,7 @@ import type { ClusterConfig } from "../../config/index.ts";
 import { isObject } from "../../config/is-object.ts";
 import { settingsIn } from "../../model/api-settings.ts";
 import { types } from "../../model/resource-types.ts";
-import { isPartOf } from "../../model/urn.ts";
+import { isPartOf, isUpgradeStep } from "../../model/urn.ts";
 import type { RunningNode } from "../../operations/import/running-node.ts";
 import { bootstrapProgram } from "../../operations/nodes/bootstrap-request.ts";
 import { runsInstaller, versionsIn } from "../../operations/observed/configured-versions.ts";
@@ -30,6 +30,7 @@ export function completed(
 ): ExportedState {
   const isCurrent = runsStoredSystem(state, nodes, config);
   const resources = resourcesOf(state).map((each) => {
+    if (isUpgradeStep(each.urn)) return nodes.length > 0 ? withRunningVersions(each, nodes) : each;
     if (isPartOf(each.urn, types.talosCluster, types.localCommand) && !settingsIn(each.inputs)) {
       return withValues(each, { create: bootstrapProgram });
     }
@@ -69,13 +70,18 @@ function withRunningRelease(
   nodes: RunningNode[],
   isCurrent: boolean,
 ): DeploymentResource {
-  const lowest = (part: "talos" | "kubernetes") => nodes.map((node) => node[part]).sort(compareVersions)[0];
-  const release: Bag = {
-    ...(resource.outputs?.release as Bag),
-    talos: lowest("talos"),
-    kubernetes: lowest("kubernetes"),
-  };
+  const release: Bag = { ...(resource.outputs?.release as Bag), ...lowestVersions(nodes) };
   // The date means that all nodes have got the release.
   if (!isCurrent) delete release.since;
   return { ...resource, outputs: { ...resource.outputs, release } };
+}
+
+/** The next preview then shows the upgrade from these versions. */
+function withRunningVersions(upgrade: DeploymentResource, nodes: RunningNode[]): DeploymentResource {
+  return withValues(upgrade, { environment: { ...(upgrade.inputs?.environment as Bag), ...lowestVersions(nodes) } });
+}
+
+function lowestVersions(nodes: RunningNode[]): Bag {
+  const lowest = (part: "talos" | "kubernetes") => nodes.map((node) => node[part]).sort(compareVersions)[0];
+  return { talos: lowest("talos"), kubernetes: lowest("kubernetes") };
 }

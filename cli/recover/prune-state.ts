@@ -1,7 +1,7 @@
 /** Removes from a state what a recovery has seen to be gone. The cluster's secrets and the keys of its downstream clusters stay. */
 import type { RecordOutputs } from "../../model/addon-records.ts";
 import { types } from "../../model/resource-types.ts";
-import { chainOf, fullTypeOf, nameOf, providerReference } from "../../model/urn.ts";
+import { chainOf, fullTypeOf, isUpgradeStep, nameOf, providerReference } from "../../model/urn.ts";
 import { dated } from "../recovery-file/versions.ts";
 import {
   type Bag,
@@ -73,7 +73,7 @@ export function withoutNodeOrder(state: ExportedState): ExportedState {
   const isOrder = (urn: string): boolean =>
     fullTypeOf(urn) === types.configurationApply || chainOf(urn).includes(types.platformAddons);
   const resources = resourcesOf(state).map((each) =>
-    each.type === types.configurationApply && Array.isArray(each.dependencies)
+    (each.type === types.configurationApply || isUpgradeStep(each.urn)) && Array.isArray(each.dependencies)
       ? { ...each, dependencies: each.dependencies.filter((urn) => !isOrder(urn)) }
       : each,
   );

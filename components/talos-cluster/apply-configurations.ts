@@ -1,4 +1,4 @@
-/** Sends each node its machine configuration, in the order of a rollout. */
+/** Sends each node its machine configuration, in the order of a rollout. An upgrade precedes the first node that needs it. */
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigurationApply } from "@pulumiverse/talos/machine/configurationApply.js";
 import type { Secrets } from "@pulumiverse/talos/machine/secrets.js";
@@ -13,6 +13,7 @@ import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../
 import { addressOf, type ClusterContext, nodesWith } from "./args.ts";
 import { frozenConfiguration } from "./frozen-configuration.ts";
 import { metalEndpoint } from "./metal-endpoint.ts";
+import { upgradeStep } from "./upgrade-step.ts";
 
 /** The maps use the names of the nodes. */
 interface Inputs {
@@ -31,9 +32,12 @@ export function applyConfigurations(cluster: ClusterContext, inputs: Inputs): Ma
   const configured = new Map<string, ConfigurationApply>();
   const resourcesOf: ResourcesOf = (names = []) => names.flatMap((name) => configured.get(name) ?? []);
   const dependenciesOf = storedOrder(cluster, vms, waves, resourcesOf);
-  const turnOf = orderOfRun(cluster, inputs, nodes, resourcesOf);
+  const { turnOf, turnOfUpgrade } = orderOfRun(cluster, inputs, waves, resourcesOf);
+  const machines = [secrets, ...vms.values()];
+  const upgrade = upgradeStep(cluster, { upgrade: hooks.upgrade, machines, first: turnOfUpgrade });
   const dependsOn = async (node: NodePlan): Promise<pulumi.Resource[]> => {
     await turnOf(node);
+    if ((await hooks.upgrade.waiting).includes(node.name)) await whenRegistered([upgrade]);
     return [secrets, ...dependenciesOf(node), ...((await cluster.cilium) ?? [])];
   };
 
@@ -86,23 +90,38 @@ function storedOrder(
   };
 }
 
+interface Turns {
+  turnOf: (node: NodePlan) => Promise<void>;
+  /** Resolves to the first node that waits for the upgrade, once the nodes before it have changed. */
+  turnOfUpgrade: Promise<string | undefined>;
+}
+
 /**
- * Returns a function that waits for a node's turn in this run, without a dependency in the state. The order of the
- * control planes follows the VIP, so a recorded one could contain a cycle.
+ * Waits for the turns in this run, without a dependency in the state. The order of the control planes follows the VIP,
+ * and the place of the upgrade follows the canaries, so a recorded one could contain a cycle.
  */
 function orderOfRun(
   { deployed, netboot }: ClusterContext,
   { vms, hooks }: Inputs,
-  nodes: NodePlan[],
+  waves: NodePlan[][],
   resourcesOf: ResourcesOf,
-): (node: NodePlan) => Promise<void> {
+): Turns {
+  const nodes = waves.flat();
   // All VMs are created and changed before the first node is configured, so that a node only leaves the cluster for one
   // reason at a time.
   const predecessors = whenRegistered([...vms.values()])
     .then(() => hooks.vipHolder())
     .then((holder) => controlPlanePredecessors(nodes, deployed, holder));
-  return async ({ name }) => {
+  const turnOf = async ({ name }: NodePlan): Promise<void> => {
     if (netboot?.nodes.includes(name)) await netboot.tinkerbell.then(whenRegistered);
     await whenRegistered(resourcesOf((await predecessors).get(name)));
   };
+  const turnOfUpgrade = hooks.upgrade.waiting.then(async (waiting) => {
+    if (waiting.length === 0) return undefined;
+    const order = new Map([...(await predecessors), ...rolloutPredecessors(waves, deployed)]);
+    const first = [...order.keys(), ...waiting].find((name) => waiting.includes(name)) ?? "";
+    await whenRegistered(resourcesOf(order.get(first)));
+    return first;
+  });
+  return { turnOf, turnOfUpgrade };
 }

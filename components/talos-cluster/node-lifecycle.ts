@@ -88,6 +88,7 @@ export class NodeLifecycle {
       const { absent = [], pending = [] } = await this.hooks.rejoin(this.changed);
       this.pendingNodes = pending;
       this.settled.resolve();
+      await this.hooks.upgrade.checkPreview();
       return absent;
     } catch (error) {
       if (!(error instanceof NoUpdate)) await rejectUnlessDestroyed(`${this.cluster.name}-nodes`, messageOf(error));

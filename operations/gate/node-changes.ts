@@ -63,6 +63,14 @@ export interface NodeChangesOptions extends OperationOptions, GateOptions, Chang
   talosOf?: (node: GateNode) => string;
 }
 
+/** The configurations of a node that has passed its checks. */
+interface Checked {
+  running: string;
+  next: string;
+  trial: UplinkTrial;
+  isUpgrade: boolean;
+}
+
 export class NodeChanges extends Operation<NodeChangesOptions> {
   /** Shares the tools, so that it checks a node with the same kubeconfig before and after a change. */
   readonly gate: Gate = new Gate(this.options, this.tools);
@@ -78,39 +86,19 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
    * @throws Error if the cluster does not tolerate its absence
    */
   async before(name: string, endpoint?: string): Promise<void> {
-    const { cluster, lock, rejoin, upgrade, machineConfiguration } = this.options;
-    const node = nodeOf(cluster, name);
+    const node = nodeOf(this.options.cluster, name);
     const { maintenanceAddress } = node;
     if (maintenanceAddress && (endpoint ?? maintenanceAddress) === maintenanceAddress)
       return this.beforeSecondInstall(node);
 
     await this.tools.use(async (tools) => {
-      refuseIf(name, (await secondMachineProblem(node, tools)) ?? (await unknownMachineProblem(node, tools)));
-      const etcd = await this.etcdHealth.ask(node, () => readEtcdHealth(cluster.nodes, tools.talosctl));
+      const etcd = await this.etcdBefore(node, tools);
       const isDown = !etcd.some(({ healthy }) => healthy);
       if (isDown && (await repairEtcd(node, this.options, tools))) return;
+      const checked = await this.checkAndUpgrade(node, etcd, tools);
+      if (!checked) return;
+      const { running, next, trial, isUpgrade } = checked;
       const hadAlarm = alarmTypes(etcd).length > 0;
-      if (hadAlarm) await this.options.endAlarm().catch((error) => Promise.reject(refusal(this.options, name, error)));
-      if (await this.isEmpty(etcd, tools)) {
-        // The cluster has lost its data. `rejoin` installs all empty machines together, and names the way out.
-        const stage = cluster.isNew ? undefined : (await findMachine(node, tools))?.status.stage;
-        if (stage === "maintenance" || stage === "installing") await rejoin("configurations");
-        return;
-      }
-
-      await lock.hold();
-      await rejoin("configurations");
-
-      const next = await machineConfiguration(name);
-      const trial = new UplinkTrial(node, this.options, tools);
-      const running = await trial.afterEarlierTrial(await this.runningConfiguration(node, tools));
-      refuseIf(name, await configurationProblem(node, running, next, cluster, tools.talosctl));
-      await this.options.prepare(node, running, next, tools);
-
-      // A configuration with another Kubernetes version would only upgrade this node. After an interrupted upgrade, all
-      // nodes can have the new one, but not the manifests.
-      const isUpgrade = this.options.isUpgrade || !sameVersions(versionsIn(running), versionsIn(next));
-      if (isUpgrade) await upgrade();
       if (changesOnlyInstaller(running, next) || (hadAlarm && changedPathsOf(running, next).length === 0)) return;
 
       const update = await this.nodeUpdateOf(node, running, next, tools);
@@ -119,6 +107,19 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
         etcd: isUpgrade || isDown ? undefined : etcd,
         trial: needsTrial ? () => trial.run(next, { staysActive: !update.reboot }) : "none",
       });
+    });
+  }
+
+  /**
+   * Runs the part of {@link before} that ends with the upgrade. Does nothing if the node's configuration may first have
+   * to install the machine or to repair etcd.
+   */
+  async upgradeBefore(name: string): Promise<void> {
+    const node = nodeOf(this.options.cluster, name);
+    await this.tools.use(async (tools) => {
+      if (node.maintenanceAddress && (await findMachine(node, tools))?.at.address !== node.address) return;
+      const etcd = await this.etcdBefore(node, tools);
+      if (etcd.some(({ healthy }) => healthy)) await this.checkAndUpgrade(node, etcd, tools);
     });
   }
 
@@ -168,6 +169,41 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     await this.options.lock.hold();
     await this.options.rejoin("configurations");
     await this.options.upgrade();
+  }
+
+  /** Returns the health of etcd. @throws Error if the machine is not the node's */
+  private async etcdBefore(node: GateNode, tools: Tools): Promise<EtcdHealth[]> {
+    refuseIf(node.name, (await secondMachineProblem(node, tools)) ?? (await unknownMachineProblem(node, tools)));
+    return this.etcdHealth.ask(node, () => readEtcdHealth(this.options.cluster.nodes, tools.talosctl));
+  }
+
+  /** Restores the cluster, checks the node's next configuration, and upgrades to its versions. Undefined without a cluster. */
+  private async checkAndUpgrade(node: GateNode, etcd: EtcdHealth[], tools: Tools): Promise<Checked | undefined> {
+    const { cluster, lock, rejoin, upgrade, endAlarm, machineConfiguration } = this.options;
+    const { name } = node;
+    if (alarmTypes(etcd).length > 0)
+      await endAlarm().catch((error) => Promise.reject(refusal(this.options, name, error)));
+    if (await this.isEmpty(etcd, tools)) {
+      // The cluster has lost its data. `rejoin` installs all empty machines together, and names the way out.
+      const stage = cluster.isNew ? undefined : (await findMachine(node, tools))?.status.stage;
+      if (stage === "maintenance" || stage === "installing") await rejoin("configurations");
+      return undefined;
+    }
+
+    await lock.hold();
+    await rejoin("configurations");
+
+    const next = await machineConfiguration(name);
+    const trial = new UplinkTrial(node, this.options, tools);
+    const running = await trial.afterEarlierTrial(await this.runningConfiguration(node, tools));
+    refuseIf(name, await configurationProblem(node, running, next, cluster, tools.talosctl));
+    await this.options.prepare(node, running, next, tools);
+
+    // A configuration with another Kubernetes version would only upgrade this node. After an interrupted upgrade, all
+    // nodes can have the new one, but not the manifests.
+    const isUpgrade = this.options.isUpgrade || !sameVersions(versionsIn(running), versionsIn(next));
+    if (isUpgrade) await upgrade();
+    return { running, next, trial, isUpgrade };
   }
 
   /** An interrupted run can leave a new VM outside the cluster. It cannot become healthy before its configuration follows. */

@@ -50,6 +50,7 @@ import { Repairs } from "./repairs.ts";
 import { type PlannedRepairs, RolloutEnd } from "./rollout-end.ts";
 import { RolloutLock } from "./rollout-lock.ts";
 import { runningCluster } from "./running-cluster.ts";
+import { UpgradeHooks } from "./upgrade-hooks.ts";
 import { observeDiskUse } from "./vms/disk-use.ts";
 import { vmHooks } from "./vms/update-hooks.ts";
 
@@ -72,6 +73,8 @@ interface NodeHooksArgs extends Pick<MachineContext, "facts" | "config" | "share
   deployedStack: DeployedStack;
   /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
   awaitsEtcd?: boolean;
+  /** Whether this is a preview of the Orrery CLI. @default false */
+  correctsState?: boolean;
   /** Runs once before the first node gets another configuration, and can reject all changes. */
   beforeChanges: () => Promise<void>;
   /** Returns the values of a node that a preview can print. */
@@ -88,6 +91,8 @@ export class NodeHooks {
   readonly machine: pulumi.ResourceHookBinding;
   /** Hooks for machine configurations: they change through the gate, and nodes leave the cluster before a deletion. */
   readonly configuration: pulumi.ResourceHookBinding;
+  /** Hooks for the resource of the upgrade. */
+  readonly upgrade: UpgradeHooks;
   /** Waits until the control planes have installed Talos. */
   readonly beforeBootstrap: pulumi.ResourceHook;
   /** Returns nodes to the release, if the stack file has reverted an interrupted upgrade. @default nothing to revert */
@@ -106,7 +111,9 @@ export class NodeHooks {
   private readonly lock: RolloutLock;
   private readonly repairs: Repairs;
   private readonly operations: () => Promise<NodeOperations>;
+  private readonly beforeChanges: () => Promise<void>;
   private isBootstrapping = false;
+  private hasFailed = false;
 
   constructor(component: pulumi.Resource, name: string, args: NodeHooksArgs) {
     const { facts, deployed, talosconfig, configurations, snapshots, backupStore } = args;
@@ -141,14 +148,18 @@ export class NodeHooks {
             store: async () => backupStore && whenKnown(backupStore),
           },
           beforeRepair: () => this.repairs.requireUpdate(),
+          beforeUpgrade: () => this.upgrade.requireWhole(),
           measured: (times) => {
             this.upgradeTimes = { ...this.upgradeTimes, ...times };
           },
         }),
       ),
     );
+    this.beforeChanges = once(args.beforeChanges);
+    this.upgrade = new UpgradeHooks(component, name, { ...args, upgradeBefore: (node) => this.upgradeBefore(node) });
     this.machine = this.withPreviewedSteps("machine", this.machineHooks());
-    this.configuration = this.withFirstBoot(this.withPreviewedSteps("configuration", this.configurationHooks()));
+    const configuration = this.withPreviewedSteps("configuration", this.configurationHooks());
+    this.configuration = this.withUpgrade(this.withFirstBoot(configuration));
     this.beforeBootstrap = resourceHook(`${name}-installed`, () =>
       this.step(async ({ end: { arrival } }) => {
         await arrival.beforeBootstrap();
@@ -211,7 +222,29 @@ export class NodeHooks {
   /** Runs a part of a hook that only an update calls. */
   private step<T>(work: (operations: NodeOperations) => Promise<T>): Promise<T> {
     this.repairs.noteUpdate();
-    return this.lock.step(async () => work(await this.operations()));
+    const result = this.lock.step(async () => work(await this.operations()));
+    result.catch(() => {
+      this.hasFailed = true;
+    });
+    return result;
+  }
+
+  /** Runs what the hook of a node's configuration would run up to the upgrade, in the same order. */
+  private upgradeBefore(name: string): Promise<void> {
+    return this.step(async ({ created, configurations: { changes, newEndpoint, repairFirst } }) => {
+      // With `--continue-on-error`, the engine only skips resources that have a stored dependency on the failed one.
+      if (this.hasFailed) throw new Error("the upgrade has not begun, because the change of a node has failed");
+      if (created.configurations.has(name)) return changes.beforeJoin();
+      await this.beforeChanges();
+      await repairFirst.run(name);
+      await newEndpoint?.before(name);
+      const { deployed, facts } = this.args;
+      const isMoved = facts.nodes.some(
+        (node) => node.name === name && node.addresses[0] !== deployed.nodes.get(name)?.address,
+      );
+      // The move has its own checks, and starts the upgrade after them.
+      if (!isMoved) await changes.upgradeBefore(name);
+    });
   }
 
   /** Records in a preview where `up` runs a {@link step}. */
@@ -220,6 +253,15 @@ export class NodeHooks {
     const note = resourceHook(`${this.name}-${kind}-step`, () => this.repairs.noteUpdate(), { onDryRun: true });
     const noted = (list: pulumi.ResourceHookBinding["beforeCreate"]) => (list?.length ? [...list, note] : list);
     return { ...hooks, beforeCreate: noted(hooks.beforeCreate), beforeUpdate: noted(hooks.beforeUpdate) };
+  }
+
+  /** Tells the upgrade about each configuration that a preview plans, and stops all of them after a failed upgrade. */
+  private withUpgrade(hooks: pulumi.ResourceHookBinding): pulumi.ResourceHookBinding {
+    const hook = this.isPreview
+      ? resourceHook(`${this.name}-planned`, ({ name }) => this.upgrade.notePlanned(name), { onDryRun: true })
+      : resourceHook(`${this.name}-upgraded`, () => this.upgrade.requireNoFailure());
+    const { beforeCreate = [], beforeUpdate = [] } = hooks;
+    return { ...hooks, beforeCreate: [hook, ...beforeCreate], beforeUpdate: [hook, ...beforeUpdate] };
   }
 
   /** Waits for a VM before the provider does, which would not say why it is silent. */
@@ -274,10 +316,9 @@ export class NodeHooks {
     const { name, isPreview } = this;
     const { facts, deployed, resourceOf } = this.args;
     const metal = new Set(facts.nodes.filter((node) => node.metal).map((node) => node.name));
-    const beforeChanges = once(this.args.beforeChanges);
     const before = resourceHook(`${name}-gate`, ({ name: node, newInputs }) =>
       this.step(async ({ configurations: { changes, moves, newEndpoint, repairFirst, firstBoots } }) => {
-        await beforeChanges();
+        await this.beforeChanges();
         await repairFirst.run(node);
         await newEndpoint?.before(node);
         await moves.move(node);
@@ -306,6 +347,7 @@ export class NodeHooks {
     const failed = new pulumi.ErrorHook(
       `${name}-not-applied`,
       aboutThisStack(async ({ name: node }) => {
+        this.hasFailed = true;
         await this.step(async ({ configurations: { changes } }) =>
           changes.after(node, "failed").finally(() => this.lock.end()),
         );

@@ -61,6 +61,8 @@ interface NodeOperationsArgs
   reportUpgrade: (upgrade: PlannedUpgrade) => void;
   /** Runs before an absent node is changed, and can reject that. */
   beforeRepair: () => Promise<void>;
+  /** Runs before anything starts the upgrade, and can reject that. */
+  beforeUpgrade: () => Promise<void>;
   /** Receives the durations of an upgrade that was not interrupted. */
   measured: (times: UpgradeTimes) => void;
 }
@@ -108,7 +110,7 @@ export function createOperations(args: NodeOperationsArgs): NodeOperations {
   const guards: ChangeGuards = {
     rejoin: (change) => repairs.setAside.run().then(() => repairs.rejoin.runBefore(change)),
     endAlarm: () => quota.run(),
-    upgrade: () => upgrade.run(),
+    upgrade: () => args.beforeUpgrade().then(() => upgrade.run()),
     prepare: (node, running, next, tools) => {
       warnOfManifests(node, running, next);
       return repairs.metadata.prepare(node, running, next, tools);

@@ -24,6 +24,8 @@ export interface PlannedSystems {
   isRefreshed: boolean;
   /** Why no node can be upgraded now. @default they can */
   obstacle?: string;
+  /** Whether the run only records, removes or installs nodes, so that the upgrade's resource does nothing. @default false */
+  startsNoUpgrade?: boolean;
 }
 
 interface CatchUpOptions extends OperationOptions {

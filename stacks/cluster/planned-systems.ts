@@ -5,16 +5,11 @@ import { isSameInstaller } from "../../operations/observed/configured-versions.t
 import { contentOf, type ExpectedSystem, storedSystem } from "../../operations/observed/running-differences.ts";
 import type { PlannedSystems } from "../../operations/upgrade/catch-up.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
+import { keepsNodes } from "./outputs.ts";
 
 /** Returns the system that each node must run after this `up`. */
-export function plannedSystems({
-  config,
-  facts,
-  canaries,
-  deployed,
-  conditions,
-  isRefreshed = false,
-}: CheckedPlan): PlannedSystems {
+export function plannedSystems(plan: CheckedPlan): PlannedSystems {
+  const { config, facts, canaries, deployed, conditions, isRefreshed = false } = plan;
   const systemOf = ({ release }: ClusterFacts, node: NodePlan): ExpectedSystem => ({
     talos: release.talos,
     kubernetes: facts.release.kubernetes,
@@ -32,5 +27,6 @@ export function plannedSystems({
       return [node.name, { ...planned, isDeployed }] as const;
     }),
   );
-  return { nodes: new Map(entries), isRefreshed, obstacle: conditions.upgradeProblem };
+  const startsNoUpgrade = keepsNodes(plan) || plan.recovery?.awaitsEtcd;
+  return { nodes: new Map(entries), isRefreshed, obstacle: conditions.upgradeProblem, startsNoUpgrade };
 }

@@ -130,6 +130,10 @@ export const fixes: Readonly<Record<string, Fix>> = {
       mentions(plan.downstream?.interfaces, "PlatformService") ||
       withAddon("crossplane-helm", ({ template }) => template)(plan),
   },
+  upgradeStep: {
+    text: "upgrades now appear in Pulumi's diff, as the resource <cluster>-upgrade. Adding it changes no node",
+    concerns: () => true,
+  },
   zitadelSignUp: {
     text: "zitadel: a new instance has registration disabled, and Zitadel restarts once. This one keeps its settings, so disable registration in its console",
     concerns: withAddon("zitadel"),

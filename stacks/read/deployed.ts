@@ -108,7 +108,7 @@ function recordedBootstrap({ all, own, stack, cluster, keys }: Records): Partial
     commands.map(({ outputs }) => (outputs.environment as Record<string, string> | undefined)?.[key]).find(Boolean);
   return {
     firstTalos: (keys?.talosVersion as string | undefined) ?? earlierKeysIn(all)?.firstTalos,
-    isBootstrapped: commands.some(({ name }) => !name.endsWith("-repairs")) || undefined,
+    isBootstrapped: commands.some(({ name }) => !/-(repairs|upgrade)$/.test(name)) || undefined,
     isRebuilt: (Array.isArray(stack.addons) && !stack.release) || undefined,
     isCiliumFirst: cluster?.isCiliumFirst as true | undefined,
     reverts: Number(variable(revertsKey) ?? 0) || undefined,

@@ -73,6 +73,7 @@ export const remedies: Record<GuardName, string> = {
   "router-replacement": "set the router's `updateScript`, and run `up` first",
   "vm-changes": "revert the edit",
   "node-configuration": "revert or correct the setting",
+  "partial-upgrade": "run `up` without these options, or use `rollout.canaries`",
   "node-removal": "copy the data to another node, and delete the PVC",
   "proxmox-objects": "resolve the conflict in Proxmox VE",
   "security-group": "rename the group, or use another cluster ID",

@@ -114,6 +114,7 @@ describe("TalosCluster", () => {
         `${types.cluster} sol`,
         `${types.secrets} sol-secrets`,
         `${types.bootstrap} sol-bootstrap`,
+        `${types.bootstrap} sol-upgrade`,
         `${types.kubeconfig} sol-kubeconfig`,
         ...nodes.map((name) => `${types.vm} ${name}`),
         ...nodes.map((name) => `${types.apply} ${name}`),
@@ -166,7 +167,7 @@ describe("TalosCluster", () => {
   it("checks every change of a running node with the gate, removes nodes in order, and applies the configuration with the VM", async () => {
     const { of } = await usualCluster();
     for (const apply of of(types.apply)) {
-      assert.deepEqual(apply.updateHooks, ["sol-gate", "sol-healthy"]);
+      assert.deepEqual(apply.updateHooks, ["sol-upgraded", "sol-gate", "sol-healthy"]);
       assert.deepEqual(apply.deleteHooks, ["sol-leave"]);
       assert.equal(apply.deletedWith, apply.name);
       assert.equal(apply.inputs.applyMode, "auto");
@@ -176,7 +177,7 @@ describe("TalosCluster", () => {
 
   it("bootstraps after all control planes, without waiting for workers, and without secrets in the arguments", async () => {
     const { of } = await usualCluster();
-    const [bootstrap] = of(types.bootstrap);
+    const bootstrap = named(of(types.bootstrap), "sol-bootstrap");
     assert.deepEqual(
       bootstrap?.dependsOn.filter((name) => name.startsWith("solcp") || name.startsWith("solwk")),
       ["solcp01", "solcp02", "solcp03"],

@@ -22,13 +22,14 @@ import { preflightGuardsOf } from "../../../operations/hooks/guard-hooks.ts";
 import { ConfigurationPreview } from "../../../operations/nodes/configuration-preview.ts";
 import { addNodeGuards } from "../../../operations/nodes/node-preflight.ts";
 import { Removal } from "../../../operations/nodes/removal.ts";
+import { UpgradeHooks } from "../../../operations/nodes/upgrade-hooks.ts";
 import { vmHooks } from "../../../operations/nodes/vms/update-hooks.ts";
 import { guardEmptyData } from "../../../stacks/guards/backups/empty-data.ts";
 import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { apiWith, callHook, testGuard, toolReplies, withHooks } from "../../support/guards.ts";
-import { runMocked } from "../../support/mocks.ts";
+import { resolved, runMocked } from "../../support/mocks.ts";
 import { alone } from "../../support/plain-operations.ts";
 import { vmGates } from "../../support/vm-gates.ts";
 import { wiredNetwork } from "../../support/wired.ts";
@@ -133,6 +134,20 @@ describe("the guards of single steps", () => {
       const setting = isHarmful ? "systemDiskEncryption: {state: {provider: luks2}}" : "sysctls: {a: b}";
       return nodeGuards(`machine: {${setting}}`).change({ name: "xcp01" });
     });
+
+    testGuard("partial-upgrade", /leaves out x-upgrade; .*`rollout.canaries`/, (isHarmful) =>
+      runMocked(async () => {
+        const deployed = deploy({});
+        const facts = { name: "x", nodes: cluster.nodes, release: deployed.release };
+        const systems = { nodes: new Map([["xcp01", { installer: "installer:v1.14.5", isDeployed: !isHarmful }]]) };
+        const configurations = new Map([["xcp01", pulumi.output("another configuration")]]);
+        const component = new pulumi.ComponentResource(types.talosCluster, "x");
+        const upgrade = new UpgradeHooks(component, "x", { facts, deployed, systems, configurations });
+        // Mocks call no hooks, like the engine for a resource that it skips.
+        await resolved(upgrade.attach(Promise.resolve("xcp01"), () => component).urn);
+        await upgrade.requireWhole();
+      }),
+    );
 
     testGuard("node-removal", /only copy/, (isHarmful) => {
       const matchExpressions = [

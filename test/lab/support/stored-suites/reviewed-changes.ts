@@ -23,5 +23,6 @@ export const reviewedChanges: Readonly<Record<string, readonly string[]>> = {
     "create sol-*-downstream-capsule-before",
     "update sol-clusterprofile-downstream-capsule: spec",
   ],
+  upgradeStep: ["create *-upgrade"],
   zitadelSignUp: ["update sol-zitadel: values"],
 };

@@ -142,6 +142,8 @@ describe("deployedIn", () => {
     const rules = { ...bootstrap, outputs: { environment: { ORRERY_SETTINGS: "{}" } } };
     const withRules = deployedIn({ ...state, [`${component}$command:local:Command::lunacp01-rules`]: rules });
     assert.equal(withRules.isBootstrapped, undefined);
+    const withUpgrade = deployedIn({ ...state, [`${component}$command:local:Command::luna-upgrade`]: bootstrap });
+    assert.equal(withUpgrade.isBootstrapped, undefined);
   });
 
   it("is empty before the first up", () => {

@@ -1,0 +1,24 @@
+import { Command } from "@pulumi/command/local/command.js";
+import type * as pulumi from "@pulumi/pulumi";
+import { upgradeName } from "../../model/upgrade-inputs.ts";
+import type { UpgradeHooks } from "../../operations/nodes/upgrade-hooks.ts";
+import type { ClusterContext } from "./args.ts";
+
+interface Inputs {
+  upgrade: UpgradeHooks;
+  /** The secrets and the VMs. */
+  machines: pulumi.Resource[];
+  /** Resolves to the first node that waits for the upgrade, once it is that node's turn. */
+  first: Promise<string | undefined>;
+}
+
+/**
+ * Creates the resource that stands for the cluster's upgrade in Pulumi's table and diff. It runs no program: its hooks
+ * upgrade the nodes. A component would not do, because a destroy also creates components.
+ */
+export function upgradeStep(cluster: ClusterContext, { upgrade, machines, first }: Inputs): pulumi.Resource {
+  const { name, parent, network, cilium } = cluster;
+  const args = { environment: upgrade.inputs, addPreviousOutputInEnv: false };
+  const dependsOn = first.then(async () => [...network, ...machines, ...((await cilium) ?? [])]);
+  return upgrade.attach(first, (hooks) => new Command(upgradeName(name), args, { parent, dependsOn, hooks }));
+}

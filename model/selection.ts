@@ -1,0 +1,69 @@
+/**
+ * The resources that the user has selected with `--target` or `--exclude`. The engine does not tell the program, so they
+ * are only known if `orrery exec` has passed them on, or if they come from Pulumi's own variables.
+ * Source: github.com/pulumi/pulumi, v3.280.0: pkg/cmd/pulumi/pulumi.go (`declareFlagsAsEnvironmentVariables`), and
+ * pkg/resource/deploy/deployment.go (`UrnTargets`).
+ */
+import { parseArgs } from "node:util";
+
+export interface Selection {
+  /** URNs and patterns. Without any, all resources are targets. */
+  targets: string[];
+  excludes: string[];
+  /** Whether the resources that depend on a target or on an excluded one are treated like it. */
+  withDependents: boolean;
+}
+
+/** Contains the flags of the command line that select resources, as JSON. */
+const flagsVariable = "ORRERY_PULUMI_SELECTION";
+
+const options = {
+  target: { type: "string", short: "t", multiple: true },
+  "target-replace": { type: "string", multiple: true },
+  exclude: { type: "string", short: "x", multiple: true },
+  "target-dependents": { type: "boolean" },
+  "exclude-dependents": { type: "boolean" },
+} as const;
+
+type Flag = keyof typeof options;
+
+/** Short flags with a value, whose letters must not be read as further flags: `-stest`. */
+const others = {
+  stack: { type: "string", short: "s" },
+  message: { type: "string", short: "m" },
+  config: { type: "string", short: "c" },
+  cwd: { type: "string", short: "C" },
+} as const;
+
+/** Returns the variable that tells the program which resources these arguments of Pulumi select. */
+export function selectionVariables(args: readonly string[]): NodeJS.ProcessEnv {
+  const { tokens } = parseArgs({ args: [...args], options: { ...options, ...others }, strict: false, tokens: true });
+  const flags: Partial<Record<string, string[]>> = {};
+  for (const token of tokens) {
+    if (token.kind !== "option" || !Object.hasOwn(options, token.name)) continue;
+    // Pulumi also accepts `-t=<urn>`.
+    flags[token.name] = [...(flags[token.name] ?? []), token.value?.replace(/^=/, "") ?? "true"];
+  }
+  return { [flagsVariable]: Object.keys(flags).length > 0 ? JSON.stringify(flags) : undefined };
+}
+
+/** A flag takes precedence over its variable. */
+export function selectionIn(env: NodeJS.ProcessEnv): Selection {
+  const flags: Partial<Record<Flag, string[]>> = JSON.parse(env[flagsVariable] || "{}");
+  const valuesOf = (flag: Flag): string[] =>
+    flags[flag] ?? fieldsOf(env[`PULUMI_OPTION_${flag.toUpperCase().replaceAll("-", "_")}`] ?? "");
+  const targets = [...valuesOf("target"), ...valuesOf("target-replace")];
+  const dependents = valuesOf(targets.length > 0 ? "target-dependents" : "exclude-dependents").at(-1) ?? "";
+  return { targets, excludes: valuesOf("exclude"), withDependents: /^(true|t|1)$/i.test(dependents) };
+}
+
+/** Returns the fields of a line of CSV. */
+function fieldsOf(line: string): string[] {
+  return [...line.matchAll(/"((?:[^"]|"")*)"|[^,]+/g)].map(([field, quoted]) => quoted?.replaceAll('""', '"') ?? field);
+}
+
+/** In a pattern, `**` matches any text, and `*` any text without a colon. */
+export function matchesAny(patterns: readonly string[], urn: string): boolean {
+  const sourceOf = (part: string): string => ({ "**": ".*", "*": "[^:]*" })[part] ?? `\\${part}`;
+  return patterns.some((pattern) => new RegExp(`^${pattern.replace(/\*\*|[\\^$.*+?()[\]{}|]/g, sourceOf)}$`).test(urn));
+}

@@ -1,0 +1,111 @@
+/** The resource `<cluster>-upgrade`, with plain Pulumi. */
+import assert from "node:assert/strict";
+import { withPulumi } from "../support/automation.ts";
+import { setTalos, siteBeforeUpgrade } from "../support/common-sites.ts";
+import { runInLab } from "../support/lab-command.ts";
+import { pulumiCli } from "../support/pulumi-cli.ts";
+
+describe("the upgrade resource of a cluster in the lab", () => {
+  const site = siteBeforeUpgrade();
+  const step = "urn:pulumi:luna::orrery::orrery:index:TalosCluster$command:local:Command::luna-upgrade";
+  const refusal = (skipped) =>
+    new RegExp(`cannot be upgraded in part, .* leaves out ${skipped}; .*\`rollout.canaries\``);
+  const pulumi = (line, options) => pulumiCli(site, [...line.split(" "), "--stack", "luna"], options);
+  const exec = (line) => runInLab(site.folder, ["exec", "pulumi", ...line.split(" "), "--stack", "luna"]);
+  const up = (more) => withPulumi(site, "luna", (stack, options) => stack.up({ ...options, ...more }));
+  const upgraded = (mark) => site.recordsSince(mark, "node.upgrade").map(({ subject }) => subject);
+  const namesOf = ({ luna }) => luna.changes.map(({ operation, urn }) => `${operation} ${urn.split("::").at(-1)}`);
+  let mark: number;
+
+  function assertUntouched(): void {
+    assert.deepEqual(
+      site.recordsSince(mark).filter(({ kind }) => /^(node|vm|etcd|kubernetes)\./.test(kind)),
+      [],
+    );
+  }
+
+  before(() => site.deploy("luna"));
+  beforeEach(() => {
+    mark = site.mark();
+  });
+  after(() => site.remove());
+
+  it("changes no node when a deployed cluster gets it, even one that runs another version", async () => {
+    assert.equal((await pulumi(`state delete ${step} --yes --target-dependents`)).code, 0);
+    let restore: () => void;
+    site.changeWorld((world) => {
+      const { installed } = world.parts.talos.machines["vm/102021"];
+      const before = structuredClone(installed);
+      Object.assign(installed, { version: "v1.13.9", image: installed.image.replace("v1.14.0", "v1.13.9") });
+      restore = () =>
+        site.changeWorld(({ parts }) => Object.assign(parts.talos.machines["vm/102021"].installed, before));
+    });
+    const result = await site.succeed("up luna --only");
+    assert.match(result.luna.warnings.join("\n"), /lunawk01 runs Talos v1\.13\.9 instead of v1\.14\.0/);
+    assert.ok(namesOf(result).includes("create luna-upgrade"));
+    assertUntouched();
+    restore();
+  });
+
+  it("shows both versions in Pulumi's diff", async () => {
+    setTalos(site, "v1.14.1");
+    await site.succeed("up shared");
+    const { code, output } = await pulumi("preview --diff");
+    assert.equal(code, 0, output);
+    assert.match(output, /::luna-upgrade\][\s\S]*~ talos *: "v1\.14\.0" => "v1\.14\.1"/);
+    assert.match(output, /update {2}step luna-upgrade: Talos v1\.14\.0 -> v1\.14\.1\n/);
+  });
+
+  it("refuses to exclude a node in the preview of `pulumi up`", async () => {
+    const { code, output } = await pulumi("up --yes --exclude **::lunawk01");
+    assert.notEqual(code, 0);
+    assert.match(output, refusal("lunawk01"));
+    assertUntouched();
+  });
+
+  it("fails a preview that only has the upgrade as its target", async () => {
+    const errors = await withPulumi(site, "luna", (stack, options) => stack.preview({ ...options, target: [step] }));
+    assert.match(errors.join("\n"), refusal("lunacp01, lunawk01"));
+  });
+
+  it("refuses a node as the target without a preview", async () => {
+    assert.match((await up({ target: ["**::lunawk01"] })).join("\n"), refusal("luna-upgrade"));
+    assertUntouched();
+  });
+
+  it("refuses to exclude a node without a preview, through `exec` and through Pulumi's variable", async () => {
+    const { code, stdout } = await exec("up --yes --skip-preview --exclude **::lunawk01");
+    assert.notEqual(code, 0);
+    assert.match(stdout, refusal("lunawk01"));
+    const { output } = await pulumi("up --yes --skip-preview", {
+      env: () => ({ PULUMI_OPTION_EXCLUDE: "**::lunawk01" }),
+    });
+    assert.match(output, refusal("lunawk01"));
+    assertUntouched();
+  });
+
+  it("lets an add-on be the target while the upgrade is pending", async () => {
+    const { code, stdout } = await exec("up --yes --target **::luna-cilium");
+    assert.equal(code, 0, stdout);
+    assertUntouched();
+  });
+
+  it("loses nothing if it fails with --continue-on-error, and the next `up` finishes", async () => {
+    const urns = async () =>
+      JSON.parse((await pulumi("stack export")).output)
+        .deployment.resources.map(({ urn }) => urn)
+        .sort();
+    const before = await urns();
+    const faults = [{ provider: "talosctl", operation: "upgrade", subject: "fd00:102::21", kind: "error" }];
+    const { code, output } = await pulumi("up --yes --skip-preview --continue-on-error", { faults });
+    assert.notEqual(code, 0);
+    assert.match(output, /luna-upgrade[\s\S]*has stopped: .*injected fault/);
+    assert.deepEqual(upgraded(mark), ["lunacp01"]);
+    assert.deepEqual(site.recordsSince(mark, "node.configure"), [], "no node gets its configuration");
+    assert.deepEqual(await urns(), before);
+
+    assert.ok(namesOf(await site.succeed("up luna --only")).includes("update luna-upgrade"));
+    assert.deepEqual(upgraded(mark), ["lunacp01", "lunawk01"]);
+    assert.equal((await site.succeed("preview luna --only --refresh")).luna.result, "unchanged");
+  });
+});
