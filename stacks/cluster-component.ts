@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
+import { asDependsOn } from "../components/depends-on.ts";
 import type { ClusterVersions } from "../components/stack-plan.ts";
 import type { NodeSummary } from "../components/talos-cluster.ts";
 import { callerOf } from "../config/caller.ts";
@@ -10,7 +11,6 @@ import { holdProgram } from "../operations/sdk-patches/held-program.ts";
 import { isProtected } from "../operations/sdk-patches/inherited-options.ts";
 import { unlessLost } from "../operations/sdk-patches/whole-program.ts";
 import { outputsIn, plainArguments } from "./cluster/arguments.ts";
-import { asDependsOn } from "./cluster/own-dependencies.ts";
 import { ProviderReference } from "./cluster/provider-reference.ts";
 import { runCluster } from "./cluster.ts";
 import type { ClusterInputs } from "./cluster-args.ts";

@@ -10,6 +10,7 @@ import { types } from "../../model/resource-types.ts";
 import { whenRegistered } from "../../operations/hooks/hooks.ts";
 import type { NodeHooks } from "../../operations/nodes/node-hooks.ts";
 import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../../operations/nodes/rollout.ts";
+import { asDependsOn } from "../depends-on.ts";
 import { addressOf, type ClusterContext, nodesWith } from "./args.ts";
 import { frozenConfiguration } from "./frozen-configuration.ts";
 import { metalEndpoint } from "./metal-endpoint.ts";
@@ -35,6 +36,7 @@ export function applyConfigurations(cluster: ClusterContext, inputs: Inputs): Ma
   const { turnOf, turnOfUpgrade } = orderOfRun(cluster, inputs, waves, resourcesOf);
   const machines = [secrets, ...vms.values()];
   const upgrade = upgradeStep(cluster, { upgrade: hooks.upgrade, machines, first: turnOfUpgrade });
+  const clientConfiguration = pulumi.secret(secrets.clientConfiguration);
   const dependsOn = async (node: NodePlan): Promise<pulumi.Resource[]> => {
     await turnOf(node);
     if ((await hooks.upgrade.waiting).includes(node.name)) await whenRegistered([upgrade]);
@@ -50,13 +52,14 @@ export function applyConfigurations(cluster: ClusterContext, inputs: Inputs): Ma
       // Maintenance mode only supports this mode. For a running node, the gate has already checked whether it can reboot.
       applyMode: "auto",
       // This write-only property is only stored once in the state, and a renewed certificate does not change the node.
-      clientConfigurationWo: pulumi.secret(secrets.clientConfiguration),
+      clientConfigurationWo: clientConfiguration,
       machineConfigurationInputWo: configurations.get(node.name),
       ...frozen.inputs,
     };
     const opts = {
       parent,
-      dependsOn: dependsOn(node),
+      // Outside a list, `mergeOptions` turns a promise into outputs, which each search all properties of all its resources.
+      dependsOn: asDependsOn([dependsOn(node)]),
       hooks: hooks.configuration,
       ...(vm ? { deletedWith: vm } : {}),
       ...frozen.options,

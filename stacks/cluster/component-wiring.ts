@@ -1,5 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { machineRequirements } from "../../catalogue/plan/addon-plan.ts";
+import { asDependsOn } from "../../components/depends-on.ts";
 import type { NetworkArgs } from "../../components/network/args.ts";
 import type { Network } from "../../components/network.ts";
 import type { PlatformAddonsArgs } from "../../components/platform-addons/args.ts";
@@ -26,7 +27,7 @@ import { withOwnOptions } from "./component-options.ts";
 import type { ComposeCalls } from "./compose-calls.ts";
 import { deleteCopiesAtExit } from "./kubeconfig-copies.ts";
 import { netbootOrder } from "./netboot-order.ts";
-import { asDependsOn, type OwnDependency } from "./own-dependencies.ts";
+import type { OwnDependency } from "./own-dependencies.ts";
 import type { Placement } from "./placement.ts";
 import { plannedSystems } from "./planned-systems.ts";
 import { areAddonsFirst, beforeAddons } from "./repair-order.ts";

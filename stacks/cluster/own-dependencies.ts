@@ -10,11 +10,6 @@ import { keepsNodes } from "./outputs.ts";
 /** An entry of a user's `dependsOn`. A promise stands for an output or a promise of any number of resources. */
 export type OwnDependency = pulumi.Resource | Promise<pulumi.Resource[]>;
 
-/** Returns entries for a list in `dependsOn`. The SDK flattens nested lists, although its types do not say so. */
-export function asDependsOn(entries: pulumi.ResourceOptions["dependsOn"][]): pulumi.Resource[] {
-  return entries as pulumi.Resource[];
-}
-
 /** Selects the resources in a user's `dependsOn` that a component can wait for in this run. */
 export class OwnDependencies {
   private readonly plan: CheckedPlan;
