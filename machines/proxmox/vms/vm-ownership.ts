@@ -149,14 +149,17 @@ function isRestored(claim: VmClaim, config: VmConfig): boolean {
 export function isCopy(claim: VmClaim, config: VmConfig): boolean {
   const { name, record, address, template, macAddresses = [] } = claim;
   if (template || Number(config.template) === 1) return false;
-  const { ctime, ipConfig = "", macAddress = "" } = identityIn(config);
+  // Each claim is compared with each VM, so the identity is only parsed if the address or the name fits.
+  const ipConfig = String(config.ipconfig0 ?? "");
   const hasAddress = record?.ipConfig ? ipConfig === record.ipConfig : ipConfig.includes(`=${address}/`);
   if (hasUuid(config, record?.uuid)) return true;
   if (hasOtherOwner(claim, config) && record?.ctime === undefined) return false;
-  if (hasAddress && macAddresses.includes(macAddress) && !hasOtherOwner(claim, config)) return true;
+  if (hasAddress && macAddresses.includes(macAddressIn(config) ?? "") && !hasOtherOwner(claim, config)) return true;
   if (record?.ctime === undefined) return hasAddress && isNodeDescription(String(config.description));
   // The nodes of a cluster are often created in the same second. An imported VM can lack a cloud-init drive.
-  return ctime === record.ctime && (record.ipConfig ? hasAddress : String(config.name).endsWith(name));
+  return (
+    (record.ipConfig ? hasAddress : String(config.name).endsWith(name)) && identityIn(config).ctime === record.ctime
+  );
 }
 
 function resembles(claim: VmClaim, config: VmConfig): boolean {
@@ -169,7 +172,7 @@ function isPlaceholder({ name }: VmClaim, config: VmConfig): boolean {
 }
 
 function hasUuid(config: VmConfig, uuid: string | undefined): boolean {
-  return uuid !== undefined && identityIn(config).uuid === uuid;
+  return uuid !== undefined && uuidIn(config.smbios1) === uuid;
 }
 
 function isRead(guest: ConfiguredGuest): guest is ReadGuest {
