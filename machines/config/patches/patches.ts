@@ -27,14 +27,15 @@ import { removeDoubleDeletions } from "./patch-deletions.ts";
 import { exemptionLists, removeDoubleEntries, replaceDefaults } from "./patch-lists.ts";
 import { isWritten, type PlacedPatch, type Plain, stackPatches, volumePath } from "./stack-patches.ts";
 
-/** Returns a function for the patches of a node, as YAML. Common patches are only formatted once. */
+/** Returns a function for the patches of a node, as YAML. Equal patches are only formatted once. */
 export function clusterPatches(context: PatchContext): (node: NodePlan, installer: string) => string[] {
   const patchesOf = placedClusterPatches(context);
-  const texts = new WeakMap<object, string>();
+  const texts = new Map<string, string>();
   return (node, installer) =>
     finalPatches(patchesOf(node, installer), context, node).map(({ content }) => {
-      const [text = ""] = texts.has(content) ? [texts.get(content)] : patchTexts([content]);
-      texts.set(content, text);
+      const key = JSON.stringify(content);
+      const text = texts.get(key) ?? talosYaml(content);
+      texts.set(key, text);
       return text;
     });
 }

@@ -77,8 +77,21 @@ export function isDeletion(value: unknown): boolean {
 
 /** Returns the value at a path such as `machine.kubelet`, in content of any shape. */
 export function settingAt(content: unknown, path: string | readonly PropertyKey[]): unknown {
-  const keys = typeof path === "string" ? path.split(".") : path;
-  return keys.reduce<unknown>((at, key) => (at as Record<PropertyKey, unknown> | null | undefined)?.[key], content);
+  let value = content;
+  for (const key of typeof path === "string" ? keysOf(path) : path) {
+    if (value === undefined || value === null) return undefined;
+    value = (value as Record<PropertyKey, unknown>)[key];
+  }
+  return value;
+}
+
+/** Each patch of each node is searched for the same few hundred paths. */
+const splitPaths = new Map<string, readonly string[]>();
+
+function keysOf(path: string): readonly string[] {
+  const keys = splitPaths.get(path) ?? path.split(".");
+  splitPaths.set(path, keys);
+  return keys;
 }
 
 /** Returns the list at a path; empty if there is none. */
