@@ -3,8 +3,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type StackFiles, stackFileName } from "../config/load.ts";
 import { describe } from "../config/problems.ts";
-import { ProxmoxApi } from "../machines/proxmox/api.ts";
+import type { ProxmoxApi } from "../machines/proxmox/api.ts";
 import { VmControl } from "../machines/proxmox/vms/vm-control.ts";
+import { apiOfRun } from "../operations/clients/run-api.ts";
 import { collectResources } from "../operations/guards/deletion-guard.ts";
 import { hookLog, whenRegistered } from "../operations/hooks/hooks.ts";
 import { readOwnState, type State } from "../operations/hooks/read-state.ts";
@@ -43,7 +44,7 @@ export async function openStack(stack: string, files: StackFiles, options: Progr
   if (own) await whenRegistered([own.component]);
   const checkout = await guardCheckout(stack, state, options);
   options.signal?.throwIfAborted();
-  const proxmox = { ...(await connectGroups(files.shared, state)), api: new ProxmoxApi(files.shared.proxmox) };
+  const proxmox = { ...(await connectGroups(files.shared, state)), api: apiOfRun(files.shared.proxmox) };
   const conditions = new ConditionGuard(stack, state, { destroying, importing });
   await conditions.checkState(new VmControl(proxmox.api));
   if (importing) keepNodesUnchanged(importing.controlPlane);

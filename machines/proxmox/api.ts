@@ -20,6 +20,8 @@ export class ProxmoxApi {
   readonly groups: ProxmoxApi[];
   /** Its hosts in the stack file. */
   readonly hosts: string[];
+  /** Configurations of guests that a preview has requested, by path. @default each decision reads them again */
+  previewReads?: Map<string, Promise<unknown>>;
   private readonly foreignHosts: string[];
   /** Hosts that its endpoint has listed. A VM can be on one that the stack file lacks. */
   private readonly seenHosts = new Set<string>();

@@ -6,7 +6,7 @@ import { isSilence } from "./connection.ts";
 import { tokenVariable } from "./credentials.ts";
 
 /** A client. Without `of` and `groups`, it has one endpoint. */
-export type Client = Pick<ProxmoxApi, "call"> & Partial<Pick<ProxmoxApi, "of" | "groups" | "account">>;
+export type Client = Pick<ProxmoxApi, "call"> & Partial<Pick<ProxmoxApi, "of" | "groups" | "account" | "previewReads">>;
 
 /** Returns the client for requests that concern the whole group of a host. */
 export function clientOf<T extends Client>(api: T, host: string | undefined): T | ProxmoxApi {

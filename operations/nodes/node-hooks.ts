@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { aboutThisStack } from "../../config/hint-context.ts";
 import { separation } from "../../config/host-groups.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
-import { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { ApartRule, haHost } from "../../machines/proxmox/ha/anti-affinity.ts";
 import { HaMembership } from "../../machines/proxmox/ha/membership.ts";
 import { VmDrives } from "../../machines/proxmox/vms/vm-drive.ts";
@@ -21,6 +21,7 @@ import { types } from "../../model/resource-types.ts";
 import { allowed, refused, unknown, type Verdict } from "../../model/verdict.ts";
 import type { StoreAccess } from "../backup/store.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
+import { apiOfRun } from "../clients/run-api.ts";
 import { previewInstallation } from "../configuration/first-configuration.ts";
 import type { PublicValues } from "../configuration/public-values.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
@@ -119,7 +120,7 @@ export class NodeHooks {
     const { facts, deployed, talosconfig, configurations, snapshots, backupStore } = args;
     this.name = name;
     this.args = args;
-    this.proxmox = new ProxmoxApi(args.shared.proxmox);
+    this.proxmox = apiOfRun(args.shared.proxmox);
     const [log, report] = [hookLog("warn", component), hookLog("info", component)];
     // `orrery` has announced the whole plan, and only shows the messages of components.
     const announce = hookLog("info");

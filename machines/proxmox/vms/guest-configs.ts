@@ -40,10 +40,19 @@ export class GuestConfigs {
     const { host, isVm, vmId } = guest;
     if (isHostOffline(this.inventory, host)) return { ...guest, problem: `its host ${host} is offline` };
     try {
-      return { ...guest, config: await this.api.call("GET", `/nodes/${host}/${isVm ? "qemu" : "lxc"}/${vmId}/config`) };
+      return { ...guest, config: await this.request(`/nodes/${host}/${isVm ? "qemu" : "lxc"}/${vmId}/config`) };
     } catch (error) {
       const hasLeft = proxmoxFailedWith(error, "missing-object");
       return { ...guest, problem: hasLeft ? `it has just left ${host}` : messageOf(error) };
     }
+  }
+
+  /** A preview changes no guest, so its decisions share each response. A failed request is sent again. */
+  private request(path: string): Promise<VmConfig> {
+    const shared = this.api.previewReads;
+    const read = (shared?.get(path) as Promise<VmConfig> | undefined) ?? this.api.call<VmConfig>("GET", path);
+    shared?.set(path, read);
+    read.catch(() => shared?.delete(path));
+    return read;
   }
 }
