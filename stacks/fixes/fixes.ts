@@ -131,7 +131,7 @@ export const fixes: Readonly<Record<string, Fix>> = {
       withAddon("crossplane-helm", ({ template }) => template)(plan),
   },
   upgradeStep: {
-    text: "upgrades now appear in Pulumi's diff, as the resource <cluster>-upgrade. Adding it changes no node",
+    text: "upgrades: Pulumi's diff now shows them as an update of the cluster's upgrade step. Adding it changes no node",
     concerns: () => true,
   },
   zitadelSignUp: {

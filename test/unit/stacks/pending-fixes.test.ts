@@ -14,14 +14,14 @@ describe("the fixes that a preview shows", () => {
   };
 
   it("are those that concern the cluster", () => {
-    assert.deepEqual(shown({}), ["cilium", "coredns"]);
-    assert.deepEqual(shown({}, 30), ["cilium"]);
+    assert.deepEqual(shown({}), ["cilium", "coredns", "upgrades"]);
+    assert.deepEqual(shown({}, 30), ["cilium", "upgrades"]);
   });
 
   it("leave out those that the cluster has", () => {
-    assert.deepEqual(shown({ orreryFixes: ["ciliumEnvoy"] }), ["coredns"]);
+    assert.deepEqual(shown({ orreryFixes: ["ciliumEnvoy"] }), ["coredns", "upgrades"]);
     assert.deepEqual(shown(fixesOutput), []);
-    assert.deepEqual(shown({ orreryDefaults: "v1.7" }), []);
+    assert.deepEqual(shown({ orreryDefaults: "v1.7" }), ["upgrades"]);
   });
 
   it("are none for a new cluster", () => assert.deepEqual(shown(), []));
