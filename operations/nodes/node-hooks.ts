@@ -21,7 +21,6 @@ import { types } from "../../model/resource-types.ts";
 import { allowed, refused, unknown, type Verdict } from "../../model/verdict.ts";
 import type { StoreAccess } from "../backup/store.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
-import { apiOfRun } from "../clients/run-api.ts";
 import { previewInstallation } from "../configuration/first-configuration.ts";
 import type { PublicValues } from "../configuration/public-values.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
@@ -40,6 +39,7 @@ import {
   whenKnown,
   whenRegistered,
 } from "../hooks/hooks.ts";
+import { apiOfRun } from "../hooks/run-api.ts";
 import { statusLog } from "../hooks/status-log.ts";
 import type { PlannedSystems } from "../upgrade/catch-up.ts";
 import { revertedUpgrade } from "../upgrade/upgrade-order.ts";

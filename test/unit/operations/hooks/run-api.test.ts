@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 // biome-ignore lint/correctness/noUnresolvedImports: missing from the type declarations
 import { withLocalStorage } from "@pulumi/pulumi/runtime/state.js";
 import { GuestConfigs } from "../../../../machines/proxmox/vms/guest-configs.ts";
-import { apiOfRun } from "../../../../operations/clients/run-api.ts";
+import { apiOfRun } from "../../../../operations/hooks/run-api.ts";
 
 describe("the configurations of guests in a run", () => {
   const inventory = { hosts: [], guests: [{ vmId: 100, host: "a", isVm: true }] };
