@@ -57,6 +57,8 @@ export interface Purpose {
   reportsRemaining?: boolean;
   /** Whether the caller checks that a new repository, branch or folder has the files of the old one. @default false */
   checksRepository?: boolean;
+  /** Whether the caller reports the volumes and databases that were replaced or resized. @default false */
+  comparesData?: boolean;
   /** Whether a protected cluster can be destroyed anyway. @default false */
   unprotected?: boolean;
   /**

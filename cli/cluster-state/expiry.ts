@@ -10,7 +10,7 @@ export function expiryNotices(stack: string, outputs: StackOutputs, days = 60): 
   const expiring = names.flatMap((name) => {
     const end = expiryOf(outputs[name]);
     if (!end || expired.includes(name) || end.getTime() - Date.now() > days * 86_400_000) return [];
-    return `the certificate in the ${name} expires on ${end.toISOString().slice(0, 10)}; \`up\` renews it in its last month`;
+    return `the certificate in the ${name} expires on ${end.toISOString().slice(0, 10)}; \`${orrery(`up ${stack}`)}\` renews it in its last month`;
   });
   if (expired.length === 0) return expiring;
   const [verb, pronoun] = expired.length > 1 ? ["have", "them"] : ["has", "it"];

@@ -10,7 +10,8 @@ anything. It also reports each cluster's health, expiring certificates, known vu
 of Talos, Kubernetes and Cilium.
 
 Exit codes
-  0  no drift
+  0  no drift; a cluster is skipped while it is shut down, or while one of its
+     hosts is off for a maintenance
   1  a stack could not be checked; or, with --strict, there is no drift
      but a cluster is unhealthy
   2  the command line or a stack file is invalid

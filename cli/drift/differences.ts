@@ -3,35 +3,86 @@
  * files with the state, so everything else that a refreshed preview finds was changed outside of Orrery.
  */
 
+import { orrery } from "../../config/command-name.ts";
 import { types } from "../../model/resource-types.ts";
-import { fullTypeOf, isRepairStep } from "../../model/urn.ts";
+import { fullTypeOf, isRepairStep, nameOf } from "../../model/urn.ts";
 import { labelOf } from "../../stacks/summary/labels.ts";
+import type { Change } from "../progress/tracker.ts";
 import type { StackOutcome } from "../summary/outcome.ts";
 
 export interface Difference {
+  /** Without a next step. */
   text: string;
   /** The operation on a resource, and each of its changed fields. */
   parts: string[];
-  /** True for a repair of nodes, which every preview finds by asking the cluster. @default false */
-  isRepair?: boolean;
+  /** Replaces `text` if the stack files explain the difference. @default `text` */
+  inFiles?: string;
+  /**
+   * Every preview finds a `repair` of nodes by querying the cluster. A `follower` is a step without an effect of its own,
+   * which runs because of other changes. @default neither
+   */
+  kind?: "repair" | "follower";
 }
+
+/** Result of a preview without a refresh. */
+export interface PlainPlan {
+  differences: readonly Difference[];
+  /** Whether the last `up` has failed or was interrupted. */
+  isUnfinished: boolean;
+}
+
+/** With `unknown`, the preview without a refresh has failed. */
+type Origin = "files" | "unfinished" | "outside" | "repair" | "unknown";
 
 const verbs = { create: "is missing", update: "differs", replace: "differs", delete: "is no longer in the stack file" };
 
-/** @param paths of the changed fields, by URN */
+/**
+ * @param paths of the changed fields, by URN
+ * @param warnings of the preview, which explain its repairs
+ */
 export function differencesOf(
   { result, changes, comparison, unchangedResources }: StackOutcome,
   paths?: ReadonlyMap<string, string[]>,
+  warnings: readonly { urn?: string; text: string }[] = [],
 ): Difference[] {
   if (result !== "planned") return [];
   if (comparison?.after.release && !comparison.before.release && unchangedResources === 0)
     return [{ text: "is not deployed", parts: ["stack"] }];
-  if (changes.length === 0) return [{ text: "`up` has not finished, or would change the stack's outputs", parts: [] }];
-  return changes.map(({ urn, operation, properties, effect = describeProperties(urn, properties) }) => ({
-    text: [`${labelOf(urn)} ${verbs[operation]}`, effect].filter(Boolean).join(": "),
-    parts: [operation, ...properties, ...(paths?.get(urn) ?? [])].map((part) => `${urn} ${part}`),
-    isRepair: isRepairStep(urn),
-  }));
+  if (changes.length === 0) return [{ text: "the stack's outputs are out of date", parts: [] }];
+  return changes.flatMap((change): Difference[] => {
+    const { urn, operation, properties } = change;
+    const parts = [operation, ...properties, ...(paths?.get(urn) ?? [])].map((part) => `${urn} ${part}`);
+    if (isRepairStep(urn)) return repairsIn(warnings).map((text) => ({ text, parts, kind: "repair" }));
+    const isStep = fullTypeOf(urn) === types.localCommand || fullTypeOf(urn) === types.remoteCommand;
+    return [{ ...(isStep && operation !== "delete" ? describeStep(change) : describeResource(change)), parts }];
+  });
+}
+
+/** The step for repairs has no inputs that tell why it runs. The cluster warns of each repair that `up` will make. */
+function repairsIn(warnings: readonly { urn?: string; text: string }[]): string[] {
+  const texts = warnings
+    .filter(({ urn = "", text }) => fullTypeOf(urn) === types.talosCluster && /`up` (?!leaves)/.test(text))
+    .map(({ text }) => oneLine(text));
+  return texts.length > 0 ? [...new Set(texts)] : ["`up` has work left on the nodes"];
+}
+
+function describeStep({ urn, effect }: Change): Omit<Difference, "parts"> {
+  if (effect) return { text: `${labelOf(urn)} must run: ${oneLine(effect)}` };
+  if (nameOf(urn).endsWith("-keys"))
+    return { text: `${labelOf(urn)} must run: the state lacks the current keys of a downstream cluster` };
+  return { text: `${labelOf(urn)} must run`, kind: "follower" };
+}
+
+function describeResource({ urn, operation, properties, effect }: Change): Omit<Difference, "parts"> {
+  const textWith = (verb: string): string =>
+    [`${labelOf(urn)} ${verb}`, oneLine(effect ?? describeProperties(urn, properties))].filter(Boolean).join(": ");
+  if (operation !== "create") return { text: textWith(verbs[operation]) };
+  const hasData = /:PersistentVolumeClaim$|:postgresql\.cnpg\.io\/\w+:Cluster$/.test(fullTypeOf(urn));
+  return { text: textWith(hasData ? "is missing, and comes back empty" : verbs.create), inFiles: textWith("is new") };
+}
+
+function oneLine(text: string): string {
+  return text.replace(/\s*\n\s*/g, ", ");
 }
 
 /**
@@ -45,11 +96,38 @@ function describeProperties(urn: string, properties: readonly string[]): string 
     : properties.join(", ");
 }
 
-/** Returns the differences of a refreshed preview that one without a refresh explains completely. */
-export function undeployedOf(refreshed: readonly Difference[], plain: readonly Difference[]): string[] {
-  if (plain.length === 0) return [];
-  const known = new Set(plain.flatMap(({ parts }) => parts));
-  return refreshed
-    .filter(({ parts, isRepair }) => !isRepair && parts.every((part) => known.has(part)))
-    .map(({ text }) => text);
+/**
+ * Adds the cause and the command to the differences of a refreshed preview.
+ * @param plain @default that preview has failed
+ */
+export function explain(
+  stack: string,
+  refreshed: readonly Difference[],
+  plain?: PlainPlan,
+): { text: string; origin: Origin }[] {
+  const known = new Set(plain?.differences.flatMap(({ parts }) => parts));
+  const originOf = ({ parts, kind }: Difference): Origin => {
+    if (kind === "repair") return "repair";
+    if (!plain) return "unknown";
+    if (plain.differences.length === 0 || !parts.every((part) => known.has(part))) return "outside";
+    return plain.isUnfinished ? "unfinished" : "files";
+  };
+  const [up, refresh] = ["", " --refresh"].map((flag) => `\`${orrery(`up ${stack}${flag}`)}\``);
+  const hints: Record<Origin, string> = {
+    files: `to deploy the stack files, run ${up}`,
+    unfinished: `the last \`up\` has not finished; run ${up} again`,
+    outside: `it was changed outside of Orrery; to restore it, run ${refresh}`,
+    repair: `run ${refresh}`,
+    unknown: `to apply the stack files, run ${refresh}`,
+  };
+  const all = refreshed.map((each) => ({ ...each, origin: originOf(each) }));
+  return all
+    .filter(
+      ({ kind, origin }) =>
+        kind !== "follower" || !all.some((other) => other.kind !== "follower" && other.origin === origin),
+    )
+    .map(({ text, inFiles = text, origin }) => ({
+      text: `${origin === "files" ? inFiles : text}; ${hints[origin]}`,
+      origin,
+    }));
 }

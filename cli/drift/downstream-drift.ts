@@ -1,4 +1,5 @@
 /** Finds lost machines of downstream clusters. No state lists them, so a refresh does not. */
+import { orrery } from "../../config/command-name.ts";
 import type { DownstreamConfig } from "../../config/index.ts";
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import { describeWait, readWaits } from "../../operations/downstream/control-plane-waits.ts";
@@ -30,14 +31,17 @@ export async function downstreamPauses(
 /** @param kubeconfig path of the management cluster's file */
 export async function downstreamDrift(
   kubeconfig: KubeconfigPath,
+  stack: string,
   clusters: DownstreamConfig["clusters"],
 ): Promise<{ drift: string[]; failures: string[] }> {
   const names = Object.keys(clusters);
   const found = names.length > 0 ? await readDownstreamMachines(kubeconfig, names) : [];
   if (!found) return { drift: [], failures: [`cannot read the machines of ${names.join(", ")} from Cluster API`] };
+  const status = `for the cause, run \`${orrery(`status ${stack}`)}\``;
   const drift = [...found].flatMap(([name, machines]) => {
     const subject = `the downstream cluster ${name}`;
-    if (machines.length === 0) return clusters[name]?.createdBy === "tenant" ? [] : `${subject} has no machines`;
+    if (machines.length === 0)
+      return clusters[name]?.createdBy === "tenant" ? [] : `${subject} has no machines; ${status}`;
     const planes = machines.filter(({ controlPlane }) => controlPlane);
     if (!planes.some(({ ready }) => ready)) {
       return `${subject} has no ready control plane: ${describeMachines(planes) || "none exists"}; ${wayOut}`;
@@ -45,8 +49,8 @@ export async function downstreamDrift(
     // The autoscaler adds and deletes machines at any time.
     const lost = machines.filter(({ ready, phase }) => !ready && ["Running", "Failed"].includes(phase));
     if (lost.length === 0) return [];
-    const hint = lost.some(({ controlPlane }) => controlPlane) ? `; ${wayOut}` : "";
-    return `${subject} has machines that are not ready: ${describeMachines(lost)}${hint}`;
+    const hint = lost.some(({ controlPlane }) => controlPlane) ? wayOut : status;
+    return `${subject} has machines that are not ready: ${describeMachines(lost)}; ${hint}`;
   });
   return { drift, failures: [] };
 }

@@ -7,6 +7,7 @@ import type { Drift } from "./find-drift.ts";
 const titles: Record<keyof Drift, string> = {
   conditions: "Conditions",
   failures: "Not checked",
+  skipped: "Not checked while off",
   unseen: "Not checked in downstream clusters",
   unreadRepositories: "Not checked in Git",
   drift: "Drift",
@@ -31,7 +32,8 @@ export function unhealthy({ health = [] }: Drift): ClusterHealth[] {
 function titleOf(found: Drift): string {
   if (unexplained(found).length > 0) return "drift was found";
   if (found.failures.length > 0) return "the check has failed";
-  return found.undeployed ? "changes are not deployed yet" : "no drift";
+  if (found.undeployed) return "changes are not deployed yet";
+  return found.skipped ? "no drift in what is running" : "no drift";
 }
 
 export function driftText(found: Drift, isMarkdown: boolean): string {

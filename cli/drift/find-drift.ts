@@ -1,5 +1,6 @@
+import { orrery } from "../../config/command-name.ts";
 import { describeCanaries } from "../../model/canaries.ts";
-import { describeCondition } from "../../operations/conditions/conditions.ts";
+import { type Condition, describeCondition } from "../../operations/conditions/conditions.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
 import { expiringCertificates } from "../../operations/rotation/expiring-certificates.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -16,11 +17,12 @@ import { runRequest } from "../run/run.ts";
 import type { StackRun } from "../run/stack-run.ts";
 import { reportGit } from "../run/status/git-status.ts";
 import { hasPendingOperations } from "../state/format.ts";
-import type { Cause } from "../summary/failure.ts";
+import type { StackOutcome } from "../summary/outcome.ts";
 import { type ClusterHealth, readHealth } from "./cluster-health.ts";
-import { type Difference, differencesOf, undeployedOf } from "./differences.ts";
+import { dataDrift } from "./data-drift.ts";
+import { type Difference, differencesOf, explain, type PlainPlan } from "./differences.ts";
 import { downstreamDrift, downstreamPauses } from "./downstream-drift.ts";
-import { machineDrift } from "./machine-drift.ts";
+import { describeManualChange, machineDrift } from "./machine-drift.ts";
 import { newerVersions } from "./newer-versions.ts";
 
 /** Result of `drift`; `--json` prints it. Findings begin with the name of their stack. */
@@ -31,7 +33,9 @@ export interface Drift {
   drift: string[];
   /** The entries of `drift` that are only changes of the stack files, and wait for an `up`. Absent if there are none. */
   undeployed?: string[];
-  /** Why charts of downstream clusters were not compared. This does not change the exit code. Absent if all were. */
+  /** What was not compared because of a shutdown or a maintenance. This does not change the exit code. Absent if all was. */
+  skipped?: string[];
+  /** Why charts or data of downstream clusters were not compared. This does not change the exit code. Absent if all were. */
   unseen?: string[];
   /** Why Git was not compared. This does not change the exit code. Absent if it was. */
   unreadRepositories?: string[];
@@ -58,83 +62,108 @@ export async function findDrift(request: Omit<RunRequest, "verb">, options: RunO
   const found: Drift = { failures: [], drift: [], certificates: [], newerVersions: [] };
   const differences = new Map<string, Difference[]>();
   const unpushed: string[] = [];
+  const unreadImages: { host: string; text: string }[] = [];
   const compare = async (run: StackRun) => {
+    run.comparesData = true;
     await preview(run);
     const isPlanned = run.outcome.result === "planned" && !(run.outcome.restores && run.tracker.unchanged);
     if (isPlanned) differences.set(run.stack, differencesIn(run));
     addCharts(run, found);
     const { releases } = run.context.selection.files.shared;
-    found.failures.push(...(run.unreadable?.warnings ?? []).map((text) => `${run.stack}: ${text}`));
+    for (const { host, text } of run.unreadable?.warnings ?? [])
+      unreadImages.push({ host, text: `${run.stack}: ${text}` });
     if (run.stack === sharedStack) found.newerVersions = await newerVersions(releases);
     else await checkNodes(run, found);
     const warning = await reportGit(run);
     if (warning && run.outcome.git) unpushed.push(`${run.stack}: ${warning}`);
-    else if (warning) found.unreadRepositories = [...(found.unreadRepositories ?? []), `${run.stack}: ${warning}`];
+    else if (warning) add(found, "unreadRepositories", run.stack, [warning]);
   };
   const outcome = await runRequest({ ...request, verb: "preview", refresh: true }, options, compare);
   for (const each of outcome?.stacks ?? []) {
-    const { conditions = [] } = each;
-    const named = (texts: string[]) => texts.map((text) => `${each.stack}: ${text}`);
-    if (conditions.length > 0) {
-      found.conditions = [...(found.conditions ?? []), ...named(conditions.map(describeCondition))];
-    }
-    const away = conditions.find(({ isHostOffline }) => isHostOffline)?.host;
-    const textOf = ({ urn, message }: Cause) => {
-      // Proxmox VE answers with this status for a host that it cannot reach.
-      if (away && message.includes("HTTP 595")) return `cannot be compared while ${away} is off for its maintenance`;
-      return labeled(urn, message);
-    };
-    const causes = each.failure?.causes ?? [];
-    // If the comparison itself is allowed, the program has refused a difference.
-    const isCompared = refusalOf("up --refresh", conditions) === undefined;
-    const refused = causes.filter(({ reason }) => isCompared && reason === "condition");
-    const others = new Set(causes.filter((cause) => !refused.includes(cause)).map(textOf));
-    const failures = each.skipped ? [`skipped, ${each.skipped}`] : [...others];
-    found.failures.push(...named(failures));
-    found.drift.push(...named(refused.map((cause) => `has a change that \`up\` refuses now: ${textOf(cause)}`)));
-    found.drift.push(...named(differences.get(each.stack)?.map(({ text }) => text) ?? []));
+    add(found, "conditions", each.stack, each.conditions?.map(describeCondition) ?? []);
+    for (const [text, list] of new Map(reasonsOf(each))) add(found, list, each.stack, [text]);
   }
+  const conditions = outcome?.stacks.flatMap(({ conditions = [] }) => conditions) ?? [];
+  for (const { host, text } of unreadImages) {
+    const key = conditions.some((each) => each.isHostOffline && each.host === host) ? "skipped" : "failures";
+    found[key] = [...new Set([...(found[key] ?? []), text])];
+  }
+  const plans = await plainPlans(request, options, [...differences.keys()]);
+  const undeployed = [...unpushed];
   found.drift.push(...unpushed);
-  const undeployed = [...unpushed, ...(await findUndeployed(request, options, differences))];
+  for (const [stack, refreshed] of differences) {
+    for (const { text, origin } of explain(stack, refreshed, plans.get(stack))) {
+      found.drift.push(`${stack}: ${text}`);
+      if (origin === "files") undeployed.push(`${stack}: ${text}`);
+    }
+  }
   if (undeployed.length > 0) found.undeployed = sorted(undeployed);
   const stacks = (outcome?.stacks ?? []).map(({ stack }) => stack).filter((stack) => stack !== sharedStack);
   const { health, remaining, knownFaults = [], backend } = await readHealth({ ...request, stacks }, options);
   if (health.length > 0) found.health = health;
   if (knownFaults.length > 0) found.knownFaults = sorted(knownFaults);
-  if (remaining.length > 0) found.remaining = remaining;
+  if (remaining.length > 0) found.remaining = [...remaining, ...(found.remaining ?? [])];
   if (backend) found.backend = backend;
   return { ...found, drift: sorted(found.drift), certificates: sorted(found.certificates) };
 }
 
-function addCharts({ stack, chartDrift }: StackRun, found: Drift): void {
-  const { findings = [], failures = [], unseen = [] } = chartDrift ?? {};
-  found.drift.push(...findings.map(({ text }) => `${stack}: ${text}`));
-  found.failures.push(...failures.map((text) => `${stack}: ${text}`));
-  for (const text of unseen) found.unseen = [...(found.unseen ?? []), `${stack}: ${text}`];
+type List = "failures" | "drift" | "skipped" | "unseen" | "unreadRepositories" | "remaining" | "conditions";
+
+/** Adds findings about a stack. An optional list stays absent while it is empty. */
+function add(found: Drift, list: List, stack: string, texts: readonly string[]): void {
+  if (texts.length > 0) found[list] = [...(found[list] ?? []), ...texts.map((text) => `${stack}: ${text}`)];
 }
 
-/** Previews the stacks with differences again, without a refresh. If that fails, their differences count as drift. */
-async function findUndeployed(
+/** Returns why the preview of a stack has failed, with the list that each reason belongs to. */
+function reasonsOf({ conditions = [], failure, skipped }: StackOutcome): [text: string, list: List][] {
+  if (skipped) return [[`skipped, ${skipped}`, "failures"]];
+  const allows = (some: Condition[]): boolean => refusalOf("up --refresh", some) === undefined;
+  if (failure && !allows(conditions) && allows(conditions.filter(({ kind }) => kind !== "shutdown")))
+    return [["cannot be compared while it is shut down", "skipped"]];
+  const away = conditions.find(({ isHostOffline }) => isHostOffline)?.host;
+  return (failure?.causes ?? []).map(({ urn, message, reason }) => {
+    // Proxmox VE answers with this status for a host that it cannot reach.
+    if (away && message.includes("HTTP 595"))
+      return [`cannot be compared while ${away} is off for its maintenance`, "skipped"];
+    // If the comparison itself is allowed, the program has refused a difference.
+    return reason === "condition" && allows(conditions)
+      ? [`has a change that \`up\` refuses now: ${labeled(urn, message)}`, "drift"]
+      : [labeled(urn, message), "failures"];
+  });
+}
+
+function addCharts({ stack, chartDrift }: StackRun, found: Drift): void {
+  const { findings = [], failures = [], unseen = [] } = chartDrift ?? {};
+  const hint = `; to restore it, run \`${orrery(`up ${stack} --refresh`)}\``;
+  // An object that `up` does not restore has its own next step.
+  const texts = findings.map(({ text, object }) => (object ? text + hint : text));
+  add(found, "drift", stack, texts);
+  add(found, "failures", stack, failures);
+  add(found, "unseen", stack, unseen);
+}
+
+/** Previews stacks again, without a refresh. Leaves out those whose preview fails. */
+async function plainPlans(
   request: Omit<RunRequest, "verb">,
   options: RunOptions,
-  differences: ReadonlyMap<string, Difference[]>,
-): Promise<string[]> {
-  if (differences.size === 0) return [];
-  const found: string[] = [];
-  await runRequest({ ...request, stacks: [...differences.keys()], verb: "preview" }, options, async (run) => {
+  stacks: string[],
+): Promise<Map<string, PlainPlan>> {
+  const plans = new Map<string, PlainPlan>();
+  if (stacks.length === 0) return plans;
+  await runRequest({ ...request, stacks, verb: "preview" }, options, async (run) => {
+    run.comparesData = true;
     await preview(run);
     const stack = await run.context.engine.open(run.stack);
-    // After a failed or interrupted `up`, the remaining changes count as drift, because they need attention.
-    if (!stack || hasPendingOperations(stack.opened) || (await stack.hasFailedUp())) return;
-    const texts = undeployedOf(differences.get(run.stack) ?? [], differencesIn(run));
-    found.push(...texts.map((text) => `${run.stack}: ${text}`));
+    if (!stack) return;
+    const isUnfinished = hasPendingOperations(stack.opened) || (await stack.hasFailedUp());
+    plans.set(run.stack, { differences: differencesIn(run), isUnfinished });
   });
-  return found;
+  return plans;
 }
 
 /** Must directly follow a preview. */
 function differencesIn({ outcome, changes, tracker }: StackRun): Difference[] {
-  return differencesOf({ ...outcome, changes }, tracker.changedPaths);
+  return differencesOf({ ...outcome, changes }, tracker.changedPaths, tracker.warnings);
 }
 
 async function checkNodes(run: StackRun, found: Drift): Promise<void> {
@@ -151,23 +180,26 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   const { state, outputs } = clusterState;
   const named = (texts: string[]) => texts.map((text) => `${run.stack}: ${text}`);
   const { canaries, nodes } = stack.deployed;
-  if (canaries && !canaries.isUnfinished) {
-    found.conditions = [...(found.conditions ?? []), ...named([describeCanaries(canaries, sorted([...nodes.keys()]))])];
-  }
+  if (canaries && !canaries.isUnfinished)
+    add(found, "conditions", run.stack, [describeCanaries(canaries, sorted([...nodes.keys()]))]);
   const ofAddons = await expiringCertificates(files.kubeconfig, run.plan?.addons ?? []);
   found.certificates.push(...named([...expiryNotices(run.stack, outputs), ...ofAddons]));
   const offline = sorted([...nodes].flatMap(([name, { isOffline }]) => (isOffline ? name : [])));
-  for (const name of offline) found.conditions = [...(found.conditions ?? []), ...named([`${name} is offline`])];
+  for (const name of offline) add(found, "conditions", run.stack, [`${name} is offline`]);
   const stopped = [...offline, ...(run.outcome.conditions ?? []).flatMap(({ stopped = [] }) => stopped)];
-  const manual = await machineDrift(state, talos, files.talosconfig, stopped);
+  const changes = await machineDrift(state, talos, files.talosconfig, stopped);
+  const manual = changes.map((change) => describeManualChange(run.stack, change));
   found.drift.push(...named([...manual, ...expiryNotices(run.stack, outputs, renewalDays)]));
+  const ofCharts = run.chartDrift?.findings.map(({ text }) => text) ?? [];
+  const data = await dataDrift(run.stack, clusterState.deployed, files.kubeconfig, ofCharts);
+  for (const list of ["drift", "remaining", "failures", "unseen"] as const) add(found, list, run.stack, data[list]);
   // Before the first `up` with downstream clusters, Cluster API can be missing.
   if (!clusterState.outputs.downstream) return;
   const { clusters = {} } = run.context.selection.files.clusters[run.stack]?.downstream ?? {};
   // The preview reports a cluster that no `up` has deployed yet.
   const { clusters: names } = clusterState.outputs.downstream as { clusters?: string[] };
   const deployed = Object.entries(clusters).filter(([name]) => names?.includes(name) ?? true);
-  const { drift, failures } = await downstreamDrift(files.kubeconfig, Object.fromEntries(deployed));
+  const { drift, failures } = await downstreamDrift(files.kubeconfig, run.stack, Object.fromEntries(deployed));
   found.drift.push(
     ...named([...(await downstreamPauses(files.kubeconfig, run.stack, Object.keys(clusters))), ...drift]),
   );

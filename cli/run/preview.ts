@@ -84,6 +84,7 @@ export async function previewStack(
   refresh = run.context.request.refresh,
 ): Promise<void> {
   stack.purpose.correctsState = true;
+  stack.purpose.comparesData = run.comparesData;
   stack.purpose.checksRepository ??= run.context.request.push;
   const plan = () =>
     stack.preview(

@@ -61,9 +61,11 @@ export class StackRun {
   /** The objects in the rendered files of the repository, once this run has compared them. */
   objectsInGit?: Objects;
   /** Resources that a refresh must skip, and the warnings that say why. @default none */
-  unreadable?: { urns: string[]; warnings: string[] };
+  unreadable?: { urns: string[]; warnings: { host: string; text: string }[] };
+  /** True if the command itself compares the volumes and databases with the state. */
+  comparesData = false;
   /** Only after a preview with `--refresh`. */
-  chartDrift?: { findings: { text: string }[]; failures: string[]; unseen: string[] };
+  chartDrift?: { findings: { text: string; object?: object }[]; failures: string[]; unseen: string[] };
 
   constructor(stack: string, context: RunContext) {
     this.stack = stack;

@@ -32,6 +32,8 @@ export interface BackupStepsArgs extends BackupHooksArgs {
   scheduled?: StepRecord;
   /** Whether to search for items that were recreated outside of Pulumi. */
   isRefreshed: boolean;
+  /** Whether the caller reports those items, so that only new ones change the schedule. @default false */
+  comparesData?: boolean;
 }
 
 /** The parts of the platform that the steps depend on. */
@@ -152,6 +154,7 @@ export class BackupSteps {
       backups: { items },
       scheduled,
       isRefreshed,
+      comparesData,
       kubeconfig,
       deployed,
       downstream,
@@ -176,7 +179,8 @@ export class BackupSteps {
           reason: "pending-backup",
         });
       }
-      return found.value;
+      const hasNew = Object.keys(found.value).some((id) => !(id in knownIn(uid)));
+      return comparesData && !hasNew ? knownIn(uid) : found.value;
     });
     const ids = pulumi.all(resources.map((resource) => (resource as pulumi.CustomResource).id));
     const { clusterUid } = this.platform;
@@ -187,8 +191,10 @@ export class BackupSteps {
     if (deployed.isDestroyed) return clusterUid.apply(knownIn);
     const isComplete =
       missingItems({ items, present: stored }).length === 0 && Object.keys(stored).length === items.length;
+    // `startEmpty` accepts an item that was created again, so the state must get its new UID.
+    const acceptsNew = items.some(({ startEmpty }) => startEmpty);
     // A saved plan lacks the dependencies that a callback adds after an unknown value.
-    if (!isComplete || isRefreshed) return live();
+    if (!isComplete || isRefreshed || acceptsNew) return live();
     return clusterUid.apply((uid) => (uid === scheduled?.clusterUid ? pulumi.output(stored) : live()));
   }
 

@@ -37,10 +37,14 @@ export async function configurationFindings(
   }
   const paths = changedPathsOf(wanted, configuration);
   if (paths.length === 0) return [];
-  const next = (nodes: readonly string[]): string =>
-    `keep a manual edit as a patch, or run \`${toolFor("kubectl", stack)} annotate node ${nodes.join(" ")} ${catchUpMark}=true\`, then \`${orrery(`up ${stack} --refresh`)}\`, which can reboot the node`;
+  const next = (nodes: readonly string[]): string => reapplyHint(stack, nodes);
   const reason = `the machine configuration differs from the deployed one in ${joinTruncated(paths, shownPaths)}, as after a VM rollback, a manual edit or a failed \`up\``;
   return [{ ...finding, reason, next }];
+}
+
+/** Returns the ways to end a difference between the running and the deployed configuration. */
+export function reapplyHint(stack: string, nodes: readonly string[]): string {
+  return `keep a manual edit as a patch, or run \`${toolFor("kubectl", stack)} annotate node ${nodes.join(" ")} ${catchUpMark}=true\`, then \`${orrery(`up ${stack} --refresh`)}\`, which can reboot the node`;
 }
 
 /** Returns the configuration that a node was given; undefined if it is encrypted, or after a refresh or an import. */

@@ -41,6 +41,7 @@ export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: Downs
     scheduled,
     lastUid: steps[0]?.clusterUid ?? "",
     isRefreshed,
+    comparesData: plan.comparesData,
     acceptRisks: plan.config.acceptRisks,
     isRepair: plan.isRepair,
     until: plan.recovery?.until,

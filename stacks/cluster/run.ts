@@ -118,6 +118,7 @@ function purposeOf(options: ProgramOptions): ClusterPurpose {
     isRefreshed: options.isRefreshed || afterRefresh,
     correctsState: options.correctsState || importing !== undefined,
     checksRepository: options.checksRepository,
+    comparesData: options.comparesData,
     reportsRemaining,
     emptiedNode,
     importing,

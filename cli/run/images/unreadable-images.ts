@@ -63,7 +63,7 @@ export async function excludeUnreadableImages(run: StackRun, stack: EngineStack)
   const skipped = isPreview ? "checked for changes" : "refreshed";
   const warnings = failed
     .filter(({ host }) => !proxmox.hosts[host]?.offline)
-    .map(({ host, problem }) => `the boot images on ${host} were not ${skipped}, because ${problem}`);
-  run.unreadable = { urns: failed.flatMap(({ urns }) => urns), warnings: [...new Set(warnings)] };
-  run.outcome.warnings.push(...run.unreadable.warnings);
+    .map(({ host, problem }) => ({ host, text: `the boot images on ${host} were not ${skipped}, because ${problem}` }));
+  run.unreadable = { urns: failed.flatMap(({ urns }) => urns), warnings };
+  run.outcome.warnings.push(...new Set(warnings.map(({ text }) => text)));
 }

@@ -43,6 +43,33 @@ export async function presentItems(items: readonly BackupItem[], kubectl: Kubect
   return Object.fromEntries((await Promise.all(entries)).flat());
 }
 
+/** How an item differs from the one whose backups `up` has scheduled. */
+export type ItemChange =
+  | { item: BackupItem; change: "missing" | "recreated" }
+  | { item: BackupItem; change: "resized"; from: string; to: string };
+
+/**
+ * Compares items with an earlier result of {@link presentItems}. A restore schedules the backups of the object that it
+ * creates, so such an object does not count as recreated.
+ */
+export async function changedItems(
+  items: readonly BackupItem[],
+  earlier: Record<string, string>,
+  kubectl: Kubectl,
+): Promise<ItemChange[]> {
+  const known = items.filter((item) => itemId(item) in earlier);
+  const present = await presentItems(known, kubectl);
+  const changes = known.map(async (item): Promise<ItemChange[]> => {
+    const [oldUid, from = ""] = earlier[itemId(item)]?.split(" ") ?? [];
+    const [uid, to = ""] = present[itemId(item)]?.split(" ") ?? [];
+    if (uid === undefined) return [{ item, change: "missing" }];
+    if (uid !== oldUid && !(await isRestored(item, kubectl)) && !(await isKept(item, kubectl)))
+      return [{ item, change: "recreated" }];
+    return from === to ? [] : [{ item, change: "resized", from, to }];
+  });
+  return (await Promise.all(changes)).flat();
+}
+
 /** Time for Sveltos or Argo CD to create the data of a new downstream cluster, in seconds. */
 const itemSeconds = 600;
 

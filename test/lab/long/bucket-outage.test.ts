@@ -63,7 +63,10 @@ describe("a commit with a new volume and unrelated changes", function () {
       /^Health:\n {2}luna: degraded\n {2}luna: add-on snapshot-controller: .*gone.*; next: /m,
     );
     assert.match(driftText(found, true), /^## Orrery: drift was found; luna is degraded\n/);
-    assert.match(drift.filter((text: string) => !undeployed.includes(text)).join("\n"), /^.*wiki.* is missing$/);
+    assert.match(
+      drift.filter((text: string) => !undeployed.includes(text)).join("\n"),
+      /^.*wiki.* is missing; it was changed outside of Orrery; to restore it, run `.* up luna --refresh .*`$/,
+    );
   });
 
   it("only leaves out the volume's application while the bucket is down", async () => {

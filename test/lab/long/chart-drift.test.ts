@@ -117,8 +117,8 @@ describe("a chart with real files in the lab", () => {
     ];
     const { drift, undeployed } = await runCommand(site, 3, "drift", "luna");
     assert.deepEqual(
-      drift.filter((text: string) => text.includes("add-on ")),
-      objects.map((text) => `luna: ${text}`),
+      drift.filter((text: string) => text.includes("add-on ")).map((text: string) => text.replace(/ --lab .*/, "")),
+      objects.map((text) => `luna: ${text}; to restore it, run \`npx orrery up luna --refresh`),
     );
     assert.match(drift.join("\n"), /metrics-server.* differs: .*changed with helm/);
     assert.deepEqual([drift.length, undeployed], [4, undefined]);

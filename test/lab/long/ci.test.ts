@@ -154,7 +154,7 @@ describe("the workflows for GitHub", function () {
     const summary = (await job("nightly", "drift", 3)).read("summary");
     assert.match(
       summary,
-      /### Drift\n\n- luna: lunawk01: the machine configuration was changed by hand: machine\.env\n\n/,
+      /### Drift\n\n- luna: lunawk01: the machine configuration was changed by hand: machine\.env; keep a manual edit .*\n\n/,
     );
     assert.doesNotMatch(summary, /hidden-value/);
   });

@@ -127,8 +127,9 @@ describe("conditions of a cluster in the lab", () => {
         const view = viewOf(outcome, Date.now());
         assert.equal(view.clusters[0]?.health.text, kind === "shutdown" ? "Shut down" : "In maintenance");
         assert.doesNotMatch(JSON.stringify(findingsOf(view)), /"bad"|nodes? down/);
-        const { drift, failures, conditions = [] } = await driftOf(site, "luna");
-        assert.deepEqual([drift, failures.length, conditions.length], [[], kind === "shutdown" ? 1 : 0, 1]);
+        const { drift, failures, skipped, conditions = [] } = await driftOf(site, "luna");
+        assert.deepEqual([drift, failures, conditions.length], [[], [], 1]);
+        assert.deepEqual(skipped, kind === "shutdown" ? ["luna: cannot be compared while it is shut down"] : undefined);
       });
     });
   }
@@ -167,8 +168,8 @@ describe("conditions of a cluster in the lab", () => {
       site.changeWorld(({ parts }) => Object.assign(parts.proxmox ?? {}, { offlineHosts: ["pve03"] }));
       const { failure = "" } = await play({ run: "orrery rotate" });
       assert.match(failure, /if pve03 does not return, see docs\/lost-nodes.md#a-host-is-lost/);
-      const { failures } = await driftOf(site, "luna");
-      assert.deepEqual(failures, ["luna: cannot be compared while pve03 is off for its maintenance"]);
+      const { failures, skipped } = await driftOf(site, "luna");
+      assert.deepEqual([failures, skipped], [[], ["luna: cannot be compared while pve03 is off for its maintenance"]]);
       await assert.rejects(abandon(), /still marked; first move or delete the VMs/);
 
       site.changeWorld(({ parts: { proxmox = assert.fail() } }) => {

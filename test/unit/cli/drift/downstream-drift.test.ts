@@ -16,7 +16,7 @@ describe("drift of downstream clusters", () => {
   const media = exampleCluster("media").config;
   async function driftOf(items: object[], config = media): Promise<string> {
     kubectl.respond = () => JSON.stringify({ items });
-    return (await downstreamDrift("kubeconfig", { media: config })).drift.join();
+    return (await downstreamDrift("kubeconfig", "sol", { media: config })).drift.join();
   }
 
   it("names lost control planes and workers", async () => {
@@ -26,8 +26,11 @@ describe("drift of downstream clusters", () => {
     );
     assert.match(await driftOf([machine("worker")]), /no ready control plane: none exists/);
     assert.match(await driftOf([machine("plane1"), machine("plane2", "False")]), /not ready: plane2 .*; see docs/);
-    assert.match(await driftOf([machine("plane"), machine("worker", "False")]), /not ready: worker .*\)$/);
-    assert.match(await driftOf([]), /media has no machines/);
+    assert.match(
+      await driftOf([machine("plane"), machine("worker", "False")]),
+      /not ready: worker .*\); for the cause, run `.* status sol`$/,
+    );
+    assert.match(await driftOf([]), /media has no machines; for the cause, run `.* status sol`$/);
   });
 
   it("ignores scaling, and a cluster that its tenant has not created", async () => {
@@ -38,7 +41,7 @@ describe("drift of downstream clusters", () => {
 
   it("is unknown if Cluster API does not answer", async () => {
     kubectl.respond = () => new Error("connection refused");
-    assert.deepEqual(await downstreamDrift("kubeconfig", { media }), {
+    assert.deepEqual(await downstreamDrift("kubeconfig", "sol", { media }), {
       drift: [],
       failures: ["cannot read the machines of media from Cluster API"],
     });
