@@ -235,6 +235,7 @@ async function read(
     ...config,
     ...readSmbios(vm, stored),
     ...(disks.length > 0 ? { disks } : {}),
+    ...readUsbs(config),
     ...providerSettings,
     nodeName: vm.host,
     started: vm.status === "running",
@@ -454,12 +455,17 @@ function pathOf(vm: VmState, name: string): string {
   return volumeIdOf(vm, name).replace(/^[^:]*:/, "");
 }
 
+/** The provider only reads usb0 to usb3. Source: proxmoxtf/resource/vm/vm.go (`getUSBInfo`). */
+function readUsbs({ usbs }: Properties): Properties {
+  return usbs ? { usbs: usbs.slice(0, 4) } : {};
+}
+
 /** Returns the state that the provider reads. */
 function outputsOf(vm: VmState, inputs: Properties): Properties {
   const providerSettings = Object.entries(inputs).filter(([name]) => providerOnly.includes(name));
   const { smbios: _, ...config } = vm.config;
   return {
-    ...withoutNotes(config),
+    ...withoutNotes({ ...config, ...readUsbs(config) }),
     ...readSmbios(vm, inputs),
     ...Object.fromEntries(providerSettings),
     nodeName: vm.host,
