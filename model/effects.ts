@@ -133,9 +133,17 @@ export interface Meaning {
    * With `postponed`, a later run must do some work, and `nodes` can be off on purpose. `lost-vm` needs a refresh.
    * `unchecked-nodes` needs a deployment even without changes. With `broken-node`, no wait makes `nodes` ready.
    * With `refused-plan`, the preview fails after its plan. With `pending-backup`, a later `up` must start a backup.
+   * With `pending-release`, the preview includes edits that the stack `shared` has not published.
    * @default none
    */
-  reason?: "postponed" | "lost-vm" | "unchecked-nodes" | "broken-node" | "refused-plan" | "pending-backup";
+  reason?:
+    | "postponed"
+    | "lost-vm"
+    | "unchecked-nodes"
+    | "broken-node"
+    | "refused-plan"
+    | "pending-backup"
+    | "pending-release";
   /** @default none */
   nodes?: string[];
   /** The warning without the parts that change with time. @default the warning */

@@ -44,7 +44,7 @@ export interface GuardEntry extends Policy {
   /** The change that the guard refuses, for docs/guards.md. */
   refuses: string;
   /**
-   * Effect of a refusal on a preview. With `warns`, the preview succeeds. With `fails`, it shows the plan and then
+   * Effect of a refusal on a preview. With `warns`, the preview only fails in strict mode. With `fails`, it shows the plan and then
    * fails. With `ends`, it fails without a plan. Scripts depend on the exit code, so do not change a guard between
    * `warns` and the others.
    * @default the guard belongs to a command without a preview
@@ -473,10 +473,3 @@ export function reasonsIn(verdicts: readonly Verdict[]): string {
  * Name prefix of the probe resource in a refused preview. The underscore prevents a collision with a cluster's name.
  */
 export const probePrefix = "refused_";
-
-/** If this variable is set, each refusal fails a preview. */
-export const strictVariable = "ORRERY_FAIL_ON_REFUSAL";
-
-export function isStrict(env: NodeJS.ProcessEnv = process.env): boolean {
-  return !["", "0", "false"].includes(env[strictVariable] ?? "");
-}

@@ -3,6 +3,7 @@
 import type { StackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { EncodingError } from "../../config/text-file.ts";
+import type { FailingRefusals } from "../../model/preview-variables.ts";
 
 /** Selects the project and the data center of a command. */
 export interface ProjectRequest {
@@ -28,8 +29,8 @@ export interface RunRequest extends EngineRequest {
   /** Whether `up` also pushes the rendered files, and waits until they are applied. @default false */
   push?: true;
   yes?: boolean;
-  /** Whether each refusal fails a preview. @default false */
-  failOnRefusal?: true;
+  /** The refusals that fail a preview. @default none */
+  failOnRefusal?: FailingRefusals;
 }
 
 export interface RenderRequest extends Pick<EngineRequest, "json" | "folder"> {

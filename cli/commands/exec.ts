@@ -13,6 +13,7 @@ import { compileCacheFolder } from "../../setup/places.js";
 import { requiredVersions } from "../../setup/talosctl.js";
 import { sharedStack } from "../../stacks/names.ts";
 import { keepingSettings, labArguments, type PulumiCall } from "../access/lab-pulumi.ts";
+import { reviewVariables } from "../access/pulumi-review.ts";
 import { screenVariables } from "../access/pulumi-screen.ts";
 import { checkLocalBackend, createLocalStack } from "../backend/local-backend.ts";
 import { hasLogin } from "../backend/login.ts";
@@ -85,6 +86,7 @@ runs in that folder.`,
         ...(lab && { ORRERY_LAB_WORK: folders.work }),
         ...(isPulumi && screenVariables(pulumiCall(args).command, args)),
         ...(isPulumi && selectionVariables(args)),
+        ...(isPulumi && reviewVariables(pulumiCall(args).command, args)),
         ...variables,
         ...(stack && { PULUMI_STACK: stack }),
         PATH,

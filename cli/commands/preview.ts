@@ -1,3 +1,4 @@
+import { failingRefusals } from "../../model/preview-variables.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { defineCommand } from "../command-line/command.ts";
 import { prepare } from "../context/prepare.ts";
@@ -6,8 +7,9 @@ import { checkEngineOptions, engineOptions, planOptions, stackRequest, unusedYes
 
 export default defineCommand({
   names: "[stacks...]",
-  details: `Previews the named stacks and the shared stack, or all stacks, without changing anything. With --format
-markdown, it prints a pull request comment, and exits with 1 if up would refuse a change.`,
+  details: `Previews the named stacks and the shared stack, or all stacks, without changing anything. It exits with 1
+if up is certain to refuse a change. With --format markdown, it prints a pull request comment, and exits with 1 for
+every refusal.`,
   examples: [
     ["Show the changes of all stacks", "preview"],
     ["Include changes that were made to the cluster luna outside Orrery", "preview luna --refresh"],
@@ -19,7 +21,10 @@ markdown, it prints a pull request comment, and exits with 1 if up would refuse 
     yes: unusedYes,
     push: { type: "boolean", description: "preview up --push: also check and list the files for Git" },
     format: { type: "string", choices: ["text", "markdown"], description: "format of the result (default: text)" },
-    "fail-on-refusal": { type: "boolean", description: "exit with 1 if up would refuse a change, in every format" },
+    "fail-on-refusal": {
+      type: "boolean",
+      description: "also exit with 1 for a refusal that a repair or a push may resolve",
+    },
     ...engineOptions,
   },
   // The comment for a pull request also reports a failed set-up.
@@ -29,7 +34,7 @@ markdown, it prints a pull request comment, and exits with 1 if up would refuse 
     checkEngineOptions(call);
   },
   async run(call) {
-    const request = stackRequest("preview", call);
+    const request = { failOnRefusal: failingRefusals() ?? "certain", ...stackRequest("preview", call) };
     if (call.options.format === "markdown") return (await import("../run/print-review.ts")).printReview(request);
     await prepare(request);
     return performOnStacks(request);

@@ -4,6 +4,7 @@ import { aboutStack } from "../../config/hint-context.ts";
 import { stackFileName } from "../../config/load.ts";
 import { netbootServers } from "../../config/netboot.ts";
 import { describe } from "../../config/problems.ts";
+import { failsPreview } from "../../model/preview-variables.ts";
 import { pinCheckout } from "../../stacks/guards/checkout/compare-site.ts";
 import { misspelledKeys } from "../../stacks/guards/settings/misspelled-keys.ts";
 import { sharedStack } from "../../stacks/names.ts";
@@ -114,7 +115,7 @@ async function runOutcome(
     ...(request.only ? { only: true as const } : {}),
     ok:
       stacks.every(({ result }) => result !== "failed" && result !== "skipped") &&
-      !(request.failOnRefusal && stacks.some(isRefused)),
+      !stacks.flatMap(({ verdicts = [] }) => verdicts).some((verdict) => failsPreview(verdict, request.failOnRefusal)),
     ...results,
     ...(!request.lab && stacks.some(({ result }) => result === "absent") && { backend: await askedBackend(project) }),
     ...(isShown && { recoveryFile: await (await import("../recovery-file/status.ts")).recoveryStatus(engine) }),

@@ -1,6 +1,5 @@
 /** Options of the commands that run the engine. */
 
-import { isStrict } from "../../model/guards.ts";
 import { type EngineRequest, type RunRequest, UsageError, type Verb } from "../command-line/arguments.ts";
 import { commonOptions, verbose, yesOption } from "../command-line/command.ts";
 
@@ -41,7 +40,6 @@ export function engineRequest({ lab, json, folder, parallel = "2" }: Given["opti
 export function stackRequest(verb: Verb, { names, options }: Given): RunRequest {
   const { only = false, refresh = false, yes = false, exclusive } = options;
   const stacks = [...new Set(names)];
-  const failOnRefusal = verb === "preview" && (options["fail-on-refusal"] || isStrict());
   return {
     ...engineRequest(options),
     verb,
@@ -51,6 +49,6 @@ export function stackRequest(verb: Verb, { names, options }: Given): RunRequest 
     yes,
     ...(exclusive ? { exclusive } : {}),
     ...(options.push && { push: true }),
-    ...(failOnRefusal && { failOnRefusal }),
+    ...(options["fail-on-refusal"] && { failOnRefusal: "all" }),
   };
 }

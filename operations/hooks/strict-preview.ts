@@ -1,27 +1,32 @@
-/** Fails a preview of plain Pulumi for each refusal, if the user requests that. */
+/** Fails a preview of plain Pulumi for its refusals, if `exec` or the user requests that. */
 import * as pulumi from "@pulumi/pulumi";
-import { isStrict, strictVariable } from "../../model/guards.ts";
+import { verdictOfChange, verdictsOfUpgrade } from "../../model/effects.ts";
+import { failingRefusals, failsPreview } from "../../model/preview-variables.ts";
 import type { Report } from "../../model/reports.ts";
+import { type ReportedVerdict, refused } from "../../model/verdict.ts";
 import { failAfterPlan } from "../sdk-patches/late-failure.ts";
 import { currentRun, type RunStore } from "../sdk-patches/run-store.ts";
 
 const strictRuns = new WeakSet<RunStore>();
 
 /**
- * Makes any later refusal fail the preview, in strict mode.
+ * Makes a later refusal fail the preview, in strict mode.
  * The Orrery CLI must not call this: it evaluates the verdicts itself, and its `up` also begins with a preview.
  */
 export function watchRefusals(): void {
-  if (isStrict() && pulumi.runtime.isDryRun()) strictRuns.add(currentRun());
+  if ((failingRefusals() ?? "none") !== "none" && pulumi.runtime.isDryRun()) strictRuns.add(currentRun());
 }
 
 export function failIfStrict(report: Report): void {
-  if (isRefusal(report) && strictRuns.delete(currentRun()))
-    failAfterPlan(`a change is refused, and ${strictVariable} is set; the other messages have the reasons`);
+  const isFailing = verdictsIn(report).some((verdict) => failsPreview(verdict, failingRefusals()));
+  if (isFailing && strictRuns.delete(currentRun()))
+    failAfterPlan("`up` would refuse a change; the other messages have the reasons");
 }
 
-function isRefusal(report: Report): boolean {
-  if (report.kind === "change") return report.change.impact === "refusal";
-  if (report.kind === "upgrade") return report.upgrade.blockers.length > 0;
-  return report.kind === "warning" && report.warning.effects?.includes("refusal") === true;
+function verdictsIn(report: Report): ReportedVerdict[] {
+  if (report.kind === "upgrade") return verdictsOfUpgrade(report.upgrade);
+  if (report.kind === "change") return [verdictOfChange("", report.change) ?? []].flat();
+  if (report.kind !== "warning" || !report.warning.effects?.includes("refusal")) return [];
+  // Without a verdict, the warning does not stop `up` before its first change.
+  return [report.warning.verdict ?? refused(report.warning.text, { isProvisional: true })];
 }

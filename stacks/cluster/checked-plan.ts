@@ -39,6 +39,7 @@ import { holdRelease } from "../staging/hold-release.ts";
 import { whyNoPlugin } from "./built-in-barman.ts";
 import { withKeptNamespaces } from "./kept-namespaces.ts";
 import { withParkedClusters } from "./parked-clusters.ts";
+import { pendingReleaseWarning } from "./pending-release.ts";
 import { plannedReleases } from "./planned-releases.ts";
 import type { ClusterRun } from "./run.ts";
 import type { StackInputs } from "./stack-inputs.ts";
@@ -93,6 +94,9 @@ export async function checkedPlan(
   const destroying = kind === "destroy";
   // A destroy does not compare the stack file with the deployed resources, which can differ from it.
   const known = { ...existing, ...(destroying ? { destroying } : { deployed: confirmed }) };
+  const pending =
+    isPreview && confirmed && pendingReleaseWarning(stack, files, available, { ...existing, deployed: confirmed });
+  if (pending) hookLog("warn")(pending);
   const planWith = planner(stack, files, isPreview && kind === "up" && deployed.nodes.size > 0);
   const first = await planWith(known);
   const noPlugin = kind === "up" ? await whyNoPlugin(first, deployed) : undefined;

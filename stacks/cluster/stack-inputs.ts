@@ -15,8 +15,8 @@ import { type Guest, hasVms, vmsOf } from "../plan/guards/proxmox/vm-id-conflict
 import { hiddenVms, listGuests, withNodes } from "../read/guests.ts";
 import { withLiveVms } from "../read/live-vms.ts";
 import { withRecordedDisks, withRefreshedVms } from "../read/refreshed-vms.ts";
-import { readShared, sharedReference } from "../read/shared-facts.ts";
-import { publishedImages } from "../shared/published-images.ts";
+import { readShared, requireSharedStack, sharedReference } from "../read/shared-facts.ts";
+import { outputsAfterShared, reviewsPendingReleases } from "./pending-release.ts";
 import type { ClusterRun } from "./run.ts";
 
 export interface StackInputs {
@@ -43,6 +43,8 @@ export async function readStackInputs(
 ): Promise<StackInputs & { reference: StackReference }> {
   enforceFindings("misread-vms", refusals(misreadProblem(stack, deployed, files.shared.proxmox)), RunError);
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
+  // A deployed cluster has found that stack before, and reading a state takes time.
+  if (!afterShared && deployed.nodes.size === 0) await requireSharedStack();
   const reference = sharedReference();
   const [outputs, listed] = await Promise.all([
     readShared(afterShared ? { releases: {}, images: {} } : undefined, reference),
@@ -59,16 +61,8 @@ export async function readStackInputs(
     silence ? hosts.map((host) => silentHost(host, silence)) : [],
   );
   const live = withLiveVms(deployed, listed, Object.keys(files.shared.proxmox.hosts), seen, silent);
-  const { releases } = files.shared;
-  const sdn = outputs.sdn ?? (files.shared.sdn && { zone: files.shared.sdn.zone, mtu: files.shared.sdn.mtu });
-  const available = afterShared
-    ? {
-        ...outputs,
-        releases,
-        images: publishedImages(files.shared, Object.values(outputs.images)),
-        ...(sdn ? { sdn: { ...sdn, mtu: files.shared.sdn?.mtu ?? sdn.mtu } } : {}),
-      }
-    : outputs;
+  const isPending = afterShared || reviewsPendingReleases(stack, files, outputs);
+  const available = isPending ? outputsAfterShared(outputs, files.shared) : outputs;
   return {
     reference,
     available,

@@ -2,8 +2,25 @@ import * as pulumi from "@pulumi/pulumi";
 import { deployCommand } from "../../config/command-name.ts";
 import type { SharedFacts } from "../../model/facts.ts";
 import { fullStackName } from "../../operations/hooks/read-state.ts";
+import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { siteDefaults } from "../charts/kept-defaults.ts";
 import { sharedStack } from "../names.ts";
+import { readStateOf } from "./read-state.ts";
+
+function notDeployed(): pulumi.RunError {
+  return new pulumi.RunError(
+    `stack "${fullStackName(sharedStack)}" has no outputs; deploy it first: ${deployCommand(sharedStack)}`,
+  );
+}
+
+/**
+ * Must precede the reference, because the engine ends the run if that names an unknown stack. It leaves other errors to
+ * the reference. @throws pulumi.RunError if the stack `shared` does not exist or is empty
+ */
+export async function requireSharedStack(): Promise<void> {
+  const state = isMocked() ? undefined : await readStateOf(sharedStack).catch(() => undefined);
+  if (state && Object.keys(state).length === 0) throw notDeployed();
+}
 
 /** Creates the reference to the stack `shared`. A run can only create it once. */
 export function sharedReference(): pulumi.StackReference {
@@ -43,9 +60,7 @@ export async function readShared(
   const defaults = siteDefaults({ releases, orreryDefaults });
   if (releases === undefined || images === undefined) {
     if (whileMissing) return { ...whileMissing, defaults };
-    throw new pulumi.RunError(
-      `stack "${fullStackName(sharedStack)}" has no outputs; deploy it first: ${deployCommand("shared")}`,
-    );
+    throw notDeployed();
   }
   return { releases, images, sdn, defaults };
 }

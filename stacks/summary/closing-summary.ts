@@ -77,7 +77,9 @@ function planOf(stack: string, record: PreviewRecord, steps: Change[], compariso
     // Pulumi shows all warnings. The summary repeats those of charts, and those with effects, such as the replacement of machines.
     warnings: [
       ...warningTexts(reports.charts),
-      ...[...reports.reported.warnings.values()].flatMap(({ text, effects }) => (effects?.length ? text : [])),
+      ...[...reports.reported.warnings.values()].flatMap(({ text, effects, reason }) =>
+        effects?.length || reason === "pending-release" ? text : [],
+      ),
     ],
   };
   setReports(plan, reports.reported, record.errors);

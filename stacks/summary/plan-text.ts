@@ -1,5 +1,6 @@
 /** Formats the changes of a stack, for `orrery` and for plain Pulumi. */
 import { chartLines, hasChartText, releaseKey } from "../../model/chart-text.ts";
+import { describeChange } from "../../model/effects.ts";
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf, nameOf, typeOf } from "../../model/urn.ts";
 import { isVerbose } from "../../operations/clients/progress.ts";
@@ -66,6 +67,14 @@ function withoutRefusals(stack: Plan): Plan["changes"] {
   });
 }
 
+/** Leaves out the images of a node that follow from the versions, which the steps of the upgrade already show. */
+function withoutImages(change: Change, stack: Plan): Change {
+  const planned = stack[reported]?.changes.get(change.urn);
+  if (!planned?.patched || !stack.upgrade || isVerbose()) return change;
+  const what = ["new versions", planned.patched.what].filter(Boolean).join(", ");
+  return { ...change, effect: describeChange({ ...planned, what }), values: planned.patched.values };
+}
+
 const marks = { create: "+", update: "~", replace: "±", delete: "-" };
 
 const nodeTypes: readonly string[] = [types.configurationApply, types.vm];
@@ -82,7 +91,8 @@ export function changeLines(stack: Plan): string[] {
       typeOf(a.urn).localeCompare(typeOf(b.urn)) ||
       nameOf(a.urn).localeCompare(nameOf(b.urn), "en", { numeric: true }),
   );
-  const described = sorted.map(({ urn, operation, properties, effect, values = [] }) => {
+  const shown = sorted.map((change) => withoutImages(change, stack));
+  const described = shown.map(({ urn, operation, properties, effect, values = [] }) => {
     const summary = effect ?? properties.join(", ");
     const what = [summary && `: ${summary}`, ...values].join("\n").replaceAll("\n", "\n      ");
     return { urn, operation, what };

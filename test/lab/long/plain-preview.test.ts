@@ -59,7 +59,9 @@ describe("plain Pulumi with a deployed cluster", function () {
     outcome.stacks[0].warnings = [];
     const [summary] = renderOutcome(outcome, site.folder).split("\n\n");
     assert.match(summary, /VM xcp01: .*restart.*data loss: xwk01.*refused: .*seaweedfs/s);
-    const output = await exec("pulumi", "preview", "--diff", "-s", "x");
+    const { code, stdout, stderr } = await runInLab(site.folder, ["exec", "pulumi", "preview", "--diff", "-s", "x"]);
+    const output = stdout + stderr;
+    assert.notEqual(code, 0, output);
     assert.ok(output.includes(summary), `${summary}\n\n${output}`);
     for (const text of [summary, output]) assert.equal(text.split("with a drain and a restart").length, 2, text);
   });

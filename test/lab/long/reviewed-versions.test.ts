@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { rmSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
 import { runInLab } from "../support/lab-command.ts";
+import { pulumiCli } from "../support/pulumi-cli.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("the review of a new Kubernetes version", function () {
@@ -37,14 +38,51 @@ describe("the review of a new Kubernetes version", function () {
     assert.match(renderOutcome(await site.run("preview shared"), site.folder), summary);
   });
 
-  it("names a command in the cluster's preview that shows the whole upgrade", async () => {
-    const [, words = ""] =
-      /\(Kubernetes 1\.35\.12 -> 1\.36\.8\).*now, run `npx orrery (.*?) --lab/.exec(await pulumiPreview("x")) ?? [];
-    assert.match(String((await site.succeed(words)).x?.upgrade), /Kubernetes +1\.35\.12 -> 1\.36\.8/);
+  it("shows the whole upgrade in the cluster's preview, without the images that follow from it", async () => {
+    const output = await pulumiPreview("x");
+    const [, closing = ""] = output.split(/^ +x: \d+ to update$/m);
+    assert.match(closing, /run `[^`]*up[^`]* shared[^`]*` first.*release stable: Kubernetes 1\.35\.12 -> 1\.36\.8/s);
+    assert.match(closing, /from 1\.35\.12 to 1\.36\.8 cannot be undone/);
+    assert.match(
+      closing,
+      /Kubernetes +1\.35\.12 -> 1\.36\.8.*nodes xcp01, xwk01: new versions, after the upgrade\n\n/s,
+    );
+  });
+
+  it("describes a new second release, but does not plan with it, if the preview can be part of `up`", async () => {
+    const files = ["shared", "x"].map((stack) => [`Pulumi.${stack}.yaml`, site.read(`Pulumi.${stack}.yaml`)]);
+    site.edit("shared", ({ releases }) => {
+      releases.next = { ...releases.stable, talos: "v1.14.2" };
+    });
+    site.edit("x", (config) => Object.assign(config, { release: "next" }));
+    const review = await pulumiPreview("x");
+    const { code, output } = await pulumiCli(site, ["preview", "--stack", "x"]);
+    for (const [name, text] of files) writeFileSync(join(site.folder, name), text);
+    assert.match(review, /release next: new.*Talos +v1\.14\.1 -> v1\.14\.2/s);
+    assert.doesNotMatch(review, /^.{300}/m);
+    assert.notEqual(code, 0);
+    assert.match(
+      output,
+      /Talos v1\.14\.1 -> v1\.14\.2\s+Kubernetes 1\.35\.12 -> 1\.36\.8\s+a drain and a reboot of xcp01, xwk01/,
+    );
+    assert.match(output, /cannot be undone.*is not published yet/s);
   });
 
   it("names the cluster, not shared, in the command for a skipped version", async () => {
     select("1.37.4");
     assert.match(await pulumiPreview("shared"), /run `npx orrery upgrade x --lab/);
+  });
+});
+
+describe("a cluster's preview before the stack shared exists", () => {
+  const site = new TestSite(["shared", "x"], "../test/lab/cases/local-volume");
+  after(() => site.remove());
+
+  it("says to deploy that stack, and nothing else", async () => {
+    rmSync(join(site.folder, "Pulumi.yaml"));
+    const { code, stdout, stderr } = await runInLab(site.folder, ["exec", "pulumi", "preview", "-s", "x"]);
+    assert.notEqual(code, 0);
+    assert.match(stdout + stderr, /deploy it first: .*up.* shared/);
+    assert.doesNotMatch(stdout + stderr, /unknown stack|engine broke/);
   });
 });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { previewMarkdown } from "../../../cli/review/markdown.ts";
 import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
 import { withPulumi } from "../support/automation.ts";
+import { runInLab } from "../support/lab-command.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
 import { silent, TestSite } from "../support/site.ts";
@@ -80,14 +81,14 @@ describe("verdicts of guards in the lab", () => {
     }
   });
 
-  it("fail a preview for a refused deletion only on request", async () => {
+  it("fail a preview for a refused deletion, unless it can be part of `pulumi up`", async () => {
     edit({ addons: { openebs } });
-    assert.equal((await site.run("preview x --only --fail-on-refusal")).ok, false);
-    for (const value of ["0", "1"]) {
+    assert.equal((await runInLab(site.folder, ["preview", "x", "--only"])).code, 1);
+    for (const value of ["", "certain"]) {
       const env = (lab) => ({ ...lab, ORRERY_FAIL_ON_REFUSAL: value });
       const { code, diagnostics } = await pulumiCli(site, ["preview", "--stack", "x"], { env });
       assert.match(diagnostics, /cannot delete add-on seaweedfs/);
-      assert.equal(code !== 0, value === "1", diagnostics);
+      assert.equal(code !== 0, value === "certain", diagnostics);
     }
   });
 

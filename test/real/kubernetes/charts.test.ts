@@ -244,7 +244,7 @@ describe("charts with the real Kubernetes provider", () => {
   it("review: shows the server's warnings, and a claim that is left behind", async () => {
     setWiki(site, 1, { hostNetwork: true, resources: { limit: { cpu: 1 } }, database: "primary" });
     for (const line of ["preview luna", plainPreview]) {
-      const text = await said(line);
+      const text = await said(line, 1);
       assert.match(text, forbidden);
       assert.match(text, /about Deployment wiki\/web: unknown field "\S+resources.limit"/);
       assert.match(text, /no pod uses the PVC wiki\/data-db-0, .{0,60}keep the earlier names/);

@@ -178,8 +178,7 @@ export function releaseWarnings(
   isHeld = false,
 ): string[] {
   const downstream = downstreamReleases(config);
-  return [...new Set([config.release, ...downstream.map(([, release]) => release)])].flatMap((name) => {
-    const changes = releaseChanges(published.releases[name], shared.releases[name]);
+  return unpublishedReleases(config, shared, published).flatMap(({ name, changes }) => {
     if (changes.length === 0 || (isHeld && name === config.release)) return [];
     const others = downstream.flatMap(([cluster, release]) => (release === name ? cluster : []));
     const targets = [...(name === config.release ? ["all nodes"] : []), ...others].join(", ");
@@ -191,9 +190,23 @@ export function releaseWarnings(
   });
 }
 
+/** Returns the releases of a cluster that the stack `shared` has not published as they are written. A new one has no changes. */
+export function unpublishedReleases(
+  config: ClusterConfig,
+  shared: SharedConfig,
+  published: SharedFacts,
+): { name: string; changes: string[] }[] {
+  const names = new Set([config.release, ...downstreamReleases(config).map(([, release]) => release)]);
+  return [...names].flatMap((name) => {
+    const changes = releaseChanges(published.releases[name], shared.releases[name]);
+    const isNew = Object.hasOwn(shared.releases, name) && !Object.hasOwn(published.releases, name);
+    return isNew || changes.length > 0 ? { name, changes } : [];
+  });
+}
+
 /** Returns the end of a message about an unpublished release, with the command that already plans with it. */
 export function previewHint(): string {
-  // Only `orrery` can plan with the file of `shared`, and it cannot run a cluster with arguments.
+  // `orrery` cannot run a cluster with arguments.
   return hasArguments() ? "" : `; to see the whole upgrade now, run \`${orrery(`preview ${hintedStack()}`)}\``;
 }
 
