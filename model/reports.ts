@@ -12,6 +12,8 @@ export type Report =
   /** The reason for a fix that the cluster gets with this run. */
   | { kind: "fix"; text: string }
   | { kind: "warning"; warning: Warning }
+  /** The fields of a plan that the engine's events lack. Only a preview of plain Pulumi sends them. */
+  | { kind: "review"; review: object }
   /** The state has other overrides, kept namespaces or public values than the stack file, for example because a value has become a secret. */
   | { kind: "outdated-records" };
 

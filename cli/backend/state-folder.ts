@@ -23,6 +23,14 @@ export interface HistoryEntry {
   result: string;
 }
 
+/** Number of operations in which the last `up` is searched. */
+export const recentOperations = 10;
+
+/** @param history newest first */
+export function hasFailedUp(history: readonly HistoryEntry[] = []): boolean {
+  return history.find(({ kind }) => kind === "update")?.result === "failed";
+}
+
 export class StateFolder {
   private readonly stacks: string;
   private readonly histories: string;

@@ -76,7 +76,7 @@ runs in that folder.`,
     if (isPulumi && !lab) await preparePulumi(project, cwd, args, stack);
     const talosctl = lab ? undefined : requiredVersions([project]).map(talosctlProgram).findLast(isAbsolute);
     const start = (variables: NodeJS.ProcessEnv = {}, words: string[] = args) => {
-      const PATH = [...(talosctl ? [dirname(talosctl)] : []), process.env.PATH].join(delimiter);
+      const PATH = [...(talosctl ? [dirname(talosctl)] : []), variables.PATH ?? process.env.PATH].join(delimiter);
       const env = {
         ...process.env,
         // Pulumi's runner needs a separate compile cache, and cannot replace one that it has inherited.
@@ -119,9 +119,12 @@ runs in that folder.`,
         const setsConfig = call.command === "config" || args.some((word) => /^(-c|--config(=|$))/.test(word));
         return setsConfig ? keepingSettings(folders, () => start({}, words)) : start({}, words);
       }
+      const { prepareScript } = await import("../access/lab-script.ts");
+      const ofScript = sources.files && (await prepareScript(engine, sources.files, program));
+      const enterWith = (access?: NodeJS.ProcessEnv) => enter({ ...ofScript, ...access });
       return cluster && !saved
-        ? withToolAccess(engine, cluster, downstream ? "kubectl" : program, enter)
-        : enter(saved);
+        ? withToolAccess(engine, cluster, downstream ? "kubectl" : program, enterWith)
+        : enterWith(saved);
     });
   },
 });

@@ -3,7 +3,7 @@ import type { GitHistory } from "../../stacks/read/git-history.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
 import { Engine } from "../engine/engine.ts";
 import { copyStackFiles } from "../engine/work-copy.ts";
-import { enterLab, type LabSettings } from "../lab/enter-lab.ts";
+import { enterLab, joinLab, type LabSettings } from "../lab/enter-lab.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 
 interface EngineOptions extends LabSettings {
@@ -17,6 +17,8 @@ interface EngineOptions extends LabSettings {
   source?: string;
   /** Invalid stack files, whose earlier copies are used. @default none */
   skipped?: string[];
+  /** Whether `work` changes nothing, so that it can also run inside `exec --lab`, which has the lab open. @default false */
+  onlyReads?: boolean;
 }
 
 /**
@@ -25,13 +27,14 @@ interface EngineOptions extends LabSettings {
  */
 export async function withEngine<T>(
   request: ProjectRequest,
-  { files, pinsFiles, git, source, skipped, ...settings }: EngineOptions,
+  { files, pinsFiles, git, source, skipped, onlyReads, ...settings }: EngineOptions,
   work: (engine: Engine) => Promise<T>,
 ): Promise<T> {
   const folders = foldersOf(projectFolder(request), request.lab);
   if (request.lab && !files) throw new TypeError("the lab needs the stack files");
-  copyStackFiles(folders, request.lab, source, skipped);
-  const lab = request.lab && files ? await enterLab(folders, files, settings) : undefined;
+  const joined = request.lab && onlyReads ? joinLab(folders) : undefined;
+  if (!joined) copyStackFiles(folders, request.lab, source, skipped);
+  const lab = joined ?? (request.lab && files ? await enterLab(folders, files, settings) : undefined);
   const engine = new Engine(folders, { lab, git, files: pinsFiles ? files : undefined });
   try {
     return await work(engine);

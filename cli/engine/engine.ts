@@ -16,7 +16,7 @@ import { backendUrl, canBeCloud } from "../backend/login.ts";
 import { resolveBackend } from "../backend/relative-paths.ts";
 import { createWithSharedSalt } from "../backend/shared-salt.ts";
 import { removeTornSidecars } from "../backend/sidecars.ts";
-import { type HistoryEntry, StateFolder } from "../backend/state-folder.ts";
+import { hasFailedUp, recentOperations, StateFolder } from "../backend/state-folder.ts";
 import { currentKey, currentPassphrase } from "../backend/state-key.ts";
 import type { Folders } from "../project/folders.ts";
 import { projectSettings } from "../project/project-settings.ts";
@@ -56,9 +56,6 @@ interface SecretsProvider {
   type?: string;
   state?: { url?: string };
 }
-
-/** Number of operations in which the last `up` is searched. */
-const recentOperations = 10;
 
 /** Options of every operation of the engine. */
 const common = { color: "never", suppressOutputs: true, userAgent } as const;
@@ -354,8 +351,7 @@ export class EngineStack {
     const ask = () =>
       this.run(["stack", "history", "--json", "--page-size", String(recentOperations)]).then(JSON.parse);
     const saved = (await this.engine.stateFolder())?.history(this.name, recentOperations);
-    const history: HistoryEntry[] | undefined = saved ?? (await ask().catch(() => undefined));
-    return history?.find(({ kind }) => kind === "update")?.result === "failed";
+    return hasFailedUp(saved ?? (await ask().catch(() => undefined)));
   }
 
   /** Reads the tags once. */

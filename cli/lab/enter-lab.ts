@@ -3,6 +3,7 @@ import { delimiter, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { StackFiles } from "../../config/load.ts";
 import type { Lab, LabOptions } from "../../lab/lab.ts";
+import { projectFolder } from "../../setup/places.js";
 import type { Folders } from "../project/folders.ts";
 
 const packagesFolder = fileURLToPath(new URL("../..", import.meta.resolve("@pulumi/pulumi/package.json")));
@@ -50,6 +51,24 @@ export async function enterLab(
       restore();
       await lab.close();
     },
+  };
+}
+
+/** Returns the lab of a site if `exec --lab` has opened it for this process, which then has its variables. */
+export function joinLab({ work }: Folders): Awaited<ReturnType<typeof enterLab>> | undefined {
+  if (process.env.ORRERY_LAB_WORK !== work || !process.env.ORRERY_LAB_PATH) return undefined;
+  // Set-up has put the real tools in front of the lab's.
+  const restore = applyEnvironment({ PATH: process.env.ORRERY_LAB_PATH });
+  return { env: {}, secretsProvider: process.env.ORRERY_LAB_SECRETS_PROVIDER ?? "", close: async () => restore() };
+}
+
+/** Returns the variables for a script that runs in the open lab. Its `pulumi` finds the lab's copy of the site. */
+export function scriptVariables({ secretsProvider }: Pick<Lab, "secretsProvider">): NodeJS.ProcessEnv {
+  const { PATH } = process.env;
+  return {
+    ORRERY_LAB_PATH: PATH,
+    ORRERY_LAB_SECRETS_PROVIDER: secretsProvider,
+    PATH: [join(projectFolder, "lab", "script-bin"), PATH].join(delimiter),
   };
 }
 

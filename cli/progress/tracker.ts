@@ -133,6 +133,11 @@ export class Tracker extends Reports {
     return this.changed.size === 0 && !this.outputsDiffer && !this.hasMoved;
   }
 
+  /** After a preview: whether an update would change or check anything, even if the plan shows no step for it. */
+  get needsUpdate(): boolean {
+    return !this.unchanged || this.hasOutdatedRecords || this.warningsWith("unchecked-nodes").length > 0;
+  }
+
   private begin(step: Step, isPlanning = false): void {
     if (!isCustom(step) || leavesNamespace(step)) return;
     this.seen.add(step.urn);

@@ -64,7 +64,8 @@ export async function runRequest(
     return undefined;
   }
   const git = request.verb === "up" ? await pinCheckout(project, selection.stacks) : new GitHistory(project);
-  return withEngine(request, { ...options, source, git, files: selection.files, pinsFiles: true }, async (engine) => {
+  const sources = { source, git, files: selection.files, pinsFiles: true, onlyReads: request.verb === "status" };
+  return withEngine(request, { ...options, ...sources }, async (engine) => {
     // A problem of the backend ends the command, instead of failing each stack.
     await engine.connect();
     if (request.verb === "up" || request.verb === "preview") await checkNewClusters(engine, selection);

@@ -10,7 +10,7 @@ import type { StackRun } from "./stack-run.ts";
  * Returns the errors that count as refusals although they have no verdict, such as invalid settings and conditions.
  * Failures of the tools, such as a backend that cannot be opened, do not count.
  */
-export function refusingCauses({ failure, conditions }: StackOutcome): Cause[] {
+export function refusingCauses({ failure, conditions }: Pick<StackOutcome, "failure" | "conditions">): Cause[] {
   if (!failure || failure.interrupted || (failure.during !== "planning" && !conditions)) return [];
   return failure.causes.filter((cause) => cause.reason !== "lost-engine" && !hintFor([cause]));
 }

@@ -6,6 +6,7 @@ import type { StackFiles } from "../../config/load.ts";
 import { printable } from "../../config/printable.ts";
 import { sortedReleases, warningTexts } from "../../model/chart-text.ts";
 import { messageOf } from "../../model/message.ts";
+import { encodeReport } from "../../model/reports.ts";
 import { types } from "../../model/resource-types.ts";
 import { chainOf } from "../../model/urn.ts";
 import { withoutColorTags } from "../../operations/hooks/chart-report.ts";
@@ -39,6 +40,8 @@ export async function withClosingSummary(
     const isDestroy = [...record.deletions].some((urn) => chainOf(urn).includes(types.deletionGuard));
     if (isDestroy) return;
     const plan = planOf(stack, record, steps.changes(record.deletions), comparison);
+    const review: Reports["review"] = { comparison, overrides: plan.overrides, moves: plan.moves };
+    await pulumi.log.debug(encodeReport({ kind: "review", review }));
     const text = summaryOf(plan, comparison !== undefined && record.errors.length === 0);
     if (text) await pulumi.log.info(withoutColorTags(printable(text)));
   };

@@ -14,6 +14,7 @@ export class Reports {
   readonly uncheckedReleases: UncheckedRelease[] = [];
   /** True if an update would change only what the state records. */
   hasOutdatedRecords = false;
+  review?: Pick<Plan, "comparison" | "overrides" | "moves">;
   private readonly values = new Map<string, string[]>();
 
   receive(report: Report, urn = ""): void {
@@ -23,6 +24,7 @@ export class Reports {
     else if (report.kind === "values") this.values.set(urn, report.lines);
     else if (report.kind === "outdated-records") this.hasOutdatedRecords = true;
     else if (report.kind === "fix") this.reported.fixes = [...new Set(this.reported.fixes).add(report.text)].sort();
+    else if (report.kind === "review") this.review = report.review as Reports["review"];
     else if (report.kind === "upgrade") this.reported.upgrade = report.upgrade;
     else {
       const text = labeled(urn, withoutColors(report.warning.text));

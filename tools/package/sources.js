@@ -4,7 +4,7 @@ import path from "node:path";
 import { projectFolder } from "../../setup/places.js";
 
 /** The sources of `exports` in `package.json`. */
-export const publicModules = ["stacks/public.ts", "catalogue/public.ts"];
+export const publicModules = ["stacks/public.ts", "catalogue/public.ts", "cli/automation/public.ts"];
 
 /** TypeScript files that Node.js or Pulumi start by their path. Only these can use `await` outside of a function. */
 const isProgram = /^(cli\/(main|save-recovery-file)|stacks\/default-entry|components\/[^/]+\/lifecycle\/[^/]+)\.ts$/;

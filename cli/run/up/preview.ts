@@ -62,13 +62,11 @@ export async function previewChanges(run: StackRun, stack: EngineStack): Promise
 
 /** Returns whether the engine must update the stack. Must directly follow {@link previewChanges}. */
 export async function needsUpdate(run: StackRun, stack: EngineStack): Promise<boolean> {
-  const { unchanged, hasOutdatedRecords } = run.tracker;
-  const hasUncheckedNodes = run.tracker.warningsWith("unchecked-nodes").length > 0;
   // A refresh drops the machine configurations, which `drift` and `rotate` read. An update stores them again.
   const isRefreshed = run.plan !== undefined && run.context.request.refresh;
   if (isRefreshed || resourcesOf(stack.opened).some(lacksWriteOnlyInputs)) return true;
   // `status` reports a failed `up` until another one succeeds, even if its change was reverted.
-  return !unchanged || mustStoreCommit(run) || hasUncheckedNodes || hasOutdatedRecords || stack.hasFailedUp();
+  return run.tracker.needsUpdate || mustStoreCommit(run) || stack.hasFailedUp();
 }
 
 /**

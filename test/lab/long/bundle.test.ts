@@ -58,6 +58,7 @@ describe("the package's bundle", () => {
       Object.entries(module).map(([key, { name }]) => (/^[A-Z]/.test(key) ? `${key} ${name}` : key));
     assert.deepEqual(evaluate(`(${namesIn})(require("orrery"))`), namesIn(mainExports));
     assert.deepEqual(evaluate(`(${namesIn})(require("orrery/addon"))`), namesIn(addonExports));
+    assert.deepEqual(evaluate(`(${namesIn})(require("orrery/automation"))`), ["preview", "status"]);
   });
 
   it("shares its modules between orrery and orrery/addon", () => {

@@ -117,7 +117,7 @@ describe("the programs in the manual", () => {
       `${imports}\n${replaced(withOptions, /^ *const platform = .*/m, (line) => `${line}\n${resources}`)}`,
     );
     write("deploy.ts", printed("script"));
-    assert.match(await type("npx orrery exec --lab node deploy.ts luna --yes"), /Kubernetes API: https:/);
+    assert.match(await type("npx orrery exec --lab node deploy.ts luna --yes"), /luna: healthy/);
     assert.ok(deployed("kubernetes:core/v1:Namespace").some(({ inputs }) => inputs.metadata.name === "shop"));
     assert.deepEqual(new Set(ofVms(({ cpu }) => cpu.limit)), new Set([2]));
   });

@@ -16,7 +16,12 @@ describe("shell scripts", () => {
   }
 
   it("pass ShellCheck", () => {
-    shellcheck([".ci/run", ...inPods, ...globSync("{cli,lab,operations,stacks,test,tools}/**/*.sh", { cwd })]);
+    shellcheck([
+      ".ci/run",
+      "lab/script-bin/pulumi",
+      ...inPods,
+      ...globSync("{cli,lab,operations,stacks,test,tools}/**/*.sh", { cwd }),
+    ]);
   });
 
   it("for pods are POSIX shell without comments, and Kubernetes does not rewrite them", () => {

@@ -31,12 +31,12 @@ describe("a new site in a user's shell", function () {
     const page = readFileSync(join(projectFolder, "docs/pulumi.md"), "utf8");
     const [, script] = /^## Use the Automation API$.+?```ts\n(.+?)```/ms.exec(page);
     writeFileSync(join(cwd, "deploy.ts"), script);
-    const [start, deploy] = commandsOf("docs/pulumi.md").filter((line) => / start |--lab node/.test(line));
-    await typeCommands(cwd, [`${proxy} ${start}`]);
+    const deploy = commandsOf("docs/pulumi.md").find((line) => line.includes("--lab node"));
+    await typeCommands(cwd, [`${proxy} npx orrery start luna`]);
     edit("Pulumi.luna.yaml", /^ {4}workers:/m, "    nodes: { labels: { team: shop } }\n$&");
     const before = read("Pulumi.luna.yaml");
     const output = await typeCommands(cwd, [`${proxy} ${deploy}`]);
-    assert.match(output, /luna: \d+ to update.*without a reboot.*\d+ updated.*Kubernetes API: https:/s);
+    assert.match(output, /luna: \d+ to update.*without a reboot.*\d+ updated.*luna: healthy/s);
     assert.equal(read("Pulumi.luna.yaml"), before);
   });
 

@@ -46,12 +46,13 @@ function linkPackage(site: string): void {
 function linkSources(site: string): void {
   const [installed, bin] = [join(site, "node_modules/orrery"), join(site, "node_modules/.bin")];
   for (const folder of [installed, bin]) mkdirSync(folder, { recursive: true });
-  for (const name of ["catalogue", "docs", "examples", "stacks", "tools"]) {
+  for (const name of ["catalogue", "cli", "docs", "examples", "stacks", "tools"]) {
     symlinkSync(join(projectFolder, name), join(installed, name));
   }
   const exports = {
     ".": "./stacks/public.ts",
     "./addon": "./catalogue/public.ts",
+    "./automation": "./cli/automation/public.ts",
     "./compile-cache": "./tools/compile-cache.js",
   };
   writeFileSync(join(installed, "package.json"), JSON.stringify({ name: "orrery", type: "module", exports }));

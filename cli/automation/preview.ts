@@ -1,0 +1,64 @@
+import type { automation } from "@pulumi/pulumi";
+import { resultJson } from "../../config/locations.ts";
+import { sortedReleases } from "../../model/chart-text.ts";
+import { labeled } from "../../stacks/summary/labels.ts";
+import type { Plan } from "../../stacks/summary/plan.ts";
+import { setReports } from "../../stacks/summary/reports.ts";
+import { hasFailedUp, recentOperations } from "../backend/state-folder.ts";
+import { Tracker } from "../progress/tracker.ts";
+import { refusingCauses } from "../run/verdicts.ts";
+import { failureOf } from "../summary/failure.ts";
+
+/** The plan of a stack, with the fields of `orrery preview --json`. Contains no secrets. */
+export interface StackPreview extends Omit<Plan, symbol | "failure"> {
+  /** `unchanged` if `up` has nothing to do, and `failed` if the `refusals` have failed the preview. */
+  result: "planned" | "unchanged" | "failed";
+  effects: NonNullable<Plan["effects"]>;
+  refusals: string[];
+}
+
+/**
+ * Runs `stack.preview`, and returns what `up` would do. A preview that the program refuses is a result too.
+ * @throws the error of the Automation API if Pulumi cannot run the program, or is interrupted
+ */
+export async function preview(stack: automation.Stack, options: automation.PreviewOptions = {}): Promise<StackPreview> {
+  const tracker = new Tracker();
+  const onEvent = (event: automation.EngineEvent): void => {
+    tracker.take(event);
+    options.onEvent?.(event);
+  };
+  let steps: automation.OpMap;
+  try {
+    steps = (await stack.preview({ ...options, onEvent })).changeSummary;
+  } catch (error) {
+    // Without an error from the engine, the CLI has failed before it started the program.
+    if (tracker.errors.length === 0 || options.signal?.aborted) throw error;
+    const failure = failureOf(error, { tracker, during: "planning", interrupted: false, touched: false, command: "" });
+    const causes = refusingCauses({ failure });
+    if (causes.length === 0) throw error;
+    return resultOf(stack.name, tracker, "failed", causes);
+  }
+  // The tracker ignores the steps of components.
+  const hasSteps = Object.entries(steps).some(([step, count]) => count > 0 && step !== "same" && step !== "read");
+  // An `up` that has failed in its last wait leaves no difference, and must still be repeated.
+  const hasWork = hasSteps || tracker.needsUpdate || hasFailedUp(await stack.history(recentOperations, 1, false));
+  return resultOf(stack.name, tracker, hasWork ? "planned" : "unchanged");
+}
+
+function resultOf(
+  stack: string,
+  tracker: Tracker,
+  result: StackPreview["result"],
+  causes: Parameters<typeof setReports>[2] = [],
+): StackPreview {
+  const plan: Plan = {
+    stack,
+    changes: tracker.changes,
+    charts: sortedReleases(tracker.charts),
+    warnings: [...new Set(tracker.warnings.map(({ urn, text }) => labeled(urn, text)))],
+    moves: [],
+    ...tracker.review,
+  };
+  setReports(plan, tracker.reported, causes);
+  return JSON.parse(resultJson({ result, effects: [], refusals: [], ...plan }));
+}
