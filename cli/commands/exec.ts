@@ -13,6 +13,7 @@ import { compileCacheFolder } from "../../setup/places.js";
 import { requiredVersions } from "../../setup/talosctl.js";
 import { sharedStack } from "../../stacks/names.ts";
 import { keepingSettings, labArguments, type PulumiCall } from "../access/lab-pulumi.ts";
+import { dependsOnState, operationOf, runProgramVariables } from "../access/pulumi-operation.ts";
 import { reviewVariables } from "../access/pulumi-review.ts";
 import { screenVariables } from "../access/pulumi-screen.ts";
 import { checkLocalBackend, createLocalStack } from "../backend/local-backend.ts";
@@ -21,9 +22,11 @@ import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
 import { runInForeground } from "../command-line/foreground.ts";
 import { refuseMisplacedOptions } from "../command-line/misplaced-options.ts";
+import type { Engine } from "../engine/engine.ts";
 import { findDownstream } from "../project/downstream-names.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { refuseOtherName } from "../project/other-names.ts";
+import { projectSettings } from "../project/project-settings.ts";
 
 /** Commands of Pulumi before which a missing stack is created. */
 const createStack = ["config", "preview", "up"];
@@ -95,8 +98,22 @@ runs in that folder.`,
         runInForeground(program, words, cwd, { ...env, ...more });
       return isPulumi ? withTemporaryFolder(run) : run();
     };
+    const call = pulumiCall(args, stack ?? (process.env.PULUMI_OPTION_STACK || process.env.PULUMI_STACK || undefined));
+    const operation = isPulumi
+      ? operationOf(call.command, args, process.env, projectSettings(project).options?.refresh)
+      : undefined;
+    const isChecked = operation !== undefined && dependsOnState(operation) && (lab || hasLogin(project));
+    const startPulumi = async (words: string[], engine?: Engine): Promise<number> => {
+      const added =
+        engine && isChecked
+          ? await (await import("../access/pulumi-run.ts")).prepareOperation(engine, operation, cwd, call.stack)
+          : { args: [] };
+      // The hooks of a destroy are in the program.
+      const runsProgram = added.runsProgram || operation?.verb === "destroy";
+      return start(runsProgram ? runProgramVariables(process.env) : {}, [...words, ...added.args]);
+    };
     const cluster = isPulumi ? undefined : (downstream?.stack ?? stack);
-    if (!lab && !cluster) return start();
+    if (!lab && !cluster && !isChecked) return isPulumi ? startPulumi(args) : start();
     const { savedToolAccess, withDownstreamAccess, withToolAccess } = await import("../access/exec-variables.ts");
     const enter = (access: NodeJS.ProcessEnv = {}): Promise<number> =>
       downstream ? withDownstreamAccess(String(access.KUBECONFIG), downstream.cluster, start) : start(access);
@@ -107,8 +124,8 @@ runs in that folder.`,
     const { usableFiles } = await import("../project/usable-files.ts");
     const sources = lab ? { files: readStackFiles(project) } : { skipped: usableFiles(folders).skipped };
     return withEngine(options, sources, async (engine) => {
+      if (isPulumi && !lab) return startPulumi(args, engine);
       if (isPulumi) {
-        const call = pulumiCall(args, stack);
         const words = labArguments(args, call, known, engine.settings.lab?.secretsProvider ?? "default");
         const isSelect = call.command === "stack" && call.words[0] === "select";
         const name = (isSelect && call.words[1]) || call.stack;
@@ -117,7 +134,7 @@ runs in that folder.`,
           if (sources.files) await prepareLabSecrets(name, folders, sources.files);
         }
         const setsConfig = call.command === "config" || args.some((word) => /^(-c|--config(=|$))/.test(word));
-        return setsConfig ? keepingSettings(folders, () => start({}, words)) : start({}, words);
+        return setsConfig ? keepingSettings(folders, () => startPulumi(words, engine)) : startPulumi(words, engine);
       }
       const { prepareScript } = await import("../access/lab-script.ts");
       const ofScript = sources.files && (await prepareScript(engine, sources.files, program));

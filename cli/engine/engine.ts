@@ -264,7 +264,7 @@ export class EngineStack {
     // A refresh configures the Kubernetes provider with the stored kubeconfig, unless it runs the program, which issues
     // a valid one. That is not the default, because the engine then only refreshes what the program still registers.
     // Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/deployment_executor.go (`RefreshProgram`).
-    const runsProgram = refresh && this.deployed.hasSecrets && isExpired((await this.outputs()).kubeconfig);
+    const runsProgram = refresh && (await this.hasExpiredKubeconfig());
     // By default, the engine compares one resource at a time, and a VM takes 40 ms. Updates keep this default.
     // Do not use PULUMI_ENABLE_LEGACY_DIFF instead: it would hide differences after a refresh.
     stack.workspace.envVars.PULUMI_PARALLEL_DIFF = "true";
@@ -274,6 +274,10 @@ export class EngineStack {
       delete this.purpose.afterRefresh;
       delete stack.workspace.envVars.PULUMI_PARALLEL_DIFF;
     }
+  }
+
+  async hasExpiredKubeconfig(): Promise<boolean> {
+    return this.deployed.hasSecrets && isExpired((await this.outputs()).kubeconfig);
   }
 
   async up(options: OperationOptions): Promise<StackOutputs> {

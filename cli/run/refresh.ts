@@ -3,6 +3,7 @@
  * it, and its guards would refuse to create a lost object again.
  */
 import { orrery } from "../../config/command-name.ts";
+import type { SharedConfig } from "../../config/index.ts";
 import { urnsOfNodes } from "../../model/offline.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
 import { fullTypeOf, isPartOf } from "../../model/urn.ts";
@@ -80,7 +81,13 @@ export async function refreshResources(
 
 /** Returns the resources that a refresh leaves out: unreadable images, and what is on offline machines. */
 export function unrefreshedUrns({ unreadable, plan, context }: StackRun, stack: EngineStack): string[] | undefined {
-  const { hosts } = context.selection.files.shared.proxmox;
+  const urns = [...(unreadable?.urns ?? []), ...offlineUrns(stack, context.selection.files.shared.proxmox, plan)];
+  return urns.length > 0 ? urns : undefined;
+}
+
+/** Returns the resources on the hosts and nodes that the stack files mark as offline. */
+export function offlineUrns(stack: EngineStack, proxmox: SharedConfig["proxmox"], plan: StackRun["plan"]): string[] {
+  const { hosts } = proxmox;
   const planned = plan?.facts.nodes ?? [];
   const removed = [...stack.deployed.nodes].filter(([name]) => plan && !planned.some((node) => node.name === name));
   const offline = [
@@ -89,12 +96,7 @@ export function unrefreshedUrns({ unreadable, plan, context }: StackRun, stack: 
   ];
   // The Talos provider reads no node, and the engine fails if the dependencies of an excluded resource change.
   const vms = urnsOfNodes(stack.deployed, offline).filter((urn) => isOfFamily(fullTypeOf(urn), "proxmox"));
-  const urns = [
-    ...(unreadable?.urns ?? []),
-    ...vms,
-    ...urnsInOfflineGroups(stack, context.selection.files.shared.proxmox),
-  ];
-  return urns.length > 0 ? urns : undefined;
+  return [...vms, ...urnsInOfflineGroups(stack, proxmox)];
 }
 
 /** Returns false if Kubernetes is down. */

@@ -4,6 +4,7 @@
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go (`Read`).
  */
 import { hostGroups } from "../../../config/host-groups.ts";
+import type { SharedConfig } from "../../../config/index.ts";
 import { imageStorageOf } from "../../../config/shared.ts";
 import { isSilence } from "../../../machines/proxmox/connection.ts";
 import { hostOf } from "../../../machines/proxmox/stored-groups.ts";
@@ -17,20 +18,31 @@ import type { StackRun } from "../stack-run.ts";
 
 const fileTypes: string[] = [types.uploadedFile, types.downloadedFile];
 
+/** Excludes these images from the refresh of a run, and warns about them. */
+export async function excludeUnreadableImages(run: StackRun, stack: EngineStack): Promise<void> {
+  const { selection, request } = run.context;
+  const found = await findUnreadableImages(stack, selection.files.shared.proxmox, request.verb === "preview");
+  if (!found) return;
+  run.unreadable = found;
+  run.outcome.warnings.push(...new Set(found.warnings.map(({ text }) => text)));
+}
+
 /**
- * Excludes these images from the refresh of a run, and warns about them. Two kinds are not excluded, because only a refresh
- * can remove them from the state: those whose host or storage has left the stack file, and those on a broken storage that
- * their host no longer uses.
+ * Returns the images that a refresh must skip; undefined if there are none. Two kinds are not skipped, because only a
+ * refresh can remove them from the state: those whose host or storage has left the stack file, and those on a broken
+ * storage that their host no longer uses.
  * @throws Error if no endpoint can be read
  */
-export async function excludeUnreadableImages(run: StackRun, stack: EngineStack): Promise<void> {
-  const { proxmox } = run.context.selection.files.shared;
+export async function findUnreadableImages(
+  stack: EngineStack,
+  proxmox: SharedConfig["proxmox"],
+  isPreview: boolean,
+): Promise<StackRun["unreadable"]> {
   const images = resourcesOf(stack.opened)
     .filter(({ type }) => fileTypes.includes(type))
     .map((each) => ({ urn: each.urn, host: hostOf(each) ?? "", storage: String(each.outputs?.datastoreId) }))
     .filter(({ host, storage }) => proxmox.hosts[host] && proxmox.storages[storage]);
-  if (images.length === 0) return;
-  const isPreview = run.context.request.verb === "preview";
+  if (images.length === 0) return undefined;
   const isUsed = (host: string, storage: string) => {
     const group = hostGroups(proxmox).find(({ hosts }) => hosts.includes(host));
     const users = group && proxmox.storages[storage]?.shared ? group.hosts : [host];
@@ -58,12 +70,11 @@ export async function excludeUnreadableImages(run: StackRun, stack: EngineStack)
     }));
   });
   const failed = (await Promise.all(checks)).filter(({ problem }) => problem !== undefined);
-  if (failed.length === 0) return;
+  if (failed.length === 0) return undefined;
   // A preview excludes resources from its plan too, so it cannot show that `up` would delete them.
   const skipped = isPreview ? "checked for changes" : "refreshed";
   const warnings = failed
     .filter(({ host }) => !proxmox.hosts[host]?.offline)
     .map(({ host, problem }) => ({ host, text: `the boot images on ${host} were not ${skipped}, because ${problem}` }));
-  run.unreadable = { urns: failed.flatMap(({ urns }) => urns), warnings };
-  run.outcome.warnings.push(...new Set(warnings.map(({ text }) => text)));
+  return { urns: failed.flatMap(({ urns }) => urns), warnings };
 }

@@ -12,7 +12,9 @@ describe("exec in a site that has deployed nothing", function () {
   let home: string;
   let site: string;
 
-  function orrery(line: string, ...words: string[]): string {
+  const orrery = (line: string, ...words: string[]): string => orreryWith({}, line, ...words);
+
+  function orreryWith(variables: NodeJS.ProcessEnv, line: string, ...words: string[]): string {
     const { PATH, ORRERY_TOOLS, ORRERY_IN_TESTS, GOGC, GOMEMLIMIT } = process.env;
     const own = { HOME: home, KUBECONFIG: join(home, "kubeconfig"), TALOSCONFIG: join(home, ".talos/config") };
     const env = {
@@ -24,6 +26,7 @@ describe("exec in a site that has deployed nothing", function () {
       ORRERY_LAB: "",
       PULUMI_HOME: join(home, ".pulumi"),
       ...own,
+      ...variables,
     };
     const args = [join(projectFolder, "cli/main.ts"), "--folder", site, ...line.split(" "), ...words];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
@@ -64,6 +67,16 @@ describe("exec in a site that has deployed nothing", function () {
       orrery("exec --lab sh -c", "echo $KUBECONFIG $TALOSCONFIG"),
       `0 ${lab}/kubeconfig ${lab}/talosconfig\n`,
     );
+  });
+
+  it("installs the talosctl of a new Talos version before it runs pulumi", () => {
+    const file = join(site, "Pulumi.shared.yaml");
+    const before = readFileSync(file, "utf8");
+    writeFileSync(file, before.replace(/talos: v[\d.]+/, "talos: v1.14.99"));
+    // Set-up refuses to install anything in a test, and names the tool.
+    const text = orreryWith({ ORRERY_LAB: undefined }, "exec pulumi version");
+    writeFileSync(file, before);
+    assert.match(text, /^1 .*talosctl v1\.14\.99/s);
   });
 
   it("names a stack file with another spelling", () => {
