@@ -28,7 +28,12 @@ export interface Additions {
  * @param named the stack in the arguments. @default the selected one
  * @throws Error if the operation would damage the state
  */
-export async function prepareOperation(engine: Engine, operation: Operation, cwd: string, named?: string): Promise<Additions> {
+export async function prepareOperation(
+  engine: Engine,
+  operation: Operation,
+  cwd: string,
+  named?: string,
+): Promise<Additions> {
   // Without a selected stack, Pulumi asks for one.
   const selected = named ?? (await runCli(["stack", "--show-name"], cwd, await engine.connect()).catch(() => ""));
   const name = selected.trim().replace(/^organization\/([^/]+\/)?/, "");
@@ -46,7 +51,10 @@ export async function prepareOperation(engine: Engine, operation: Operation, cwd
   const { proxmox } = files.shared;
   if (!operation.selects) {
     const conditions = await new ConditionReader(engine, proxmox).read(stack);
-    requireAllowed("up --refresh", conditions.filter(({ kind }) => kind === "shutdown"));
+    requireAllowed(
+      "up --refresh",
+      conditions.filter(({ kind }) => kind === "shutdown"),
+    );
   }
   await requireReadableHosts(stack, proxmox);
   const images = await findUnreadableImages(stack, proxmox, operation.verb === "preview");

@@ -1,6 +1,7 @@
 import type { automation } from "@pulumi/pulumi";
 import { resultJson } from "../../config/locations.ts";
 import { sortedReleases } from "../../model/chart-text.ts";
+import { stopsRun } from "../../model/verdict.ts";
 import { labeled } from "../../stacks/summary/labels.ts";
 import type { Plan } from "../../stacks/summary/plan.ts";
 import { setReports } from "../../stacks/summary/reports.ts";
@@ -11,7 +12,7 @@ import { failureOf } from "../summary/failure.ts";
 
 /** The plan of a stack, with the fields of `orrery preview --json`. Contains no secrets. */
 export interface StackPreview extends Omit<Plan, symbol | "failure"> {
-  /** `unchanged` if `up` has nothing to do, and `failed` if the `refusals` have failed the preview. */
+  /** `unchanged` if `up` has nothing to do, and `failed` if it is certain to refuse. */
   result: "planned" | "unchanged" | "failed";
   effects: NonNullable<Plan["effects"]>;
   refusals: string[];
@@ -48,7 +49,7 @@ export async function preview(stack: automation.Stack, options: automation.Previ
 function resultOf(
   stack: string,
   tracker: Tracker,
-  result: StackPreview["result"],
+  ofEngine: StackPreview["result"],
   causes: Parameters<typeof setReports>[2] = [],
 ): StackPreview {
   const plan: Plan = {
@@ -60,5 +61,6 @@ function resultOf(
     ...tracker.review,
   };
   setReports(plan, tracker.reported, causes);
+  const result = plan.verdicts?.some(stopsRun) ? "failed" : ofEngine;
   return JSON.parse(resultJson({ result, effects: [], refusals: [], ...plan }));
 }

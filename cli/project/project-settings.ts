@@ -11,7 +11,12 @@ const readProjectFile = withRecentResults(readYaml);
  * Returns the content of a project's `Pulumi.yaml`; nothing if the folder only has stack files.
  * @throws ConfigError if it is not valid YAML
  */
-export function projectSettings(project: string): { name?: unknown; main?: unknown; backend?: { url?: unknown }; options?: { refresh?: unknown } } {
+export function projectSettings(project: string): {
+  name?: unknown;
+  main?: unknown;
+  backend?: { url?: unknown };
+  options?: { refresh?: unknown };
+} {
   const file = "Pulumi.yaml";
   if (!existsSync(join(project, file))) return {};
   const { text, problem = "" } = readYamlFile(join(project, file));

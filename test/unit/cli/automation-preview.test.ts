@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { preview } from "../../../cli/automation/public.ts";
+import { encodeReport } from "../../../model/reports.ts";
+
+describe("the preview for a script", () => {
+  const diagnostic = (severity, message) => ({ diagnosticEvent: { severity, message } });
+  const refusal = (isProvisional) => {
+    const warning = { text: "no way", effects: ["refusal"], verdict: { kind: "refused", isProvisional } };
+    return diagnostic("debug", encodeReport({ kind: "warning", warning }));
+  };
+
+  function stackWith({ events = [], changeSummary = { same: 9, read: 1 }, history = [], error }) {
+    return {
+      name: "luna",
+      history: async () => history,
+      async preview({ onEvent }) {
+        for (const event of events) onEvent(event);
+        if (error) throw error;
+        return { changeSummary };
+      },
+    };
+  }
+
+  const failed = { kind: "update", result: "failed" };
+  const rows = {
+    "no steps": [{}, "unchanged"],
+    "an update of a component": [{ changeSummary: { same: 9, update: 1 } }, "planned"],
+    "outdated records": [{ events: [diagnostic("debug", encodeReport({ kind: "outdated-records" }))] }, "planned"],
+    "a failed up": [{ history: [{ kind: "refresh", result: "succeeded" }, failed] }, "planned"],
+    "a failed up that was repeated": [{ history: [{ kind: "update", result: "succeeded" }, failed] }, "unchanged"],
+    "a certain refusal": [{ events: [refusal(false)] }, "failed", "no way"],
+    "a refusal that a repair can end": [{ events: [refusal(true)], changeSummary: { update: 1 } }, "planned", "no way"],
+    "an error of the program": [
+      { events: [diagnostic("error", "id: bad")], error: new Error("1") },
+      "failed",
+      "id: bad",
+    ],
+  };
+  for (const [name, [stack, result, ...refusals]] of Object.entries(rows)) {
+    it(`is ${result} for ${name}`, async () => {
+      const plan = await preview(stackWith(stack));
+      assert.deepEqual([plan.result, plan.refusals], [result, refusals]);
+    });
+  }
+
+  it("throws if Pulumi cannot run the program, or is interrupted", async () => {
+    const error = new Error("code: 255");
+    const isSame = (thrown) => thrown === error;
+    await assert.rejects(preview(stackWith({ error })), isSame);
+    await assert.rejects(preview(stackWith({ error, events: [diagnostic("error", "incorrect passphrase")] })), isSame);
+    const interrupted = stackWith({ error, events: [diagnostic("error", "preview canceled")] });
+    await assert.rejects(preview(interrupted, { signal: AbortSignal.abort() }), isSame);
+  });
+
+  it("passes the events on to the script", async () => {
+    const [events, seen] = [[diagnostic("info", "hello")], []];
+    await preview(stackWith({ events }), { onEvent: (event) => seen.push(event) });
+    assert.deepEqual(seen, events);
+  });
+});
