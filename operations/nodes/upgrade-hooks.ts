@@ -95,7 +95,8 @@ export class UpgradeHooks {
     const run = async (): Promise<void> => {
       const node = await first;
       enforce(await this.verdictOnSelection());
-      if (node !== undefined) await this.args.upgradeBefore(node);
+      // During a maintenance, the hooks of the node decide whether it can change.
+      if (node !== undefined && !this.args.systems.obstacle) await this.args.upgradeBefore(node);
     };
     const start = (): Promise<void> => {
       this.reached.add(name);

@@ -11,6 +11,7 @@ import type { MaybeObserved, Observed } from "../../model/observed.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { failureMessage } from "../../model/reports.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
+import { isUpgradeStep } from "../../model/urn.ts";
 import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
 import { type Action, refusalOf } from "../../operations/conditions/table.ts";
 import { refusalHook, type Step } from "../../operations/hooks/guard-hooks.ts";
@@ -113,17 +114,17 @@ export class ConditionGuard {
   /** Adds hooks for the changes that only the engine finds. Must follow {@link check}. */
   guardResources({ nodes }: Observed): void {
     if (this.purpose.destroying || !this.conditions.some(({ stopped }) => stopped)) return;
-    const intentOf = (type: string, name: string): Intent => {
+    const intentOf = ({ type, name, urn }: Step): Intent => {
       const node = nodes.get(name);
-      if (type === types.configurationApply) return ["up that changes nodes"];
+      if (type === types.configurationApply || isUpgradeStep(urn)) return ["up that changes nodes"];
       if (type !== types.vm || !node) return ["up with changes"];
       const isRepair = !isHeld(node) && (node.isOff || node.live?.isRunning === false);
       return isRepair ? ["up with changes"] : ["up that changes nodes", [name]];
     };
-    const hook = (operation: string, intent: (type: string, name: string) => Intent) => {
-      const problemOf = async ({ type, name }: Step) => {
-        const problem = this.problemOf(intent(type, name));
-        return problem && `${name} was not ${operation}: ${problem}`;
+    const hook = (operation: string, intent: (step: Step) => Intent) => {
+      const problemOf = async (step: Step) => {
+        const problem = this.problemOf(intent(step));
+        return problem && `${step.name} was not ${operation}: ${problem}`;
       };
       return refusalHook("conditions", `${this.stack}-may-be-${operation}`, problemOf);
     };

@@ -1,9 +1,12 @@
 /** The resource `<cluster>-upgrade`, with plain Pulumi. */
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { withPulumi } from "../support/automation.ts";
 import { setTalos, siteBeforeUpgrade } from "../support/common-sites.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
+import { expecting } from "../support/unexpected-output.ts";
 
 describe("the upgrade resource of a cluster in the lab", () => {
   const site = siteBeforeUpgrade();
@@ -15,6 +18,8 @@ describe("the upgrade resource of a cluster in the lab", () => {
   const up = (more) => withPulumi(site, "luna", (stack, options) => stack.up({ ...options, ...more }));
   const upgraded = (mark) => site.recordsSince(mark, "node.upgrade").map(({ subject }) => subject);
   const namesOf = ({ luna }) => luna.changes.map(({ operation, urn }) => `${operation} ${urn.split("::").at(-1)}`);
+  const worker = ({ parts }) => parts.talos.machines["vm/102021"];
+  let rollBack: () => void;
   let mark: number;
 
   function assertUntouched(): void {
@@ -24,28 +29,17 @@ describe("the upgrade resource of a cluster in the lab", () => {
     );
   }
 
-  before(() => site.deploy("luna"));
+  before(async () => {
+    await site.deploy("luna");
+    // `exec pulumi` then uses Orrery's own project file.
+    rmSync(join(site.folder, "Pulumi.yaml"));
+    const { installed, persisted, active } = worker(site.world());
+    rollBack = () => site.changeWorld((world) => void Object.assign(worker(world), { installed, persisted, active }));
+  });
   beforeEach(() => {
     mark = site.mark();
   });
   after(() => site.remove());
-
-  it("changes no node when a deployed cluster gets it, even one that runs another version", async () => {
-    assert.equal((await pulumi(`state delete ${step} --yes --target-dependents`)).code, 0);
-    let restore: () => void;
-    site.changeWorld((world) => {
-      const { installed } = world.parts.talos.machines["vm/102021"];
-      const before = structuredClone(installed);
-      Object.assign(installed, { version: "v1.13.9", image: installed.image.replace("v1.14.0", "v1.13.9") });
-      restore = () =>
-        site.changeWorld(({ parts }) => Object.assign(parts.talos.machines["vm/102021"].installed, before));
-    });
-    const result = await site.succeed("up luna --only");
-    assert.match(result.luna.warnings.join("\n"), /lunawk01 runs Talos v1\.13\.9 instead of v1\.14\.0/);
-    assert.ok(namesOf(result).includes("create luna-upgrade"));
-    assertUntouched();
-    restore();
-  });
 
   it("shows both versions in Pulumi's diff", async () => {
     setTalos(site, "v1.14.1");
@@ -97,15 +91,28 @@ describe("the upgrade resource of a cluster in the lab", () => {
         .sort();
     const before = await urns();
     const faults = [{ provider: "talosctl", operation: "upgrade", subject: "fd00:102::21", kind: "error" }];
-    const { code, output } = await pulumi("up --yes --skip-preview --continue-on-error", { faults });
+    // Pulumi 3.280 crashes when it skips the Kubernetes provider.
+    const { code, output } = await expecting(/goroutine/, () =>
+      pulumi("up --yes --skip-preview --continue-on-error", { faults }),
+    );
     assert.notEqual(code, 0);
     assert.match(output, /luna-upgrade[\s\S]*has stopped: .*injected fault/);
     assert.deepEqual(upgraded(mark), ["lunacp01"]);
     assert.deepEqual(site.recordsSince(mark, "node.configure"), [], "no node gets its configuration");
     assert.deepEqual(await urns(), before);
 
-    assert.ok(namesOf(await site.succeed("up luna --only")).includes("update luna-upgrade"));
+    await pulumi("cancel --yes");
+    assert.deepEqual(await up(), []);
     assert.deepEqual(upgraded(mark), ["lunacp01", "lunawk01"]);
     assert.equal((await site.succeed("preview luna --only --refresh")).luna.result, "unchanged");
+  });
+
+  it("reboots no node when a deployed cluster gets it, even one that was rolled back by hand", async () => {
+    assert.equal((await pulumi(`state delete ${step} --yes --target-dependents`)).code, 0);
+    rollBack();
+    const result = await site.succeed("up luna --only");
+    assert.match(result.luna.warnings.join("\n"), /lunawk01 runs Talos v1\.14\.0 instead of v1\.14\.1/);
+    assert.ok(namesOf(result).includes("create luna-upgrade"));
+    assertUntouched();
   });
 });

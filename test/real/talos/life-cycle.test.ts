@@ -84,23 +84,26 @@ describe("the life cycle of a cluster on real Talos", () => {
     await cluster.createSecret("before");
   });
 
-  itWithReboot("refuses to exclude a node from an upgrade of Talos, and resumes the whole one after a kill", async () => {
-    const before = await cluster.boots();
-    await publish((release) => release.extensions.push({ name: "siderolabs/iscsi-tools" }));
-    await assertExcludeIsRefused();
-    await killUpgrade();
-    const upgraded = await cluster.bootOf("lunacp01");
-    await succeed("cancel --yes --stack luna");
-    assert.match(await succeed(up), /luna-upgrade updated/);
-    assert.equal(await cluster.bootOf("lunacp01"), upgraded, "the control plane node has rebooted twice");
-    const [schematic = "?"] = (await cluster.configurationOf("lunacp01")).match(/(?<=installer\/)\w{64}/) ?? [];
-    assert.deepEqual(await cluster.nodesWith(schematic, "get", "extensions"), names);
-    assert.deepEqual(
-      (await cluster.boots()).filter((id) => before.includes(id)),
-      [],
-    );
-    await cluster.assertComplete();
-  });
+  itWithReboot(
+    "refuses to exclude a node from an upgrade of Talos, and resumes the whole one after a kill",
+    async () => {
+      const before = await cluster.boots();
+      await publish((release) => release.extensions.push({ name: "siderolabs/iscsi-tools" }));
+      await assertExcludeIsRefused();
+      await killUpgrade();
+      const upgraded = await cluster.bootOf("lunacp01");
+      await succeed("cancel --yes --stack luna");
+      assert.match(await succeed(up), /luna-upgrade updated/);
+      assert.equal(await cluster.bootOf("lunacp01"), upgraded, "the control plane node has rebooted twice");
+      const [schematic = "?"] = (await cluster.configurationOf("lunacp01")).match(/(?<=installer\/)\w{64}/) ?? [];
+      assert.deepEqual(await cluster.nodesWith(schematic, "get", "extensions"), names);
+      assert.deepEqual(
+        (await cluster.boots()).filter((id) => before.includes(id)),
+        [],
+      );
+      await cluster.assertComplete();
+    },
+  );
 
   it("upgrades Kubernetes without a reboot, keeps its data, and has no further changes", async () => {
     const before = await cluster.boots();
