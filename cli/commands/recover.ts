@@ -29,7 +29,7 @@ same command again.`,
     etcd: {
       type: "string",
       value: "snapshot",
-      description: "snapshot for a lost etcd (default: latest, or none if all nodes are lost)",
+      description: "snapshot for a lost etcd (default: latest, or none if all nodes and volumes are lost)",
     },
     at: { type: "string", value: "time", description: "restore lost data and etcd as of a time (default: latest)" },
     line: {

@@ -10,6 +10,7 @@ import { messageOf } from "../../model/message.ts";
 import { offlineNames, splitOffline } from "../../model/offline.ts";
 import { once } from "../../model/once.ts";
 import { enforce } from "../../model/verdict.ts";
+import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import type { StoreAccess, StoredSnapshot } from "../../operations/backup/store.ts";
 import { gateNodesOf } from "../../operations/nodes/running-cluster.ts";
 import { observe } from "../../operations/observed/observation.ts";
@@ -23,9 +24,8 @@ import { proxmoxOf } from "../engine/proxmox.ts";
 import type { SavedStack } from "../recovery-file/archive.ts";
 import { type DataList, type Journal, readRecord } from "../recovery-file/records.ts";
 import { isSamePlace, storeFor } from "./bucket.ts";
-import { blocked, type ClusterStep, clusterStep, keysVerdict, lossOf } from "./decide.ts";
+import { blocked, type ClusterStep, clusterStep, keysVerdict, lossOf, remoteIn } from "./decide.ts";
 import { downstreamRemains } from "./downstream-vms.ts";
-import { shortList } from "./file-warnings.ts";
 import { itemsIn } from "./losses.ts";
 import { journalFor, newestSnapshot, withBackups } from "./plan-data.ts";
 import type { Loss } from "./prune-state.ts";
@@ -57,6 +57,8 @@ export interface RecoveryInputs {
 export interface RecoveryTarget {
   /** Value of `--etcd`. @default none */
   etcd?: string;
+  /** Whether the run cannot use a snapshot, because the cluster gets new keys. @default false */
+  startsEmpty?: boolean;
   /** Value of `--at` in ISO 8601. @default none */
   until?: string;
   /** Value of `--line`. @default none */
@@ -97,9 +99,11 @@ export async function assess(
   const earlier =
     (saved ? saved.journal : readRecord(engine.folders, name, "recovering")) ??
     (isRebuilt && { etcd: noSnapshot, hasEtcd: true, lostNodes: [], backups: {} });
+  const data = saved?.data ?? readRecord(engine.folders, name, "data");
   const step = clusterStep(remains, {
     etcd: target.etcd,
     offline,
+    remote: target.startsEmpty || isRehearsal() ? [] : remoteIn(data),
     journal: earlier,
     isUnstarted: !isBootstrapped,
     isRestoring: readProgress(restoreRecordIn(join(engine.folders.root, name)))?.isOutdated === false,
@@ -115,11 +119,10 @@ export async function assess(
 
   const planned = plan?.facts.nodes.map((node) => node.name);
   const loss = lossOf(step, remains, { planned, offline, isBootstrapped });
-  const data = saved?.data ?? readRecord(engine.folders, name, "data");
   if (!site.clusters[name])
     warnings.push("recover runs pulumi refresh and pulumi up for all resources of your program, without a preview");
   if (plan) warnings.push(...releaseWarnings(clusterState, plan, loss));
-  if (loss.isEmpty) warnings.push(...emptyStartWarnings(data, plan));
+  if (loss.isEmpty) warnings.push(...emptyStartWarnings(plan));
   try {
     const unfit = plan && reasonsIn(fitVerdicts(clusterState, files, plan, { loss, nodes: remains.nodes }));
     if (unfit) return { step: blocked(unfit), warnings };
@@ -167,18 +170,10 @@ async function findRemains(clusterState: ClusterState, { shared }: StackFiles, p
   return { remains, offline: [cluster, { offline }].flatMap(offlineNames), inventory };
 }
 
-function emptyStartWarnings(data: SavedStack["data"], plan: ClusterPlan | undefined): string[] {
-  const warnings: string[] = [];
-  const remote = (data?.items ?? [])
-    .filter(({ nodes }) => nodes.length === 0)
-    .map(({ namespace, name }) => `${namespace}/${name}`);
-  if (remote.length > 0) {
-    warnings.push(
-      `the data of ${shortList(remote)} can be outside the nodes; if that storage has survived, add --etcd latest`,
-    );
-  }
-  if (plan?.facts.nodes.some(({ metal }) => metal) && plan.addons.some(({ name }) => name.startsWith("rook-ceph"))) {
-    warnings.push("a new Ceph cluster does not use disks with old data; see docs/recovery.md#everything-is-lost");
-  }
-  return warnings;
+function emptyStartWarnings(plan: ClusterPlan | undefined): string[] {
+  const hasCephDisks =
+    plan?.facts.nodes.some(({ metal }) => metal) && plan.addons.some(({ name }) => name.startsWith("rook-ceph"));
+  return hasCephDisks
+    ? ["a new Ceph cluster does not use disks with old data; see docs/recovery.md#everything-is-lost"]
+    : [];
 }

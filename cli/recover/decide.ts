@@ -6,10 +6,11 @@ import { isOfFamily } from "../../model/resource-types.ts";
 import { allowed, refused, type Verdict } from "../../model/verdict.ts";
 import type { NodeRemains, Remains } from "../../operations/restore/surviving-nodes.ts";
 import { noSnapshot } from "../backup/commands.ts";
-import type { Journal } from "../recovery-file/records.ts";
+import type { DataList, Journal } from "../recovery-file/records.ts";
 import { isDestroyed, versionOf } from "../recovery-file/versions.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
+import { shortList } from "./file-warnings.ts";
 import type { Loss } from "./prune-state.ts";
 
 /** `restore` and `replace` write the saved state. All others say why the state in the backend stays. */
@@ -56,8 +57,17 @@ export interface Circumstances {
   downstreamDoubt?: string;
   /** Nodes that wait for repair. An empty etcd would not know their volumes. @default none */
   offline?: string[];
+  /** PVCs and databases whose data can be outside the nodes. An empty etcd would not know them. @default none */
+  remote?: string[];
   /** Whether the lost cluster has left the state, and the new one has no bootstrap yet. @default false */
   isUnstarted?: boolean;
+}
+
+/** Returns the items with data that no node is known to have. */
+export function remoteIn(data: DataList | undefined): string[] {
+  return (data?.items ?? [])
+    .filter(({ nodes, hasNoData }) => nodes.length === 0 && !hasNoData)
+    .map(({ namespace, name }) => `${namespace}/${name}`);
 }
 
 /** Refuses a state that the cluster does not accept. With a quorum, only single nodes can have other keys. */
@@ -117,6 +127,12 @@ function stepFor({ hasQuorum, nodes, alarm }: Remains, given: Circumstances): Cl
     );
   }
   const kept = [...namesOf(those("idle")), ...(given.offline ?? [])];
+  if (!etcd && kept.length === 0 && given.remote?.length) {
+    return blocked(
+      `etcd is lost, but the data of ${shortList(given.remote)} can be outside the nodes; name this cluster, and ` +
+        `add --etcd latest if that storage has survived, or --etcd ${noSnapshot} if it is lost`,
+    );
+  }
   if (etcd || kept.length === 0) return { action: "rebuild", lostNodes, etcd: etcd ?? noSnapshot };
   return blocked(
     `etcd is lost, but volumes can still exist on ${kept.join(", ")}; ` +

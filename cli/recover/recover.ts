@@ -134,8 +134,9 @@ function isFine({ action, error, isComplete }: ClusterRecovery): boolean {
   return action !== "blocked" && error === undefined && isComplete !== false;
 }
 
-function targetIn({ etcd, line, at = "latest" }: RecoverRequest): RecoveryTarget {
-  return { etcd, line, until: at === "latest" ? undefined : new Date(timeOf(at, "latest, or ")).toISOString() };
+function targetIn({ etcd, line, newKeys, at = "latest" }: RecoverRequest): RecoveryTarget {
+  const until = at === "latest" ? undefined : new Date(timeOf(at, "latest, or ")).toISOString();
+  return { etcd, line, until, startsEmpty: newKeys };
 }
 
 function recoveryOf(cluster: string, { step, warnings, findings, newKeys }: KeysAssessment): ClusterRecovery {

@@ -66,7 +66,7 @@ export async function checkRehearsal(
       await revealedState(saved.state, file),
     );
     const { step, findings } = await aboutStack({ name }, () =>
-      assess(clusterState, files, { ...target, etcd: undefined }, saved),
+      assess(clusterState, files, { ...target, etcd: undefined, startsEmpty: true }, saved),
     );
     const problem = findings?.plan && rehearsalProblem(findings.plan);
     requireAll([

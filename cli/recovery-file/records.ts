@@ -18,6 +18,8 @@ export const dataListSchema = z.object({
       hasBackup: z.boolean(),
       /** Nodes with its copies. Empty if it is on another server, or if they are unknown. */
       nodes: z.array(z.string()),
+      /** Whether it has no volume yet. @default false */
+      hasNoData: z.boolean().optional(),
     }),
   ),
 });

@@ -6,7 +6,7 @@ import { type Observation, observe } from "../../observed/observation.ts";
 import { readVolumeCopies } from "../../observed/storage/volume-copies.ts";
 import { type Coverage, readCoverage } from "./coverage.ts";
 
-interface DataPlace extends Pick<Coverage, "kind" | "namespace" | "name"> {
+interface DataPlace extends Pick<Coverage, "kind" | "namespace" | "name" | "hasNoData"> {
   hasBackup: boolean;
   /** Nodes with its copies. */
   nodes: string[];
@@ -27,14 +27,15 @@ export function readDataPlaces(
       const { holdings } = await readVolumeCopies(kubectl);
       return all
         .filter(({ partOf }) => !partOf)
-        .map(({ kind, namespace, name, lastBackup }) => {
+        .map(({ kind, namespace, name, lastBackup, hasNoData }) => {
           const parts = all.filter((each) => each.namespace === namespace && each.partOf === name);
           const claims = (kind === "volume" ? [{ name }] : parts).map((each) => `${namespace}/${each.name}`);
           const copies = holdings.flatMap((each) =>
             each.volumes.some((label) => claims.includes(label)) ? each.copies : [],
           );
           const hasBackup = lastBackup.isKnown && lastBackup.value !== undefined;
-          return { kind, namespace, name, hasBackup, nodes: [...new Set(copies.map(({ node }) => node))] };
+          const nodes = [...new Set(copies.map(({ node }) => node))];
+          return { kind, namespace, name, hasBackup, nodes, ...(hasNoData && { hasNoData }) };
         });
     }),
   );

@@ -93,7 +93,7 @@ describe("examples/platform in the lab", () => {
     const before = authorities();
 
     await loseEverything(site);
-    const { clusters }: Recovery = await runCommand(site, 0, "recover", "--key", key);
+    const { clusters }: Recovery = await runCommand(site, 0, "recover", "sol", "--etcd", "none", "--key", key);
     assert.ok(clusters[0]?.restored?.some(({ item }) => item === "volume plex/plex of media"));
     const world = site.world();
     assert.deepEqual(world.parts.volumeFiles?.[volumeIn(world)], files);

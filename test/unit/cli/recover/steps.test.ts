@@ -1,5 +1,5 @@
 import { mock } from "node:test";
-import { backendVerdict, clusterStep, keysVerdict, lossOf, stateStep } from "../../../../cli/recover/decide.ts";
+import { backendVerdict, clusterStep, keysVerdict, lossOf, remoteIn, stateStep } from "../../../../cli/recover/decide.ts";
 import { journalFor, withBackups } from "../../../../cli/recover/plan-data.ts";
 import { hostsVerdict, machinesVerdict } from "../../../../cli/recover/rehearsal.ts";
 import { fitVerdicts } from "../../../../cli/recover/stack-file-checks.ts";
@@ -64,6 +64,12 @@ describe("a recovery", () => {
     ],
   );
 
+  const items = [
+    { namespace: "shop", name: "nas", nodes: [] },
+    { namespace: "shop", name: "local", nodes: ["n2"] },
+    { namespace: "shop", name: "pending", nodes: [], hasNoData: true },
+  ];
+  const remote = remoteIn({ items });
   const journal = { etcd: "none", lostNodes: ["wk"] };
   const [lost, stopped] = ["lost lost lost", { hasDownstreamVms: true, stoppedDownstreamVms: ["media-a"] }];
   table(
@@ -114,6 +120,15 @@ describe("a recovery", () => {
         ["lost lost idle", { offline: ["box"] }],
         /^blocked .* can still exist on n2, box;/,
       ],
+      [
+        "data outside the nodes blocks it",
+        [lost, { remote }],
+        /^blocked .* data of shop\/nas can be outside the nodes;.* --etcd latest if .* --etcd none if/,
+      ],
+      ["unless that storage has survived", [lost, { remote, etcd: "latest" }], "rebuild latest n0,n1,n2"],
+      ["or is lost", [lost, { remote, etcd: "none" }], "rebuild none n0,n1,n2"],
+      ["or a worker needs the snapshot", ["lost lost alive", { remote }], "rebuild latest n0,n1"],
+      ["or the recovery has begun", [lost, { remote, journal }], "rebuild none wk,n0,n1,n2"],
       ["a lost one starts empty", [lost], "rebuild none n0,n1,n2"],
     ],
   );
