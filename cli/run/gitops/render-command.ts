@@ -11,6 +11,7 @@ import { hasFirstMachines } from "../../render/first-downstream-files.ts";
 import { filesToKeep } from "../../render/removed-files.ts";
 import { planStaged, type Rendered, type RenderPlan, renderChecked } from "../../render/render-stack.ts";
 import type { States } from "../../render/site-states.ts";
+import { backUpBeforeRender } from "../../render/upgrade-backups.ts";
 import { changesIn, noLongerRendered } from "../../render/write.ts";
 
 /** Without access to the state, only the earlier files are compared, and a warning says so. */
@@ -32,7 +33,11 @@ export async function renderCommand(request: RenderRequest, project: string): Pr
   if (verdict.kind === "unknown")
     warnings.push(`${verdict.text}; only push if ${orrery(`up ${request.stack}`)} has adopted the clusters`);
   const takenBack = request.takenBack && verdict.kind !== "refused";
-  return renderChecked({ ...request, takenBack }, project, { ...plan, unapplied }, warnings);
+  const checked = { ...plan, unapplied };
+  // Only a state that has answered lists the unapplied files.
+  const unsaved = await backUpBeforeRender(checked, unapplied && states, (text) => warnings.push(text));
+  if (unsaved) throw new Error(`${unsaved}. Nothing was written`);
+  return renderChecked({ ...request, takenBack }, project, checked, warnings);
 }
 
 /**

@@ -21,7 +21,7 @@ import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import type { Objects } from "../../charts/delivered-addons.ts";
 import type { ChartsPlan } from "../../charts/planned-charts.ts";
 import type { Purpose } from "../../options.ts";
-import { upgradedData } from "./upgraded-data.ts";
+import { dataName, upgradedData, upgradeRisk } from "./upgraded-data.ts";
 
 interface UpgradeRun extends Pick<Purpose, "isRepair" | "recovery" | "upgradeBackups">, Pick<DataContext, "progress"> {
   deployed: Deployed;
@@ -40,14 +40,14 @@ export async function backUpBeforeUpgrades(plan: ChartsPlan, before: Objects, ru
   const { saved = new Set<string>(), confirm } = run.upgradeBackups ?? {};
   const failures: { risk: string; text: string }[] = [];
   for (const data of upgradedData(plan, before, run.deployed.outputs?.() ?? {})) {
-    const name = data.cluster ? `${data.cluster}/${data.addon}` : data.addon;
+    const name = dataName(data);
     if (saved.has(name)) continue;
     saved.add(name);
     run.progress(`backing up ${name}`);
     const problems: string[] = [];
     await backUp(plan, data, run, problems).catch((error: unknown) => problems.push(`${name}: ${messageOf(error)}`));
     const text = `no new backup before an upgrade that cannot be undone: ${problems.join("; ")}`;
-    if (problems.length > 0) failures.push({ risk: `upgrade-without-backup-${name}`, text });
+    if (problems.length > 0) failures.push({ risk: upgradeRisk(data), text });
   }
   const open = failures.filter(({ risk }) => !plan.config.acceptRisks?.[risk]);
   if (open.length > 0 && !confirm) {

@@ -4,6 +4,7 @@ import type { BackupItem } from "../../../operations/backup/data/types.ts";
 import type { Objects } from "../../charts/delivered-addons.ts";
 import { imageSteps } from "../../charts/image-steps.ts";
 import type { ChartId, ChartsPlan } from "../../charts/planned-charts.ts";
+import type { ClusterPlan } from "../../plan/cluster-plan.ts";
 
 /**
  * Returns the upgraded add-ons that have backups. A listed PVC in an add-on's namespace counts as its data.
@@ -22,4 +23,19 @@ export function upgradedData(
     );
     return isUpgrade && items.length > 0 ? { addon, cluster, items } : [];
   });
+}
+
+/** Like {@link upgradedData}, with the backups of the stack file, for a checkout without a state. */
+export function plannedUpgradedData(plan: ClusterPlan, before: Objects): ReturnType<typeof upgradedData> {
+  const backups = Object.fromEntries((plan.downstream?.clusters ?? []).map((each) => [each.name, each.backups]));
+  return upgradedData(plan, before, { backups: plan.backups, downstream: { backups } });
+}
+
+export function dataName({ cluster, addon }: ChartId): string {
+  return cluster ? `${cluster}/${addon}` : addon;
+}
+
+/** Returns the key in `acceptRisks` that allows the upgrade without a new backup. */
+export function upgradeRisk(data: ChartId): string {
+  return `upgrade-without-backup-${dataName(data)}`;
 }

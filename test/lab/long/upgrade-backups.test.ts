@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
 import { decodeRecord } from "../../../operations/clients/helm-storage.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
+import { runInLab } from "../support/lab-command.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";
 import { withPlainStack } from "../support/plain-stack.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
@@ -96,6 +99,19 @@ describe("the backup before an upgrade of OpenBAO", () => {
       assert.doesNotMatch(String(warnings), /no new backup/);
     });
   }
+
+  it("is taken by render, before it writes the new version", async () => {
+    const to = join(site.folder, "git");
+    const repository = join(site.folder, ".orrery/lab/repositories/git.example.net/clusters.git");
+    execFileSync("git", ["clone", "--quiet", repository, to]);
+    pin("2.11.0");
+    const { code, stdout, stderr } = await runInLab(site.folder, ["render", "luna", "--to", to]);
+    assert.equal(code, 0, stdout + stderr);
+    assert.match(stderr, /luna: backing up openbao/);
+    assert.match(stdout, /~ .*openbao/);
+    assert.doesNotMatch(stdout, /no new backup/);
+    pin("2.10.0");
+  });
 
   it("does not stop a plain destroy if it fails", async () => {
     site.edit("luna", (config) => {

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { renderStack } from "../../../cli/render/render-stack.ts";
+import { backUpBeforeRender } from "../../../cli/render/upgrade-backups.ts";
 import { types } from "../../../model/resource-types.ts";
 import { upgradedData } from "../../../stacks/guards/backups/upgraded-data.ts";
 import { checkChartSteps } from "../../../stacks/guards/charts/chart-steps.ts";
 import { irreversibleSteps } from "../../../stacks/guards/upgrades/irreversible-steps.ts";
+import { repositoryPart } from "../../../stacks/plan/git-repository.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { defaultsSite } from "../../support/defaults-site.ts";
 import { problemIn } from "../../support/findings.ts";
@@ -36,6 +38,23 @@ describe("the images of servers with data", () => {
     assert.match(String(irreversibleSteps(site.plan("a"), before)), upgrades);
     site.release({ defaults: "v1.5", imageTags: { ...older, zitadel: "v4.13.2" } });
     assert.deepEqual(irreversibleSteps(site.plan("a"), before), []);
+  });
+
+  it("are only rendered without a state if they have no backups, or if the user accepts that", async () => {
+    cluster("argocd");
+    const { facts, addons } = site.plan("a");
+    const earlier = repositoryPart(facts, addons).files;
+    const items = [{ kind: "database", namespace: "zitadel", name: "db", addon: "zitadel" }];
+    const problem = (more = {}, states = undefined) =>
+      backUpBeforeRender({ ...site.plan("a"), earlier, backups: { items }, ...more }, states, assert.fail);
+    assert.equal(await problem(), undefined);
+    site.release({ defaults: "v1.5" });
+    assert.match(await problem(), /^cannot back up zitadel .*`acceptRisks.upgrade-without-backup-zitadel: true`/);
+    assert.match(await problem({}, async () => ({ isKnown: false, reason: "locked" })), /zitadel .*\(locked\)/);
+    assert.equal(await problem({ backups: undefined }), undefined);
+    assert.equal(await problem({ unapplied: Object.keys(earlier) }), undefined);
+    cluster("argocd", { acceptRisks: { "upgrade-without-backup-zitadel": true } });
+    assert.equal(await problem(), undefined);
   });
 
   it("get a backup of their data before an upgrade, and before nothing else", () => {

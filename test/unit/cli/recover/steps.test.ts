@@ -1,5 +1,12 @@
 import { mock } from "node:test";
-import { backendVerdict, clusterStep, keysVerdict, lossOf, remoteIn, stateStep } from "../../../../cli/recover/decide.ts";
+import {
+  backendVerdict,
+  clusterStep,
+  keysVerdict,
+  lossOf,
+  remoteIn,
+  stateStep,
+} from "../../../../cli/recover/decide.ts";
 import { journalFor, withBackups } from "../../../../cli/recover/plan-data.ts";
 import { hostsVerdict, machinesVerdict } from "../../../../cli/recover/rehearsal.ts";
 import { fitVerdicts } from "../../../../cli/recover/stack-file-checks.ts";
