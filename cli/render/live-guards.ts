@@ -17,6 +17,7 @@ import { downstreamKubeconfig } from "../../operations/downstream/running-cluste
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import { type GitReader, gitReaders } from "../../operations/observed/gitops-objects.ts";
 import { observe } from "../../operations/observed/observation.ts";
+import { checkRenderedHazards } from "../../stacks/guards/live-hazards.ts";
 import { chartReader } from "../../stacks/guards/references/chart-providers.ts";
 import type { InGit } from "../../stacks/guards/references/deliveries.ts";
 import { checkUsedObjects } from "../../stacks/guards/references/used-objects.ts";
@@ -96,6 +97,12 @@ export async function usedObjectsVerdict(
   const findings = await checkUsedObjects(plan, deployed, options);
   for (const text of textsOf(findings, "warning")) warn(text);
   return concludeOne("used-objects", findings, true);
+}
+
+/** Checks the settings whose harm depends on the running cluster. An unknown answer stops the commit, like an `up`. */
+export async function hazardsVerdict(plan: RenderPlan, deployed: Deployed): Promise<Verdict> {
+  const inGit = [...Object.values(plan.earlier).flatMap(objectsIn), ...(plan.generated ?? [])];
+  return concludeOne("hazards", await checkRenderedHazards(plan, deployed, inGit));
 }
 
 export function objectsInGit(plan: Pick<RenderPlan, "facts" | "addons" | "earlier" | "generated">): InGit {

@@ -8,6 +8,7 @@ import { type Finding, finding, warnings } from "../../model/findings.ts";
 import { type LiveFacts, liveFacts } from "../../operations/guards/live-facts.ts";
 import { known, type Observation } from "../../operations/observed/observation.ts";
 import { releaseOf } from "../../operations/observed/storage/claimed-volumes.ts";
+import type { Objects } from "../charts/delivered-addons.ts";
 import { type Hazard, splitHazards } from "../plan/guards/hazards.ts";
 import { possiblePlugins, runningChartProblem } from "../plan/guards/network/cni-change.ts";
 import { schedulingWarnings } from "../plan/guards/settings/immutable-settings.ts";
@@ -53,13 +54,15 @@ const unknownPluginHazards: Check = async ({ config, addons }, deployed, live) =
   );
 };
 
+const layoutSubject = "whether the applications of a downstream cluster have a kustomization";
+
 const checks: Record<string, Check> = {
   "whether a removed chart is the network plugin": unknownPluginHazards,
   "the pod ranges of the nodes before Cilium gets another address family": podFamilyHazards,
   "the volumes on control plane nodes before the first workers join": firstWorkerHazards,
   "the names of downstream control plane nodes before they are replaced": renameHazards,
   "the owner of the DNS records": dnsOwnerHazards,
-  "whether the applications of a downstream cluster have a kustomization": appsLayoutHazards,
+  [layoutSubject]: appsLayoutHazards,
 };
 
 export async function checkLiveHazards(
@@ -73,6 +76,22 @@ export async function checkLiveHazards(
   const found = await Promise.all(
     Object.entries(checks).map(async ([subject, check]) => ({ subject, seen: await check(plan, deployed, live) })),
   );
+  return findingsOf(stack, found);
+}
+
+/** Runs the checks whose earlier settings only the repository shows. @param inGit objects of the last rendering */
+export async function checkRenderedHazards(
+  plan: ClusterPlan,
+  deployed: Deployed,
+  inGit: Objects,
+  live: LiveFacts = liveFacts(plan.facts.name, deployed, 60),
+): Promise<Finding[]> {
+  if (!deployed.isBootstrapped) return [];
+  const seen = await appsLayoutHazards(plan, deployed, live, inGit);
+  return findingsOf(plan.facts.name, [{ subject: layoutSubject, seen }]);
+}
+
+function findingsOf(stack: string, found: { subject: string; seen: Observation<Hazard[]> }[]): Finding[] {
   const { refused, tolerated } = splitHazards(found.flatMap(({ seen }) => (seen.isKnown ? seen.value : [])));
   const hint = "make this change while the cluster is available";
   const unknowns = found.flatMap(({ subject, seen }) =>

@@ -15,7 +15,13 @@ import type { EngineStack } from "../../engine/engine.ts";
 import type { Tracker } from "../../progress/tracker.ts";
 import { keptFilesVerdict } from "../../render/gitops-handover.ts";
 import { announcedInFiles } from "../../render/harmful-commits.ts";
-import { protectClaims, prunedDataVerdicts, unappliedFiles, usedObjectsVerdict } from "../../render/live-guards.ts";
+import {
+  hazardsVerdict,
+  protectClaims,
+  prunedDataVerdicts,
+  unappliedFiles,
+  usedObjectsVerdict,
+} from "../../render/live-guards.ts";
 import { changesBeforeUp } from "../../render/push-order.ts";
 import { type PushPlan, type PushStep, pushSteps } from "../../render/push-steps.ts";
 import { leftFilesProblem, missingFilesProblem, sharedFolderProblem } from "../../render/push-target.ts";
@@ -203,7 +209,11 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
   const used = await usedObjectsVerdict(plan, deployed, engine.folders.project, (text) =>
     run.outcome.warnings.push(text),
   );
-  const problem = reasonsIn([...(await prunedDataVerdicts(plan, wanted, deployed)), used]);
+  const problem = reasonsIn([
+    ...(await prunedDataVerdicts(plan, wanted, deployed)),
+    used,
+    await hazardsVerdict(plan, deployed),
+  ]);
   if (problem) throw new Error(problem);
   const steps = deployed.hasSecrets ? announcedInFiles(plan, plan.earlier) : [];
   run.announcedInGit = [...run.announcedInGit.filter(({ kind }) => kind === "prune"), ...steps];

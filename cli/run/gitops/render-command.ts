@@ -71,7 +71,7 @@ async function askCluster(
   if (!hasState(request, project)) return withoutState;
   // Imported on demand, because they load the engine.
   const { statesOf } = await import("../../render/site-states.ts");
-  const { lastingRefusals, prunedDataVerdicts, unappliedFiles, usedObjectsVerdict } = await import(
+  const { hazardsVerdict, lastingRefusals, prunedDataVerdicts, unappliedFiles, usedObjectsVerdict } = await import(
     "../../render/live-guards.ts"
   );
   const { runRequest } = await import("../run.ts");
@@ -87,7 +87,7 @@ async function askCluster(
     const verdicts = await prunedDataVerdicts(plan, changesIn(request.to, plan.part), deployed);
     const used = await usedObjectsVerdict(plan, deployed, project, warn);
     const [problem, doubt] = [
-      reasonsIn([...verdicts, used].filter(stopsRun)),
+      reasonsIn([...verdicts, used, await hazardsVerdict(plan, deployed)].filter(stopsRun)),
       (reasonsIn(verdicts) && "its volumes or Applications cannot be read") || reasonsIn([used]),
     ];
     return { isDeployed: deployed.hasSecrets, problem, doubt, unapplied: await unappliedFiles(plan, deployed) };

@@ -14,10 +14,12 @@ import { deliveredIn } from "../../read/delivered.ts";
 
 const riskOf = (cluster: string): string => `kustomization-${cluster}`;
 
+/** @param inGit the objects of the last rendering, which the state lacks. @default it has them all */
 export async function appsLayoutHazards(
   { config: { downstream, acceptRisks } }: ClusterPlan,
   deployed: Deployed,
   live: LiveFacts,
+  inGit?: Objects,
 ): Promise<Observation<Hazard[]>> {
   if (!downstream) return known([]);
   const switching = Object.entries(downstream.clusters).filter(
@@ -25,7 +27,7 @@ export async function appsLayoutHazards(
       appsOf(cluster, downstream) &&
       appsLayoutOf(cluster, downstream) === "workloads" &&
       !acceptRisks?.[riskOf(name)] &&
-      hasSingleApplication(name, deliveredIn(deployed)()),
+      hasSingleApplication(name, [...deliveredIn(deployed)(), ...(inGit ?? [])]),
   );
   if (switching.length === 0) return known([]);
   const applications = await live.applications();

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
+import { objectsIn } from "../../../../../cli/render/removed-files.ts";
 import { repositoryObjects } from "../../../../../components/downstream-clusters/cluster-plan.ts";
 import { readStackFiles } from "../../../../../config/load.ts";
 import { types } from "../../../../../model/resource-types.ts";
 import { known } from "../../../../../operations/observed/observation.ts";
-import { checkLiveHazards } from "../../../../../stacks/guards/live-hazards.ts";
+import { checkLiveHazards, checkRenderedHazards } from "../../../../../stacks/guards/live-hazards.ts";
+import { repositoryPart } from "../../../../../stacks/plan/git-repository.ts";
 import { planCluster } from "../../../../../stacks/plan/plan.ts";
 import { fleet } from "../../../../support/fleet.ts";
 import { platformConfig } from "../../../../support/platform.ts";
@@ -12,7 +14,7 @@ import { deploy } from "../../plan/images/site.ts";
 
 for (const apps of ["push", "agent"]) {
   describe(`a switch to an Application for each workload, with apps: ${apps}`, () => {
-    const planned = (appsLayout, acceptRisks = undefined) => {
+    const planned = (appsLayout, acceptRisks = undefined, more = {}) => {
       const shared = { ...testShared(), releases: readStackFiles(fleet).shared.releases };
       const addons = {
         argocd: { settings: { repository: { url: "https://git.example.net/site.git" } } },
@@ -22,6 +24,7 @@ for (const apps of ["push", "agent"]) {
       const sol = testCluster({
         ...platformConfig(
           {
+            ...more,
             clusters,
             apps,
             ...(apps === "agent" && { vault: { url: "https://vault.example.net" }, addons: { "cert-manager": true } }),
@@ -52,6 +55,15 @@ for (const apps of ["push", "agent"]) {
           applications: async () => found ?? assert.fail("asked the cluster"),
         };
         const findings = await checkLiveHazards("sol", planned(to, accepted), deployed, false, live);
+        assert.match(findings.map(({ kind, text }) => `${kind} ${text}`).join("\n"), expected);
+      });
+
+      it(`${title}, with Git delivery`, async () => {
+        const { facts, addons, downstream } = planned(from, undefined, { delivery: "git" });
+        const inGit = Object.values(repositoryPart(facts, addons, downstream).files).flatMap(objectsIn);
+        const deployed = { ...deploy({}), isBootstrapped: true, resources: () => [] };
+        const live = { applications: async () => found ?? assert.fail("asked the cluster") };
+        const findings = await checkRenderedHazards(planned(to, accepted, { delivery: "git" }), deployed, inGit, live);
         assert.match(findings.map(({ kind, text }) => `${kind} ${text}`).join("\n"), expected);
       });
     }
