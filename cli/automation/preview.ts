@@ -1,6 +1,7 @@
 import type { automation } from "@pulumi/pulumi";
 import { resultJson } from "../../config/locations.ts";
 import { sortedReleases } from "../../model/chart-text.ts";
+import { afterSharedVariable } from "../../model/preview-variables.ts";
 import { stopsRun } from "../../model/verdict.ts";
 import { labeled } from "../../stacks/summary/labels.ts";
 import type { Plan } from "../../stacks/summary/plan.ts";
@@ -30,7 +31,7 @@ export async function preview(stack: automation.Stack, options: automation.Previ
   };
   let steps: automation.OpMap;
   try {
-    steps = (await stack.preview({ ...options, onEvent })).changeSummary;
+    steps = (await forReview(stack, options).preview({ ...options, onEvent })).changeSummary;
   } catch (error) {
     // Without an error from the engine, the CLI has failed before it started the program.
     if (tracker.errors.length === 0 || options.signal?.aborted) throw error;
@@ -44,6 +45,14 @@ export async function preview(stack: automation.Stack, options: automation.Previ
   // An `up` that has failed in its last wait leaves no difference, and must still be repeated.
   const hasWork = hasSteps || tracker.needsUpdate || hasFailedUp(await stack.history(recentOperations, 1, false));
   return resultOf(stack.name, tracker, hasWork ? "planned" : "unchanged");
+}
+
+/** Returns a stack whose preview includes the releases that `shared` has not published yet, as with `exec pulumi preview`. */
+function forReview(stack: automation.Stack, { plan, expectNoChanges }: automation.PreviewOptions): automation.Stack {
+  // These ask about the cluster's next `up`, which reads the deployed `shared`.
+  if (plan || expectNoChanges || process.env[afterSharedVariable]) return stack;
+  const envVars = { [afterSharedVariable]: "1", ...stack.workspace.envVars };
+  return Object.assign(Object.create(stack), { workspace: Object.assign(Object.create(stack.workspace), { envVars }) });
 }
 
 function resultOf(

@@ -41,7 +41,7 @@ export async function withClosingSummary(
     if (isDestroy) return;
     const plan = planOf(stack, record, steps.changes(record.deletions), comparison);
     const review: Reports["review"] = { comparison, overrides: plan.overrides, moves: plan.moves };
-    await pulumi.log.debug(encodeReport({ kind: "review", review }));
+    void pulumi.log.debug(encodeReport({ kind: "review", review }));
     const text = summaryOf(plan, comparison !== undefined && record.errors.length === 0);
     if (text) await pulumi.log.info(withoutColorTags(printable(text)));
   };

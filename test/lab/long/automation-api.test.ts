@@ -55,6 +55,17 @@ describe("a script for the Automation API", function () {
     assert.doesNotMatch(await deploy(), /Updating/);
   });
 
+  it("gets the plan for a release that is only edited", async () => {
+    site.edit("shared", ({ releases }) => Object.assign(releases.stable, { kubernetes: "1.36.8" }));
+    const { result, comparison, effects } = await evaluate('preview(await open("luna"))');
+    assert.equal(result, "planned");
+    assert.deepEqual(
+      [comparison.before.release.kubernetes, comparison.after.release.kubernetes],
+      ["1.35.12", "1.36.8"],
+    );
+    assert.ok(effects.some(({ kind }) => kind === "irreversible"));
+  });
+
   it("from the manual delivers a new version of Kubernetes", async () => {
     site.edit("shared", ({ releases }) => Object.assign(releases.stable, { kubernetes: "1.36.8" }));
     await deploy();

@@ -12,6 +12,7 @@ describe("the preview for a script", () => {
   function stackWith({ events = [], changeSummary = { same: 9, read: 1 }, history = [], error }) {
     return {
       name: "luna",
+      workspace: { envVars: {} },
       history: async () => history,
       async preview({ onEvent }) {
         for (const event of events) onEvent(event);
@@ -50,6 +51,25 @@ describe("the preview for a script", () => {
     await assert.rejects(preview(stackWith({ error, events: [diagnostic("error", "incorrect passphrase")] })), isSame);
     const interrupted = stackWith({ error, events: [diagnostic("error", "preview canceled")] });
     await assert.rejects(preview(interrupted, { signal: AbortSignal.abort() }), isSame);
+  });
+
+  it("includes an edited release, unless it is about the next up or the user says otherwise", async () => {
+    const valueFor = async (options, envVars = {}) => {
+      let value: unknown;
+      const stack = { ...stackWith({}), workspace: { envVars } };
+      stack.preview = async function () {
+        value = this.workspace.envVars.ORRERY_AFTER_SHARED;
+        return { changeSummary: {} };
+      };
+      const before = { ...envVars };
+      await preview(stack, options);
+      assert.deepEqual(stack.workspace.envVars, before);
+      return value;
+    };
+    assert.equal(await valueFor({}), "1");
+    assert.equal(await valueFor({}, { ORRERY_AFTER_SHARED: "0" }), "0");
+    assert.equal(await valueFor({ plan: "plan.json" }), undefined);
+    assert.equal(await valueFor({ expectNoChanges: true }), undefined);
   });
 
   it("passes the events on to the script", async () => {
