@@ -35,6 +35,11 @@ export function annotateErrorsIn(text: string): void {
   for (const found of locatedMessages(text)) annotate("error", found);
 }
 
+/** Returns the line that shows an error in the log, and on the page of the run. */
+export function errorCommand(message: string): string {
+  return `::error title=Orrery::${escaped(message, /[%\r\n]/g)}\n`;
+}
+
 function escaped(text: string, special: RegExp): string {
   return text.replace(special, encodeURIComponent);
 }

@@ -20,7 +20,7 @@ export const rolloutSchema = z.strictObject({
    * @default true
    */
   requireReady: z.boolean().default(true),
-  /** Timeout for a node to become healthy again, and for storage and `healthChecks` to recover, in seconds. @default 900 */
+  /** Timeout for a node to become healthy again, for storage and `healthChecks` to recover, and for a CI job's health check, in seconds. @default 900 */
   healthTimeoutSeconds: z.number().int().min(30).max(86_400).default(900),
   /** Timeout for draining a node, in seconds. @default 300 */
   drainTimeoutSeconds: z.number().int().min(10).max(86_400).default(300),

@@ -1,21 +1,9 @@
-import type { ClusterConfig } from "../../config/cluster.ts";
 import { readStackFiles } from "../../config/load.ts";
+import { stagesOf } from "../ci/stages.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { projectFolder } from "../project/folders.ts";
 
 const { json, folder } = commonOptions;
-
-/** Every cluster is production unless its stack file clearly says otherwise, so that a typo does not skip an approval. */
-export function stagesOf(clusters: Record<string, ClusterConfig>): Record<"staging" | "production", string[]> {
-  const isStaging = (stack: string): boolean => {
-    const { purpose = "", after } = clusters[stack] ?? {};
-    return (
-      /^(staging|development|dev|test|testing)$/i.test(purpose.trim()) && (after === undefined || isStaging(after))
-    );
-  };
-  const stacks = Object.keys(clusters);
-  return { staging: stacks.filter(isStaging), production: stacks.filter((stack) => !isStaging(stack)) };
-}
 
 export default defineCommand({
   details: `A cluster is in the staging stage if its purpose is staging, development, dev, test or testing, unless its

@@ -52,7 +52,8 @@ If the site has a bucket, --strict also fails for a PVC or database without a cu
         import("../progress/result.ts"),
       ]);
       if (!wait) return strictStatus(request, terminal);
-      return waitForHealth(request, Number(call.options.timeout ?? waitSeconds), interruptible(terminal), strict);
+      const seconds = Number(call.options.timeout ?? waitSeconds);
+      return waitForHealth(request, seconds, interruptible(terminal), strict ? "backups" : "nodes");
     };
     const inLab = orrery(["status", ...request.stacks].join(" "), { lab: true });
     const hint = !request.lab && !request.json && forgottenLabHint(project, inLab);

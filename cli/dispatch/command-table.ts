@@ -86,6 +86,11 @@ export const commandTable: ReadonlyMap<string, Entry> = new Map(
   ),
 );
 
+/** Commands that only generated files call. Help, completion and the manual omit them. */
+export const internalCommands: ReadonlyMap<string, Omit<Entry, "group">> = new Map([
+  ["ci", { summary: "run a step of a GitHub workflow", load: async () => (await import("../commands/ci.ts")).default }],
+]);
+
 export function loadCommands(): Promise<Described[]> {
   return Promise.all([...commandTable].map(async ([name, { load }]) => ({ name, command: await load() })));
 }

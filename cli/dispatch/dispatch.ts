@@ -16,7 +16,7 @@ import { installLabPrograms, usesPlugins } from "../context/install-tools.ts";
 import { prepare } from "../context/prepare.ts";
 import { projectFolder as siteOf } from "../project/folders.ts";
 import { hintFor } from "../summary/failure.ts";
-import { commandTable } from "./command-table.ts";
+import { commandTable, internalCommands } from "./command-table.ts";
 import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "./parser.ts";
 import { checkPulumiVariables } from "./pulumi-variables.ts";
 
@@ -24,7 +24,7 @@ import { checkPulumiVariables } from "./pulumi-variables.ts";
 export async function dispatch(argv: string[]): Promise<number> {
   const { name = "", rest } = splitCommand(argv);
   if (name === "help") return dispatch([...rest, "--help"]);
-  const entry = commandTable.get(name);
+  const entry = commandTable.get(name) ?? internalCommands.get(name);
   try {
     if (!entry) {
       if (rest.some((word) => /^(--?help|-h)$/.test(word))) return show(generalHelp());

@@ -36,13 +36,12 @@ export function githubWorkflows(command?: string, place: WorkflowPlace = atRoot)
   );
 }
 
-/** Steps that can run before the checkout stay at the root, because the folder may not exist then. */
 function inFolder(text: string, folder: string): string {
   if (!folder) return text.replace(/^ *#sub .*\n/gm, "").replaceAll("<folder>/", "");
   return text
     .replaceAll("#sub ", "")
     .replaceAll("<folder>", folder)
-    .replace(/^permissions:/m, `defaults:\n  run:\n    working-directory: "${folder}"\n\n$&`);
+    .replace(/^permissions:/m, `defaults:\n  run:\n    working-directory: "${folder}"\n$&`);
 }
 
 /** Gives a further site its own names, environments, concurrency groups and comment. */

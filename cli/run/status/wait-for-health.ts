@@ -11,12 +11,15 @@ import { causesOf } from "../../summary/platform-text.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import { runRequest } from "../run.ts";
 
+/** Each scope includes the one before it. `add-ons` also has the conditions of nodes, and the health checks. */
+type HealthScope = "nodes" | "add-ons" | "backups";
+
 /** Reads the status until all clusters are healthy in the same reading. Returns the last one, which is only `ok` then. */
 export async function waitForHealth(
   request: RunRequest,
   timeoutSeconds: number,
   { options, log }: Terminal,
-  isStrict = false,
+  scope: HealthScope = "nodes",
 ): Promise<RunOutcome | undefined> {
   const startedMs = performance.now();
   let outcome: RunOutcome | undefined;
@@ -24,19 +27,19 @@ export async function waitForHealth(
   await waitUntil(async () => {
     outcome = await runRequest(request, { ...options, display: () => plainDisplay(() => {}) });
     const earlier = problems;
-    problems = healthProblems(outcome?.stacks ?? [], request.stacks.length > 0, isStrict);
+    problems = healthProblems(outcome?.stacks ?? [], request.stacks.length > 0, scope);
     for (const problem of problems) if (!earlier.includes(problem)) log(`waiting: ${problem}`);
     return problems;
   }, timeoutSeconds);
   if (problems.length > 0) log(`error: not healthy within ${timeoutSeconds}s: ${problems.join("; ")}`);
-  const ok = problems.length === 0 && !(isStrict && lacksBackups(outcome));
+  const ok = problems.length === 0 && !(scope === "backups" && lacksBackups(outcome));
   return outcome && { ...outcome, ok, seconds: (performance.now() - startedMs) / 1000 };
 }
 
 /** Reads the status once. It is only `ok` if the add-ons are healthy too, and the data is covered. */
 export async function strictStatus(request: RunRequest, { options }: Terminal): Promise<RunOutcome | undefined> {
   const outcome = await runRequest(request, options);
-  const isHealthy = healthProblems(outcome?.stacks ?? [], request.stacks.length > 0, true).length === 0;
+  const isHealthy = healthProblems(outcome?.stacks ?? [], request.stacks.length > 0, "backups").length === 0;
   return outcome && { ...outcome, ok: isHealthy && !lacksBackups(outcome) };
 }
 
@@ -57,17 +60,18 @@ function gapsOf(stack: StackOutcome): DataGaps[] {
   return clustersOf(stack).flatMap(({ data }) => data?.gaps ?? []);
 }
 
-/**
- * @param areNamed whether the user has named the stacks. Otherwise, only the deployed clusters count
- * @param isStrict whether add-ons, conditions of nodes, health checks and failing backups count
- */
-export function healthProblems(stacks: readonly StackOutcome[], areNamed: boolean, isStrict = false): string[] {
+/** @param areNamed whether the user has named the stacks. Otherwise, only the deployed clusters count */
+export function healthProblems(
+  stacks: readonly StackOutcome[],
+  areNamed: boolean,
+  scope: HealthScope = "nodes",
+): string[] {
   const problems = stacks.flatMap((outcome) => {
     const { stack, result, health, summary } = outcome;
     if (result === "absent") return areNamed ? `${stack} is not deployed` : [];
     if (result !== "shown") return `${stack} cannot be read`;
-    const causes = isStrict && summary?.kind === "cluster" ? causesOf(summary).map(causeLine) : [];
-    const backups = isStrict ? gapsOf(outcome).flatMap(({ failing }) => failing) : [];
+    const causes = scope !== "nodes" && summary?.kind === "cluster" ? causesOf(summary).map(causeLine) : [];
+    const backups = scope === "backups" ? gapsOf(outcome).flatMap(({ failing }) => failing) : [];
     return [...(health?.problems ?? []), ...causes, ...backups].map((problem) => `${stack}: ${problem}`);
   });
   const hasCluster = stacks.some(({ stack, result }) => stack !== sharedStack && result !== "absent");

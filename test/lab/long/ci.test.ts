@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, globSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, globSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { githubWorkflows } from "../../../cli/init/workflows.ts";
 import { readStackFiles } from "../../../config/load.ts";
@@ -10,6 +10,7 @@ import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
 import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
 import { projectFolder } from "../../../setup/places.js";
 import { testTool } from "../../../tools/test-tools.js";
+import { eventOf, runWorkflow, startGitHub, workflowOf } from "../../support/github.ts";
 import { startS3 } from "../../support/s3.ts";
 import { orreryCommand, Runner } from "../support/runner.ts";
 import { TestSite } from "../support/site.ts";
@@ -18,26 +19,14 @@ describe("the workflows for GitHub", function () {
   this.timeout(900_000);
   const cwd = process.cwd();
   const comments = [{ id: 1, user: { login: "kim" }, body: "<!-- orrery-preview --> is not mine" }];
-  const github = {
-    paginate: async () => comments,
-    rest: {
-      issues: {
-        createComment: ({ body }) => comments.push({ id: 2, user: { login: "github-actions[bot]" }, body }),
-        updateComment: ({ comment_id, body }) =>
-          Object.assign(
-            comments.find(({ id }) => id === comment_id),
-            { body },
-          ),
-      },
-    },
-  };
+  let github: Awaited<ReturnType<typeof startGitHub>>;
   let root: string;
   let site: TestSite;
   let lab: Lab;
   let s3: Awaited<ReturnType<typeof startS3>>;
 
-  function commit(change: (config: Record<string, unknown>) => void): void {
-    site.edit("luna", change);
+  function commit(change: (config: Record<string, unknown>) => void, stack = "luna"): void {
+    site.edit(stack, change);
     for (const line of ["init --quiet", "add --all", "commit --quiet --message change"]) {
       execFileSync("git", ["-c", "user.name=Test", "-c", "user.email=test@example.net", ...line.split(" ")], {
         cwd: site.folder,
@@ -45,25 +34,51 @@ describe("the workflows for GitHub", function () {
     }
   }
 
-  const runner = (more = {}, env = {}) =>
-    new Runner(
-      site.folder,
-      { ...lab.env, ...env },
-      {
-        "vars.PULUMI_BACKEND_URL": `s3://state?endpoint=${s3.endpoint}&use_path_style=true&region=us-east-1`,
-        "vars.PROXMOX_VE_ENDPOINT": lab.env.PROXMOX_VE_ENDPOINT,
-        "secrets.PROXMOX_VE_API_TOKEN": lab.env.PROXMOX_VE_API_TOKEN,
-        "secrets.PULUMI_CONFIG_PASSPHRASE": "correct horse",
-        "secrets.AWS_ACCESS_KEY_ID": "test",
-        "secrets.AWS_SECRET_ACCESS_KEY": "test",
-        ...more,
+  const runner = (env = {}) => new Runner(site.folder, { ...lab.env, GITHUB_API_URL: github.url, ...env });
+
+  const settings = () => ({
+    vars: {
+      PULUMI_BACKEND_URL: `s3://state?endpoint=${s3.endpoint}&use_path_style=true&region=us-east-1`,
+      PROXMOX_VE_ENDPOINT: lab.env.PROXMOX_VE_ENDPOINT,
+    },
+    secrets: {
+      PROXMOX_VE_API_TOKEN: lab.env.PROXMOX_VE_API_TOKEN,
+      PULUMI_CONFIG_PASSPHRASE: "correct horse",
+      AWS_ACCESS_KEY_ID: "test",
+      AWS_SECRET_ACCESS_KEY: "test",
+    },
+  });
+
+  /** Runs one job on a new runner, and checks its exit code. */
+  async function job(file: string, name: string, expected = 0, { on = runner(), stack = "luna", version, vars } = {}) {
+    const workflow = workflowOf(file, version);
+    const context = { ...eventOf(workflow, "push"), ...settings(), matrix: { stack } };
+    Object.assign(context.vars, vars);
+    await on.job(workflow, name, context);
+    assert.equal(on.code, expected, on.log);
+    return on;
+  }
+
+  /** Runs the whole deployment, with a new runner for each job. */
+  async function deploy(event: string, expected: string[], { inputs, version } = {}): Promise<Record<string, Runner>> {
+    const workflow = workflowOf("deploy", version);
+    const runners = {};
+    const jobs = await runWorkflow(
+      workflow,
+      { ...eventOf(workflow, event, inputs), ...settings() },
+      (name, context) => {
+        runners[name] = runner();
+        return runners[name].job(workflow, name, context);
       },
     );
-
-  async function job(workflow: string, name: string, expected = 0, stack = "luna"): Promise<Runner> {
-    const fresh = runner();
-    assert.equal(await fresh.job(workflow, name, stack, github), expected, fresh.log);
-    return fresh;
+    assert.deepEqual(
+      jobs,
+      expected,
+      Object.values(runners)
+        .map(({ log }) => log)
+        .join("\n"),
+    );
+    return runners;
   }
 
   const vms = () =>
@@ -77,15 +92,17 @@ describe("the workflows for GitHub", function () {
     renameSync(site.folder, join(root, "site"));
     Object.assign(site, { folder: join(root, "site") });
     commit((config) =>
-      Object.assign(config, { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons: {} }),
+      Object.assign(config, { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons: { coredns: true } }),
     );
     lab = await openLab({ folder: join(root, "lab"), site: siteOf(readStackFiles(site.folder)) });
     s3 = await startS3(join(root, "s3"), "state");
+    github = await startGitHub(comments);
   });
 
   after(async () => {
     process.chdir(cwd);
     s3?.stop();
+    github?.stop();
     await lab?.close();
     rmSync(root, { recursive: true, force: true, maxRetries: 3 });
   });
@@ -103,44 +120,51 @@ describe("the workflows for GitHub", function () {
     assert.equal(status, 0, stdout + stderr);
   });
 
-  it("stop without a passphrase", async () => {
-    const fresh = runner({ "secrets.PULUMI_CONFIG_PASSPHRASE": "" });
-    assert.notEqual(await fresh.job("deploy", "shared"), 0);
-    assert.match(fresh.log, /PULUMI_CONFIG_PASSPHRASE: set this secret/);
-  });
-
-  it("refuse to deploy a commit whose stack file has changed since", async () => {
-    const old = ["staging", "production"].map((name) => ({ name, run: runner() }));
-    commit((config) => Object.assign(config, { rollout: { healthTimeoutSeconds: 600 } }));
-    for (const { name, run } of old) {
-      assert.equal(await run.job("deploy", name, "luna"), 1);
-      assert.match(run.log, /^::error::This run is for \w{40}, but the branch is at \w{40}\..*\n$/);
-    }
-  });
-
   it("name the missing region of a bucket", async () => {
-    const fresh = runner(
-      { "vars.PULUMI_BACKEND_URL": "s3://state?use_path_style=true" },
-      { AWS_ENDPOINT_URL: s3.endpoint },
-    );
-    assert.equal(await fresh.job("deploy", "shared"), 1);
-    assert.match(fresh.log, /next: +add the region to the URL of the backend/);
+    const on = runner({ AWS_ENDPOINT_URL: s3.endpoint });
+    await job("deploy", "shared", 1, { on, vars: { PULUMI_BACKEND_URL: "s3://state?use_path_style=true" } });
+    assert.match(on.log, /next: +add the region to the URL of the backend/);
   });
 
   it("review a new site, and deploy it from two fresh clones in turn", async () => {
+    commit((config) => Object.assign(config, { rollout: { healthTimeoutSeconds: 30 } }));
     await job("review", "preview");
     assert.match(comments[1].body, /### luna \(new cluster\)[\s\S]*lunawk01: worker on pve/);
-    const shared = await job("deploy", "shared");
-    assert.equal(shared.read("output"), 'stages={"staging":["luna"],"production":[]}\n');
-    const staging = await job("deploy", "staging");
+    const { staging } = await deploy("push", ["shared: success", "staging luna: success"]);
     assert.deepEqual(vms(), ["lunacp01", "lunawk01"]);
-    assert.deepEqual(readdirSync(join(staging.clone, ".orrery")), []);
+    assert.match(staging.log, /healthy, 2 of 2 nodes ready/);
+    assert.equal(existsSync(join(staging.clone, ".orrery")), false);
+  });
+
+  it("of 1.8 still review, deploy and check for drift", async () => {
+    const version = "1.8";
+    commit((config) => Object.assign(config.workers.wk, { labels: { team: "a" } }));
+    await job("review", "preview", 0, { version });
+    assert.match(comments[1].body, /## Orrery: luna will change/);
+    const { staging } = await deploy("workflow_dispatch", ["shared: success", "staging luna: success"], { version });
+    assert.match(staging.log, /\d+ updated/);
+    assert.match((await job("nightly", "drift", 0, { version })).read("summary"), /^## Orrery: no drift/);
+  });
+
+  it("post the comment for a refused change, as those of 1.8 do", async () => {
+    const before = site.read("Pulumi.luna.yaml");
+    commit((config) => Object.assign(config, { id: 109 }));
+    try {
+      for (const version of ["current", "1.8"]) {
+        comments[1].body = "<!-- orrery-preview --> outdated";
+        await job("review", "preview", 1, { version });
+        assert.match(comments[1].body, /## Orrery: ❌ luna cannot be deployed/);
+      }
+    } finally {
+      writeAtomically(join(site.folder, "Pulumi.luna.yaml"), before);
+      commit(() => {});
+    }
   });
 
   it("find no drift on another runner, until a node is changed by hand", async () => {
     const nightly = await job("nightly", "drift");
     assert.match(nightly.read("summary"), /^## Orrery: no drift/);
-    assert.deepEqual(readdirSync(join(nightly.clone, ".orrery")), []);
+    assert.equal(existsSync(join(nightly.clone, ".orrery")), false);
     assert.equal(await nightly.run(`${orreryCommand} status luna`), 0, nightly.log);
     const talosctl = "talosctl --talosconfig .orrery/luna/talosconfig -n fd00:102::21 -e fd00:102::21";
     assert.equal(await nightly.run(`${talosctl} get machineconfig v1alpha1 -o json > running.json`), 0, nightly.log);
@@ -163,7 +187,7 @@ describe("the workflows for GitHub", function () {
     commit((config) => Object.assign(config, { workers: { wk: { count: 3 } } }));
     const first = runner();
     let hasEnded = false;
-    const cancelled = first.job("deploy", "staging", "luna").finally(() => {
+    const cancelled = job("deploy", "staging", 137, { on: first }).finally(() => {
       hasEnded = true;
     });
     while (vms().length < 3 && !hasEnded) await sleep(2);
@@ -173,7 +197,7 @@ describe("the workflows for GitHub", function () {
     try {
       assert.match((await job("deploy", "staging", 1)).log, /stack "luna" is locked by process \d+/);
     } finally {
-      process.kill(group, "SIGKILL");
+      first.kill();
       await cancelled;
     }
 
@@ -188,10 +212,40 @@ describe("the workflows for GitHub", function () {
     await lockAs("runner-1");
     assert.equal(await first.run(`${orreryCommand} up luna --only`), 1);
 
-    const { log } = await job("deploy", "production");
+    const { log } = await job("deploy", "staging");
     assert.deepEqual(vms(), ["lunacp01", "lunawk01", "lunawk02", "lunawk03"]);
-    assert.equal(log.match(/│ ready /g)?.length, 4, log);
+    assert.match(log, /healthy, 4 of 4 nodes ready/);
     assert.deepEqual(await s3.keys(".pulumi/locks"), []);
+  });
+
+  it("never start production after an unhealthy staging, and deploy its repair", async () => {
+    writeAtomically(join(site.folder, "Pulumi.sol.yaml"), readFileSync(join(site.folder, "Pulumi.luna.yaml"), "utf8"));
+    const production = { id: 101, purpose: "production", workers: {} };
+    commit((config) => Object.assign(config, production), "sol");
+    const admin = await job("deploy", "staging");
+    const kubectl = (words: string) => admin.run(`${orreryCommand} exec --stack luna kubectl -n kube-system ${words}`);
+    assert.equal(await kubectl("delete deployment coredns"), 0, admin.log);
+
+    const { staging } = await deploy("workflow_dispatch", ["shared: success", "staging luna: failure"]);
+    assert.match(staging.log, /not healthy within 30s: luna: .*coredns[\s\S]*::luna was deployed, but is not healthy/);
+    // An approval can come long after the staging job.
+    const approved = await job("deploy", "production", 1, { stack: "sol" });
+    assert.match(approved.log, /::sol was not deployed, because staging is not healthy/);
+    assert.equal(vms().includes("solcp01"), false);
+
+    commit((config) => Object.assign(config, { addons: { coredns: { values: { replicaCount: 3 } } } }));
+    const all = ["shared: success", "staging luna: success", "preview: success", "production sol: success"];
+    const { preview } = await deploy("workflow_dispatch", all, { inputs: { clusters: "sol" } });
+    assert.match(preview.read("summary"), /^## Orrery: sol will change[\s\S]*solcp01: control/);
+    assert.ok(vms().includes("solcp01"));
+  });
+
+  it("save the snapshot of an upgrade on the runner and in the artifact", async () => {
+    commit((config) => Object.assign(config.releases.stable, { kubernetes: "1.37.1" }), "shared");
+    const { staging } = await deploy("push", ["shared: success", "staging luna: success"]);
+    const kept = globSync(".orrery/snapshots/site/clusters/luna-42-*/*.enc", { cwd: staging.home });
+    assert.equal(kept.length, 1, staging.log);
+    assert.ok(staging.uploaded.includes(`.orrery/snapshots/${basename(kept[0])}`), staging.uploaded.join());
   });
 
   it("edit their one comment, and fail for a mistake, whose text stays text", async () => {

@@ -4,9 +4,8 @@ import { execFileSync } from "node:child_process";
 import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parse } from "yaml";
-import { stagesOf } from "../../../cli/commands/stages.ts";
-import { githubWorkflows } from "../../../cli/init/workflows.ts";
+import { stagesOf } from "../../../cli/ci/stages.ts";
+import { upFlags } from "../../../cli/ci/steps.ts";
 import type { StackOutcome } from "../../../cli/summary/outcome.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import { Repositories } from "../../../lab/git/repositories.ts";
@@ -25,15 +24,6 @@ function git(cwd: string, ...args: string[]): void {
 function commitAll(folder: string): void {
   git(folder, "add", "--all");
   git(folder, "commit", "--allow-empty", "--message", "change");
-}
-
-/** Returns the commands with which a job of the workflow deploys a stack. */
-function commandsOf(job: string, stack: string): string[] {
-  const { jobs } = parse(githubWorkflows("ORRERY")[".github/workflows/orrery-deploy.yml"] ?? "");
-  const scripts = jobs[job].steps.map((step: { run?: string }) => step.run ?? "").join("\n");
-  const lines = [...scripts.matchAll(/\bORRERY (?!stages |validate )(.+)/g)];
-  assert.notEqual(lines.length, 0, `the job ${job} does not call Orrery`);
-  return lines.map(([, line]) => line.replace('-- "$STACK"', stack));
 }
 
 export class TeamSite extends TestSite {
@@ -56,7 +46,7 @@ export class TeamSite extends TestSite {
   }
 
   /**
-   * Commits the edits, and runs the workflow's commands. They run in this process, where calls of the lab's tools are faster.
+   * Commits the edits, and runs the workflow's `up` for each stack. It runs in this process, where calls of the lab's tools are faster.
    * @throws Error with the causes of the first command that fails
    */
   async merge(stages: Stage[] = ["staging", "production"]): Promise<Record<string, StackOutcome>> {
@@ -64,7 +54,8 @@ export class TeamSite extends TestSite {
     const matrix = { shared: ["shared"], ...stagesOf(readStackFiles(this.folder).clusters) };
     const jobs = ["shared", ...stages] as const;
     const outcomes: Record<string, StackOutcome> = {};
-    for (const line of jobs.flatMap((job) => matrix[job].flatMap((stack) => commandsOf(job, stack)))) {
+    for (const stack of jobs.flatMap((job) => matrix[job])) {
+      const line = ["up", ...upFlags(true), stack].join(" ");
       const { ok, stacks } = await this.run(line, undefined, { skipUpToDate: true });
       assert.ok(ok, `${line}: ${JSON.stringify(stacks.map(({ failure, skipped }) => failure ?? skipped))}`);
       for (const outcome of stacks) outcomes[outcome.stack] = outcome;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { parse } from "yaml";
-import { stagesOf } from "../../../cli/commands/stages.ts";
+import { stagesOf } from "../../../cli/ci/stages.ts";
 import { newerVersions } from "../../../cli/drift/newer-versions.ts";
 import { githubWorkflows } from "../../../cli/init/workflows.ts";
 import { previewMarkdown } from "../../../cli/review/markdown.ts";

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { existsSync, globSync, mkdirSync, symlinkSync } from "node:fs";
+import { mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { parse } from "yaml";
 import { workflowPlace } from "../../../../cli/init/workflow-place.ts";
 import { githubWorkflows } from "../../../../cli/init/workflows.ts";
 import { git } from "../../../support/dated-git.ts";
@@ -12,43 +10,14 @@ describe("the workflows of a site in a subfolder", () => {
   const user = userSettings();
   const at = (path: string): string => join(user.folder, "top", path);
 
-  async function init(folder: string, command?: string): Promise<Record<string, string>> {
-    const files = githubWorkflows(command, await workflowPlace(at(folder)));
+  async function init(folder: string): Promise<Record<string, string>> {
+    const files = githubWorkflows(undefined, await workflowPlace(at(folder)));
     for (const [name, text] of Object.entries({ ...files, [`${folder}/Pulumi.yaml`]: "" }))
       user.write(`top/${name}`, text);
     return files;
   }
 
   beforeEach(() => git(user.folder, "init -b main top"));
-
-  it("run each job in the site, on a runner with an empty workspace", async () => {
-    user.write(
-      "top/my infra/orrery.sh",
-      "mkdir -p .orrery/login vendor; [ $1 != up ] || mkdir -p .orrery/snapshots/etcd",
-    );
-    const workflows = Object.values(await init("my infra", "sh orrery.sh")).map((text) => parse(text));
-    for (const line of ["add --all", "commit -m first"]) git(at(""), line);
-    for (const { jobs, defaults } of workflows) {
-      for (const [name, { steps, env: credentials }] of Object.entries(jobs)) {
-        const HOME = join(user.folder, name);
-        const workspace = join(HOME, "workspace");
-        mkdirSync(workspace, { recursive: true });
-        const outputs = { RUNNER_TEMP: HOME, GITHUB_OUTPUT: "/dev/null", GITHUB_STEP_SUMMARY: "/dev/null" };
-        const run = { GITHUB_SHA: "HEAD", GITHUB_REPOSITORY: "a/b", PULUMI_CONFIG_PASSPHRASE: "test" };
-        const env = { PATH: process.env.PATH, HOME, ...outputs, ...run };
-        for (const step of steps) {
-          if (step.uses?.startsWith("actions/checkout")) git(workspace, "clone", at(""), ".");
-          for (const path of step.with?.path?.match(/^[^!\n].*/gm) ?? [])
-            assert.ok(existsSync(join(workspace, path)), path);
-          const cwd = join(workspace, step["working-directory"] ?? defaults.run["working-directory"]);
-          if (step.run) execFileSync("bash", ["-ec", step.run.replace("npm ci", "test -f Pulumi.yaml")], { cwd, env });
-        }
-        if (!credentials) continue;
-        assert.deepEqual(globSync("my infra/.orrery/*", { cwd: workspace }), []);
-        if (credentials.STACK) assert.ok(existsSync(join(HOME, ".orrery/snapshots/a/b/my infra/etcd")));
-      }
-    }
-  });
 
   it("share no file, environment, concurrency group or comment with other sites", async () => {
     const folders = ["a", "a/b", "a-b", ""];
@@ -59,7 +28,7 @@ describe("the workflows of a site in a subfolder", () => {
       ...new Set(
         Object.values(files)
           .join("")
-          .match(/(^name|environment|concurrency|group): .+|<!--.+/gm),
+          .match(/(^name|environment|concurrency|group): .+|--comment .+/gm),
       ),
     ]);
     assert.deepEqual([...new Set(names)], names);

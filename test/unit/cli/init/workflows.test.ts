@@ -1,25 +1,55 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { runInNewContext } from "node:vm";
+import { readFileSync } from "node:fs";
 import { parse } from "yaml";
 import { githubWorkflows, withHostTokens } from "../../../../cli/init/workflows.ts";
+import { eventOf, runWorkflow, workflowOf } from "../../../support/github.ts";
+import { table } from "../../../support/tables.ts";
 
-const [deploy, nightly, review] = ["deploy", "nightly", "review"].map((name) =>
-  parse(githubWorkflows()[`.github/workflows/orrery-${name}.yml`]),
-);
+const [deploy, nightly, review] = ["deploy", "nightly", "review"].map((name) => workflowOf(name));
+
+/** Returns the jobs that start, without the results of those that succeed. */
+async function jobsOf({ event = "workflow_dispatch", inputs, vars = {}, ref, ends = {}, cancelsAfter, ...stages }) {
+  const { staging = ["luna", "terra"], production = ["sol"] } = stages;
+  const context = { ...eventOf(deploy, event, inputs), vars };
+  if (ref) context.github.ref = ref;
+  const outputs = { staging: JSON.stringify(staging), production: JSON.stringify(production) };
+  let isCancelled = false;
+  const run = (name, { matrix }) => {
+    isCancelled ||= name === cancelsAfter;
+    return { result: ends[matrix.stack ?? name] ?? "success", outputs: name === "shared" ? outputs : {} };
+  };
+  const jobs = await runWorkflow(deploy, context, run, () => isCancelled);
+  return jobs.join(", ").replace(/: success|staging |production /g, "");
+}
+
+const onPush = { event: "push", vars: { ORRERY_PRODUCTION: "push" } };
+
+table("the jobs of a deployment", jobsOf, [
+  ["a push stops after staging", { event: "push" }, "shared, luna, terra"],
+  ["another value is no request", { event: "push", vars: { ORRERY_PRODUCTION: "false" } }, "shared, luna, terra"],
+  ["a push promotes on request", onPush, "shared, luna, terra, preview, sol"],
+  ["a manual run promotes", {}, "shared, luna, terra, preview, sol"],
+  ["a rollback of staging", { vars: onPush.vars, inputs: { production: false } }, "shared, luna, terra"],
+  ["only a preview", { inputs: { production: false, clusters: "sol" } }, "shared, luna, terra, preview"],
+  ["another branch", { ref: "refs/heads/feature" }, ""],
+  ["no staging cluster", { staging: [] }, "shared, preview, sol"],
+  ["no production cluster", { production: [] }, "shared, luna, terra"],
+  ["shared fails", { ends: { shared: "failure" } }, "shared: failure"],
+  ["shared fails without staging", { ends: { shared: "failure" }, staging: [] }, "shared: failure"],
+  ["one staging cluster fails", { ends: { luna: "failure" } }, "shared, luna: failure, terra"],
+  ["staging fails after a push", { ...onPush, ends: { terra: "failure" } }, "shared, luna, terra: failure"],
+  ["a newer run replaces a staging job", { ends: { luna: "cancelled" } }, "shared, luna: cancelled, terra"],
+  ["the preview fails", { ends: { preview: "failure" } }, "shared, luna, terra, preview: failure"],
+  ["cancelled after staging", { cancelsAfter: "staging" }, "shared, luna, terra"],
+  ["cancelled after the preview", { cancelsAfter: "preview" }, "shared, luna, terra, preview"],
+]);
 
 describe("the settings of the workflows", () => {
-  /** The condition only uses operators that JavaScript has too. */
-  function deploysProduction(event: string, vars = {}, staging = "success", given = {}): boolean {
-    const inputs =
-      event === "push" ? {} : { production: deploy.on.workflow_dispatch.inputs.production.default, ...given };
-    const shared = { result: "success", outputs: { stages: '{"production":["sol"]}' } };
-    const context = { github: { event_name: event }, inputs, vars, needs: { shared, staging: { result: staging } } };
-    return runInNewContext(deploy.jobs.production.if, { ...context, cancelled: () => false, fromJSON: JSON.parse });
-  }
+  const { preview, ...deploying } = deploy.jobs;
+  const jobs = [deploy, nightly, review].flatMap((workflow) => Object.values(workflow.jobs));
+  const envOf = (job) => Object.assign({}, job.env, ...job.steps.map((step) => step.env));
+
+  it("fit in 200 lines", () => assert.ok(Object.values(githubWorkflows()).join("").match(/\n/g).length <= 200));
 
   it("pass on the token of each endpoint", () => {
     const shared = readFileSync(
@@ -35,68 +65,30 @@ describe("the settings of the workflows", () => {
     assert.deepEqual(withHostTokens(githubWorkflows(), "config: ["), githubWorkflows());
   });
 
-  it("deploy production after a manual start, and after a push only on request", () => {
-    assert.equal(deploysProduction("push"), false);
-    assert.equal(deploysProduction("push", { ORRERY_PRODUCTION: "false" }), false);
-    assert.equal(deploysProduction("push", { ORRERY_PRODUCTION: "push" }), true);
-    assert.equal(deploysProduction("workflow_dispatch"), true);
-    assert.equal(deploysProduction("workflow_dispatch", {}, "failure"), false);
-  });
-
-  it("can go back on purpose, without deploying production", () => {
+  it("pass on the value for a rollback", () => {
     assert.ok(deploy.on.workflow_dispatch.inputs.roll_back_to);
-    for (const { steps } of Object.values(deploy.jobs))
-      assert.match(steps.find(({ name }) => name === "Deploy").env.ORRERY_ROLL_BACK_TO, /\{ inputs\.roll_back_to \}/);
-    assert.equal(
-      deploysProduction("workflow_dispatch", { ORRERY_PRODUCTION: "push" }, "success", { production: false }),
-      false,
-    );
+    for (const job of Object.values(deploy.jobs))
+      assert.match(envOf(job).ORRERY_ROLL_BACK_TO, /\{ inputs\.roll_back_to \}/);
   });
 
   it("let only jobs of the same stack wait for each other, and give them more than six hours", () => {
     assert.equal(deploy.concurrency, undefined);
-    for (const job of Object.values(deploy.jobs)) {
+    for (const job of Object.values(deploying)) {
       assert.equal(job.concurrency, `orrery-stack-${job.env.STACK}`);
       assert.ok(job["timeout-minutes"] > 360);
     }
   });
 
-  it("deploy the commit of the run after a merge, unless that has changed the settings of the stack", () => {
-    const cwd = mkdtempSync(join(tmpdir(), "orrery-runner-"));
-    const run = (script: string, env = {}) =>
-      execFileSync("bash", ["-ec", script], {
-        cwd,
-        stdio: ["ignore", "pipe", "pipe"],
-        env: { PATH: process.env.PATH, ...env },
-        encoding: "utf8",
-      }).trim();
-    const merge = (file: string) =>
-      run(
-        `echo a >> ${file}; git add .; git -c user.name=a -c user.email=a@example.net commit -qm a; git rev-parse HEAD`,
-      );
-    const step = deploy.jobs.production.steps.find(({ name }) => name?.startsWith("Check out"));
-    try {
-      run("git init --quiet --initial-branch main; mkdir clusters");
-      const env = { STACK: "sol", GITHUB_SHA: merge("Pulumi.sol.yaml") };
-      for (const file of ["clusters/rendered.yaml", "Pulumi.luna.yaml"]) {
-        merge(file);
-        assert.equal(run(`${step.run} git rev-parse HEAD`, env), env.GITHUB_SHA);
-      }
-      for (const file of ["Pulumi.shared.yaml", "Pulumi.sol.yaml"]) {
-        run(`git checkout --quiet ${env.GITHUB_SHA}`);
-        merge(file);
-        assert.throws(() => run(step.run, env), { stdout: /The settings of sol have changed since/ });
-      }
-    } finally {
-      rmSync(cwd, { recursive: true });
-    }
+  it("preview a promotion before its approval, with a token that cannot write", () => {
+    assert.deepEqual([preview.environment, deploy.jobs.production.environment], ["staging", "production"]);
+    assert.deepEqual(preview.permissions ?? deploy.permissions, { contents: "read" });
   });
 
   it("make Orrery the process of its step, and continue after a failed upload", () => {
-    const steps = [deploy, nightly, review].flatMap(({ jobs }) => Object.values(jobs).flatMap((job) => job.steps));
-    const commands = steps.filter(({ run }) => /main\.ts (?!stages)/.test(run));
-    assert.equal(commands.length, 10);
-    for (const { run } of commands) assert.match(run, /^exec node [^|]+$/);
+    const steps = jobs.flatMap((job) => job.steps);
+    const commands = steps.filter(({ run }) => run?.includes("bin/orrery"));
+    assert.equal(commands.length, 9);
+    for (const { run } of commands) assert.match(run, /^exec \S+ ci [^|>\n]+$/);
     const uploads = steps.filter(({ uses }) => uses?.includes("upload-artifact"));
     assert.deepEqual(
       uploads.map((step) => step["continue-on-error"]),
@@ -110,43 +102,21 @@ describe("the settings of the workflows", () => {
     for (const name of environmentsOf(nightly)) assert.ok(name && !others.includes(name), name);
   });
 
-  const ownRunners = [deploy, nightly, review].flatMap(({ jobs }) => Object.entries(jobs)).filter(([, { env }]) => env);
-  for (const [name, { steps, env }] of ownRunners) {
-    it(`give the job ${name} GitHub's token`, () => assert.match(env.GITHUB_TOKEN, /^\$\{\{ github\.token \}\}$/));
+  it("only give the backup key to the drill", () => {
+    assert.deepEqual(
+      jobs.filter((job) => envOf(job).ORRERY_BACKUP_KEY),
+      [nightly.jobs.drill],
+    );
+  });
 
-    it(`keep snapshots through the checkout of the job ${name}, and through the next one`, () => {
-      const home = mkdtempSync(join(tmpdir(), "orrery-runner-"));
-      const cwd = join(home, "workspace");
-      const save = (file: string) => {
-        mkdirSync(join(cwd, ".orrery/snapshots"), { recursive: true });
-        writeFileSync(join(cwd, ".orrery/snapshots", file), "etcd");
-      };
-      const variables = { PATH: process.env.PATH, HOME: home, GITHUB_REPOSITORY: "a/b" };
-      const run = (script: string) => execFileSync("bash", ["-ec", script], { cwd, env: variables });
-      // Source: github.com/actions/checkout, src/git-directory-helper.ts.
-      const checkOut = () => run("git init --quiet && git clean -ffdx");
-      try {
-        save("of-a-killed-job");
-        for (const step of steps) {
-          if (step.uses?.startsWith("actions/checkout")) checkOut();
-          if (step.name === "Deploy") save("of-this-job");
-          if (step.run && step.if === "always()") run(step.run);
-        }
-        checkOut();
-        const expected = ["of-a-killed-job", ...(env.STACK ? ["of-this-job"] : [])];
-        assert.deepEqual(readdirSync(join(home, ".orrery/snapshots/a/b")).sort(), expected);
-      } finally {
-        rmSync(home, { recursive: true });
-      }
-    });
-  }
-
-  it("end each job that has credentials with their removal", () => {
-    const jobs = [deploy, nightly, review].flatMap(({ jobs }) => Object.values(jobs)).filter(({ env }) => env);
-    assert.equal(jobs.length, 6);
-    for (const { steps, env } of jobs) {
-      assert.deepEqual([steps.at(-1).name, steps.at(-1).if], ["Delete the credentials from the runner", "always()"]);
-      assert.match(env.PULUMI_CREDENTIALS_PATH, /^\.orrery\//);
+  it("leave no credentials on the runner", () => {
+    const own = jobs.filter((job) => job !== review.jobs.lab);
+    assert.equal(own.length, 7);
+    for (const job of own) {
+      assert.equal(job.steps[0].with["persist-credentials"], false);
+      assert.deepEqual([job.steps.at(-1).run, job.steps.at(-1).if], ["rm -rf .orrery", "always()"]);
+      assert.match(envOf(job).PULUMI_CREDENTIALS_PATH, /^\.orrery\//);
+      assert.match(envOf(job).GITHUB_TOKEN, /^\$\{\{ github\.token \}\}$/);
     }
   });
 });

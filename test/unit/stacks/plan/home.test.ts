@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
-import { stagesOf } from "../../../../cli/commands/stages.ts";
+import { stagesOf } from "../../../../cli/ci/stages.ts";
 import { harmfulCommitProblems } from "../../../../cli/render/harmful-commits.ts";
 import { planMetalInstallers } from "../../../../components/talos-image/image-plan.ts";
 import { readStackFiles } from "../../../../config/index.ts";
