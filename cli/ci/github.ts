@@ -1,6 +1,7 @@
 /** Outputs, the job summary and pull request comments on GitHub Actions. */
 import { appendFileSync, readFileSync } from "node:fs";
-import { messageOf } from "../../model/message.ts";
+import { reasonOf } from "../../setup/network/retry.js";
+import { useSystemNetwork } from "../../setup/network/system-network.js";
 
 /** Ends a step. GitHub shows the message on the page of the run. */
 export class StepError extends Error {}
@@ -53,12 +54,13 @@ async function request<T>(method: string, path: string, body?: object): Promise<
     "content-type": "application/json",
   };
   try {
+    useSystemNetwork(url);
     const signal = AbortSignal.timeout(requestSeconds * 1000);
     const response = await fetch(url, { method, headers, body: body && JSON.stringify(body), signal });
     if (response.ok) return (await response.json()) as T;
     throw new Error(`HTTP ${response.status}: ${(await response.text()).slice(0, 200)}`);
   } catch (error) {
-    throw new StepError(`cannot post the preview as a comment: ${method} ${url}: ${messageOf(error)}`);
+    throw new StepError(`cannot post the preview as a comment: ${method} ${url}: ${reasonOf(error)}`);
   }
 }
 

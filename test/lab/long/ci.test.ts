@@ -23,6 +23,8 @@ describe("the workflows for GitHub", function () {
   let root: string;
   let site: TestSite;
   let lab: Lab;
+  /** A runner with a checkout and the variables of a job. */
+  let admin: Runner;
   let s3: Awaited<ReturnType<typeof startS3>>;
 
   function commit(change: (config: Record<string, unknown>) => void, stack = "luna"): void {
@@ -81,9 +83,10 @@ describe("the workflows for GitHub", function () {
     return runners;
   }
 
-  const vms = () =>
+  const vms = (cluster = "luna") =>
     Object.values(lab.world.state.parts.proxmox?.vms ?? {})
       .map(({ config }) => config.name)
+      .filter((name) => name.startsWith(cluster))
       .sort();
 
   before(async () => {
@@ -127,13 +130,35 @@ describe("the workflows for GitHub", function () {
   });
 
   it("review a new site, and deploy it from two fresh clones in turn", async () => {
-    commit((config) => Object.assign(config, { rollout: { healthTimeoutSeconds: 30 } }));
     await job("review", "preview");
     assert.match(comments[1].body, /### luna \(new cluster\)[\s\S]*lunawk01: worker on pve/);
     const { staging } = await deploy("push", ["shared: success", "staging luna: success"]);
     assert.deepEqual(vms(), ["lunacp01", "lunawk01"]);
     assert.match(staging.log, /healthy, 2 of 2 nodes ready/);
     assert.equal(existsSync(join(staging.clone, ".orrery")), false);
+    admin = staging;
+  });
+
+  it("never start production after an unhealthy staging, and deploy its repair", async () => {
+    writeAtomically(join(site.folder, "Pulumi.sol.yaml"), readFileSync(join(site.folder, "Pulumi.luna.yaml"), "utf8"));
+    const production = { id: 101, purpose: "production", workers: {} };
+    commit((config) => Object.assign(config, production), "sol");
+    commit((config) => Object.assign(config, { rollout: { healthTimeoutSeconds: 30 } }));
+    const kubectl = (words: string) => admin.run(`${orreryCommand} exec --stack luna kubectl -n kube-system ${words}`);
+    assert.equal(await kubectl("delete deployment coredns"), 0, admin.log);
+
+    const { staging } = await deploy("workflow_dispatch", ["shared: success", "staging luna: failure"]);
+    assert.match(staging.log, /not healthy within 30s: luna: .*coredns[\s\S]*::luna was deployed, but is not healthy/);
+    // An approval can come long after the staging job.
+    const approved = await job("deploy", "production", 1, { stack: "sol" });
+    assert.match(approved.log, /::sol was not deployed, because staging is not healthy/);
+    assert.equal(vms("sol").length, 0);
+
+    commit((config) => Object.assign(config, { rollout: {}, addons: { coredns: { values: { replicaCount: 3 } } } }));
+    const all = ["shared: success", "staging luna: success", "preview: success", "production sol: success"];
+    const { preview } = await deploy("workflow_dispatch", all, { inputs: { clusters: "sol" } });
+    assert.match(preview.read("summary"), /^## Orrery: sol will change[\s\S]*solcp01: control/);
+    assert.deepEqual(vms("sol"), ["solcp01"]);
   });
 
   it("of 1.8 still review, deploy and check for drift", async () => {
@@ -141,7 +166,8 @@ describe("the workflows for GitHub", function () {
     commit((config) => Object.assign(config.workers.wk, { labels: { team: "a" } }));
     await job("review", "preview", 0, { version });
     assert.match(comments[1].body, /## Orrery: luna will change/);
-    const { staging } = await deploy("workflow_dispatch", ["shared: success", "staging luna: success"], { version });
+    const all = ["shared: success", "staging luna: success", "production sol: success"];
+    const { staging } = await deploy("workflow_dispatch", all, { version });
     assert.match(staging.log, /\d+ updated/);
     assert.match((await job("nightly", "drift", 0, { version })).read("summary"), /^## Orrery: no drift/);
   });
@@ -218,30 +244,8 @@ describe("the workflows for GitHub", function () {
     assert.deepEqual(await s3.keys(".pulumi/locks"), []);
   });
 
-  it("never start production after an unhealthy staging, and deploy its repair", async () => {
-    writeAtomically(join(site.folder, "Pulumi.sol.yaml"), readFileSync(join(site.folder, "Pulumi.luna.yaml"), "utf8"));
-    const production = { id: 101, purpose: "production", workers: {} };
-    commit((config) => Object.assign(config, production), "sol");
-    const admin = await job("deploy", "staging");
-    const kubectl = (words: string) => admin.run(`${orreryCommand} exec --stack luna kubectl -n kube-system ${words}`);
-    assert.equal(await kubectl("delete deployment coredns"), 0, admin.log);
-
-    const { staging } = await deploy("workflow_dispatch", ["shared: success", "staging luna: failure"]);
-    assert.match(staging.log, /not healthy within 30s: luna: .*coredns[\s\S]*::luna was deployed, but is not healthy/);
-    // An approval can come long after the staging job.
-    const approved = await job("deploy", "production", 1, { stack: "sol" });
-    assert.match(approved.log, /::sol was not deployed, because staging is not healthy/);
-    assert.equal(vms().includes("solcp01"), false);
-
-    commit((config) => Object.assign(config, { addons: { coredns: { values: { replicaCount: 3 } } } }));
-    const all = ["shared: success", "staging luna: success", "preview: success", "production sol: success"];
-    const { preview } = await deploy("workflow_dispatch", all, { inputs: { clusters: "sol" } });
-    assert.match(preview.read("summary"), /^## Orrery: sol will change[\s\S]*solcp01: control/);
-    assert.ok(vms().includes("solcp01"));
-  });
-
   it("save the snapshot of an upgrade on the runner and in the artifact", async () => {
-    commit((config) => Object.assign(config.releases.stable, { kubernetes: "1.37.1" }), "shared");
+    commit((config) => Object.assign(config.releases.stable, { kubernetes: "1.36.8" }), "shared");
     const { staging } = await deploy("push", ["shared: success", "staging luna: success"]);
     const kept = globSync(".orrery/snapshots/site/clusters/luna-42-*/*.enc", { cwd: staging.home });
     assert.equal(kept.length, 1, staging.log);
