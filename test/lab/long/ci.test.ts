@@ -237,6 +237,8 @@ describe("the workflows for GitHub", function () {
     assert.match((await job("deploy", "staging", 1)).log, /is locked by process \d+ of \S+ on laptop/);
     await lockAs("runner-1");
     assert.equal(await first.run(`${orreryCommand} up luna --only`), 1);
+    // A promotion must get past its preview to finish the run.
+    assert.equal(await first.run(`${orreryCommand} preview luna --only --push --format markdown`), 0, first.log);
 
     const { log } = await job("deploy", "staging");
     assert.deepEqual(vms(), ["lunacp01", "lunawk01", "lunawk02", "lunawk03"]);
