@@ -1,6 +1,7 @@
 /** The steps of the generated workflows. They are part of the package, so that an update of Orrery brings their fixes. */
 import { errorCommand } from "../../config/annotations.ts";
 import { readStackFiles } from "../../config/load.ts";
+import { strictVariable } from "../../model/preview-variables.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { exitCodes } from "../command-line/command.ts";
 import { projectFolder } from "../project/folders.ts";
@@ -93,6 +94,8 @@ async function health({ names, lab, folder, commands }: Job): Promise<number> {
 /** Previews a promotion. The run has already deployed `shared`. */
 async function preview(job: Job): Promise<number> {
   const clusters = promotedClusters(readStages(job), job.names.join(" "));
+  // A refusal that `up --push` can resolve must not block the repair of a cluster.
+  process.env[strictVariable] = "certain";
   return summarize(await previewStacks(job, "--only", "--", ...clusters));
 }
 

@@ -1,6 +1,7 @@
 /** Formats a preview for a pull request. The text has no times or paths, so the same plan gives the same text. */
 
 import { upgradeLines } from "../../model/effects.ts";
+import type { FailingRefusals } from "../../model/preview-variables.ts";
 import { changeLines } from "../../stacks/summary/plan-text.ts";
 import { describeChanges, type RunOutcome, reported, type StackOutcome } from "../summary/outcome.ts";
 import { chartSummary, foldedFields } from "./chart-markdown.ts";
@@ -30,8 +31,11 @@ interface Reviewed {
   review: StackReview;
 }
 
-/** @returns `ok` is false if a preview has failed, or shows something that `up` refuses */
-export function previewMarkdown({ stacks, ok }: RunOutcome): { text: string; ok: boolean } {
+/**
+ * @param failing with `certain`, the outcome alone decides which refusals fail
+ * @returns `ok` is false if a preview has failed, or shows something that `up` refuses
+ */
+export function previewMarkdown({ stacks, ok }: RunOutcome, failing?: FailingRefusals): { text: string; ok: boolean } {
   const all = stacks.map((outcome) => ({ outcome, review: reviewOf(outcome) }));
   const refused = all.filter(({ review }) => review.refusals.length > 0);
   const shown = all.filter(({ outcome }) => outcome.result !== "unchanged" || overrideCount(outcome));
@@ -48,7 +52,7 @@ export function previewMarkdown({ stacks, ok }: RunOutcome): { text: string; ok:
       review.unchecked.length + review.warnings.length + review.overrides.length > 0,
   );
   const sections = [...refused, ...detailed.filter((each) => !refused.includes(each))];
-  return { text: fitted(head, sections), ok: ok && refused.length === 0 };
+  return { text: fitted(head, sections), ok: ok && (failing === "certain" || refused.length === 0) };
 }
 
 function titleOf(stacks: Reviewed[]): string {

@@ -1,3 +1,4 @@
+import { failingRefusals } from "../../model/preview-variables.ts";
 import type { RunRequest } from "../command-line/arguments.ts";
 import { exitCodes } from "../command-line/command.ts";
 import { prepare } from "../context/prepare.ts";
@@ -11,7 +12,7 @@ export async function printReview(request: RunRequest): Promise<number> {
   try {
     await prepare(request);
     const outcome = await runRequest(request, openTerminal({ ...request, json: true }).options);
-    const { text, ok } = outcome ? previewMarkdown(outcome) : { text: "", ok: false };
+    const { text, ok } = outcome ? previewMarkdown(outcome, failingRefusals()) : { text: "", ok: false };
     await print(text);
     return ok ? exitCodes.ok : exitCodes.failed;
   } catch (error) {

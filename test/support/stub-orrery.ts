@@ -4,9 +4,11 @@ import { join } from "node:path";
 
 const words = process.argv.slice(2).filter((word) => word !== "--folder" && word !== ".");
 const command = words[1] === "health" ? "health" : words[0];
-if (command === "ci") process.exitCode = await (await import("../../cli/dispatch/dispatch.ts")).dispatch(process.argv.slice(2));
+if (command === "ci")
+  process.exitCode = await (await import("../../cli/dispatch/dispatch.ts")).dispatch(process.argv.slice(2));
 else {
-  appendFileSync(join(process.env.HOME, "calls"), `${words.join(" ")}\n`);
+  const failing = process.env.ORRERY_FAIL_ON_REFUSAL;
+  appendFileSync(join(process.env.HOME, "calls"), `${words.join(" ")}${failing ? ` (${failing})` : ""}\n`);
   mkdirSync(".orrery/login", { recursive: true });
   if (command === "up" && words.at(-1) !== "shared") {
     mkdirSync(".orrery/snapshots", { recursive: true });

@@ -68,6 +68,15 @@ describe("cli/review", () => {
     });
   }
 
+  it("fails for every refusal, unless only the certain ones count", () => {
+    const stacks = [planned({ effects: [{ kind: "refusal", text: "a node is down" }] })];
+    const passes = (ok: boolean, failing?: string) => previewMarkdown({ ok, stacks }, failing).ok;
+    assert.deepEqual(
+      [passes(true), passes(true, "all"), passes(true, "certain"), passes(false, "certain")],
+      [false, false, true, false],
+    );
+  });
+
   it("fits 100 clusters into a comment, and keeps the refusals", () => {
     const changes = Array.from({ length: 60 }, (_, index) => update(`node${index}`));
     const stacks = Array.from({ length: 100 }, (_, index) =>

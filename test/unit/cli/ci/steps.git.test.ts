@@ -93,7 +93,7 @@ describe("the steps of the workflows, for a site in a subfolder", function () {
       "up --only --exclusive --push -- shared",
       "up --only --exclusive --push -- luna",
       "ci health -- luna",
-      "preview --push --format markdown --only -- sol",
+      "preview --push --format markdown --only -- sol (certain)",
       "ci health -- luna",
       "up --only --exclusive --push -- sol",
       "ci health -- sol",
