@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
 import { stopsRun } from "../../../model/verdict.ts";
 import { byHand } from "../support/by-hand.ts";
@@ -5,6 +6,7 @@ import { differencesFromNew, unnamed } from "../support/new-nodes.ts";
 import { hasLostEtcd, type Snapshot, snapshotProblems } from "./backups.ts";
 import type { DaysCluster, Result } from "./cluster.ts";
 import { adviceIn, commandOf } from "./conditions.ts";
+import { falseAlarms } from "./drift.ts";
 import { boundClaims, brokenInvariants, unfinished } from "./invariants.ts";
 import { recoverySeconds } from "./meanwhile.ts";
 import { deeds, harmToOthers } from "./others.ts";
@@ -20,10 +22,15 @@ export interface Day<S = Step> {
   log: string[];
 }
 
+export interface DayOptions {
+  /** Whether `drift` must be silent after successful commands. Each check runs the engine. @default false */
+  checksDrift?: boolean;
+}
+
 /** Runs a day on a restored cluster, up to the first broken invariant. */
-export async function playDay(cluster: DaysCluster, steps: Step[]): Promise<Day> {
+export async function playDay(cluster: DaysCluster, steps: Step[], options: DayOptions = {}): Promise<Day> {
   cluster.restore();
-  const player = new Player(cluster);
+  const player = new Player(cluster, options);
   for (const step of steps) {
     if (player.isOver) break;
     await player.play(step);
@@ -37,6 +44,7 @@ class Player {
   readonly broken: string[] = [];
   readonly log: string[] = [];
   private readonly cluster: DaysCluster;
+  private readonly options: DayOptions;
   /** Stack files of the last successful `up`. */
   private accepted: Record<string, string>;
   /** Nodes of the last valid stack files, by VM ID. */
@@ -56,8 +64,13 @@ class Player {
   private isRestoring = false;
   /** Result of the last step if it was an `up` that failed without faults. */
   private refusal?: Result;
+  /** True after a loss, an outage, a change by others or a failed command. `drift` can then have something to report. */
+  private hasMishap = false;
+  /** True after a change by others. `up` keeps it, so it can remain drift. */
+  private hasOthers = false;
 
-  constructor(cluster: DaysCluster) {
+  constructor(cluster: DaysCluster, options: DayOptions) {
+    this.options = options;
     this.cluster = cluster;
     this.accepted = cluster.files;
     this.planned = cluster.plan().nodes;
@@ -68,6 +81,8 @@ class Player {
   }
 
   async play(step: Step): Promise<void> {
+    this.hasOthers ||= "outside" in step;
+    this.hasMishap ||= "lose" in step || this.hasOthers;
     if ("run" in step) {
       this.hasOutage ||= step.meanwhile !== undefined;
       const { failure } = await this.command(step);
@@ -169,6 +184,7 @@ class Player {
     if (this.isOver) return;
     const differences = differencesFromNew(this.cluster.world, this.cluster.plannedNodes());
     if (differences.length > 0) this.broken.push(...unnamed(differences, await this.cluster.remaining()));
+    if (this.hasMishap && !this.hasOthers) await this.checkDrift();
   }
 
   /** Loses all control planes once for each snapshot of the day, and restores it. */
@@ -184,7 +200,13 @@ class Player {
       if (this.isOver) return;
       const { failure } = await this.command({ run: "orrery up", refresh: true });
       if (failure !== undefined) this.broken.push(`up fails after the restore of ${snapshot.file}: ${failure}`);
+      if (!this.hasOthers) await this.checkDrift();
     }
+  }
+
+  private async checkDrift(): Promise<void> {
+    if (this.isOver || !this.options.checksDrift) return;
+    this.broken.push(...(await falseAlarms(this.cluster.site, "luna")));
   }
 
   /** Follows docs/recovery.md, if necessary without the edits that `up` refuses. */
@@ -258,6 +280,11 @@ class Player {
       this.broken.push(
         ...brokenInvariants({ before, after, planned: this.planned, allowDataLoss, readOnly, ...recovery }),
       );
+    this.hasMishap ||= failure !== undefined || step.meanwhile !== undefined;
+    // The files can have an edit that `up` refuses, and the preview of `drift` then fails too.
+    const isDeployed = isDeepStrictEqual(this.cluster.files, this.accepted);
+    const isIdle = step.run.endsWith("drift") || (isUp && changes.length === 0);
+    if (!this.hasMishap && isDeployed && !isIdle) await this.checkDrift();
     return result;
   }
 }

@@ -14,7 +14,8 @@ import { startVms, stopVms, withLab } from "../support/outside-pulumi.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";
 import { silent, TestSite } from "../support/site.ts";
 import type { Result } from "./cluster.ts";
-import type { Day } from "./day.ts";
+import type { Day, DayOptions } from "./day.ts";
+import { falseAlarms } from "./drift.ts";
 import { verdictErrors } from "./previews.ts";
 
 type Settings = Record<string, unknown>;
@@ -60,6 +61,11 @@ export class DownstreamDays {
   private readonly site = new TestSite(["shared", "sol"]).withoutBackups();
   private readonly beginning = `${this.site.folder}-beginning`;
   private prepared?: Promise<void>;
+  private readonly checksDrift: boolean;
+
+  constructor({ checksDrift = false }: DayOptions = {}) {
+    this.checksDrift = checksDrift;
+  }
 
   async play(steps: DownstreamStep[]): Promise<Day> {
     this.prepared ??= this.prepare();
@@ -84,6 +90,7 @@ export class DownstreamDays {
     await this.site.pass(900);
     const { health } = (await this.site.run("status sol")).stacks.find(({ stack }) => stack === "sol") ?? {};
     day.broken.push(...losses(first, this.site.world()), ...(health?.problems ?? ["`status` has no health"]));
+    if (this.checksDrift && day.broken.length === 0) day.broken.push(...(await falseAlarms(this.site, "sol")));
     return day;
   }
 

@@ -7,6 +7,7 @@
  * On every fifth day, commands meet conditions such as a maintenance, and the advice of each refusal must lead out.
  * At the end of a day, a lost etcd is restored as in docs/recovery.md. Then another `up` must succeed, and a second one
  * must report no changes. Each node must then equal a new one, unless `status` names the difference.
+ * `drift` must be silent after each successful command until the first mishap, and at the end of the day (drift.ts).
  * Finally, each snapshot that Orrery has written must restore after all control planes are
  * lost.
  * Every tenth day belongs to a downstream cluster with data (downstream.ts), and as many end in a loss and `recover` (recovery.ts).
@@ -166,11 +167,12 @@ function stepsOf(seed: number, run: number): Omit<Task, "options"> {
 /** Plays days from the main process. */
 async function work(): Promise<void> {
   mochaGlobalSetup();
+  const options = { checksDrift: true };
   const cluster = new DaysCluster();
-  const downstreamDays = new DownstreamDays();
-  const recoveryDays = new RecoveryDays();
-  const bystanderDays = new BystanderDays();
-  const housekeepingDays = new HousekeepingDays();
+  const downstreamDays = new DownstreamDays(options);
+  const recoveryDays = new RecoveryDays(options);
+  const bystanderDays = new BystanderDays(options);
+  const housekeepingDays = new HousekeepingDays(options);
   const end = () => {
     housekeepingDays.remove();
     bystanderDays.remove();
@@ -200,7 +202,7 @@ async function work(): Promise<void> {
         ? search(bystanders.steps, (some) => bystanderDays.play({ ...bystanders, steps: some }))
         : housekeeping
           ? search(housekeeping.steps, (some) => housekeepingDays.play({ ...housekeeping, steps: some }))
-          : search(steps, (some) => special() ?? playDay(cluster, some)));
+          : search(steps, (some) => special() ?? playDay(cluster, some, options)));
       process.send?.(day);
     });
   });

@@ -11,7 +11,8 @@ import { loseEverything } from "../support/recovery-site.ts";
 import { deployShop, readShop, shopAddon, writeShop } from "../support/shop-site.ts";
 import { TestSite } from "../support/site.ts";
 import { hasLostEtcd } from "./backups.ts";
-import type { Day } from "./day.ts";
+import type { Day, DayOptions } from "./day.ts";
+import { falseAlarms } from "./drift.ts";
 
 const losses = [
   "everything",
@@ -61,6 +62,11 @@ export class RecoveryDays {
   private readonly site = new TestSite();
   private readonly beginning = `${this.site.folder}-beginning`;
   private key?: Promise<string>;
+  private readonly checksDrift: boolean;
+
+  constructor({ checksDrift = false }: DayOptions = {}) {
+    this.checksDrift = checksDrift;
+  }
 
   async play(steps: RecoveryStep[]): Promise<Day> {
     this.key ??= this.prepare();
@@ -87,6 +93,7 @@ export class RecoveryDays {
     for (const [kind, least] of Object.entries(data.least)) {
       if (!(Number(found[kind]) >= least)) day.broken.push(`the ${kind} has ${found[kind]} instead of ${least}`);
     }
+    if (this.checksDrift) day.broken.push(...(await falseAlarms(site, "luna")));
     const { stacks } = await site.run("up luna");
     const changes = stacks.flatMap(({ changes = [], failure }) => [...changes, ...(failure?.causes ?? [])]);
     if (changes.length > 0) day.broken.push(`recover has left work for up: ${JSON.stringify(changes).slice(0, 1500)}`);

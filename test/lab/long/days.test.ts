@@ -43,6 +43,17 @@ describe("random days of a running cluster in the lab", () => {
     });
   }
 
+  it("leave no drift after successful commands", async () => {
+    const steps: Step[] = [
+      { run: "orrery maintain", host: "pve01", migrates: true },
+      { run: "orrery resume", host: "pve01" },
+      { run: "orrery reboot", node: "lunawk01" },
+      { run: "orrery replace", node: "lunawk01" },
+    ];
+    const { broken, log } = await playDay(cluster, steps, { checksDrift: true });
+    assert.deepEqual([broken, log.filter((line) => line.includes(": failed: "))], [[], []], log.join("\n"));
+  });
+
   it("are skipped by the Orrery CLI only if the engine finds no change", async () => {
     const sequences: Event[][] = [
       ["another cluster is added", "another variable is set"],

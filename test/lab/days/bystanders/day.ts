@@ -6,7 +6,8 @@
 import { asAdministrator } from "../../support/other-guests.ts";
 import { type DaysCluster, PreparedClusters, type Result } from "../cluster.ts";
 import { commandOf } from "../conditions.ts";
-import type { Day } from "../day.ts";
+import type { Day, DayOptions } from "../day.ts";
+import { falseAlarms } from "../drift.ts";
 import { brokenInvariants, unfinished } from "../invariants.ts";
 import { type Command, textOf } from "../steps.ts";
 import { type Occupant, type Scene, siteActs, template, vmActs, vmOf } from "./acts.ts";
@@ -17,6 +18,11 @@ import { waysOut } from "./ways-out.ts";
 
 export class BystanderDays {
   private readonly clusters = new PreparedClusters();
+  private readonly checksDrift: boolean;
+
+  constructor({ checksDrift = false }: DayOptions = {}) {
+    this.checksDrift = checksDrift;
+  }
 
   /** Runs a day, up to the first broken invariant. */
   play({ site, steps }: BystanderDay): Promise<Day<BystanderStep>> {
@@ -24,6 +30,7 @@ export class BystanderDays {
       const player = new Player(cluster, site);
       for (const step of steps) if (!player.isOver) await player.play(step);
       if (!player.isOver) await player.settle();
+      if (!player.isOver && this.checksDrift) await player.checkDrift();
       return { steps, broken: player.broken, log: player.log };
     });
   }
@@ -85,6 +92,12 @@ class Player {
     ];
     if (open().length > 0) await this.cluster.wait(600);
     this.broken.push(...open().map((what) => `up succeeds, but ${what}`));
+  }
+
+  /** `up --refresh` must end all drift, unless it refuses to. */
+  async checkDrift(): Promise<void> {
+    const { failure } = await this.command({ run: "orrery up", refresh: true });
+    if (failure === undefined) this.broken.push(...(await falseAlarms(this.cluster.site, "luna")));
   }
 
   /** Planned nodes, and the template, that have no VM. */

@@ -9,7 +9,8 @@ import { volumeIdOf } from "../../../../lab/proxmox/volumes.ts";
 import { asAdministrator } from "../../support/other-guests.ts";
 import { uuidOf, vmsIn } from "../bystanders/property.ts";
 import { type DaysCluster, PreparedClusters, type Result } from "../cluster.ts";
-import type { Day } from "../day.ts";
+import type { Day, DayOptions } from "../day.ts";
+import { falseAlarms } from "../drift.ts";
 import { brokenInvariants, unfinished } from "../invariants.ts";
 import { type Command, textOf } from "../steps.ts";
 import { chores, type Scene } from "./chores.ts";
@@ -24,6 +25,11 @@ const disruptions = /^(node\.(drain|delete)|vm\.(shutdown|stop|delete|renewDisk)
 
 export class HousekeepingDays {
   private readonly clusters = new PreparedClusters();
+  private readonly checksDrift: boolean;
+
+  constructor({ checksDrift = false }: DayOptions = {}) {
+    this.checksDrift = checksDrift;
+  }
 
   /** Runs a day, up to the first broken invariant. */
   play(day: HousekeepingDay): Promise<Day<HousekeepingStep>> {
@@ -32,6 +38,7 @@ export class HousekeepingDays {
       const player = new Player(cluster, day);
       for (const step of steps) if (!player.isOver) await player.play(step);
       if (!player.isOver) await player.settle();
+      if (!player.isOver && this.checksDrift) player.broken.push(...(await falseAlarms(cluster.site, "luna")));
       return { steps, broken: player.broken, log: player.log };
     });
   }
