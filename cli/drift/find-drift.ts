@@ -119,7 +119,7 @@ function reasonsOf({ conditions = [], failure, skipped }: StackOutcome): [text: 
   if (skipped) return [[`skipped, ${skipped}`, "failures"]];
   const allows = (some: Condition[]): boolean => refusalOf("up --refresh", some) === undefined;
   if (failure && !allows(conditions) && allows(conditions.filter(({ kind }) => kind !== "shutdown")))
-    return [["cannot be compared while it is shut down", "skipped"]];
+    return failure.causes.map(({ message }) => [message, "skipped"]);
   const away = conditions.find(({ isHostOffline }) => isHostOffline)?.host;
   return (failure?.causes ?? []).map(({ urn, message, reason }) => {
     // Proxmox VE answers with this status for a host that it cannot reach.

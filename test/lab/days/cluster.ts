@@ -320,8 +320,9 @@ export class DaysCluster {
   }
 
   private async drift(): Promise<void> {
-    const { failures } = await driftOf(this.site, stack);
-    if (failures.length > 0) throw new Error(failures.join("\n"));
+    const { failures, skipped = [] } = await driftOf(this.site, stack);
+    const unchecked = [...failures, ...skipped];
+    if (unchecked.length > 0) throw new Error(unchecked.join("\n"));
   }
 
   /** Returns the conditions that `status` shows. */

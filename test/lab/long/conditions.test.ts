@@ -129,7 +129,7 @@ describe("conditions of a cluster in the lab", () => {
         assert.doesNotMatch(JSON.stringify(findingsOf(view)), /"bad"|nodes? down/);
         const { drift, failures, skipped, conditions = [] } = await driftOf(site, "luna");
         assert.deepEqual([drift, failures, conditions.length], [[], [], 1]);
-        assert.deepEqual(skipped, kind === "shutdown" ? ["luna: cannot be compared while it is shut down"] : undefined);
+        assert.deepEqual(skipped?.map(adviceIn), kind === "shutdown" ? [[waysOut.shutdown]] : undefined);
       });
     });
   }
