@@ -27,6 +27,8 @@ export interface TalosClusterArgs extends ConfigurationArgs {
   correctsState?: boolean;
   /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
   awaitsEtcd?: boolean;
+  /** Whether the run records an existing cluster, whose VMs and network are not in the state yet. @default false */
+  isImport?: boolean;
   /** Runs once before the first node gets another configuration, and can reject all changes. */
   beforeChanges: () => Promise<void>;
 }

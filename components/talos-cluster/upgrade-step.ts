@@ -17,8 +17,9 @@ interface Inputs {
  * upgrade the nodes. A component would not do, because a destroy also creates components.
  */
 export function upgradeStep(cluster: ClusterContext, { upgrade, machines, first }: Inputs): pulumi.Resource {
-  const { name, parent, network, cilium } = cluster;
+  const { name, parent, network, cilium, isImport } = cluster;
   const args = { environment: upgrade.inputs, addPreviousOutputInEnv: false };
-  const dependsOn = first.then(async () => [...network, ...machines, ...((await cilium) ?? [])]);
+  // The engine cannot create a resource that depends on one that it skips.
+  const dependsOn = isImport ? [] : first.then(async () => [...network, ...machines, ...((await cilium) ?? [])]);
   return upgrade.attach(first, (hooks) => new Command(upgradeName(name), args, { parent, dependsOn, hooks }));
 }

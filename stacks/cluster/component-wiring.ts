@@ -105,6 +105,7 @@ export class ComponentWiring implements Wiring {
       backupStore: backupStoreOf(plan),
       beforeChanges: () => refuseRemovedStorageOf(plan),
       emptiedNode: plan.emptiedNode,
+      isImport: plan.importing !== undefined,
       correctsState: plan.correctsState,
       awaitsEtcd,
       ...(awaitsEtcd ? {} : this.beforeNodes()),
