@@ -168,7 +168,7 @@ export type VolumeObject = ApiObject & {
     persistentVolumeReclaimPolicy?: string;
     csi?: { driver: string; volumeHandle?: string; fsType?: string; volumeAttributes?: Record<string, string> };
     local?: { path: string };
-    hostPath?: { path: string };
+    hostPath?: { path: string; type?: string };
     nfs?: { server: string };
     claimRef?: { name: string; namespace: string };
     nodeAffinity?: {

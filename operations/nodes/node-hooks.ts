@@ -53,6 +53,7 @@ import { RolloutLock } from "./rollout-lock.ts";
 import { runningCluster } from "./running-cluster.ts";
 import { UpgradeHooks } from "./upgrade-hooks.ts";
 import { observeDiskUse } from "./vms/disk-use.ts";
+import { withErasureMarks } from "./vms/erasure-hooks.ts";
 import { vmHooks } from "./vms/update-hooks.ts";
 
 /** Time for a preview to wait for values, in milliseconds. Known values are available immediately, others never. */
@@ -158,7 +159,7 @@ export class NodeHooks {
     );
     this.beforeChanges = once(args.beforeChanges);
     this.upgrade = new UpgradeHooks(component, name, { ...args, upgradeBefore: (node) => this.upgradeBefore(node) });
-    this.machine = this.withPreviewedSteps("machine", this.machineHooks());
+    this.machine = this.withErasure(this.withPreviewedSteps("machine", this.machineHooks()));
     const configuration = this.withPreviewedSteps("configuration", this.configurationHooks());
     this.configuration = this.withUpgrade(this.withFirstBoot(configuration));
     this.beforeBootstrap = resourceHook(`${name}-installed`, () =>
@@ -283,6 +284,20 @@ export class NodeHooks {
     const { facts, resourceOf, deployed } = this.args;
     await whenRegistered(facts.nodes.flatMap(({ name }) => resourceOf(name) ?? []));
     if (!this.revert && deployed.isBootstrapped) this.repairs.announce();
+  }
+
+  /** A recovery of etcd has no Kubernetes yet, and keeps its own list of the lost disks. */
+  private withErasure(hooks: pulumi.ResourceHookBinding): pulumi.ResourceHookBinding {
+    const { facts, deployed, configurations, awaitsEtcd } = this.args;
+    if (this.isPreview || awaitsEtcd || !deployed.isBootstrapped) return hooks;
+    return withErasureMarks(this.name, hooks, {
+      api: this.proxmox,
+      deployed,
+      talos: facts.release.talos,
+      isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),
+      configurationOf: (node) =>
+        requireKnown(configurations.get(node) ?? pulumi.output(""), "its configuration is not known yet"),
+    });
   }
 
   private machineHooks(): pulumi.ResourceHookBinding {

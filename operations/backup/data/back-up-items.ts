@@ -2,6 +2,7 @@
 import { hintedStack } from "../../../config/hint-context.ts";
 import { messageOf } from "../../../model/message.ts";
 import type { RunningCluster } from "../../clients/cluster-tools.ts";
+import { isErased } from "../../observed/storage/erased-claims.ts";
 import { lossOf, readLosses } from "./lost-causes.ts";
 import { methodOf } from "./methods.ts";
 import { itemId } from "./record.ts";
@@ -51,6 +52,7 @@ async function harmlessAbsence(item: BackupItem, { kubectl }: DataContext): Prom
   if (item.kind === "secret" && item.addon) return "it does not exist";
   const claim = item.kind === "volume" ? await readClaim(item, kubectl) : undefined;
   if (claim && !claim.spec.volumeName) return "it has no volume yet";
+  if (claim && isErased(claim)) throw new Error("its disk was replaced; `status` shows the next step");
   if (claim) throw new Error(`its PVC is ${claim.status?.phase ?? "not bound"}`);
   const hint = item.addon
     ? `check the add-on ${item.addon}`

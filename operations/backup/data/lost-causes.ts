@@ -1,5 +1,5 @@
 /** Reports bound PVCs of which no copy is left, each with the step that restores its data. */
-import { cli } from "../../../config/command-name.ts";
+import { cli, orrery } from "../../../config/command-name.ts";
 import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { messageOf } from "../../../model/message.ts";
@@ -9,6 +9,7 @@ import type { ClaimObject } from "../../clients/objects.ts";
 import { quickRequests } from "../../clients/query-cluster.ts";
 import { foreignText } from "../../observed/platform/foreign-text.ts";
 import type { Cause } from "../../observed/platform/types.ts";
+import { erasedAnnotation } from "../../observed/storage/erased-claims.ts";
 import {
   describeUnmounted,
   type LostClaims,
@@ -66,11 +67,13 @@ export function lossOf(item: BackupItem, losses: readonly Loss[]): Cause | undef
 function lossesIn({ lost, unmounted, others, unread: silent }: LostClaims, backups: Backups): Loss[] {
   const losses = lost
     .filter(({ claim }) => !isTemporary(claim))
-    .map(({ claim, nodes, hasLeft }): Loss => {
+    .map(({ claim, nodes, hasLeft, isMarked }): Loss => {
       const { next: step, restore } = hintFor(claim, others, backups);
       // A VM on a host that is down keeps its disks, and so can a bare-metal machine.
-      const next = hasLeft ? `unless you can still get the data from the disks, ${step}` : step;
-      const reason = `${nodes.length > 1 ? "all its copies were" : "its only copy was"} on ${nodes.join(", ")}, ${hasLeft ? "which the cluster no longer has" : "and the files are gone"}`;
+      const first = hasLeft ? `unless you can still get the data from the disks, ${step}` : step;
+      const next = isMarked ? `${first}; ${acceptanceOf(claim, restore && backups.cluster)}` : first;
+      const fate = isMarked ? "whose disk was replaced" : "and the files are gone";
+      const reason = `${nodes.length > 1 ? "all its copies were" : "its only copy was"} on ${nodes.join(", ")}, ${hasLeft ? "which the cluster no longer has" : fate}`;
       return { cause: { object: objectOf(claim), reason, next, state: "failed", addons: [] }, restore };
     });
   const next = `keep the PVC, and get the volume mounted again; see ${unmountedGuide}`;
@@ -87,6 +90,12 @@ function lossesIn({ lost, unmounted, others, unread: silent }: LostClaims, backu
     );
   const unknown = [...silent].map(([node, reason]) => unread(`Node ${node}`, reason));
   return [...losses, ...[...hidden, ...unknown].map((cause) => ({ cause }))];
+}
+
+/** @param cluster is given if the PVC has backups, whose schedule has ended with the loss */
+function acceptanceOf({ metadata: { name, namespace } }: ClaimObject, cluster: string | undefined): string {
+  const accept = `\`${cli("kubectl")} annotate pvc ${name} --namespace ${namespace} ${erasedAnnotation}-\``;
+  return `to keep the volume as it is, run ${accept}${cluster ? `, and then ${orrery(`backup ${cluster}`)}` : ""}`;
 }
 
 function objectOf({ metadata }: ClaimObject): string {

@@ -2,6 +2,7 @@
 import { cli } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
 import type { ClaimObject } from "../../clients/objects.ts";
+import { erasedAnnotation, isErased } from "../../observed/storage/erased-claims.ts";
 import { returnSecrets } from "./chart-secrets.ts";
 import { folderOf, foldersOf, listPoints, warnIfUnrelated } from "./folders.ts";
 import {
@@ -53,7 +54,8 @@ export const volumeMethod: BackupMethod = {
 
 async function protect(item: BackupItem, context: DataContext): Promise<boolean> {
   const claim = await completeClaim(item, context);
-  if (!claim) return false;
+  // A backup of its empty volume would become the latest one.
+  if (!claim || isErased(claim)) return false;
   await warnIfUnrelated(item, await schedule(item, claim, context), await list(item, context), context);
   return true;
 }
@@ -201,9 +203,13 @@ async function rollBack(item: BackupItem, point: RestorePoint, context: RollBack
 async function successorIfLost(claim: ClaimObject, { isLost }: RollBackContext): Promise<ClaimManifest | undefined> {
   if (!(await isLost(claim))) return undefined;
   if (!isStatic(claim)) return unbound(claim);
+  const marked = isErased(claim)
+    ? `; if it is an LVM or ZFS volume, create that again, and remove the PVC's annotation ${erasedAnnotation}`
+    : "";
   throw new Error(
     `the folder of PersistentVolume ${claim.spec.volumeName} is gone, and no storage class creates it; ` +
-      "create that folder, or another PersistentVolume and PVC, and run the command again",
+      "create that folder, or another PersistentVolume and PVC, and run the command again" +
+      marked,
   );
 }
 

@@ -11,6 +11,7 @@ import type { Kubectl } from "../../clients/kubectl.ts";
 import type { ClaimObject } from "../../clients/objects.ts";
 import type { NodeAddress, Talosctl } from "../../clients/talosctl.ts";
 import { type Observation, observe } from "../observation.ts";
+import { isErased } from "./erased-claims.ts";
 import { readClaimCopies } from "./volume-copies.ts";
 import { listFolder } from "./volume-folders.ts";
 import { readUnmounted } from "./volume-mounts.ts";
@@ -22,6 +23,10 @@ interface LostClaim {
   nodes: string[];
   /** Whether all of them have left the cluster. Their disks can still exist. */
   hasLeft: boolean;
+  /** Whether only its annotation shows the loss, so that a user can accept the volume as it is. @default false */
+  isMarked?: true;
+  /** Whether pods can still mount it, and find it empty. @default false */
+  isMountable?: boolean;
 }
 
 /** A PVC without a copy that pods can use, whose files can be on a disk that is not mounted. */
@@ -54,6 +59,7 @@ const answerMs = 60_000;
 
 /**
  * A copy is gone if its node shows that its folder is missing on a mounted disk, or if that node is neither in Kubernetes nor in `cluster`.
+ * A PVC is also lost if Orrery has recorded that it replaced its disk.
  * @throws Error if Kubernetes does not answer
  */
 export async function readLostClaims(cluster: RunningCluster, kubectl: Kubectl): Promise<LostClaims> {
@@ -79,13 +85,18 @@ export async function readLostClaims(cluster: RunningCluster, kubectl: Kubectl):
     const places = left.map((copy) => `${pointOf(copy)} on ${copy.node}`).sort();
     return left.length > 0 && left.every(pointOf) ? { claim, places } : [];
   });
-  const lost = suspects
+  const lost: LostClaim[] = suspects
     .filter(({ copies }) => copies.every(isGone))
     .map(({ claim, copies }) => ({
       claim,
       nodes: [...new Set(copies.map(({ node }) => node))].sort(),
       hasLeft: copies.every(hasLeft),
     }));
+  for (const { claim, copies } of located) {
+    if (!isErased(claim) || [...lost, ...unmounted].some((each) => each.claim === claim)) continue;
+    const isMountable = copies.every(({ path }) => path !== undefined);
+    lost.push({ claim, nodes: copies.map(({ node }) => node), hasLeft: false, isMarked: true, isMountable });
+  }
   return {
     lost,
     unmounted,
@@ -99,14 +110,14 @@ export function describeUnmounted({ places }: UnmountedClaim): string {
 }
 
 /**
- * Decides whether a restore replaces a PVC. Returns false if its node does not answer.
+ * Decides whether a restore replaces a PVC. Returns false if its node does not answer, or if it can be filled in place.
  * @throws Error if Kubernetes does not answer, or if its disk is not mounted, because no restore could write to it
  */
 export async function isLostClaim(claim: ClaimObject, cluster: RunningCluster, kubectl: Kubectl): Promise<boolean> {
   const { lost, unmounted } = await readLostClaims(cluster, kubectl);
   const isIt = (each: { claim: ClaimObject }): boolean => each.claim.metadata.uid === claim.metadata.uid;
   const hidden = unmounted.find(isIt);
-  if (!hidden) return lost.some(isIt);
+  if (!hidden) return lost.some((each) => isIt(each) && !each.isMountable);
   const { namespace, name } = claim.metadata;
   throw new Error(`cannot restore PVC ${namespace}/${name}: ${describeUnmounted(hidden)}; see ${unmountedGuide}`);
 }

@@ -103,6 +103,8 @@ interface ClaimCopies {
   located: { claim: ClaimObject; copies: Copy[] }[];
   /** Empty if no PVC can have a copy on a node. */
   nodes: StorageNode[];
+  /** @default no PVC can have a copy on a node */
+  volumes?: VolumeObject[];
 }
 
 /** Needs one request if the cluster has no PVC. @throws Error if Kubernetes does not answer one of the requests */
@@ -123,7 +125,7 @@ export async function readClaimCopies(kubectl: Kubectl): Promise<ClaimCopies> {
     const copies = byLabel.get(`${claim.metadata.namespace}/${claim.metadata.name}`);
     return copies?.length ? { claim, copies } : [];
   });
-  return { claims, located, nodes };
+  return { claims, located, nodes, volumes };
 }
 
 async function readNodes(kubectl: Kubectl, offline: readonly string[] = []): Promise<StorageNode[]> {

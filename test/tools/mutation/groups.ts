@@ -228,10 +228,15 @@ export const groups: Group[] = [
   {
     name: "the last copy of a volume",
     guards: ["node-removal", "downstream-machines"],
-    sources: ["operations/guards/volume-loss.ts", "operations/observed/storage/lost-claims.ts"],
+    sources: [
+      "operations/guards/volume-loss.ts",
+      "operations/observed/storage/lost-claims.ts",
+      "operations/observed/storage/erased-claims.ts",
+    ],
     tests: [
       "test/unit/operations/guards/volume-loss.test.ts",
       "test/unit/operations/observed/lost-claims.test.ts",
+      "test/unit/operations/observed/erased-claims.test.ts",
       "test/unit/operations/nodes/removal.test.ts",
       "test/lab/parts/talos/lost-claims.test.ts",
     ],

@@ -1,0 +1,58 @@
+/**
+ * Marks the PVCs of a node before its lost VM is created again, so that no application writes to them first. A VM that
+ * exists needs no marks, because `replace` refuses to erase the only copy of a volume.
+ */
+import type * as pulumi from "@pulumi/pulumi";
+import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { addressOf } from "../../../machines/proxmox/vms/vm-volumes.ts";
+import type { Deployed } from "../../../model/facts.ts";
+import { messageOf } from "../../../model/message.ts";
+import { markErased } from "../../backup/data/mark-erased.ts";
+import { ClusterTools } from "../../clients/cluster-tools.ts";
+import { hookLog, resourceHook } from "../../hooks/hooks.ts";
+import { clusterInState } from "../../observed/deployed-nodes.ts";
+import { outlivesVm } from "../../observed/storage/erased-claims.ts";
+import { observeConfig } from "../../observed/vm-devices.ts";
+
+interface Sources {
+  api: ProxmoxApi;
+  deployed: Deployed;
+  talos: string;
+  isImported: (node: string) => boolean;
+  configurationOf: (node: string) => Promise<string>;
+}
+
+const answerMs = 120_000;
+
+export function withErasureMarks(
+  name: string,
+  hooks: pulumi.ResourceHookBinding,
+  { api, deployed, talos, isImported, configurationOf }: Sources,
+): pulumi.ResourceHookBinding {
+  const warn = hookLog("warn");
+  const mark = async (node: string, keepsDisks: boolean): Promise<void> => {
+    const cluster = clusterInState(deployed, name);
+    const nodes = cluster.nodes.filter((each) => each.name !== node);
+    // Only `recover` brings back a cluster without control planes, and it knows the lost disks.
+    if (!nodes.some(({ role }) => role === "controlplane")) return;
+    try {
+      const erasure = { keepsDisks, configuration: await configurationOf(node) };
+      await new ClusterTools({ ...cluster, talos, nodes }, AbortSignal.timeout(answerMs)).use(async (tools) =>
+        markErased(node, erasure, (await tools.kubectl()).kubectl),
+      );
+    } catch (error) {
+      // Kubernetes can need this node to answer again.
+      warn(
+        `cannot record which PVCs lose their data with the disks of ${node}: ${messageOf(error)}; check its LVM, ZFS, hostPath and local volumes, and restore a backup from before the loss`,
+      );
+    }
+  };
+  const created = resourceHook(`${name}-new-disks`, async ({ name: node, newInputs = {} }) => {
+    const [before, record] = [deployed.nodes.get(node), deployed.vmRecords?.vms[node]];
+    if ((before?.vmId ?? before?.formerVm ?? record) === undefined) return;
+    // A VM that exists is adopted with its disks.
+    if ((await observeConfig(api, addressOf(newInputs))).isKnown) return;
+    await mark(node, isImported(node) || outlivesVm(newInputs, record?.devices));
+  });
+  return { ...hooks, beforeCreate: [...(hooks.beforeCreate ?? []), created] };
+}
