@@ -36,6 +36,7 @@ import { announcedInFiles } from "./harmful-commits.ts";
 import { withEarlierRecord, withRecord } from "./recorded-defaults.ts";
 import { filesToKeep, objectsIn } from "./removed-files.ts";
 import { renderedDefaults } from "./rendered-defaults.ts";
+import { keptInstallers } from "./running-installers.ts";
 import type { States } from "./site-states.ts";
 import type { Held } from "./staged-render.ts";
 import { changesIn, manifestsOf, noLongerRendered, renderedAgain, type Written, writePart } from "./write.ts";
@@ -75,8 +76,14 @@ export async function renderStaged(request: RenderRequest, project: string): Pro
 }
 
 /** Plans the files with the versions that `up` would deploy now. @param given by a caller that has access to the states */
-export async function planStaged(request: RenderRequest, project: string, given?: States): Promise<StagedPlan> {
-  const oldest = planRender(request, project);
+export async function planStaged(asked: RenderRequest, project: string, given?: States): Promise<StagedPlan> {
+  const draft = planRender(asked, project);
+  const pinned = [...(asked.installers ?? []), ...pinnedImages(join(project, imagesFolder))];
+  const onDemand: States = async (work) => (await import("./site-states.ts")).statesOf(asked, project)(work);
+  const unpinned = await keptInstallers({ stack: asked.stack, earlier: draft.earlier, pinned }, given ?? onDemand);
+  // The first reference of an installer counts.
+  const request = { ...asked, installers: [...unpinned.installers, ...(asked.installers ?? [])] };
+  const oldest = unpinned.installers.length > 0 ? planRender(request, project) : draft;
   const stored = hasFirstMachines(oldest) ? await readStoredDownstream(request.stack, given) : undefined;
   const planWith = (kept: KeptDefaults): RenderPlan =>
     Object.keys(kept).length > 0 || stored ? planRender(request, project, { kept, stored }) : oldest;
@@ -86,7 +93,7 @@ export async function planStaged(request: RenderRequest, project: string, given?
     isAssumed || changesIn(request.to, plan.part).size === 0
       ? plan
       : { ...plan, part: withRecord(plan.part, defaultsOf(plan.facts)) };
-  const warnings = doubt ? [doubt] : [];
+  const warnings = [doubt ?? [], unpinned.doubt ?? []].flat();
   const { delivery, keptForms } = first.downstream ?? {};
   // On the first render, the downstream clusters may already run, created by Pulumi. No earlier file then shows which
   // form of machine configuration they use, so that must be read from the state.

@@ -45,8 +45,10 @@ describe("a hostPath volume on a replaced disk", function () {
   const lost =
     /shop\/files: its only copy was on lunawk01, whose disk was replaced; run `.*?(restore luna [^`]*?latest)/;
 
+  let key: string;
+
   before(async () => {
-    await addBucket(site);
+    key = await addBucket(site);
     site.edit("luna", (config) => {
       Object.assign(config, { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, overrides: {} });
       config.backup = { volumes: ["shop/files"] };
@@ -79,5 +81,13 @@ describe("a hostPath volume on a replaced disk", function () {
     await byHand(site, "luna", async ({ shell }) => void (await shell(command)));
     await runCommand(site, 0, "backup", "luna");
     assert.equal(await isScheduled(), true);
+  });
+
+  it("returns with `recover`, which leaves no mark", async () => {
+    await withLab(site, ({ env }) => stopVms(env, ["lunawk01"], "delete"));
+    await write("started empty");
+    await runCommand(site, 0, "recover", "luna", "--key", key, "--yes");
+    assert.deepEqual([(await readShop(site)).volume, await isScheduled()], ["saved", true]);
+    assert.equal(await causesAfter(0, "status", "luna", "--strict"), "");
   });
 });
