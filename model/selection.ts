@@ -4,7 +4,7 @@
  * Source: github.com/pulumi/pulumi, v3.280.0: pkg/cmd/pulumi/pulumi.go (`declareFlagsAsEnvironmentVariables`), and
  * pkg/resource/deploy/deployment.go (`UrnTargets`).
  */
-import { parseArgs } from "node:util";
+import { isTrue, optionVariable, pulumiArguments } from "./pulumi-arguments.ts";
 
 export interface Selection {
   /** URNs and patterns. Without any, all resources are targets. */
@@ -17,44 +17,24 @@ export interface Selection {
 /** Contains the flags of the command line that select resources, as JSON. */
 const flagsVariable = "ORRERY_PULUMI_SELECTION";
 
-const options = {
-  target: { type: "string", short: "t", multiple: true },
-  "target-replace": { type: "string", multiple: true },
-  exclude: { type: "string", short: "x", multiple: true },
-  "target-dependents": { type: "boolean" },
-  "exclude-dependents": { type: "boolean" },
-} as const;
+const selecting = ["target", "target-replace", "exclude", "target-dependents", "exclude-dependents"] as const;
 
-type Flag = keyof typeof options;
-
-/** Short flags with a value, whose letters must not be read as further flags: `-stest`. */
-const others = {
-  stack: { type: "string", short: "s" },
-  message: { type: "string", short: "m" },
-  config: { type: "string", short: "c" },
-  cwd: { type: "string", short: "C" },
-} as const;
+type Flag = (typeof selecting)[number];
 
 /** Returns the variable that tells the program which resources these arguments of Pulumi select. */
 export function selectionVariables(args: readonly string[]): NodeJS.ProcessEnv {
-  const { tokens } = parseArgs({ args: [...args], options: { ...options, ...others }, strict: false, tokens: true });
-  const flags: Partial<Record<string, string[]>> = {};
-  for (const token of tokens) {
-    if (token.kind !== "option" || !Object.hasOwn(options, token.name)) continue;
-    // Pulumi also accepts `-t=<urn>`.
-    flags[token.name] = [...(flags[token.name] ?? []), token.value?.replace(/^=/, "") ?? "true"];
-  }
-  return { [flagsVariable]: Object.keys(flags).length > 0 ? JSON.stringify(flags) : undefined };
+  const { flags } = pulumiArguments(args);
+  const given = selecting.filter((flag) => flags[flag]).map((flag) => [flag, flags[flag]]);
+  return { [flagsVariable]: given.length > 0 ? JSON.stringify(Object.fromEntries(given)) : undefined };
 }
 
 /** A flag takes precedence over its variable. */
 export function selectionIn(env: NodeJS.ProcessEnv): Selection {
   const flags: Partial<Record<Flag, string[]>> = JSON.parse(env[flagsVariable] || "{}");
-  const valuesOf = (flag: Flag): string[] =>
-    flags[flag] ?? fieldsOf(env[`PULUMI_OPTION_${flag.toUpperCase().replaceAll("-", "_")}`] ?? "");
+  const valuesOf = (flag: Flag): string[] => flags[flag] ?? fieldsOf(env[optionVariable(flag)] ?? "");
   const targets = [...valuesOf("target"), ...valuesOf("target-replace")];
-  const dependents = valuesOf(targets.length > 0 ? "target-dependents" : "exclude-dependents").at(-1) ?? "";
-  return { targets, excludes: valuesOf("exclude"), withDependents: /^(true|t|1)$/i.test(dependents) };
+  const dependents = valuesOf(targets.length > 0 ? "target-dependents" : "exclude-dependents").at(-1);
+  return { targets, excludes: valuesOf("exclude"), withDependents: isTrue(dependents) };
 }
 
 /** Returns the fields of a line of CSV. */

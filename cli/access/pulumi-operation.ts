@@ -2,45 +2,30 @@
  * Reads what a command line of Pulumi is going to do. Pure functions.
  * Source: github.com/pulumi/pulumi, v3.280.0: pkg/cmd/pulumi/operations, and sdk/go/common/env/env.go (`RunProgram`).
  */
+import { flagValue, isTrue, pulumiArguments, type Verb } from "../../model/pulumi-arguments.ts";
 import { selectionIn, selectionVariables } from "../../model/selection.ts";
 
 export interface Operation {
-  verb: "up" | "preview" | "refresh" | "destroy";
+  verb: Verb;
   refreshes: boolean;
   /** The flag with which the user has selected resources. @default all resources */
   selects?: "target" | "exclude";
 }
-
-const verbs = new Map<string, Operation["verb"]>([
-  ["up", "up"],
-  ["update", "up"],
-  ["preview", "preview"],
-  ["pre", "preview"],
-  ["refresh", "refresh"],
-  ["destroy", "destroy"],
-  ["down", "destroy"],
-  ["dn", "destroy"],
-]);
-
-const isTrue = (value = ""): boolean => /^(1|t|true)$/i.test(value);
 
 /**
  * Returns undefined if the command runs no engine on this machine.
  * @param refreshOption `options.refresh` in `Pulumi.yaml`
  */
 export function operationOf(
-  command: string,
   args: readonly string[],
   env: NodeJS.ProcessEnv,
   refreshOption?: unknown,
 ): Operation | undefined {
-  const flag = (name: string, short = `--${name}`): string | undefined => {
-    const word = args.findLast((each) => [`--${name}`, short].includes(each.split("=")[0] ?? ""));
-    return word === undefined ? env[`PULUMI_OPTION_${name.toUpperCase()}`] : (word.split("=")[1] ?? "true");
-  };
-  const verb = verbs.get(command);
-  if (!verb || isTrue(flag("help", "-h")) || isTrue(flag("remote"))) return undefined;
-  const refresh = flag("refresh", "-r");
+  const call = pulumiArguments(args);
+  const { verb } = call;
+  const flag = (name: string): string | undefined => flagValue(call, name, env);
+  if (!verb || isTrue(flag("help")) || isTrue(flag("remote"))) return undefined;
+  const refresh = flag("refresh");
   const refreshes = verb === "refresh" || (refresh ? isTrue(refresh) : refreshOption === "always");
   const { targets, excludes } = selectionIn({ ...env, ...selectionVariables(args) });
   const selects = targets.length > 0 ? "target" : excludes.length > 0 ? "exclude" : undefined;

@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { delimiter, dirname, isAbsolute, join, resolve } from "node:path";
-import { parseArgs } from "node:util";
 import { clusterStacksIn, readStackFiles, renameHint, type StackFiles, stackFileName } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { parseStackYaml } from "../../config/stack-yaml.ts";
@@ -8,6 +7,7 @@ import { readText } from "../../config/text-file.ts";
 import { readYaml } from "../../config/yaml-text.ts";
 import { withTemporaryFolder } from "../../machines/tools/private-folder.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
+import { pulumiArguments } from "../../model/pulumi-arguments.ts";
 import { selectionVariables } from "../../model/selection.ts";
 import { compileCacheFolder } from "../../setup/places.js";
 import { requiredVersions } from "../../setup/talosctl.js";
@@ -89,7 +89,7 @@ runs in that folder.`,
         ...(lab && { ORRERY_LAB_WORK: folders.work }),
         ...(isPulumi && screenVariables(pulumiCall(args).command, args)),
         ...(isPulumi && selectionVariables(args)),
-        ...(isPulumi && reviewVariables(pulumiCall(args).command, args)),
+        ...(isPulumi && reviewVariables(args)),
         ...variables,
         ...(stack && { PULUMI_STACK: stack }),
         PATH,
@@ -99,9 +99,7 @@ runs in that folder.`,
       return isPulumi ? withTemporaryFolder(run) : run();
     };
     const call = pulumiCall(args, stack ?? (process.env.PULUMI_OPTION_STACK || process.env.PULUMI_STACK || undefined));
-    const operation = isPulumi
-      ? operationOf(call.command, args, process.env, projectSettings(project).options?.refresh)
-      : undefined;
+    const operation = isPulumi ? operationOf(args, process.env, projectSettings(project).options?.refresh) : undefined;
     const isChecked = operation !== undefined && dependsOnState(operation) && (lab || hasLogin(project));
     const startPulumi = async (words: string[], engine?: Engine): Promise<number> => {
       const added =
@@ -147,22 +145,12 @@ runs in that folder.`,
 });
 
 function pulumiCall(args: string[], selected?: string): PulumiCall {
-  const { values, positionals } = parseArgs({
-    args,
-    strict: false,
-    options: {
-      stack: { type: "string", short: "s" },
-      cwd: { type: "string", short: "C" },
-      "secrets-provider": { type: "string" },
-      color: { type: "string" },
-    },
-  });
-  const text = (value: unknown): string | undefined => (typeof value === "string" ? value : undefined);
+  const { verb, words, flags } = pulumiArguments(args);
   return {
-    command: positionals[0] ?? "",
-    words: positionals.slice(1),
-    stack: text(values.stack ?? selected),
-    folder: text(values.cwd),
+    command: verb ?? words[0] ?? "",
+    words: words.slice(1),
+    stack: flags.stack?.at(-1) ?? selected,
+    folder: flags.cwd?.at(-1),
   };
 }
 

@@ -68,8 +68,8 @@ describe("the preview for a script", () => {
     };
     assert.equal(await valueFor({}), "1");
     assert.equal(await valueFor({}, { ORRERY_AFTER_SHARED: "0" }), "0");
-    assert.equal(await valueFor({ plan: "plan.json" }), undefined);
-    assert.equal(await valueFor({ expectNoChanges: true }), undefined);
+    assert.equal(await valueFor({ plan: "plan.json" }), "0");
+    assert.equal(await valueFor({ expectNoChanges: true }), "0");
   });
 
   it("passes the events on to the script", async () => {

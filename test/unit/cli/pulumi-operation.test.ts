@@ -1,8 +1,18 @@
 import assert from "node:assert/strict";
 import { dependsOnState, operationOf, runProgramVariables } from "../../../cli/access/pulumi-operation.ts";
+import { pulumiArguments } from "../../../model/pulumi-arguments.ts";
+
+describe("the stack in a command line of Pulumi", () => {
+  for (const line of ["refresh -s=luna", "refresh -ys=luna", "up -sluna -turn:pulumi:sol", "-v 3 up --stack luna"])
+    it(`is read from \`${line}\``, () => assert.deepEqual(pulumiArguments(line.split(" ")).flags.stack, ["luna"]));
+
+  it("stays a word after a letter that only an operation takes a value for", () => {
+    assert.deepEqual(pulumiArguments(["stack", "select", "-c", "luna"]).words, ["stack", "select", "luna"]);
+  });
+});
 
 describe("the operation in a command line of Pulumi", () => {
-  const read = (line, env = {}, option = undefined) => operationOf(line.split(" ")[0], line.split(" "), env, option);
+  const read = (line, env = {}, option = undefined) => operationOf(line.split(" "), env, option);
 
   // The line, its verb, whether it refreshes, what it selects, and whether the state is read.
   const rows = [
@@ -19,6 +29,10 @@ describe("the operation in a command line of Pulumi", () => {
     ["refresh --target a", "refresh", true, "target", false],
     ["destroy --refresh", "destroy", true, undefined, false],
     ["down --remote=false", "destroy", false, undefined, false],
+    ["-v 3 --tracing file:t destroy", "destroy", false, undefined, false],
+    ["up -yr", "up", true, undefined, true],
+    ["up -r=false", "up", false, undefined, false],
+    ["up -m --refresh", "up", false, undefined, false],
     ["dn", "destroy", false, undefined, false],
   ];
   for (const [line, ...expected] of rows) {

@@ -21,7 +21,7 @@ describe("the resources that a user selects for Pulumi", () => {
     ],
     ["up", { PULUMI_OPTION_TARGET: "" }, {}],
     ["up --exclude a", { PULUMI_OPTION_EXCLUDE: "b" }, { excludes: ["a"] }],
-    ["up", selectionVariables(["--exclude", "of an outer call"]), {}],
+    ["up", selectionVariables(["up", "--exclude", "of an outer call"]), {}],
   ];
   for (const [line, env, expected] of cases) {
     it(`are read from ${line} with ${JSON.stringify(env)}`, () => {

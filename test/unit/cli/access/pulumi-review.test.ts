@@ -5,24 +5,30 @@ import { failingRefusals, failsPreview } from "../../../../model/preview-variabl
 import { refused, unknown } from "../../../../model/verdict.ts";
 
 const [strict, edited] = [{ ORRERY_FAIL_ON_REFUSAL: "certain" }, { ORRERY_AFTER_SHARED: "1" }];
+const deployed = { ORRERY_AFTER_SHARED: "0" };
 
 describe("the variables of `exec pulumi`", () => {
   for (const [line, env, expected] of [
     ["preview -s luna", {}, { ...strict, ...edited }],
     ["pre --diff", {}, { ...strict, ...edited }],
-    ["up -s luna", {}, {}],
-    ["destroy --preview-only", {}, {}],
+    ["-v 3 preview", {}, { ...strict, ...edited }],
+    ["stack ls", {}, {}],
+    ["up -s luna", {}, deployed],
+    ["up -s luna", edited, deployed],
+    ["destroy --preview-only", {}, deployed],
     ["preview --target urn", {}, edited],
     ["preview -t urn", {}, edited],
     ["preview --exclude=urn", {}, edited],
-    ["preview --save-plan plan.json", {}, strict],
-    ["preview --expect-no-changes", {}, strict],
+    ["preview --save-plan plan.json", {}, { ...strict, ...deployed }],
+    ["preview --expect-no-changes", {}, { ...strict, ...deployed }],
+    ["preview", { PULUMI_OPTION_EXPECT_NO_CHANGES: "true" }, { ...strict, ...deployed }],
+    ["preview --expect-no-changes=false", {}, { ...strict, ...edited }],
     ["preview", { ORRERY_FAIL_ON_REFUSAL: "0" }, edited],
     ["preview", { ORRERY_AFTER_SHARED: "0" }, strict],
   ]) {
     it(`for ${line} with ${JSON.stringify(env)}`, () => {
       const args = line.split(" ");
-      assert.deepEqual(reviewVariables(args[0], args, env), expected);
+      assert.deepEqual(reviewVariables(args, env), expected);
     });
   }
 });

@@ -1,0 +1,94 @@
+/**
+ * Reads a command line of Pulumi. Pure functions.
+ * Source: github.com/pulumi/pulumi, v3.280.0: pkg/cmd/pulumi/pulumi.go, and pkg/cmd/pulumi/operations.
+ */
+import { parseArgs } from "node:util";
+
+export type Verb = "up" | "preview" | "refresh" | "destroy";
+
+interface PulumiArguments {
+  /** The command, followed by the other words that are not flags. */
+  words: string[];
+  /** The command without its alias. @default it runs no engine */
+  verb?: Verb;
+  /** All values of each flag, by its long name. A flag without a value has `true`. */
+  flags: Partial<Record<string, string[]>>;
+}
+
+const verbs = new Map<string, Verb>([
+  ["up", "up"],
+  ["update", "up"],
+  ["preview", "preview"],
+  ["pre", "preview"],
+  ["refresh", "refresh"],
+  ["destroy", "destroy"],
+  ["down", "destroy"],
+  ["dn", "destroy"],
+]);
+
+type Options = Record<string, { type: "string" | "boolean"; short?: string }>;
+
+const text = { type: "string" } as const;
+
+/** Flags that can precede the command, so that their values must not be read as the command. */
+const common: Options = {
+  stack: { ...text, short: "s" },
+  cwd: { ...text, short: "C" },
+  verbose: { ...text, short: "v" },
+  help: { type: "boolean", short: "h" },
+  color: text,
+  memprofilerate: text,
+  "otel-traces": text,
+  profiling: text,
+  "secrets-provider": text,
+  tracing: text,
+  "tracing-header": text,
+};
+
+/** Other commands use these letters for other flags. */
+const ofOperations: Options = {
+  ...common,
+  target: { ...text, short: "t" },
+  exclude: { ...text, short: "x" },
+  message: { ...text, short: "m" },
+  config: { ...text, short: "c" },
+  parallel: { ...text, short: "p" },
+  refresh: { type: "boolean", short: "r" },
+  "save-plan": text,
+  "target-replace": text,
+};
+
+export function pulumiArguments(args: readonly string[]): PulumiArguments {
+  const call = parsed(args, common);
+  const verb = verbs.get(call.words[0] ?? "");
+  return verb ? { ...parsed(args, ofOperations), verb } : call;
+}
+
+/** Returns the last value of a flag, or else that of its variable. */
+export function flagValue({ flags }: PulumiArguments, name: string, env: NodeJS.ProcessEnv): string | undefined {
+  return flags[name]?.at(-1) ?? env[optionVariable(name)];
+}
+
+export function optionVariable(flag: string): string {
+  return `PULUMI_OPTION_${flag.toUpperCase().replaceAll("-", "_")}`;
+}
+
+export function isTrue(value = ""): boolean {
+  return /^(1|t|true)$/i.test(value);
+}
+
+function parsed(args: readonly string[], options: Options): PulumiArguments {
+  // Pulumi accepts `-s=luna`, and Node.js does not.
+  const withLongName = (word: string): string => {
+    const name = Object.keys(options).find((each) => word.startsWith(`-${options[each]?.short}=`));
+    return name ? `--${name}${word.slice(2)}` : word;
+  };
+  const { tokens, positionals } = parseArgs({ args: args.map(withLongName), options, strict: false, tokens: true });
+  const flags: PulumiArguments["flags"] = Object.create(null);
+  for (const token of tokens) {
+    // A group such as `-ys=luna` still has the sign.
+    if (token.kind === "option")
+      flags[token.name] = [...(flags[token.name] ?? []), token.value?.replace(/^=/, "") ?? "true"];
+  }
+  return { words: positionals, flags };
+}
