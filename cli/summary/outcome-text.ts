@@ -2,6 +2,7 @@ import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
 import { describeCheckout } from "../../model/checkout.ts";
 import { truncateList } from "../../model/truncate-list.ts";
+import { wrapList } from "../../model/wrap-list.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import { findingLines, isRefused } from "../../stacks/summary/findings-text.ts";
@@ -184,24 +185,15 @@ function inOrder<T>(values: Record<string, T>): [string, T][] {
 }
 
 function factLines(facts: [string, string][]): string[] {
-  return facts.filter(([, text]) => text !== "").map(([name, text]) => `${name.padEnd(12)}${wrapList(text)}`);
+  return facts.filter(([, text]) => text !== "").map(([name, text]) => `${name.padEnd(12)}${wrapLists(text)}`);
 }
 
 /** Width for lists in a terminal with 80 columns, without indentation and name. */
 const listWidth = 66;
 
 /** Wraps long lists after commas. Every line of the text is a separate list. */
-function wrapList(text: string): string {
-  const lines: string[] = [];
-  for (const list of text.split("\n")) {
-    const [first = "", ...items] = list.split(/(?<=,) /);
-    lines.push(first);
-    for (const item of items) {
-      const last = lines.at(-1) ?? "";
-      if (last.length + item.length < listWidth) lines[lines.length - 1] = `${last} ${item}`;
-      else lines.push(item);
-    }
-  }
+function wrapLists(text: string): string {
+  const lines = text.split("\n").flatMap((list) => wrapList(list, listWidth));
   return lines.join(`\n${" ".repeat(12)}`);
 }
 

@@ -1,14 +1,17 @@
 /** Previews releases that `Pulumi.shared.yaml` has, but that the stack `shared` has not published yet. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { deployedDownstream } from "../../components/downstream-clusters/deployed.ts";
 import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { deployCommand } from "../../config/command-name.ts";
 import type { SharedConfig, StackFiles } from "../../config/index.ts";
 import { describe } from "../../config/problems.ts";
 import { keptInstaller } from "../../machines/config/kept-nodes.ts";
 import type { Deployed, SharedFacts } from "../../model/facts.ts";
-import { afterSharedVariable, isEnabled } from "../../model/preview-variables.ts";
+import { onlineNodes } from "../../model/offline.ts";
+import { afterSharedVariable, failingRefusals, isEnabled } from "../../model/preview-variables.ts";
 import { joinTruncated } from "../../model/truncate-list.ts";
+import { wrapLongLists } from "../../model/wrap-list.ts";
 import { savesPlan } from "../../operations/hooks/after-up.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { isSameInstaller } from "../../operations/observed/configured-versions.ts";
@@ -18,7 +21,7 @@ import { sharedStack } from "../names.ts";
 import { unpublishedReleases } from "../plan/guards/upgrades/version-changes.ts";
 import { type ClusterPlan, checkCluster, type Existing } from "../plan/plan.ts";
 import { publishedImages } from "../shared/published-images.ts";
-import { releaseVersions, versionChanges } from "../summary/version-changes.ts";
+import { delayOf, releaseVersions, versionChanges } from "../summary/version-changes.ts";
 
 /** Returns the outputs that the stack `shared` will have once its file is deployed. */
 export function outputsAfterShared(outputs: SharedFacts, shared: SharedConfig): SharedFacts {
@@ -32,17 +35,24 @@ export function outputsAfterShared(outputs: SharedFacts, shared: SharedConfig): 
 }
 
 /**
- * Returns whether a preview of plain Pulumi plans with the edited releases, and says so. That takes a variable, because
- * the program cannot tell a review from the preview inside `pulumi up`, which must show what that `up` does.
+ * Returns whether a preview plans with the edited releases. That takes a variable, because the program cannot tell a
+ * review from the preview inside `pulumi up`, which must show what that `up` does. But a new release has no other plan:
+ * `up` refuses it before any change, and so does a preview that must fail for refusals.
  */
+export function includesEdits(hasNewRelease: boolean, env: NodeJS.ProcessEnv = process.env): boolean {
+  if (env[afterSharedVariable]) return isEnabled(afterSharedVariable, env);
+  return hasNewRelease && (failingRefusals(env) ?? "none") === "none";
+}
+
+/** Returns whether a preview of plain Pulumi plans with the edited releases, and says so. */
 export function reviewsPendingReleases(stack: string, { shared, clusters }: StackFiles, outputs: SharedFacts): boolean {
   const config = clusters[stack];
-  if (!config || !pulumi.runtime.isDryRun() || !isEnabled(afterSharedVariable) || savesPlan()) return false;
+  if (!config || !pulumi.runtime.isDryRun() || savesPlan()) return false;
   const pending = unpublishedReleases(config, shared, outputs);
-  if (pending.length === 0) return false;
+  if (pending.length === 0 || !includesEdits(pending.some(({ changes }) => changes.length === 0))) return false;
   const lines = pending.map(({ name, changes }) => `release ${name}: ${changes.join(", ") || "new"}`);
   const note = `stack "${sharedStack}" has not published these edits, so run \`${deployCommand(sharedStack)}\` first; this preview includes them:`;
-  hookLog("warn")([note, ...lines].join("\n"), { reason: "pending-release" });
+  hookLog("warn")(wrapLongLists([note, ...lines].join("\n")), { reason: "pending-release" });
   return true;
 }
 
@@ -74,15 +84,32 @@ export function pendingReleaseWarning(
 
 function effectsOf(plan: ClusterPlan, deployed: Deployed): string[] {
   const { config, facts } = plan;
-  const rebooted = facts.nodes.flatMap((node) => {
+  const rebooted = onlineNodes(facts.nodes).flatMap((node) => {
     const stored = storedSystem(deployed, node.name, config);
     const installer = keptInstaller(config, node.name, installerOf(facts.release, node));
     const isSame = !stored || (stored.talos === facts.release.talos && isSameInstaller(stored.installer, installer));
     return isSame ? [] : node.name;
   });
-  const reboots = `a drain and a reboot of ${joinTruncated(rebooted, 10)}`;
+  const delay = delayOf(config, config.release);
+  // The state does not say which nodes an unfinished upgrade has reached.
+  const isKnown = !deployed.upgradingTo && deployed.release?.published;
+  const nodes = isKnown ? joinTruncated(rebooted, 10) : "each node that runs another Talos image";
   return [
-    rebooted.length > 0 ? reboots : "no new Talos image, so no reboot for an upgrade",
+    nodes
+      ? `a drain and a reboot of ${nodes}${delay ? ` (${delay})` : ""}`
+      : `no new Talos image, so no node of ${facts.name} reboots for an upgrade`,
+    ...replacedDownstream(plan, deployed),
     ...irreversibleSteps(plan, versionsInState(deployed)),
   ];
+}
+
+/** Cluster API upgrades a cluster by replacing its machines. */
+function replacedDownstream({ downstream }: ClusterPlan, deployed: Deployed): string[] {
+  return (downstream?.clusters ?? []).flatMap(({ name, steps }) => {
+    const [before, next] = [deployed.downstream?.get(name), deployedDownstream(steps.flat()).get(name)];
+    if (!before || !next) return [];
+    const hasOtherImage = before.image !== undefined && before.image !== next.image;
+    const changes = versionChanges(before, next).join(", ") || (hasOtherImage && "another image");
+    return changes ? `new machines for the downstream cluster ${name}: ${changes}` : [];
+  });
 }

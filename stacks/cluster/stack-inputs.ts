@@ -39,7 +39,8 @@ export async function readStackInputs(
     afterShared,
     afterRefresh,
     ownVms,
-  }: Pick<ClusterRun, "deployed" | "groups" | "ownVms" | "afterShared" | "afterRefresh">,
+    correctsState,
+  }: Pick<ClusterRun, "deployed" | "groups" | "ownVms" | "afterShared" | "afterRefresh" | "correctsState">,
 ): Promise<StackInputs & { reference: StackReference }> {
   enforceFindings("misread-vms", refusals(misreadProblem(stack, deployed, files.shared.proxmox)), RunError);
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
@@ -61,7 +62,7 @@ export async function readStackInputs(
     silence ? hosts.map((host) => silentHost(host, silence)) : [],
   );
   const live = withLiveVms(deployed, listed, Object.keys(files.shared.proxmox.hosts), seen, silent);
-  const isPending = afterShared || reviewsPendingReleases(stack, files, outputs);
+  const isPending = afterShared || (!correctsState && reviewsPendingReleases(stack, files, outputs));
   const available = isPending ? outputsAfterShared(outputs, files.shared) : outputs;
   return {
     reference,

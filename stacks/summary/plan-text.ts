@@ -3,6 +3,7 @@ import { chartLines, hasChartText, releaseKey } from "../../model/chart-text.ts"
 import { describeChange } from "../../model/effects.ts";
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf, nameOf, typeOf } from "../../model/urn.ts";
+import { wrapLongLists } from "../../model/wrap-list.ts";
 import { isVerbose } from "../../operations/clients/progress.ts";
 import { changedReleases, newChartVersions } from "./comparison.ts";
 import { isInRefusal, warningLines } from "./findings-text.ts";
@@ -24,9 +25,9 @@ export function planLines(stack: Plan, isPlanned: boolean, verboseOption?: strin
   return [
     ...renderMoves(stack.moves, isPlanned),
     ...warningLines(stack, all),
-    ...(isPlanned ? releaseLines(stack) : []),
+    ...(isPlanned ? releaseLines(stack).map(wrapLongLists) : []),
     ...(stack.fixes ?? []).map((text) => `  fix: ${text}`),
-    ...upgradeSteps(stack),
+    ...upgradeSteps(stack).map(wrapLongLists),
     ...chartVersionLines(stack),
     ...(isPlanned ? changeLines({ ...stack, changes: withoutRefusals(stack) }) : []),
     ...chartLines(stack.charts ?? [], isVerbose(), verboseOption).map((line) => line.replaceAll(/^/gm, "  ")),
@@ -102,7 +103,8 @@ export function changeLines(stack: Plan): string[] {
   );
   return [...groups.values()].map((group) => {
     const { operation, what } = group[0] as (typeof group)[number];
-    return `  ${marks[operation]} ${operation.padEnd(7)} ${labelOfAll(group.map(({ urn }) => urn))}${what}`;
+    const label = labelOfAll(group.map(({ urn }) => urn));
+    return wrapLongLists(`  ${marks[operation]} ${operation.padEnd(7)} ${label}`) + what;
   });
 }
 

@@ -49,17 +49,24 @@ describe("the review of a new Kubernetes version", function () {
     );
   });
 
-  it("describes a new second release, but does not plan with it, if the preview can be part of `up`", async () => {
+  it("plans with a new second release in every preview, and refuses it in `up`", async () => {
     const files = ["shared", "x"].map((stack) => [`Pulumi.${stack}.yaml`, site.read(`Pulumi.${stack}.yaml`)]);
     site.edit("shared", ({ releases }) => {
       releases.next = { ...releases.stable, talos: "v1.14.2" };
     });
     site.edit("x", (config) => Object.assign(config, { release: "next" }));
     const review = await pulumiPreview("x");
-    const { code, output } = await pulumiCli(site, ["preview", "--stack", "x"]);
+    const own = await pulumiCli(site, ["preview", "--stack", "x"]);
+    const ownUp = await pulumiCli(site, ["up", "--yes", "--stack", "x"]);
+    const { code, stdout: output } = await runInLab(site.folder, ["exec", "pulumi", "up", "--yes", "-s", "x"]);
     for (const [name, text] of files) writeFileSync(join(site.folder, name), text);
     assert.match(review, /release next: new.*Talos +v1\.14\.1 -> v1\.14\.2/s);
     assert.doesNotMatch(review, /^.{300}/m);
+    assert.equal(own.code, 0, own.output);
+    assert.match(own.output, /release next: new.*cannot be undone.*Talos +v1\.14\.1 -> v1\.14\.2 +2 nodes reboot/s);
+    assert.notEqual(ownUp.code, 0);
+    assert.match(ownUp.output, /is not published yet/);
+    assert.doesNotMatch(ownUp.output, /\d+ updated/);
     assert.notEqual(code, 0);
     assert.match(
       output,

@@ -19,6 +19,7 @@ import { machinesOf } from "../../../../machines/infrastructures.ts";
 import { controlPlaneRange } from "../../../../machines/nodes/node-members.ts";
 import type { NodePlan, SharedFacts, Versions } from "../../../../model/facts.ts";
 import type { MaybeObserved } from "../../../../model/observed.ts";
+import { joinTruncated, truncateList } from "../../../../model/truncate-list.ts";
 import { upgradeOrder } from "../../../../operations/upgrade/upgrade-order.ts";
 import { sharedStack } from "../../../names.ts";
 import { delayOf, downstreamReleases, versionChanges } from "../../../summary/version-changes.ts";
@@ -181,12 +182,12 @@ export function releaseWarnings(
   return unpublishedReleases(config, shared, published).flatMap(({ name, changes }) => {
     if (changes.length === 0 || (isHeld && name === config.release)) return [];
     const others = downstream.flatMap(([cluster, release]) => (release === name ? cluster : []));
-    const targets = [...(name === config.release ? ["all nodes"] : []), ...others].join(", ");
+    const targets = truncateList([...(name === config.release ? ["all nodes"] : []), ...others], 4).join(", ");
     const delay = delayOf(config, name);
     const when = delay
       ? `this cluster applies them to ${targets} (${delay})`
       : `the next \`up\` of this cluster applies them to ${targets}`;
-    return `release "${name}" has changes that stack "${sharedStack}" has not published (${changes.join(", ")}); after \`${deployCommand(sharedStack)}\`, ${when}${previewHint()}`;
+    return `release "${name}" has changes that stack "${sharedStack}" has not published (${joinTruncated(changes, 4)}); after \`${deployCommand(sharedStack)}\`, ${when}${previewHint()}`;
   });
 }
 
