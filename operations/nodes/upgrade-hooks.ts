@@ -30,6 +30,8 @@ interface UpgradeHooksArgs {
   configurations: ReadonlyMap<string, pulumi.Output<string>>;
   /** Whether this is a preview of the Orrery CLI, whose `up` always has all resources. @default false */
   correctsState?: boolean;
+  /** Returns whether the engine has upgraded a Cilium that must precede the nodes. @default none must */
+  hasCilium?: () => Promise<boolean>;
   resourceOf: (node: string) => pulumi.Resource | undefined;
   /** Runs the checks that precede a change of this node, and then the upgrade. */
   upgradeBefore: (node: string) => Promise<void>;
@@ -95,6 +97,9 @@ export class UpgradeHooks {
     const run = async (): Promise<void> => {
       const node = await first;
       enforce(await this.verdictOnSelection());
+      // The resource depends on that Cilium, so the engine has upgraded or skipped it by now.
+      if (node !== undefined && (await this.args.hasCilium?.()) === false)
+        enforce(this.verdictOn({ isStarted: true, skipped: [`${this.cluster}-cilium`] }));
       // During a maintenance, the hooks of the node decide whether it can change.
       if (node !== undefined && !this.args.systems.obstacle) await this.args.upgradeBefore(node);
     };

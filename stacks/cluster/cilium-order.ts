@@ -6,7 +6,7 @@ import type { CheckedPlan } from "./checked-plan.ts";
 
 /** Arguments that reverse the usual order of nodes and Cilium; empty if the nodes go first. */
 interface CiliumOrder {
-  forNodes: { cilium?: Promise<pulumi.Resource[]> };
+  forNodes: { cilium?: Promise<pulumi.Resource[]>; hasCilium?: () => Promise<boolean> };
   forAddons(talos: TalosCluster): { nodes?: pulumi.Resource[] };
   /** Passes the resources of Cilium to the nodes that wait for them. */
   resolve(platform: PlatformAddons): void;
@@ -23,10 +23,12 @@ export function ciliumOrder({ addons, deployed, facts, emptiedNode }: CheckedPla
     (emptiedNode === undefined
       ? deployed.release !== undefined && isCiliumFirst(deployed.release, facts.release)
       : deployed.isCiliumFirst === true);
-  const cilium = Promise.withResolvers<pulumi.Resource[]>();
+  const platform = Promise.withResolvers<PlatformAddons>();
+  const cilium = platform.promise.then((each) => each.resourcesOf("cilium"));
+  const hasCilium = async () => (await platform.promise).hasCilium();
   return {
-    forNodes: isNetworkFirst ? { cilium: cilium.promise } : {},
+    forNodes: isNetworkFirst ? { cilium, hasCilium } : {},
     forAddons: (talos) => (isNetworkFirst ? { nodes: talos.lifecycle.configurations } : {}),
-    resolve: (platform) => cilium.resolve(platform.resourcesOf("cilium")),
+    resolve: platform.resolve,
   };
 }

@@ -161,7 +161,7 @@ export class ComponentWiring implements Wiring {
   }
 
   /** Returns the add-ons that nodes wait for. */
-  private beforeNodes(): Pick<TalosClusterArgs, "cilium" | "netboot"> {
+  private beforeNodes(): Pick<TalosClusterArgs, "cilium" | "hasCilium" | "netboot"> {
     return { ...this.cilium.forNodes, ...this.netboot.forNodes };
   }
 }

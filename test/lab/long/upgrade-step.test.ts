@@ -116,3 +116,22 @@ describe("the upgrade resource of a cluster in the lab", () => {
     assertUntouched();
   });
 });
+
+describe("an upgrade that begins with Cilium", () => {
+  const site = siteBeforeUpgrade();
+  const select = (versions) => site.edit("shared", ({ releases }) => Object.assign(releases.stable, versions));
+  const up = (more) => withPulumi(site, "luna", (stack, options) => stack.up({ ...options, ...more }));
+  after(() => site.remove());
+
+  it("is refused without it, even if the program sees no flags, and runs with it", async () => {
+    select({ kubernetes: "1.33.4", cilium: "1.18.4" });
+    await site.deploy("luna");
+    select({ kubernetes: "1.34.1", cilium: "1.19.2" });
+    await site.succeed("up shared");
+    const mark = site.mark();
+    assert.match((await up({ exclude: ["**::luna-cilium"] })).join("\n"), /in part, .* leaves out luna-cilium;/);
+    assert.deepEqual(site.recordsSince(mark, "kubernetes.upgrade"), []);
+    assert.deepEqual(await up(), []);
+    assert.equal(site.recordsSince(mark, "kubernetes.upgrade").length, 1);
+  });
+});
