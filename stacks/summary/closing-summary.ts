@@ -16,7 +16,7 @@ import { aroundDeletions } from "../../operations/sdk-patches/end-of-plan.ts";
 import { sharedStack } from "../names.ts";
 import type { Outputs } from "../options.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
-import { type Comparison, viewOf } from "./comparison.ts";
+import { type Comparison, changedReleases, viewOf } from "./comparison.ts";
 import { findingLines, isRefused } from "./findings-text.ts";
 import { downstreamMovesOf, movesOf } from "./moves.ts";
 import type { Change, Plan } from "./plan.ts";
@@ -94,6 +94,9 @@ function summaryOf(plan: Plan, isComplete: boolean): string | undefined {
   const lines = [...planLines(plan, isComplete, "ORRERY_VERBOSE=1"), ...findingLines(plan)];
   if (lines.length === 0) return undefined;
   const counts = isComplete && plan.changes.length > 0 ? countChanges(plan.changes, true) : undefined;
-  const result = counts ?? (isComplete ? "no resources to change" : "planning failed");
+  // The changes leave out components, but Pulumi counts those of the releases.
+  const hasNewVersions = plan.comparison && changedReleases(plan.comparison).length > 0;
+  const uncounted = hasNewVersions ? "releases to update" : "no resources to change";
+  const result = counts ?? (isComplete ? uncounted : "planning failed");
   return [isRefused(plan) ? refusedHeadline(plan, counts) : `${plan.stack}: ${result}`, ...lines].join("\n");
 }

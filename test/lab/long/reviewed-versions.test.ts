@@ -34,7 +34,9 @@ describe("the review of a new Kubernetes version", function () {
 
   it("shows both versions and the cluster in the preview of shared", async () => {
     select("1.36.8");
-    assert.match(await pulumiPreview("shared"), summary);
+    const output = await pulumiPreview("shared");
+    assert.match(output, summary);
+    assert.match(output, /^ +shared: releases to update$/m);
     assert.match(renderOutcome(await site.run("preview shared"), site.folder), summary);
   });
 
