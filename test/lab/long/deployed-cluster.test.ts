@@ -101,8 +101,10 @@ describe("a deployed cluster in the lab", () => {
     assert.ok(shared() === before, "the release is published");
     site.edit("shared", edit("1.32.10"));
     const { luna } = await site.succeed("preview luna");
-    assert.equal(luna?.changes.length, 4);
-    assert.match(luna.changes[0]?.effect ?? "", /kubelet/);
+    assert.equal(luna?.changes.length, 5);
+    const effects = luna.changes.map(({ effect }) => effect ?? "");
+    assert.equal(effects.filter((effect) => /kubelet/.test(effect)).length, 4, effects.join("\n"));
+    assert.match(JSON.stringify(luna.changes), /luna-upgrade/);
     const alone = await site.succeed("preview luna --only");
     assert.deepEqual(alone.luna?.changes, []);
     assert.match(alone.luna?.warnings.join("\n") ?? "", /not published \(Kubernetes 1\.31\.4 -> 1\.32\.10\)/);
