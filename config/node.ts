@@ -211,10 +211,8 @@ export const nodeSettings = machineSettings.extend({
    * runs on a host that has them. `up` restarts a running VM if it has a guest agent; otherwise, run `orrery reboot --power-cycle`.
    */
   pciDevices: z.array(z.string()).max(15).optional(),
-  // The provider only reads and removes usb0 to usb3, so a fifth device would restart the VM after every refresh.
-  // Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`getUSBInfo`).
   /** USB devices that are passed through to the VM, by their names in `proxmox.usbMappings` of `orrery:shared`. */
-  usbDevices: z.array(z.string()).max(4).optional(),
+  usbDevices: z.array(z.string()).max(14).optional(),
   /** Additional NICs for the VM. */
   networkDevices: z.array(networkDevice).max(31).optional(),
 });

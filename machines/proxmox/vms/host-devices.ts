@@ -1,8 +1,10 @@
 /**
  * The devices of a VM apart from its disks. If the inputs differ from the state in one kind of device, the provider
  * overwrites or deletes all devices of that kind. It never deletes a random number generator or an EFI disk. Pure functions.
- * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`, `vmReadCustom`).
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`, `vmReadCustom`,
+ * `getUSBInfo`).
  */
+import { isDeepStrictEqual } from "node:util";
 import { optionsIn } from "./manual-settings.ts";
 import type { VmConfig } from "./vm-control.ts";
 import { restartingInputs } from "./vm-restarts.ts";
@@ -16,6 +18,8 @@ export interface DeviceKind {
   key: string;
   /** Number of keys that the provider manages. @default one, without a number */
   slots?: number;
+  /** Number of keys that the provider writes, if it never reads or deletes those after `slots`. @default `slots` */
+  writtenSlots?: number;
   /** Inputs that identify a device, with their options in the configuration file. The first option can lack its name. */
   identity: Record<string, string>;
   /** Setting of a node that keeps a device. @default none */
@@ -50,6 +54,7 @@ export const hardware: DeviceKind[] = [
     input: "usbs",
     key: "usb",
     slots: 4,
+    writtenSlots: 14,
     identity: { host: "host", mapping: "mapping" },
     setting: "usbDevices",
   },
@@ -66,7 +71,9 @@ export function deviceEntries(vm: VmValues): string[] {
 
 /** Returns the entries for the next record: the wanted devices, and the recorded ones that the VM still has. */
 export function ownDevices(config: VmConfig, recorded: readonly string[], wanted: readonly string[]): string[] {
-  const attached = hardware.flatMap((kind) => inConfig(kind, config).map((device) => entryOf(kind, device)));
+  const attached = hardware.flatMap((kind) =>
+    inConfig(kind, config, kind.writtenSlots).map((device) => entryOf(kind, device)),
+  );
   const remaining = recorded.filter((entry) => attached.includes(entry));
   return [...wanted, ...without(remaining, wanted, String)].sort();
 }
@@ -82,15 +89,20 @@ export function foreignDevices(
   return without(present, [...named, ...without(own, named, String)], (device) => entryOf(kind, device));
 }
 
-/** Returns the kinds in which the VM only differs from the wanted inputs by devices that were added by hand. */
+/**
+ * Returns the kinds in which the state only differs from the wanted inputs by devices that were added by hand, or that the
+ * provider cannot read.
+ * @param config undefined if it was not read
+ */
 export function kindsToKeep(
-  config: VmConfig,
+  config: VmConfig | undefined,
   stored: VmValues,
   own: readonly string[],
   wanted: VmValues,
 ): DeviceKind[] {
   return hardware.filter((kind) => {
-    const [live = [], read = []] = [inConfig(kind, config), inValues(kind, stored)].map((present) =>
+    if (onlyLacksUnread(kind, config, stored, wanted)) return true;
+    const [live = [], read = []] = [inConfig(kind, config ?? {}), inValues(kind, stored)].map((present) =>
       foreignDevices(kind, present, own, wanted),
     );
     if (live.length + read.length === 0) return false;
@@ -98,6 +110,32 @@ export function kindsToKeep(
     const valuesOf = (list: typeof blocks): VmValues => ({ [kind.input]: list.map(({ block }) => block) });
     return restartingInputs(valuesOf(blocks), valuesOf(blocksOf(kind, wanted))).length === 0;
   });
+}
+
+/** The provider would write such devices again in every run, and restart the VM. */
+function onlyLacksUnread(kind: DeviceKind, config: VmConfig | undefined, stored: VmValues, wanted: VmValues): boolean {
+  const { input, slots, writtenSlots } = kind;
+  const unread = writtenSlots ? inValues(kind, wanted).slice(slots) : [];
+  if (unread.length === 0) return false;
+  const readable = (vm: VmValues): VmValues => ({ [input]: [vm[input] ?? []].flat().slice(0, slots) });
+  const attached = config ? inConfig(kind, config, writtenSlots) : unread;
+  return (
+    restartingInputs(readable(stored), readable(wanted)).length === 0 &&
+    unread.every((device) => attached.some((each) => isDeepStrictEqual(each, device)))
+  );
+}
+
+/** Returns Orrery's devices in keys that the wanted inputs no longer use, and that the provider cannot delete. */
+export function undeletedDevices(kind: DeviceKind, config: VmConfig, own: readonly string[], wanted: VmValues) {
+  const managed = managedDevices(kind, config, wanted).length;
+  const others = inConfig(kind, config, kind.writtenSlots).slice(managed);
+  return others.filter((device) => own.includes(entryOf(kind, device)));
+}
+
+/** Returns the devices of a VM that an update to the wanted inputs can overwrite or delete. */
+export function managedDevices(kind: DeviceKind, config: VmConfig, wanted: VmValues): Device[] {
+  const slots = kind.writtenSlots && Math.max(kind.slots ?? 0, inValues(kind, wanted).length);
+  return inConfig(kind, config, slots);
 }
 
 /** `the USB device usb0 (host=1-2)` */
@@ -115,7 +153,8 @@ export function without<T>(items: readonly T[], names: readonly string[], nameOf
   });
 }
 
-export function inConfig({ key, slots, identity }: DeviceKind, config: VmConfig): Device[] {
+export function inConfig(kind: DeviceKind, config: VmConfig, slots = kind.slots): Device[] {
+  const { key, identity } = kind;
   const names = Object.values(identity);
   const keys = slots ? Array.from({ length: slots }, (_, index) => key + index) : [key];
   return keys

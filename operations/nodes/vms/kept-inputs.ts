@@ -5,8 +5,10 @@ import {
   describeDevice,
   deviceEntries,
   foreignDevices,
+  hardware,
   inConfig,
   kindsToKeep,
+  undeletedDevices,
 } from "../../../machines/proxmox/vms/host-devices.ts";
 import type { VmConfig } from "../../../machines/proxmox/vms/vm-control.ts";
 import type { VmValues } from "../../../machines/proxmox/vms/vm-volumes.ts";
@@ -26,7 +28,7 @@ interface ExistingVm {
 }
 
 export class KeptInputs {
-  /** The inputs that the provider ignores because of devices that were added by hand, by the name of the VM. */
+  /** The inputs that the provider ignores because of devices that were added by hand or that it cannot read, by the name of the VM. */
   readonly ignored = new Map<string, readonly string[]>();
   /** The devices that the program gives each VM, as its record lists them. */
   readonly devices = new Map<string, readonly string[]>();
@@ -35,7 +37,7 @@ export class KeptInputs {
     const { name, props, opts } = registration;
     const { record, config = {}, stored, hasDeviceRecord } = vm;
     const own = record?.devices ?? [];
-    const kinds = (record && stored ? kindsToKeep(config, stored, own, props) : []).filter(
+    const kinds = (record && stored ? kindsToKeep(vm.config, stored, own, props) : []).filter(
       ({ input }) => !opts.ignoreChanges?.includes(input),
     );
     const inputs = kinds.map(({ input }) => input);
@@ -46,6 +48,12 @@ export class KeptInputs {
       for (const device of foreignDevices(kind, inConfig(kind, config), own, props))
         warn(
           `the VM of ${name} keeps ${describeDevice(kind, device)}, which ${settingsPlace()} does not name; if it does not need it, remove it in Proxmox VE`,
+        );
+    }
+    for (const kind of hardware) {
+      for (const device of undeletedDevices(kind, config, own, props))
+        warn(
+          `the VM of ${name} keeps ${describeDevice(kind, device)}, because the provider cannot remove it; on its host, run \`qm set ${record?.vmId} --delete ${device.slot}\``,
         );
     }
     // A VM that takes the place of a lost one must not pass for it.

@@ -8,8 +8,8 @@ import {
   describeDevice,
   foreignDevices,
   hardware,
-  inConfig,
   inValues,
+  managedDevices,
   without,
 } from "../../../machines/proxmox/vms/host-devices.ts";
 import { devicesDiffer } from "../../../machines/proxmox/vms/vm-changes.ts";
@@ -27,7 +27,8 @@ export function changedKinds({ old, next, isImported }: VmUpdate): DeviceKind[] 
 /** Returns why an update would remove devices that someone has added by hand. */
 export function foreignDeviceProblem(update: VmUpdate, config: VmConfig): string | undefined {
   const problems = changedKinds(update).flatMap((kind) => {
-    const foreign = foreignDevices(kind, inConfig(kind, config), update.record.devices ?? [], update.next);
+    const present = managedDevices(kind, config, update.next);
+    const foreign = foreignDevices(kind, present, update.record.devices ?? [], update.next);
     if (foreign.length === 0) return [];
     const listing = kind.setting ? `list it in the node's \`${kind.setting}\`, or ` : "";
     return `the provider would remove ${foreign.map((device) => describeDevice(kind, device)).join(", ")}, which ${settingsPlace()} does not name; ${listing}remove it in Proxmox VE until \`up\` has finished`;
@@ -38,7 +39,8 @@ export function foreignDeviceProblem(update: VmUpdate, config: VmConfig): string
 export function lostDeviceWarnings(node: string, update: VmUpdate): Warning[] {
   const { old, next, config, isImported } = update;
   if (isImported) return [];
-  const present = (kind: DeviceKind) => (config.isKnown ? inConfig(kind, config.value) : inValues(kind, old));
+  const present = (kind: DeviceKind) =>
+    config.isKnown ? managedDevices(kind, config.value, next) : inValues(kind, old);
   const unwanted = (kind: DeviceKind): string[] => {
     const wanted = inValues(kind, next).map(({ identity }) => identity);
     return without(present(kind), wanted, ({ identity }) => identity).map((device) => describeDevice(kind, device));

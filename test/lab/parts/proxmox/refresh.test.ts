@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { clusterSchema } from "../../../../config/cluster.ts";
 import type { Properties } from "../../../../lab/protocol/properties.ts";
 import { ignoreSpeed, newDataCenter, talosIso, tokens, vmArgs } from "./data-center.ts";
 
@@ -32,16 +31,13 @@ const everything: [string, Properties][] = [
 ];
 
 describe("refresh in the lab", () => {
-  it("reads as many USB devices as a stack file accepts, and no more", async () => {
+  it("reads only four USB devices", async () => {
     const dataCenter = newDataCenter();
     await dataCenter.create(tokens.download, talosIso);
     const { id, inputs } = await dataCenter.create(tokens.vm, vmArgs(102_011));
     const names = ["a", "b", "c", "d", "e"];
     dataCenter.dataCenter.state.vms[102_011].config.usbs = names.map((mapping) => ({ mapping }));
-    const count = (await dataCenter.read(tokens.vm, id, inputs))?.outputs.usbs.length;
-    const accepts = (length: number) =>
-      clusterSchema.safeParse({ id: 1, release: "stable", nodes: { usbDevices: names.slice(0, length) } }).success;
-    assert.deepEqual([count, accepts(count), accepts(count + 1)], [4, true, false]);
+    assert.equal((await dataCenter.read(tokens.vm, id, inputs))?.outputs.usbs.length, 4);
   });
 
   it("finds everything as it was created, and everything can be deleted", async () => {

@@ -1,5 +1,10 @@
 import assert from "node:assert/strict";
-import { kindsToKeep, ownDevices } from "../../../../../machines/proxmox/vms/host-devices.ts";
+import {
+  hardware,
+  kindsToKeep,
+  ownDevices,
+  undeletedDevices,
+} from "../../../../../machines/proxmox/vms/host-devices.ts";
 
 describe("the devices of a VM", () => {
   const [zigbee, stick, socket] = [{ mapping: "zigbee" }, { host: "1-2" }, { device: "socket" }];
@@ -46,5 +51,38 @@ describe("the devices of a VM", () => {
       ...own,
     ]);
     assert.deepEqual(ownDevices(both, own, own), own);
+  });
+});
+
+describe("more USB devices than the provider reads", () => {
+  const inputs = (names: string) => ({ usbs: [...names].map((mapping) => ({ mapping })) });
+  const configOf = (names: string) => Object.fromEntries([...names].map((name, at) => [`usb${at}`, `mapping=${name}`]));
+  const entries = (names: string) => [...names].map((name) => `usb mapping=${name}`);
+
+  for (const [situation, attached, wanted, isKept] of [
+    ["the VM has them all", "abcde", "abcde", true],
+    ["the VM was not read", undefined, "abcde", true],
+    ["the last of six has left the stack file", "abcdef", "abcde", true],
+    ["the fifth is new", "abcd", "abcde", false],
+    ["the sixth is new", "abcde", "abcdef", false],
+    ["the fifth has changed", "abcde", "abcdx", false],
+    ["the last two have changed places", "abcdef", "abcdfe", false],
+    ["the fourth has changed", "abcde", "abcxe", false],
+  ])
+    it(`are ${isKept ? "left alone" : "written"} if ${situation}`, () => {
+      const kinds = kindsToKeep(attached && configOf(attached), inputs("abcd"), entries("abcd"), inputs(wanted));
+      assert.equal(kinds.length, Number(isKept));
+    });
+
+  it("are named until they have left the VM, unless they were added by hand", () => {
+    const left = (attached: string, recorded: string, wanted: string) => {
+      const own = ownDevices(configOf(attached), entries(recorded), entries(wanted));
+      const devices = hardware.flatMap((kind) => undeletedDevices(kind, configOf(attached), own, inputs(wanted)));
+      return devices.map(({ slot }) => slot).join();
+    };
+    assert.equal(left("abcdef", "abcdef", "abcdef"), "");
+    assert.equal(left("abcdef", "abcdef", "abcde"), "usb5");
+    assert.equal(left("abcdef", "abcdef", "ab"), "usb4,usb5");
+    assert.equal(left("abcdex", "abcde", "abcde"), "");
   });
 });

@@ -31,6 +31,13 @@ describe("the devices that a VM loses", () => {
     ]);
   });
 
+  it("include one that a fifth USB device overwrites", () => {
+    const usbs = [..."abcde"].map((mapping) => ({ mapping }));
+    assert.deepEqual(warnings({ usbs: usbs.slice(0, 4) }, { usbs }, { usb4: "host=1-2", usb5: "spice" }), [
+      "loses the USB device usb4 (host=1-2)",
+    ]);
+  });
+
   it("include all kinds that a refresh has stored", () => {
     const socket = { device: "socket" };
     const old = {
