@@ -1,17 +1,19 @@
 /** Reads the health of clusters like `status`, because a cluster can match its stack file and still not work. */
-import { describeCause } from "../../operations/observed/platform/causes.ts";
+import { describeCause, stateOf } from "../../operations/observed/platform/causes.ts";
 import type { Cause, PlatformHealth } from "../../operations/observed/platform/types.ts";
 import { describeRemaining } from "../../operations/pending-settings/finding.ts";
 import type { AskedBackend } from "../backend/missing-stack.ts";
 import type { RunRequest } from "../command-line/arguments.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { runRequest } from "../run/run.ts";
+import { type Health, withoutMaintenance } from "../summary/health.ts";
 import type { StackOutcome } from "../summary/outcome.ts";
 import { shownCauses } from "../summary/platform-text.ts";
 
 export interface ClusterHealth {
   stack: string;
-  state: PlatformHealth["state"];
+  /** `in maintenance`: healthy, apart from the nodes that `maintain` has drained or stopped. */
+  state: PlatformHealth["state"] | "shut down" | "in maintenance";
   /** Of nodes, etcd and machines, or why the cluster could not be read. */
   problems: string[];
   /** Without logs, because the result of `drift` is often published. */
@@ -39,11 +41,16 @@ export async function readHealth(
   return { health, remaining, knownFaults, backend: outcome?.backend };
 }
 
-function healthIn({ stack, health, summary, failure }: StackOutcome): ClusterHealth {
+export function healthIn({ stack, health, summary, failure, conditions }: StackOutcome): ClusterHealth {
   const causes = summary?.kind === "cluster" ? shownCauses(summary, health?.state) : [];
+  const stateIn = ({ state, overall = "unknown", problems }: Health): ClusterHealth["state"] => {
+    if (state === "shut down") return state;
+    if (state !== "degraded" || withoutMaintenance(problems, conditions).length > 0) return overall;
+    return causes.length === 0 ? "in maintenance" : stateOf(causes);
+  };
   return {
     stack,
-    state: health?.overall ?? "unknown",
+    state: health ? stateIn(health) : "unknown",
     problems: health?.problems ?? failure?.causes.map(({ message }) => message) ?? [],
     causes: causes.map(({ log: _, ...cause }) => cause),
   };

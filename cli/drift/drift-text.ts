@@ -25,8 +25,9 @@ export function unexplained({ drift, undeployed = [] }: Drift): string[] {
   return drift.filter((text) => !undeployed.includes(text));
 }
 
+/** A shutdown or a maintenance is on purpose, and so no reason for an alarm. */
 export function unhealthy({ health = [] }: Drift): ClusterHealth[] {
-  return health.filter(({ state }) => state !== "healthy");
+  return health.filter(({ state }) => state === "degraded" || state === "unknown");
 }
 
 function titleOf(found: Drift): string {
@@ -37,9 +38,9 @@ function titleOf(found: Drift): string {
 }
 
 export function driftText(found: Drift, isMarkdown: boolean): string {
-  const states = unhealthy(found).map(
-    ({ stack, state }) => `${state === "unknown" ? "the health of " : ""}${stack} is ${state}`,
-  );
+  const states = (found.health ?? [])
+    .filter(({ state }) => state !== "healthy")
+    .map(({ stack, state }) => `${state === "unknown" ? "the health of " : ""}${stack} is ${state}`);
   const title = [titleOf(found), ...states].join("; ");
   const shown = {
     ...found,

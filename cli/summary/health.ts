@@ -56,3 +56,8 @@ export function healthOf(summary: ClusterSummary, conditions: readonly Condition
   const text = `${overall}, ${ready} of ${all.length} nodes ready${offline}${addons}`;
   return { state, ...(platform && { overall }), text, problems };
 }
+
+/** Returns the problems of a cluster without a host's maintenance, which the cluster can be working through. */
+export function withoutMaintenance(problems: readonly string[], conditions: readonly Condition[] = []): string[] {
+  return problems.filter((problem) => !conditions.some(({ kind, text }) => kind === "maintenance" && text === problem));
+}

@@ -6,12 +6,16 @@ import type { DataGaps } from "../../backup/data-status.ts";
 import type { RunRequest } from "../../command-line/arguments.ts";
 import { plainDisplay } from "../../progress/display.ts";
 import type { Terminal } from "../../progress/terminal.ts";
+import { withoutMaintenance } from "../../summary/health.ts";
 import type { RunOutcome, StackOutcome } from "../../summary/outcome.ts";
 import { causesOf } from "../../summary/platform-text.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import { runRequest } from "../run.ts";
 
-/** Each scope includes the one before it. `add-ons` also has the conditions of nodes, and the health checks. */
+/**
+ * Each scope includes the one before it. `add-ons` also has the conditions of nodes, and the health checks. It is the scope
+ * of deployments in CI, which go on during a host's maintenance.
+ */
 type HealthScope = "nodes" | "add-ons" | "backups";
 
 /** Reads the status until all clusters are healthy in the same reading. Returns the last one, which is only `ok` then. */
@@ -67,12 +71,13 @@ export function healthProblems(
   scope: HealthScope = "nodes",
 ): string[] {
   const problems = stacks.flatMap((outcome) => {
-    const { stack, result, health, summary } = outcome;
+    const { stack, result, health, summary, conditions } = outcome;
     if (result === "absent") return areNamed ? `${stack} is not deployed` : [];
     if (result !== "shown") return `${stack} cannot be read`;
     const causes = scope !== "nodes" && summary?.kind === "cluster" ? causesOf(summary).map(causeLine) : [];
     const backups = scope === "backups" ? gapsOf(outcome).flatMap(({ failing }) => failing) : [];
-    return [...(health?.problems ?? []), ...causes, ...backups].map((problem) => `${stack}: ${problem}`);
+    const ofNodes = withoutMaintenance(health?.problems ?? [], scope === "add-ons" ? conditions : []);
+    return [...ofNodes, ...causes, ...backups].map((problem) => `${stack}: ${problem}`);
   });
   const hasCluster = stacks.some(({ stack, result }) => stack !== sharedStack && result !== "absent");
   return areNamed || hasCluster ? problems : [...problems, "no cluster is deployed"];

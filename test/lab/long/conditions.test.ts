@@ -127,7 +127,8 @@ describe("conditions of a cluster in the lab", () => {
         const view = viewOf(outcome, Date.now());
         assert.equal(view.clusters[0]?.health.text, kind === "shutdown" ? "Shut down" : "In maintenance");
         assert.doesNotMatch(JSON.stringify(findingsOf(view)), /"bad"|nodes? down/);
-        const { drift, failures, skipped, conditions = [] } = await driftOf(site, "luna");
+        const { drift, failures, skipped, conditions = [], health } = await driftOf(site, "luna");
+        assert.equal(health[0].state, kind === "shutdown" ? "shut down" : "in maintenance", JSON.stringify(health));
         assert.deepEqual([drift, failures, conditions.length], [[], [], 1]);
         assert.deepEqual(skipped?.map(adviceIn), kind === "shutdown" ? [[waysOut.shutdown]] : undefined);
       });

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { healthIn } from "../../../../cli/drift/cluster-health.ts";
+import { unhealthy } from "../../../../cli/drift/drift-text.ts";
 import { healthProblems, lacksBackups } from "../../../../cli/run/status/wait-for-health.ts";
 import { healthOf } from "../../../../cli/summary/health.ts";
 import { nodeTable } from "../../../../cli/summary/node-table.ts";
@@ -52,6 +54,35 @@ describe("the health of a cluster", () => {
     assert.match(nodeTable(summary, [], 80), /lunacp01 │ ready │ v1.11.5 │ unknown/);
     assert.doesNotMatch(nodeTable(summary, [], 80), /^.{79}/m);
   });
+});
+
+describe("nodes that are off on purpose", () => {
+  const off = (kind: string, ...stopped: string[]) => ({ kind, text: kind, next: "", stopped });
+  const all = luna().nodes.map(({ name }) => name);
+  const maintenance = off("maintenance", "lunawk03");
+  const failed = { state: "failed", object: "Deployment coredns", addons: ["coredns"], reason: "is missing" };
+
+  for (const [situation, conditions, down, causes, state, isAlarm, isDeployed] of [
+    ["a shutdown", [off("shutdown", ...all)], all, [], "shut down", false, false],
+    ["a partial shutdown", [off("shutdown", "lunawk03")], ["lunawk03"], [], "degraded", true, false],
+    ["a maintenance", [maintenance], ["lunawk03"], [], "in maintenance", false, true],
+    ["a maintenance and a lost node", [maintenance], ["lunawk02", "lunawk03"], [], "degraded", true, false],
+    ["a maintenance and a broken add-on", [maintenance], ["lunawk03"], [failed], "degraded", true, false],
+    ["a maintenance and an unfinished upgrade", [maintenance, off("upgrade")], [], [], "degraded", true, false],
+    ["a maintenance and an outage", [maintenance], all, [], "unknown", true, false],
+  ])
+    it(`${situation} ${isAlarm ? "fails" : "passes"} drift --strict, and ${isDeployed ? "passes" : "fails"} a deployment in CI`, () => {
+      const summary = luna((cluster) => {
+        for (const node of cluster.nodes) if (down.includes(node.name)) node.state = "unknown";
+        cluster.platform = { addons: [], applications: [], causes };
+      });
+      const health = healthOf(summary, conditions);
+      const outcome = { ...emptyOutcome("luna"), result: "shown", summary, conditions, health };
+      const found = healthIn(outcome);
+      assert.deepEqual([found.state, unhealthy({ health: [found] }).length > 0], [state, isAlarm]);
+      assert.equal(healthProblems([outcome], true, "add-ons").length === 0, isDeployed);
+      assert.notDeepEqual(healthProblems([outcome], true), []);
+    });
 });
 
 describe("status --wait", () => {
