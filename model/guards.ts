@@ -158,6 +158,7 @@ export const guardGroups = {
       "create",
       "update",
     ]),
+    "job-release": fails(strict, "other", "in a job of the workflows, a release that is not the one of its commit"),
     "unpaused-upgrade": affecting(
       [...nodes, ...addons],
       fails(strict, "other", "an upgrade that could not pause at its canaries"),

@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
+import { stepVariable } from "../../model/ci-step.ts";
 
 export interface Result {
   code: number;
@@ -27,7 +28,8 @@ export class Commands {
   async run(command: string, ...words: string[]): Promise<Result> {
     if (this.isCancelled) return { code: 130, text: "" };
     const args = [...process.execArgv, process.argv[1] as string, command, ...this.flags, ...words];
-    const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
+    const env = { ...process.env, [stepVariable]: command };
+    const child = spawn(process.execPath, args, { env, stdio: ["ignore", "pipe", "inherit"] });
     const stop = () => child.kill("SIGTERM");
     this.cancellation.signal.addEventListener("abort", stop);
     let text = "";

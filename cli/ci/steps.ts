@@ -22,7 +22,7 @@ interface Job extends Options {
   commands: Commands;
 }
 
-const steps = { plan, deploy, health, preview, review, drift, drill };
+const steps = { plan, deploy, up, health, preview, review, drift, drill };
 
 export const stepNames = Object.keys(steps) as (keyof typeof steps)[];
 
@@ -48,17 +48,22 @@ async function plan(job: Job): Promise<number> {
   return exitCodes.ok;
 }
 
-/** A cluster's own health only counts after `up`, so that a deployment can repair it. */
 async function deploy(job: Job): Promise<number> {
-  const project = projectFolder(job);
+  if (job.lab) return up(job);
+  const [project, stack] = [projectFolder(job), job.names[0] as string];
+  await requireCurrentSettings(project, stack);
+  requirePassphrase();
+  return keepingSnapshots(project, stack, () => up(job));
+}
+
+/** Runs `up` between the checks of health. A cluster's own health only counts afterwards, so that `up` can repair it. */
+async function up(job: Job): Promise<number> {
   const stack = job.names[0] as string;
-  if (!job.lab) await requireCurrentSettings(project, stack);
   const { staging, production } = readStages(job);
   // Days can pass between the staging job and an approval, or a rerun of this job.
   if (production.includes(stack) && staging.length > 0)
     await requireHealth(job, staging, `${stack} was not deployed, because staging is not healthy; repair it first`);
-  const up = () => runWithState(job, "up", ...upFlags(job.push), "--", stack);
-  const { code } = await (job.lab ? up() : keepingSnapshots(project, stack, up));
+  const { code } = await job.commands.run("up", ...upFlags(job.push), "--", stack);
   if (code === exitCodes.ok && stack !== sharedStack)
     await requireHealth(job, [stack], `${stack} was deployed, but is not healthy; the log has the causes`);
   return code;
@@ -70,7 +75,7 @@ export function upFlags(push: boolean): string[] {
 }
 
 async function requireHealth(job: Job, clusters: string[], failure: string): Promise<void> {
-  const { code } = await runWithState(job, "ci", "health", "--", ...clusters);
+  const { code } = await job.commands.run("ci", "health", "--", ...clusters);
   if (code !== exitCodes.ok) throw new StepError(job.commands.isCancelled ? "the job was cancelled" : failure);
 }
 

@@ -19,7 +19,8 @@ export default defineCommand({
   run({ names: [name, ...stacks], options }) {
     const step = stepNames.find((each) => each === name);
     if (!step) throw new UsageError(`step must be one of ${stepNames.join(", ")}, got ${JSON.stringify(name)}`);
-    if (step === "deploy" && stacks.length !== 1) throw new UsageError("deploy requires exactly one stack");
+    if ((step === "deploy" || step === "up") && stacks.length !== 1)
+      throw new UsageError(`${step} requires exactly one stack`);
     return runStep(step, stacks, options);
   },
 });

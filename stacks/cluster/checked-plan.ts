@@ -120,6 +120,7 @@ export async function checkedPlan(
     confirmed,
     guests,
     published,
+    available,
     canaries,
     heldBecause: held?.reason,
   };

@@ -60,6 +60,7 @@ import { leftDiskWarnings, observeRemovedDisks } from "./storage/removed-disk-us
 import { checkUserVolumes } from "./storage/user-volumes.ts";
 import { type PlannedCanaries, returnProblem } from "./upgrades/canaries.ts";
 import { versionsInState } from "./upgrades/irreversible-steps.ts";
+import { jobReleaseProblem } from "./upgrades/job-release.ts";
 import { checkUnpausedUpgrade } from "./upgrades/unpaused-canaries.ts";
 import { announcedSteps } from "./upgrades/upgrade-notes.ts";
 
@@ -77,6 +78,8 @@ interface CheckContext {
   guests: StackInputs["guests"];
   owned: StackInputs["owned"];
   published: SharedFacts;
+  /** The outputs of the stack `shared`. `published` differs while the cluster keeps its release. */
+  available: SharedFacts;
   canaries?: PlannedCanaries;
   /** Why the cluster keeps its current release. */
   heldBecause?: Warning;
@@ -103,6 +106,7 @@ const planGuards = {
     isMocked()
       ? []
       : checkHostRequirements(run.apiContext.api, plan.shared, onlineNodes(plan.facts.nodes), deployed, guests),
+  "job-release": ({ plan, available }) => refusals(jobReleaseProblem(plan, available)),
   "unpaused-upgrade": ({ stack, plan, deployed, published }) =>
     checkUnpausedUpgrade(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic),
   "offline-nodes": checkOfflineNodes,

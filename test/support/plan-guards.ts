@@ -28,6 +28,7 @@ export async function checkUp(
   await checkPlan("up", {
     ...{ stack: "x", plan, deployed, confirmed: deployed, owned: [], guests: [], isPreview: false, warn() {} },
     published: { releases: plan.shared.releases, images: {} },
+    available: { releases: plan.shared.releases, images: {} },
     run: {
       folder,
       leftovers: { vms: [] },

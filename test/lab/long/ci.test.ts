@@ -153,12 +153,27 @@ describe("the workflows for GitHub", function () {
     const approved = await job("deploy", "production", 1, { stack: "sol" });
     assert.match(approved.log, /::sol was not deployed, because staging is not healthy/);
     assert.equal(vms("sol").length, 0);
+    for (const [name, stack, error] of [
+      ["staging", "luna", /::luna was deployed, but is not healthy/],
+      ["production", "sol", /::sol was not deployed, because staging is not healthy/],
+    ])
+      assert.match((await job("deploy", name, 1, { stack, version: "1.8" })).log, error);
 
     commit((config) => Object.assign(config, { rollout: {}, addons: { coredns: { values: { replicaCount: 3 } } } }));
     const all = ["shared: success", "staging luna: success", "preview: success", "production sol: success"];
     const { preview } = await deploy("workflow_dispatch", all, { inputs: { clusters: "sol" } });
     assert.match(preview.read("summary"), /^## Orrery: sol will change[\s\S]*solcp01: control/);
     assert.deepEqual(vms("sol"), ["solcp01"]);
+    admin = preview;
+  });
+
+  it("deploy no release that a colleague has published since the preview", async () => {
+    const publish = async (edit: string) =>
+      assert.equal(await admin.run(`${edit} Pulumi.shared.yaml && ${orreryCommand} up shared`), 0, admin.log);
+    await publish("sed -i '0,/kubernetes: .*/s//kubernetes: 1.36.8/'");
+    const { log } = await job("deploy", "production", 1, { stack: "sol" });
+    assert.match(log, /another version of release "stable" than the commit of this run/);
+    await publish("git checkout");
   });
 
   it("of 1.8 still review, deploy and check for drift", async () => {

@@ -6,10 +6,11 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { inTests } from "../../../setup/in-tests.js";
 import { projectFolder, toolsFolder } from "../../../setup/places.js";
+import { testedFile } from "../../support/built-package.ts";
 import { holds, installedCommand, interpolate } from "../../support/github.ts";
 import { checkOutput } from "./unexpected-output.ts";
 
-export const orreryCommand = `node '${join(projectFolder, "cli/main.ts")}' --folder .`;
+export const orreryCommand = `node '${testedFile("cli/main.ts")}' --folder .`;
 
 function git(cwd: string, ...args: string[]): string {
   return execFileSync("git", args, { cwd, encoding: "utf8", stdio: "pipe" }).trim();
@@ -76,7 +77,7 @@ export class Runner {
     for (const step of job.steps) {
       if (this.state === "killed") break;
       if (!holds(step.if, context, { success: this.code === 0, cancelled: this.state === "cancelled" })) continue;
-      const env = { ...this.base, ...context.env, ...resolved(step.env) };
+      const env = { ...this.base, GITHUB_WORKFLOW: workflow.name, ...context.env, ...resolved(step.env) };
       Object.assign(this.env, env);
       writeFileSync(join(this.home, "output"), "");
       if (step.uses) await this.action(step.uses, resolved(step.with));

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { CustomResource, ProviderResource } from "@pulumi/pulumi";
+import { stepVariable } from "../../../model/ci-step.ts";
 import { types } from "../../../model/resource-types.ts";
 import { urnOf } from "../../../model/urn.ts";
 import { rehearsalVariable } from "../../../operations/backup/rehearsal.ts";
@@ -27,6 +28,7 @@ describe("the guards of a cluster's plan", () => {
   afterEach(() => {
     restoreNetwork();
     delete process.env[rehearsalVariable];
+    delete process.env[stepVariable];
   });
 
   /** Checks an `up` from the settings `before` to `next`. The plan only has the named add-on. */
@@ -186,6 +188,23 @@ describe("the guards of a cluster's plan", () => {
         },
       ],
     );
+  });
+
+  function upAfterShared(command: string, changes: object): Promise<void> {
+    process.env[stepVariable] = command;
+    const { plan } = check({}, {});
+    const { release } = plan.config;
+    const releases = { other: {}, [release]: { ...plan.shared.releases[release], ...changes } };
+    const deployed = { ...deploy({}), talosconfig: () => "context: x" };
+    return withHooks(() => checkUp({ ...plan, addons: [] }, deployed, { available: { releases, images: {} } }));
+  }
+
+  testGuard("job-release", /another version of release .* start a new run/, (isHarmful) =>
+    upAfterShared("up", isHarmful ? { talos: "v1.13.10" } : {}),
+  );
+
+  it("let a user and the review of a pull request plan with any release", async () => {
+    for (const command of ["", "preview"]) await upAfterShared(command, { talos: "v1.13.10" });
   });
 
   testGuard("unpaused-upgrade", /cannot pause the upgrade/, (isHarmful) =>
