@@ -79,8 +79,7 @@ export async function renderStaged(request: RenderRequest, project: string): Pro
 export async function planStaged(asked: RenderRequest, project: string, given?: States): Promise<StagedPlan> {
   const draft = planRender(asked, project);
   const pinned = [...(asked.installers ?? []), ...pinnedImages(join(project, imagesFolder))];
-  const onDemand: States = async (work) => (await import("./site-states.ts")).statesOf(asked, project)(work);
-  const unpinned = await keptInstallers({ stack: asked.stack, earlier: draft.earlier, pinned }, given ?? onDemand);
+  const unpinned = await keptInstallers({ stack: asked.stack, earlier: draft.earlier, pinned }, given);
   // The first reference of an installer counts.
   const request = { ...asked, installers: [...unpinned.installers, ...(asked.installers ?? [])] };
   const oldest = unpinned.installers.length > 0 ? planRender(request, project) : draft;

@@ -2,6 +2,7 @@
 import { withoutDigest } from "../../components/talos-image/image-names.ts";
 import type { Deployed, KubernetesObject } from "../../model/facts.ts";
 import { errorBehind, type Observation } from "../../operations/observed/observation.ts";
+import { sharedStack } from "../../stacks/names.ts";
 import { unpinnedInstallers } from "../../stacks/plan/downstream/unpinned-installers.compat.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { States } from "./site-states.ts";
@@ -14,29 +15,33 @@ interface Rendering {
   pinned: readonly string[];
 }
 
+const noState = "this checkout has no state";
+
 type ControlPlanes = (stack: string, deployed: Deployed) => Promise<Observation<KubernetesObject[]>>;
 
 /** Returns the references that must get no digest. Files alone prove nothing, because they may never have been applied. */
 export async function keptInstallers(
   { stack, earlier, pinned }: Rendering,
-  states: States,
+  states: States | undefined,
   controlPlanes: ControlPlanes = liveControlPlanes,
 ): Promise<{ installers: string[]; doubt?: string }> {
   if (pinned.length === 0) return { installers: [] };
   const rendered = unpinnedInstallers(Object.values(earlier).flatMap(objectsIn));
   const gaining = [...new Set(pinned.map(withoutDigest))].filter((each) => rendered.includes(each));
   if (gaining.length === 0) return { installers: [] };
-  const running = await states(async (read) => {
+  const running = await states?.(async (read) => {
     const deployed = await read(stack);
+    // An empty backend can be the wrong one, or replace a lost one.
+    if (!deployed.hasSecrets && !(await read(sharedStack)).resources?.().length) throw new Error(noState);
     if (!deployed.hasSecrets) return [];
     const seen = await controlPlanes(stack, deployed);
     if (!seen.isKnown) throw errorBehind(seen);
     return unpinnedInstallers(seen.value);
   });
-  if (running.isKnown) return { installers: gaining.filter((each) => running.value.includes(each)) };
+  if (running?.isKnown) return { installers: gaining.filter((each) => running.value.includes(each)) };
   return {
     installers: gaining,
-    doubt: `the installer ${gaining.join(", ")} stays without a digest, because adding one replaces the downstream machines that run it, and they are unknown (${running.reason})`,
+    doubt: `the installer ${gaining.join(", ")} stays without a digest, because adding one replaces the downstream machines that run it, and they are unknown (${running?.reason ?? noState})`,
   };
 }
 

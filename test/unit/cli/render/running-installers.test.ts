@@ -12,7 +12,9 @@ import { managementSite } from "../../guards/management-site.ts";
 
 describe("an installer that was rendered without a digest", function () {
   this.timeout(60_000);
-  const statesWith = (hasSecrets) => (work) => observe(() => work(async () => ({ ...deployedIn({}), hasSecrets })));
+  const shared = { ...deployedIn({}), resources: () => [{}] };
+  const statesWith = (hasSecrets) => (work) =>
+    observe(() => work(async (stack) => (stack === "shared" ? shared : { ...deployedIn({}), hasSecrets })));
   let [to, installer, pinned, earlier] = ["", "", "", {}];
   const plan = (installers, states) => {
     const files = managementSite({ delivery: "git", talosForm: "release" }, {}, {});
@@ -46,9 +48,15 @@ describe("an installer that was rendered without a digest", function () {
     assert.ok(Object.values(part.files).join().includes(pinned));
   });
 
-  it("leaves the files as they are if the machines are unknown", async () => {
-    const { plan: next, warnings } = await plan([pinned], statesWith(true));
-    assert.doesNotMatch([...changesIn(to, next.part).keys()].join(), /downstream/);
-    assert.match(warnings.join(), /stays without a digest/);
-  });
+  for (const [title, states, reason] of [
+    ["if the machines are unknown", statesWith(true), /stays without a digest/],
+    ["with an empty backend", (work) => observe(() => work(async () => deployedIn({}))), /digest.*has no state/],
+    ["without a state", undefined, /digest.*has no state/],
+  ]) {
+    it(`leaves the files as they are ${title}`, async () => {
+      const { plan: next, warnings } = await plan([pinned], states);
+      assert.doesNotMatch([...changesIn(to, next.part).keys()].join(), /downstream/);
+      assert.match(warnings.join(), reason);
+    });
+  }
 });
