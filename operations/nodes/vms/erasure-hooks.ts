@@ -4,9 +4,11 @@
  */
 import type * as pulumi from "@pulumi/pulumi";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { proxmoxFailedWith } from "../../../machines/proxmox/errors.ts";
 import { addressOf } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
+import { hasStatus } from "../../../model/request-error.ts";
 import { markErased } from "../../backup/data/mark-erased.ts";
 import { ClusterTools } from "../../clients/cluster-tools.ts";
 import { hookLog, resourceHook } from "../../hooks/hooks.ts";
@@ -30,6 +32,10 @@ export function withErasureMarks(
   { api, deployed, talos, isImported, configurationOf }: Sources,
 ): pulumi.ResourceHookBinding {
   const warn = hookLog("warn");
+  const warnUnmarked = (node: string, reason: string): void =>
+    warn(
+      `cannot record which PVCs lose their data with the disks of ${node}: ${reason}; check its LVM, ZFS, hostPath and local volumes, and restore a backup from before the loss`,
+    );
   const mark = async (node: string, keepsDisks: boolean): Promise<void> => {
     const cluster = clusterInState(deployed, name);
     const nodes = cluster.nodes.filter((each) => each.name !== node);
@@ -42,16 +48,18 @@ export function withErasureMarks(
       );
     } catch (error) {
       // Kubernetes can need this node to answer again.
-      warn(
-        `cannot record which PVCs lose their data with the disks of ${node}: ${messageOf(error)}; check its LVM, ZFS, hostPath and local volumes, and restore a backup from before the loss`,
-      );
+      warnUnmarked(node, messageOf(error));
     }
   };
   const created = resourceHook(`${name}-new-disks`, async ({ name: node, newInputs = {} }) => {
     const [before, record] = [deployed.nodes.get(node), deployed.vmRecords?.vms[node]];
     if ((before?.vmId ?? before?.formerVm ?? record) === undefined) return;
+    const seen = await observeConfig(api, addressOf(newInputs));
     // A VM that exists is adopted with its disks.
-    if ((await observeConfig(api, addressOf(newInputs))).isKnown) return;
+    if (seen.isKnown) return;
+    // A token that is limited to its pool has no permission for a missing VM.
+    const isMissing = proxmoxFailedWith(seen.reason, "missing-object") || hasStatus(seen.cause, 403);
+    if (!isMissing) return warnUnmarked(node, seen.reason);
     await mark(node, isImported(node) || outlivesVm(newInputs, record?.devices));
   });
   return { ...hooks, beforeCreate: [...(hooks.beforeCreate ?? []), created] };
