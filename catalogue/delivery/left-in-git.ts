@@ -22,7 +22,7 @@ import {
 } from "../../operations/observed/gitops-objects.ts";
 import type { AddonPlan, Delivery } from "../addon.ts";
 import { namespacesOf } from "../plan/namespaces.ts";
-import { deletedWithRootApplicationProblem, deletedWithRootProblem, typesWithData } from "./deleted-with-root.ts";
+import { applicationTypes, deletedWithRootApplicationProblem, deletedWithRootProblem } from "./deleted-with-root.ts";
 import { isAddonResource, type PlatformHookArgs } from "./deletion-hook.ts";
 import { fluxNamespaceName } from "./flux.ts";
 import { deletesDelivered, objectId, ownedByGit } from "./from-git.ts";
@@ -110,7 +110,9 @@ async function removedEnginesProblem(
   if (lost.length === 0) {
     const ofArgoCd = engines.includes("argocd") ? deletedWithRootApplicationProblem(objects) : undefined;
     if (ofArgoCd || !engines.includes("flux")) return ofArgoCd;
-    return deletedWithRootProblem(await liveObjects(kubeconfig, "cannot read what Flux would delete", typesWithData));
+    return deletedWithRootProblem(
+      await liveObjects(kubeconfig, "cannot read what Flux would delete", applicationTypes),
+    );
   }
   const names = lost.map(({ metadata }) => metadata.name).sort();
   return `cannot remove ${engines.map((engine) => engineNames[engine]).join(" and ")} or its repository, because only Git manages ${names.join(", ")}, which would be deleted: restore both and set settings.repository.takesOver to false, and run ${stackFileCommand(`up ${hintedStack()} --push`)}; then remove it. In your own Applications, delete the finalizers`;

@@ -1,4 +1,7 @@
-import { deletedWithRootProblem } from "../../../../catalogue/delivery/deleted-with-root.ts";
+import {
+  deletedWithRootApplicationProblem,
+  deletedWithRootProblem,
+} from "../../../../catalogue/delivery/deleted-with-root.ts";
 import { fluxKustomization, fluxNamespace } from "../../../../catalogue/delivery/flux.ts";
 import { idOfObject } from "../../../../operations/observed/gitops-objects.ts";
 import { table } from "../../../support/tables.ts";
@@ -12,7 +15,8 @@ const own = [
   fluxKustomization("web-objects", "web", { prune: true }),
   fluxNamespace({ namespace: "web", namespaceLabels: {} }),
 ];
-const refused = /deletes your PersistentVolumeClaim shop\/data; .* patch kustomization flux-system .*"Orphan"/;
+const refused =
+  /deletes your PersistentVolumeClaim shop\/data; .* patch kustomization flux-system .*=flux-client-side-apply .*"Orphan"/;
 
 table(
   "the root Kustomization of Flux can be deleted",
@@ -34,5 +38,22 @@ table(
     ["with Orrery's objects", { applied: own }, undefined],
     ["beside a PVC that it does not apply", { applied: [], others: [claim] }, undefined],
     ["if it is gone", { name: "apps" }, undefined],
+  ],
+);
+
+table(
+  "the finalizer of Argo CD's root Application is removed",
+  (resources) => {
+    const metadata = { name: "apps", namespace: "argocd", finalizers: ["resources-finalizer.argocd.argoproj.io"] };
+    const root = { apiVersion: "argoproj.io/v1alpha1", kind: "Application", metadata, status: { resources } };
+    return deletedWithRootApplicationProblem([root]);
+  },
+  [
+    ["with a patch", [{ kind: "Namespace", name: "shop" }], /first run: .*patch application apps/],
+    [
+      "in Git first, if it applies itself",
+      [{ group: "argoproj.io", kind: "Application", name: "apps", namespace: "argocd" }],
+      /first remove the finalizer from its manifest in Git, .*patch application apps/,
+    ],
   ],
 );

@@ -252,17 +252,29 @@ describe("objects of an add-on in Git", () => {
       });
     }
 
-    it("refuses it while the root Kustomization would delete the user's PVC", async () => {
-      const git = { ...kustomization("shop_data__PersistentVolumeClaim"), spec: { prune: true } };
-      const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data", namespace: "shop" } };
-      const items = { kustomizations: [git], persistentvolumeclaims: [claim] };
-      kubectl.respond = (command) => JSON.stringify({ items: items[command.split(/[ .]/)[1]] ?? [] });
-      const deployed = new DeployedStack(["urn:pulumi:sol::orrery::any::sol-flux-kustomization-flux-system"]);
-      const args = { ...newPlatform(), addons: planned({ flux: true }), deployed };
-      const { result } = await runMocked(() => deliveryHooks("sol", args), {}, "sol");
-      const remove = (result as DeliveryHooks).objects("").beforeDelete?.at(-1) as pulumi.ResourceHook;
-      await assert.rejects(async () => remove.callback({ oldInputs: git }), /deletes your \w+ shop\/data/);
-    });
+    for (const [group, kind] of [
+      ["", "PersistentVolumeClaim"],
+      ["postgresql.cnpg.io", "Cluster"],
+      ["apps", "Deployment"],
+      ["apps", "StatefulSet"],
+      ["apps", "DaemonSet"],
+    ]) {
+      it(`refuses it while the root Kustomization would delete the user's ${kind}`, async () => {
+        const git = { ...kustomization(`shop_data_${group}_${kind}`), spec: { prune: true } };
+        const object = {
+          apiVersion: group ? `${group}/v1` : "v1",
+          kind,
+          metadata: { name: "data", namespace: "shop" },
+        };
+        const items = { kustomizations: [git], [`${kind.toLowerCase()}s`]: [object] };
+        kubectl.respond = (command) => JSON.stringify({ items: items[command.split(/[ .]/)[1]] ?? [] });
+        const deployed = new DeployedStack(["urn:pulumi:sol::orrery::any::sol-flux-kustomization-flux-system"]);
+        const args = { ...newPlatform(), addons: planned({ flux: true }), deployed };
+        const { result } = await runMocked(() => deliveryHooks("sol", args), {}, "sol");
+        const remove = (result as DeliveryHooks).objects("").beforeDelete?.at(-1) as pulumi.ResourceHook;
+        await assert.rejects(async () => remove.callback({ oldInputs: git }), /deletes your \w+ shop\/data/);
+      });
+    }
 
     for (const [what, prune] of [
       ["refuses it while only Git manages add-ons, which Flux would delete", "enabled"],
