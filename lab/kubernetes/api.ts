@@ -315,6 +315,9 @@ function nameProblem(kind: Kind, name: unknown): string | undefined {
   return `Invalid value: "${name}": a lowercase RFC ${label ? "1123 label" : "1123 subdomain"} must consist of lower case alphanumeric characters`;
 }
 
+/** Begins a value that is computed from a digest, and so stays readable. Its length is a multiple of 3, for Base64. */
+export const derivedMark = "from-digest:";
+
 /**
  * Replaces secret values with digests, because the lab's state is a plain text file. A digest is enough to detect
  * changes.
@@ -328,7 +331,8 @@ export function withoutSecrets(object: KubernetesObject): KubernetesObject {
   const hasKeys = ["talos", "talosconfig", "ca"].some((ending) => name === `${namespace}-${ending}`);
   if (hasKeys || object.type === "cluster.x-k8s.io/secret") return { ...rest, data: encodedData(object) };
   // A value that a client has read and writes again stays the same.
-  const digestOf = (value: string): string => (value.startsWith("sha256:") ? value : `sha256:${sha256(value)}`);
+  const isDigest = (value: string): boolean => value.startsWith("sha256:") || value.startsWith(btoa(derivedMark));
+  const digestOf = (value: string): string => (isDigest(value) ? value : `sha256:${sha256(value)}`);
   const digests = Object.entries(encodedData(object)).map(([key, value]) => [key, digestOf(String(value))]);
   return { ...rest, data: Object.fromEntries(digests) };
 }

@@ -1,15 +1,16 @@
 /**
  * The external-secrets operator. The lab stores only digests of secret values, so it does not evaluate their templates:
- * the result changes with the template and the Secret.
+ * the result changes with the template and the Secret. Only a derived password is computed, from its source's digest.
  * Source: github.com/external-secrets/external-secrets, v2.9.0: apis/externalsecrets/v1 (conditions, `SecretSynced`,
  * `SecretSyncedError`), docs/provider/kubernetes.md (permissions of the service account),
  * docs/guides/ownership-deletion-policy.md, providers/v1/kubernetes/client.go (a push creates no namespace).
  */
+import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject, Yaml } from "../talos/interface.ts";
 import { readSecret } from "../vault/openbao.ts";
-import { type ClusterApi, withoutSecrets } from "./api.ts";
+import { type ClusterApi, derivedMark, withoutSecrets } from "./api.ts";
 import { condition } from "./fields.ts";
 import { isAllowed } from "./rbac.ts";
 
@@ -84,8 +85,10 @@ function pushSecret(api: ClusterApi, { metadata, spec }: KubernetesObject, insid
   const { remoteNamespace: namespace, authRef } = store;
   const name = spec.data[0].match.remoteRef.remoteKey;
   if (!authRef) for (const verb of ["get", "create", "update"]) assertAllowed(api, store, own, verb, name);
-  const keys = filled(spec.template.data, source.data);
+  const keys = { ...filled(spec.template.data, source.data), ...derived(spec.template.data, source) };
   const target = authRef ? inside(clusterOf(api, authRef, own)) : api;
+  const present = spec.updatePolicy === "IfNotExists" && target.get("v1", "Secret", name, namespace)?.data;
+  if (present && Object.keys(keys).every((key) => valueAt(present, [key]) !== undefined)) return;
   write(target, { name, namespace, labels: spec.data[0].metadata?.spec.labels }, keys);
 }
 
@@ -155,6 +158,17 @@ function assertAllowed(
 function filled(templates: Record<string, string>, values: unknown): Record<string, string> {
   return Object.fromEntries(
     Object.entries(templates).map(([key, text]) => [key, `${text} of ${JSON.stringify(values)}`]),
+  );
+}
+
+/** `drift` computes these values too, from the source as a client reads it. */
+function derived(templates: Record<string, string>, { data }: KubernetesObject): Record<string, string> {
+  const value = Buffer.from(String(valueAt(data, ["value"])), "base64").toString();
+  return Object.fromEntries(
+    Object.entries(templates).flatMap(([key, text]) => {
+      const [, prefix] = /printf "([^"]*)%s" \.value \| sha256sum/.exec(text) ?? [];
+      return prefix === undefined ? [] : [[key, derivedMark + hash("sha256", prefix + value)]];
+    }),
   );
 }
 

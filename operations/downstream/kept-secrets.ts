@@ -10,9 +10,10 @@ import { type SecretContent, textsIn } from "../addons/key-records.ts";
 import { readObject, withKubectl } from "../clients/kubectl.ts";
 
 export function replacementSteps(cluster: string, { name, namespace }: ExpectedSecret): string {
+  // OpenBAO, Grafana and Zitadel only read it at their first start. The Secret can be the last copy of the valid one.
   return (
-    `run \`${downstreamCli("kubectl", cluster)} delete secret ${name} -n ${namespace}\`, wait up to five minutes for the new one, and restart the pods that use it. ` +
-    "If the add-on has stored the password, change it there too"
+    `save the password in its Secret, run \`${downstreamCli("kubectl", cluster)} delete secret ${name} -n ${namespace}\`, wait up to five minutes for the new one, and restart the pods that use it. ` +
+    "If the add-on has stored the password, log in with the saved one, and change it there too"
   );
 }
 
