@@ -44,7 +44,7 @@ export function deletedWithRootProblem(objects: readonly KubernetesObject[]): st
     .map((each) => `${each.kind} ${placeOf(each)}`);
   if (lost.length === 0) return undefined;
   // After `flux bootstrap`, the root applies itself, and would at once remove a field of kubectl's own manager.
-  const patch = `patch kustomization ${name} -n ${name} --field-manager=flux-client-side-apply --type merge -p '{"spec":{"deletionPolicy":"Orphan"}}'`;
+  const patch = `patch kustomization ${name} -n ${name} --field-manager=flux-client-side-apply --type merge --patch '{"spec":{"deletionPolicy":"Orphan"}}'`;
   return `cannot remove Flux or its repository, because that deletes your ${joinTruncated(lost, 3)}; to keep them, first run: ${cli("kubectl")} ${patch}`;
 }
 
@@ -62,7 +62,7 @@ export function deletedWithRootApplicationProblem(applications: readonly Kuberne
     applications.filter(({ kind }) => kind === "Application"),
   );
   if (readersIn("argocd", [root]).every(({ prunable }) => prunable.size === 0)) return undefined;
-  const patch = `patch application apps -n argocd --type merge -p '{"metadata":{"finalizers":null}}'`;
+  const patch = `patch application apps -n argocd --type merge --patch '{"metadata":{"finalizers":null}}'`;
   // Argo CD would add the finalizer again.
   const inGit = readerWith(root, readers) ? "remove the finalizer from its manifest in Git, push that, and " : "";
   return `cannot remove Argo CD or its repository, because the finalizer of the Application argocd/apps deletes all that it applies; to keep that, first ${inGit}run: ${cli("kubectl")} ${patch}`;

@@ -14,7 +14,7 @@ interface Planned {
 
 /** @param before objects in the state or in Git */
 export function abandonedRecordWarnings({ addons, downstream }: Planned, before: Objects): string[] {
-  const isDns = ({ values }: AddonPlan): boolean => "txtOwnerId" in values;
+  const isDns = ({ values }: AddonPlan): boolean => isExternalDns(values);
   return [
     ...addons
       .filter(isDns)
@@ -29,8 +29,13 @@ export function abandonedRecordWarnings({ addons, downstream }: Planned, before:
   ];
 }
 
+/** Pi-hole has no TXT records, and therefore no owner. */
+function isExternalDns({ txtOwnerId, registry }: Values): boolean {
+  return txtOwnerId !== undefined || registry === "noop";
+}
+
 function abandoned(addon: string, old: Values | undefined, values: Values): string[] {
-  if (old?.txtOwnerId === undefined) return [];
+  if (!old || !isExternalDns(old)) return [];
   const [previous = [], domains = []] = [old, values].map(({ domainFilters }) => (domainFilters ?? []) as string[]);
   // Without a filter, external-dns manages all zones. A shared profile has templates instead of a cluster's values.
   const isKept = (domain: string): boolean => domain.includes("{{") || domains.some((zone) => isInZone(domain, zone));
@@ -43,6 +48,6 @@ function abandoned(addon: string, old: Values | undefined, values: Values): stri
   ].map(
     (which) =>
       `add-on ${addon} no longer updates or deletes its records ${which}, so they can point at addresses that other Services get; ` +
-      "delete them and their TXT records at the DNS provider after this change is applied",
+      `delete them${old.registry === "noop" ? "" : " and their TXT records"} at the DNS provider after this change is applied`,
   );
 }

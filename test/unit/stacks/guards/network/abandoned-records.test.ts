@@ -11,6 +11,7 @@ describe("records that external-dns abandons", () => {
   const name = "external-dns-cloudflare";
   const subjects = (texts) => texts.map((text) => /its records (.*), so they/.exec(text)[1]);
   const values = (more) => ({ registry: "txt", txtOwnerId: "x", domainFilters: ["a.example.net"], ...more });
+  const noOwner = { registry: "noop", txtOwnerId: undefined };
   for (const [old, next, expected] of [
     [{}, {}, []],
     [{}, { domainFilters: ["example.net"] }, []],
@@ -20,6 +21,7 @@ describe("records that external-dns abandons", () => {
     [{ domainFilters: [] }, {}, ["in other domains"]],
     [{}, { txtOwnerId: "y" }, ["with the previous owner x"]],
     [{ registry: "noop" }, { txtOwnerId: "y" }, []],
+    [noOwner, { ...noOwner, domainFilters: ["example.org"] }, ["in a.example.net"]],
     [undefined, {}, []],
   ]) {
     it(`are ${JSON.stringify(expected)} from ${JSON.stringify(old)} to ${JSON.stringify(next)}`, () => {
