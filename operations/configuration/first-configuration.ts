@@ -82,14 +82,19 @@ export async function requireInstallable(
   await requireFit(node, at, configuration, talosctl);
 }
 
-/** Checks and configures a machine in maintenance mode. Its disks can have other names after each boot. */
+/**
+ * Checks and configures a machine in maintenance mode. Its disks can have other names after each boot.
+ * @param afterCheck runs once the machine is certain to get its configuration
+ */
 export async function install(
   node: GateNode,
   at: NodeAddress,
   configuration: string,
   { talosctl, write }: Tools,
+  afterCheck?: (at: NodeAddress) => Promise<void>,
 ): Promise<void> {
   await requireFit(node, at, configuration, talosctl);
+  await afterCheck?.(at);
   await talosctl.configure(at, await write(`${node.name}.yaml`, configuration));
 }
 

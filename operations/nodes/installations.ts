@@ -8,6 +8,7 @@ import { describeUnmet, type Unmet, waitUntil } from "../../machines/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { isVerbose, reporting, summarize } from "../clients/progress.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
 import { install } from "../configuration/first-configuration.ts";
 import { startMs } from "../health/wait-causes.ts";
 import { findMachine, type Machine } from "../observed/find-machine.ts";
@@ -18,6 +19,8 @@ export interface InstallationOptions
   extends Pick<OperationOptions, "healthTimeoutSeconds" | "log" | "progress" | "machineConfiguration"> {
   /** @default no VM is reset */
   firstBoots?: Pick<FirstBoots, "requireIfCreated" | "exempt">;
+  /** Runs between the check of a machine and its installation. @default nothing */
+  beforeInstall?: (at: NodeAddress) => Promise<void>;
 }
 
 /** A node that has not arrived yet. */
@@ -103,7 +106,7 @@ export class Installations {
       return `its installation has failed, and it is in maintenance mode again: ${cause}`;
     }
     const configuration = await this.options.machineConfiguration(node.name);
-    await install(node, at, configuration, this.tools);
+    await install(node, at, configuration, this.tools, this.options.beforeInstall);
     this.attempts.set(node.name, { configuredIn: status.bootedAt, obstacles });
     this.options.log(`${node.name} is in maintenance mode: it gets its configuration again, and installs Talos`);
     return "it has got its configuration";

@@ -13,6 +13,7 @@ import { describeUnmet, requireWithin, tryUntil, waitUntil } from "../../machine
 import { messageOf } from "../../model/message.ts";
 import { shortName } from "../../model/node-names.ts";
 import { failureMessage } from "../../model/reports.ts";
+import { describeUnmarked, markErased } from "../backup/data/mark-erased.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import {
   ClusterTools,
@@ -22,6 +23,7 @@ import {
   type Tools,
 } from "../clients/cluster-tools.ts";
 import { summarize, unmetBy } from "../clients/progress.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
 import { linkProblem } from "../configuration/configuration-problem.ts";
 import { install, previewInstallation } from "../configuration/first-configuration.ts";
 import { rebootNode } from "../gate/reboot-node.ts";
@@ -54,6 +56,8 @@ import {
 import { inspectMachine } from "../observed/hardware-requirements.ts";
 import { otherSystemDisk } from "../observed/install-disk.ts";
 import { answerOf } from "../observed/liveness/talos-probe.ts";
+import { readDisks } from "../observed/storage/disk-contents.ts";
+import { erasureOn } from "../observed/storage/erased-claims.ts";
 import { dataOf } from "./etcd/lost-etcd.ts";
 import { waitForJoining } from "./etcd/wait-for-members.ts";
 import { Installations } from "./installations.ts";
@@ -404,7 +408,8 @@ export class Rejoin extends Operation<RejoinOptions> {
     const configuration = kubelet ? withRunningKubernetes(next, this.options.cluster.talos, kubelet) : next;
     const options = { ...this.options, machineConfiguration: async () => configuration, log: () => {} };
     await renewLonghornDisks([node.name], tools, this.options.log);
-    const installations = new Installations(options, tools);
+    const beforeInstall = (at: NodeAddress) => this.markLostVolumes(node, at, configuration, tools);
+    const installations = new Installations({ ...options, beforeInstall }, tools);
     await installations.follow({ node });
     const missing = await installations.wait("waiting for a node", async () => {
       const reasons = await nodeReasons(node, tools.talosctl, await tools.kubectl()).catch((error: unknown) => [
@@ -414,6 +419,18 @@ export class Rejoin extends Operation<RejoinOptions> {
       return reasons.length > 0 ? [{ node, reason: { text, summary, phase: undefined } }] : [];
     });
     if (missing.length > 0) throw new Error(missing.join("; "));
+  }
+
+  /** Marks the PVCs whose data a bare-metal machine no longer has. A hook does that for VMs. */
+  private async markLostVolumes(node: GateNode, at: NodeAddress, configuration: string, tools: Tools): Promise<void> {
+    if (!this.isRecordedMetal(node)) return;
+    try {
+      const erasure = erasureOn(await readDisks(at, tools.talosctl), configuration);
+      if (erasure) await markErased(node.name, erasure, (await tools.kubectl()).kubectl);
+    } catch (error) {
+      // A webhook for PVCs can need this node.
+      this.options.log(describeUnmarked(node.name, messageOf(error)));
+    }
   }
 
   private async apply(node: GateNode, tools: Tools): Promise<void> {

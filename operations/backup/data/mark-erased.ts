@@ -22,3 +22,7 @@ export async function markErased(node: string, erasure: Erasure, kubectl: Kubect
   for (const { name, namespace } of erased)
     await new Mover({ kind: "volume", namespace, name }, "backup", kubectl).remove();
 }
+
+export function describeUnmarked(node: string, reason: string): string {
+  return `cannot record which PVCs lose their data with the disks of ${node}: ${reason}; check its LVM, ZFS, hostPath and local volumes, and restore a backup from before the loss`;
+}

@@ -9,7 +9,7 @@ import { addressOf } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
 import { hasStatus } from "../../../model/request-error.ts";
-import { markErased } from "../../backup/data/mark-erased.ts";
+import { describeUnmarked, markErased } from "../../backup/data/mark-erased.ts";
 import { ClusterTools } from "../../clients/cluster-tools.ts";
 import { hookLog, resourceHook } from "../../hooks/hooks.ts";
 import { clusterInState } from "../../observed/deployed-nodes.ts";
@@ -32,10 +32,7 @@ export function withErasureMarks(
   { api, deployed, talos, isImported, configurationOf }: Sources,
 ): pulumi.ResourceHookBinding {
   const warn = hookLog("warn");
-  const warnUnmarked = (node: string, reason: string): void =>
-    warn(
-      `cannot record which PVCs lose their data with the disks of ${node}: ${reason}; check its LVM, ZFS, hostPath and local volumes, and restore a backup from before the loss`,
-    );
+  const warnUnmarked = (node: string, reason: string): void => warn(describeUnmarked(node, reason));
   const mark = async (node: string, keepsDisks: boolean): Promise<void> => {
     const cluster = clusterInState(deployed, name);
     const nodes = cluster.nodes.filter((each) => each.name !== node);

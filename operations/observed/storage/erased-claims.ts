@@ -8,6 +8,8 @@ import { listAt } from "../../../machines/config/patches/stack-patches.ts";
 import { deviceEntries } from "../../../machines/proxmox/vms/host-devices.ts";
 import type { VmValues } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import type { ClaimObject, VolumeObject } from "../../clients/objects.ts";
+import { isWritable } from "../install-disk.ts";
+import type { SeenDisk } from "./disk-contents.ts";
 
 /** Its value is the PVC's UID, because tools and people copy annotations to other objects. */
 export const erasedAnnotation = "orrery/data-lost";
@@ -32,6 +34,9 @@ const hostDevice = /^(hostpci|usb|virtiofs)/;
 /** Pods mount these to look at the node, and store nothing there. */
 const systemFolders: readonly string[] = ["/var/run", "/var/log", "/var/lib/kubelet", "/var/lib/containerd"];
 
+/** Partitions of Talos that hold no volumes. */
+const bootLabels: readonly string[] = ["EFI", "BIOS", "BOOT", "META", "STATE"];
+
 export function isErased({ metadata: { uid, annotations } }: ClaimObject): boolean {
   return uid !== undefined && annotations?.[erasedAnnotation] === uid;
 }
@@ -39,6 +44,14 @@ export function isErased({ metadata: { uid, annotations } }: ClaimObject): boole
 /** Returns whether a disk can outlive a lost VM. @param recorded the devices in its record */
 export function outlivesVm(inputs: VmValues, recorded: readonly string[] = []): boolean {
   return [...deviceEntries(inputs), ...recorded].some((entry) => hostDevice.test(entry));
+}
+
+/** Returns what a machine in maintenance mode has lost; undefined if it still has a partition for `/var`. */
+export function erasureOn(disks: readonly SeenDisk[], configuration: string): Erasure | undefined {
+  const own = disks.filter((disk) => isWritable(disk) && !disk.isBootMedium);
+  if (own.some(({ contents }) => contents?.includes("EPHEMERAL"))) return undefined;
+  const keepsDisks = own.some(({ contents }) => !contents?.every((name) => bootLabels.includes(name)));
+  return { keepsDisks, configuration };
 }
 
 /** Returns whether a volume of the node was certainly on the replaced disks. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { markErased } from "../../../../operations/backup/data/mark-erased.ts";
-import { isErasedBy, outlivesVm } from "../../../../operations/observed/storage/erased-claims.ts";
+import { erasureOn, isErasedBy, outlivesVm } from "../../../../operations/observed/storage/erased-claims.ts";
 import { isLostClaim, readLostClaims } from "../../../../operations/observed/storage/lost-claims.ts";
 
 describe("volumes on replaced disks", () => {
@@ -99,5 +99,21 @@ describe("volumes on replaced disks", () => {
       const step = (await isLostClaim(claim, cluster, kubectl)) ? "replaced" : "filled";
       assert.equal(lost.length > 0 ? step : "kept", expected);
     });
+  }
+});
+
+describe("the disks of a machine that is installed again", () => {
+  const disk = (contents, more = {}) => ({ transport: "sata", contents, ...more });
+  for (const [name, disks, keepsDisks] of [
+    ["only empty disks", [disk([]), disk([])], false],
+    ["Talos after a reset", [disk(["EFI", "BIOS", "BOOT", "META", "STATE"])], false],
+    ["a boot stick", [disk([]), disk(["TALOS"], { isBootMedium: true })], false],
+    ["a loop device", [disk([]), disk(["squashfs"], { transport: undefined })], false],
+    ["a data disk", [disk([]), disk(["LVM"])], true],
+    ["a user volume on the system disk", [disk(["META", "u-bulk"])], true],
+    ["an unread disk", [disk([]), disk(undefined)], true],
+    ["its /var on another disk", [disk([]), disk(["EPHEMERAL"])], undefined],
+  ] as const) {
+    it(`are judged with ${name}`, () => assert.equal(erasureOn(disks, "")?.keepsDisks, keepsDisks));
   }
 });
