@@ -7,6 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { commandName } from "../config/command-name.ts";
 import type { StackFiles } from "../config/load.ts";
 import { run } from "../machines/tools/run-tool.ts";
+import { enforceFindings, refusals } from "../model/findings.ts";
 import { messageOf } from "../model/message.ts";
 import { hookLog, whenSettled } from "../operations/hooks/hooks.ts";
 import { aroundDeletions } from "../operations/sdk-patches/end-of-plan.ts";
@@ -21,6 +22,8 @@ export interface SaveResult {
   warning?: string;
   /** Why this machine cannot create a file, even if the bucket works. @default it can */
   obstacle?: string;
+  /** Why the state must not be deployed. @default it is not older than the saved one */
+  refusal?: string;
 }
 
 const script = join(projectFolder, "cli", `save-recovery-file.${isCompiled ? "js" : "ts"}`);
@@ -45,10 +48,11 @@ export class RecoveryFileSaver {
   /**
    * Saves the file now, and again after the engine's last step. The first file also shows whether the state is older than
    * the saved one, which the run would hide.
-   * @throws pulumi.RunError if the run sets up backups whose keys this machine cannot save
+   * @throws pulumi.RunError if it is, or if the run sets up backups whose keys this machine cannot save
    */
   async begin(setsUpBackups: boolean): Promise<void> {
     const result = await this.save();
+    if (result.refusal) enforceFindings("state", refusals(result.refusal), pulumi.RunError);
     if (result.obstacle && setsUpBackups) {
       throw new pulumi.RunError(
         `cannot set up backups, because the recovery file with their keys cannot be saved: ${result.obstacle}; ` +
@@ -86,10 +90,10 @@ export class RecoveryFileSaver {
     return result;
   }
 
-  private report({ warning, obstacle }: SaveResult): void {
+  private report({ warning, obstacle, refusal }: SaveResult): void {
     const text = obstacle
       ? `the recovery file was not saved: ${obstacle}; afterwards, run ${commandName()} backup`
-      : warning;
+      : (refusal ?? warning);
     if (text && !this.shown.has(text)) this.warn(text);
     if (text) this.shown.add(text);
   }

@@ -10,6 +10,7 @@ import { runCli } from "../backend/cli.ts";
 import { ConditionReader, RefusedError, requireAllowed } from "../conditions/condition-reader.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
 import { usableFiles } from "../project/usable-files.ts";
+import { requireLatestState } from "../recovery-file/stale-state.ts";
 import { findUnreadableImages } from "../run/images/unreadable-images.ts";
 import { offlineUrns } from "../run/refresh.ts";
 import { resourcesOf } from "../state/format.ts";
@@ -46,6 +47,8 @@ export async function prepareOperation(
       `cluster ${name} cannot be created in part, because its resources need each other; first run \`up\` without --target and --exclude`,
     );
   }
+  // The program would only see the time of the refresh.
+  if (operation.verb === "up") await requireLatestState(engine, name);
   if (!operation.refreshes || operation.selects === "target" || !files.shared) return { args: [] };
 
   const { proxmox } = files.shared;

@@ -1,12 +1,12 @@
 /** Decides what a recovery does with each state and each cluster. Pure functions. */
 
-import { cliWithoutStack } from "../../config/command-name.ts";
 import { decided } from "../../model/guards.ts";
 import { isOfFamily } from "../../model/resource-types.ts";
 import { allowed, refused, type Verdict } from "../../model/verdict.ts";
 import type { NodeRemains, Remains } from "../../operations/restore/surviving-nodes.ts";
 import { noSnapshot } from "../backup/commands.ts";
 import type { DataList, Journal } from "../recovery-file/records.ts";
+import { removalHint } from "../recovery-file/stale-state.ts";
 import { isDestroyed, versionOf } from "../recovery-file/versions.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
@@ -166,9 +166,4 @@ export function blocked(reason: string): ClusterStep {
 
 function namesOf(nodes: NodeRemains[]): string[] {
   return nodes.map(({ name }) => name);
-}
-
-export function removalHint(stack: string): string {
-  const pulumi = cliWithoutStack("pulumi");
-  return `to use the saved state, keep the output of \`${pulumi} stack export -s ${stack}\`, and run \`${pulumi} stack rm ${stack} --force --preserve-config\``;
 }

@@ -5,10 +5,10 @@ import { isRestoreNotice } from "../../operations/backup/data/record.ts";
 import type { PlatformHealth } from "../../operations/observed/platform/types.ts";
 import { ageText } from "../backup/backup-status.ts";
 import { noSnapshot } from "../backup/commands.ts";
+import { removalHint } from "../recovery-file/stale-state.ts";
 import { causeLines } from "../summary/platform-text.ts";
 import type { Confirmed } from "./confirm-restored.ts";
 import type { ClusterStep, StateStep } from "./decide.ts";
-import { removalHint } from "./decide.ts";
 import type { KeysStep } from "./new-keys/decide.ts";
 
 interface Aged {

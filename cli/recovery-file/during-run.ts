@@ -9,6 +9,7 @@ import { usableFiles } from "../project/usable-files.ts";
 import { resourcesOf } from "../state/format.ts";
 import { backendName } from "./backend-states.ts";
 import { failureText, saveInBucket, UnrelatedStates } from "./save.ts";
+import { stalenessOf, staleText } from "./stale-state.ts";
 
 /** @param lab whether the environment is that of an open lab */
 export async function saveDuringRun(project: string, lab: boolean, stack: string): Promise<SaveResult> {
@@ -19,6 +20,12 @@ export async function saveDuringRun(project: string, lab: boolean, stack: string
     const engine = new Engine(folders, { lab: lab ? { env: {}, secretsProvider: "" } : undefined });
     const state = await engine.readState(stack);
     if (!state) return { obstacle: `the backend ${backendName(engine)} has no stack ${stack}` };
+    const staleness = await stalenessOf(engine, stack);
+    if (staleness) {
+      // This always fails, at best because the file is unrelated.
+      await saveInBucket(engine, { running: stack, staleness }).catch(() => {});
+      return { refusal: staleText(stack) };
+    }
     // Until a destroy has ended, its state looks like a lost one.
     if (resourcesOf(state).length > 0) await saveInBucket(engine, { running: stack });
     return {};

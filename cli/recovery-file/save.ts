@@ -20,7 +20,7 @@ import { findExposures } from "./exposure.ts";
 import { type Recipients, recipientsOf } from "./recipients.ts";
 import { conflictHint, lastExport, missingHint, recordExport } from "./status.ts";
 import { latestFile } from "./store.ts";
-import { changedStacks, duringRun, versionOf } from "./versions.ts";
+import { type Conflict, changedStacks, duringRun, versionOf } from "./versions.ts";
 
 /** The states were saved, but the file does not replace the latest one. */
 export class UnrelatedStates extends Error {}
@@ -49,12 +49,14 @@ interface SaveOptions {
   acceptsStates?: boolean;
   /** Stack that plain Pulumi is deploying. @default none */
   running?: string;
+  /** Why the state of that stack is outdated. @default it is not */
+  staleness?: Conflict;
 }
 
 /** Returns the location of the new file; undefined without a bucket for all clusters, or if there is nothing to save. */
 export async function saveInBucket(
   engine: Engine,
-  { isRequested, acceptsStates, running }: SaveOptions = {},
+  { isRequested, acceptsStates, running, staleness }: SaveOptions = {},
 ): Promise<string | undefined> {
   const isCovered = (choices: Choices): boolean => {
     const gap = coverageGap(choices);
@@ -77,9 +79,10 @@ export async function saveInBucket(
   const [before, readMs] = [{ ...stacks }, {} as Record<string, number>];
   for (const [name, { opened, openedMs }] of engine.changed)
     [before[name], readMs[name]] = [versionOf(await usedState(engine, name, opened)), openedMs];
-  const conflict = acceptsStates ? undefined : await store.conflictOrDoubt(files, before, readMs);
+  const conflict = acceptsStates ? undefined : (staleness ?? (await store.conflictOrDoubt(files, before, readMs)));
   const content = await collect(engine, states, running ? [running] : Object.keys(isRequested ? states : readMs));
-  if (running) stacks[running] = duringRun(states[running] ?? {});
+  // Even a refused run gives its state a new time, with which it must still count as outdated.
+  if (running) stacks[running] = { ...duringRun(states[running] ?? {}), ...(staleness && { timeMs: Date.now() }) };
   const locked = await lockedStacks(content);
   // The mark keeps `recover` from choosing the file, and has no effect on later ones.
   const doubt = locked.length > 0 ? { reason: lockedReason(locked), isUnchecked: true as const } : undefined;

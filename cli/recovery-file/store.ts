@@ -9,7 +9,7 @@ import { z } from "zod";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import { type Bucket, BucketError } from "../../operations/backup/bucket.ts";
 import { parseJson } from "./records.ts";
-import { type Conflict, conflictOf, conflictSchema, type Versions, versionSchema } from "./versions.ts";
+import { type Conflict, conflictOf, conflictSchema, type Version, type Versions, versionSchema } from "./versions.ts";
 
 export const summarySchema = z.object({
   stacks: z.record(z.string(), versionSchema),
@@ -80,13 +80,22 @@ export class RecoveryStore {
     if (!saved) return { reason: "the summary of the latest recovery file is missing or damaged" };
     const conflict = conflictOf(saved.stacks, own, readMs);
     if (conflict) return conflict;
-    // An `up` gives a stale state a new time, so it inherits the conflict.
     const unrelated = await this.lastConflicting(files);
     const name = unrelated?.conflict?.staleStack ?? "";
-    const [good = 0, stale = 0, current = 0] = [saved.stacks, unrelated?.stacks, own].map(
-      (each) => each?.[name]?.timeMs,
-    );
-    return good < stale && stale <= current ? unrelated?.conflict : undefined;
+    return inherits(saved.stacks[name], unrelated?.stacks[name], own[name]) ? unrelated?.conflict : undefined;
+  }
+
+  /** Returns why the state of one stack is outdated; undefined if nothing shows that. Other stacks can be changing. */
+  async staleness(files: StoredFile[], name: string, own: Version): Promise<Conflict | undefined> {
+    const saved = (await this.summaryOf(latestFile(files)))?.stacks[name];
+    if (!saved || saved.digest === own.digest) return undefined;
+    const conflict = conflictOf({ [name]: saved }, { [name]: own });
+    if (conflict) return conflict.staleStack ? conflict : undefined;
+    for (const file of files.filter(({ isUnrelated, timeMs }) => isUnrelated && timeMs > saved.timeMs)) {
+      const { conflict: earlier, stacks } = (await this.summaryOf(file)) ?? {};
+      if (earlier?.staleStack === name && inherits(saved, stacks?.[name], own)) return earlier;
+    }
+    return undefined;
   }
 
   /** Like {@link conflictWith}, but returns an unreadable summary as an unchecked conflict instead of throwing. */
@@ -130,6 +139,12 @@ export class RecoveryStore {
       for (const key of [name, `${name}.json`]) await this.bucket.delete(this.prefix + key);
     }
   }
+}
+
+/** A run gives a stale state a new time, so a state from after that run inherits its conflict. */
+function inherits(...versions: [good?: Version, stale?: Version, current?: Version]): boolean {
+  const [good = 0, stale = 0, current = 0] = versions.map((each) => each?.timeMs);
+  return good < stale && stale <= current;
 }
 
 /** Includes the public key, because its private key can turn out to be lost. */

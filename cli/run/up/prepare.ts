@@ -7,6 +7,7 @@ import { compareWithState } from "../../conditions/checkout.ts";
 import { requireAllowed } from "../../conditions/condition-reader.ts";
 import type { EngineStack } from "../../engine/engine.ts";
 import { setLabSecrets } from "../../lab/random-secrets.ts";
+import { requireLatestState } from "../../recovery-file/stale-state.ts";
 import { requireRightEndpoints, requireSameGroups } from "../../state-repair/endpoints.ts";
 import { leftToGit, managedByGitIn } from "../../state-repair/git-managed.ts";
 import { correctLostVms } from "../../state-repair/lost-vms.ts";
@@ -28,11 +29,12 @@ export async function readStack(run: StackRun): Promise<EngineStack> {
 }
 
 /**
- * Refuses an older checkout before the state is repaired or refreshed. The program's own check only runs after that.
+ * Refuses an older state or checkout before the state is repaired or refreshed. The program's own check only runs after that.
  * A checkout that passes saves the recovery file at the end of the command.
  * @param isRecovery accepts older files, because commits can be lost too
  */
 export async function checkCheckout(run: StackRun, stack: EngineStack, { isRecovery = false } = {}): Promise<void> {
+  if (!isRecovery) await requireLatestState(stack.engine, stack.name);
   const comparison = await compareWithState(stack, isRecovery);
   run.hasUnrecordedFiles = comparison?.needsRecord ?? false;
   const verdicts = comparison?.verdicts.filter(stopsRun) ?? [];

@@ -203,14 +203,14 @@ describe("a site whose laptop is lost", function () {
     await orrery(0, `backup --to ${join(outside.folder, "exported")}`);
   });
 
-  it("names the way back for a stale state that has changed since", async () => {
+  it("does not deploy from a stale state, and replaces it", async () => {
     const [file = ""] = globSync(join(backend, "state/.pulumi/stacks/*/shared.json"));
     const state = JSON.parse(readFileSync(file, "utf8"));
     state.checkpoint.latest.manifest.time = "2020-01-01T00:00:00Z";
     state.checkpoint.latest.resources.at(-1).protect = false;
     writeFileSync(file, JSON.stringify(state));
-    assert.match(await orrery(0, "up shared --refresh"), /does not replace the latest recovery file/);
-    assert.match(await orrery(0, "recover --state-only", given), /has changed since; .* stack rm shared/);
+    assert.match(await orrery(1, "up shared --refresh"), /shared lacks changes that the latest recovery file has/);
+    assert.match(await orrery(0, "recover --state-only", given), /state of shared: replace an outdated one/);
   });
 
   it("recovers from a path into another backend with an empty stack, and prefers a given token", async () => {

@@ -126,6 +126,33 @@ describe("the recovery files in a bucket", () => {
     assert.ok(objects.has("recovery/site/2020-audit.tar.age"));
   });
 
+  for (const [name, own, isStale] of [
+    ["an older state", at(4), true],
+    ["the saved state", at(5), false],
+    ["an edit with the same time", { ...at(5), digest: "edited" }, false],
+    ["a newer state", at(6), false],
+    ["another deployment", at(4, "second"), false],
+    ["an empty state", { timeMs: 0, digest: "" }, false],
+  ] as const) {
+    it(`${isStale ? "stop" : "allow"} \`up\` with ${name}, whatever other stacks have`, async () => {
+      assert.equal(await store.staleness([], "luna", own), undefined);
+      await save({}, { sol: at(9), luna: at(5) });
+      assert.equal((await store.staleness(await store.list(), "luna", own))?.staleStack, isStale ? "luna" : undefined);
+      assert.equal(await store.staleness(await store.list(), "new", own), undefined);
+    });
+  }
+
+  it("stop `up` with a stale state that a run has dated, until it is accepted", async () => {
+    const isStale = async (name: string, time: number) => !!(await store.staleness(await store.list(), name, at(time)));
+    await save({}, { sol: at(5), luna: at(5), mars: at(5) });
+    await save({ sol: at(5), luna: at(4), mars: at(5) }, { sol: at(5), luna: at(7), mars: at(7) });
+    await save({ sol: at(4) }, { sol: at(8) });
+    const found = [isStale("luna", 7), isStale("sol", 9), isStale("luna", 6), isStale("luna", 5), isStale("mars", 9)];
+    assert.deepEqual(await Promise.all(found), [true, true, false, false, false]);
+    await store.add(await store.list(), Buffer.from("x"), { stacks: { luna: at(7) }, publicKey: "key" });
+    assert.equal(await isStale("luna", 8), false);
+  });
+
   it("continue once a missing state is back", async () => {
     await save({}, { shared: at(1), luna: at(2) });
     assert.ok(await save({ luna: at(2) }, { luna: at(3) }));

@@ -1,0 +1,56 @@
+/** The recovery file shows that another machine has deployed since a state was copied. */
+import assert from "node:assert/strict";
+import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { keepCheckpoints } from "../support/kill-engine.ts";
+import { runInLab } from "../support/lab-command.ts";
+import { addBucket } from "../support/recovery-site.ts";
+import { TestSite } from "../support/site.ts";
+
+describe("an older copy of a state", function () {
+  this.timeout(900_000);
+  keepCheckpoints();
+  const site = new TestSite();
+  const refusal = /the state of stack shared lacks changes that the latest recovery file has/;
+  const plainUp = "exec pulumi up --yes --skip-preview -s shared";
+  let [key, file, copy] = ["", "", ""];
+
+  async function orrery(expected: number, line: string): Promise<string> {
+    const { code, stdout, stderr } = await runInLab(site.folder, line.split(" "));
+    assert.equal(Math.min(code, 1), expected, stdout + stderr);
+    return stdout + stderr;
+  }
+
+  before(async () => {
+    key = await addBucket(site);
+    // The folder only has stack files.
+    rmSync(join(site.folder, "Pulumi.yaml"));
+    await orrery(0, "up shared --yes");
+    [file = ""] = globSync(join(site.folder, ".orrery/lab/*/.pulumi/stacks/*/shared.json"));
+    copy = readFileSync(file, "utf8");
+    await orrery(0, "up shared --yes --refresh");
+  });
+  beforeEach(() => writeFileSync(file, copy));
+  after(() => site.remove());
+
+  it("is refused unchanged, until the user accepts it", async () => {
+    assert.match(await orrery(1, `${plainUp} --refresh`), refusal);
+    const output = await orrery(1, "up shared --yes --refresh");
+    assert.match(output, refusal);
+    assert.match(output, /backup --accept-states/);
+    assert.equal(readFileSync(file, "utf8"), copy);
+    await orrery(0, "backup --accept-states");
+    await orrery(0, "up shared --yes --refresh");
+  });
+
+  it("stays refused after plain Pulumi has dated it, until the saved state is back", async () => {
+    assert.match(await orrery(1, plainUp), refusal);
+    assert.match(await orrery(1, plainUp), refusal);
+    assert.match(await orrery(0, `recover --state-only --key ${key}`), /has changed since; .* stack rm shared/);
+    const output = await orrery(1, "up shared --yes");
+    const [, removal] = /(pulumi stack rm [^`]*)`, then .*recover --state-only/.exec(output) ?? assert.fail(output);
+    await orrery(0, `exec ${removal} --yes`);
+    await orrery(0, `recover --state-only --key ${key}`);
+    await orrery(0, "up shared --yes --refresh");
+  });
+});
