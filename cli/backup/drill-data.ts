@@ -6,12 +6,13 @@ import { latestOf } from "../../operations/backup/data/folders.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { type DataBackups, itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem, DataContext } from "../../operations/backup/data/types.ts";
+import { Mover } from "../../operations/backup/data/volsync/mover.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { ClusterCommand } from "../context/with-cluster.ts";
 import { withDataContext } from "./data-context.ts";
 import { dataStatus, dataTimeMs } from "./data-status.ts";
 
-type Outcome = { time: string; contents: string; seconds: number } | { error: string };
+type Outcome = { time: string; contents: string; seconds: number } | { skipped: string } | { error: string };
 
 export type DrilledItem = Pick<BackupItem, "kind" | "namespace" | "name"> & Outcome;
 
@@ -37,6 +38,7 @@ export async function drillData(found: ClusterCommand, only: readonly string[]):
 
 export function drilledText(item: DrilledItem): string {
   if ("error" in item) return `${itemId(item)}: failed: ${item.error}`;
+  if ("skipped" in item) return `${itemId(item)}: not tested: ${item.skipped}`;
   return `${itemId(item)}: restored ${item.contents} from ${item.time} in ${item.seconds} s`;
 }
 
@@ -52,10 +54,26 @@ async function drillItem(stack: string, item: BackupItem, context: DataContext &
   const startedMs = performance.now();
   const points = await methodOf(item).list(item, context);
   const point = latestOf(points);
-  if (!point) throw new Error(`it has no backup; run \`${orrery(`backup ${stack}`)}\``);
+  if (!point) return withoutBackup(stack, item, context, dataTimeMs());
   const listed = { ...context, stack, items: [item], pointsOf: async () => points };
   const problem = (await dataStatus(undefined, listed, dataTimeMs())).items[0]?.problem;
   if (problem) throw new Error(problem);
   const contents = await methodOf(item).drill(item, point, context);
   return { time: point.time, contents, seconds: Math.ceil((performance.now() - startedMs) / 1000) };
+}
+
+/**
+ * VolSync saves no snapshot of an empty volume, so another `backup` would not help.
+ * @throws Error unless a recent backup job has found the volume empty
+ */
+export async function withoutBackup(
+  stack: string,
+  item: BackupItem,
+  { kubectl, maxAgeHours }: Pick<DataContext & DataBackups, "kubectl" | "maxAgeHours">,
+  nowMs: number,
+): Promise<Outcome> {
+  const time = item.kind === "volume" ? await new Mover(item, "backup", kubectl).foundEmptyAt() : undefined;
+  if (time && nowMs - Date.parse(time) <= maxAgeHours * 3_600_000)
+    return { skipped: `it was empty at ${time}, and empty volumes get no backup` };
+  throw new Error(`it has no backup; run \`${orrery(`backup ${stack}`)}\``);
 }

@@ -16,7 +16,7 @@ export default defineCommand({
   details: `Restores the latest snapshot into a temporary etcd on this machine, counts its objects, and checks that
 the recovery file can be decrypted. The drill fails if the snapshot is from another cluster, or if the scheduled job
 has missed two snapshots. It also restores each volume and database listed under \`backup\` next to the original, and
-then deletes the copy.
+then deletes the copy. It skips a volume that has no backup because it is empty.
 
 Without names, it tests every deployed cluster that has backups, including downstream clusters, and fails if there is
 none. The etcd binaries must be on your PATH.`,

@@ -35,8 +35,9 @@ export async function verifyBackups(
     (await withDataContext(found, (context) => takeBackups(context.items, places, discarded, context))) ?? {};
   const drilled = saved.length > 0 && failures.length === 0 ? await drillData(found, saved.map(nameOfItem)) : [];
   for (const item of drilled) {
-    if ("error" in item) failures.push({ item, text: drilledText(item) });
-    else found.log(`tested ${drilledText(item)}`);
+    // An empty volume can get files before it is deleted, so only a tested backup counts.
+    if ("contents" in item) found.log(`tested ${drilledText(item)}`);
+    else failures.push({ item, text: drilledText(item) });
   }
   enforce(backupsVerdict(failures));
 }

@@ -11,6 +11,7 @@ import type { NamespacedObject, ObjectCondition } from "../../clients/objects.ts
 import { quickKubectl } from "../../clients/query-cluster.ts";
 import { type Observation, observe } from "../../observed/observation.ts";
 import { passLabels } from "./hold.ts";
+import { isEmptyVolumeLog } from "./volsync/mover.ts";
 
 export interface Coverage {
   kind: "volume" | "database";
@@ -96,7 +97,7 @@ function ofVolume(claim: NamespacedObject, sources: Observation<Source[]>): Cove
   const statuses = sources.value
     .filter(({ metadata, spec }) => metadata.namespace === namespace && spec.sourcePVC === name)
     .flatMap(({ spec, status }) => (status && (spec.restic ?? spec.kopia ?? spec.rclone) ? status : []));
-  const saved = statuses.filter(({ latestMoverStatus }) => !/Directory is empty/i.test(latestMoverStatus?.logs ?? ""));
+  const saved = statuses.filter(({ latestMoverStatus }) => !isEmptyVolumeLog(latestMoverStatus?.logs));
   const times = saved.map(({ lastSyncTime }) => lastSyncTime);
   const failed = statuses.find(({ latestMoverStatus }) => latestMoverStatus?.result === "Failed")?.latestMoverStatus;
   const [, cause] = moverFailures.find(([pattern]) => pattern.test(failed?.logs ?? "")) ?? [];

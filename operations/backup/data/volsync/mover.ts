@@ -24,7 +24,7 @@ interface Replication extends KubernetesObject {
     lastSyncTime?: string;
     lastSyncStartTime?: string;
     conditions?: ObjectCondition[];
-    latestMoverStatus?: { logs?: string };
+    latestMoverStatus?: { result?: string; logs?: string };
   };
 }
 
@@ -43,6 +43,10 @@ const allowedFailures = 2;
 
 export function isOwn({ metadata }: KubernetesObject): boolean {
   return metadata.labels?.[ownLabel] !== undefined;
+}
+
+export function isEmptyVolumeLog(log = ""): boolean {
+  return /Directory is empty/i.test(log);
 }
 
 /** A cache in another class could tie the mover to another node than the volume. */
@@ -85,6 +89,12 @@ export class Mover {
   async logs(): Promise<string[]> {
     const last = (await this.read())?.status?.latestMoverStatus?.logs ?? "";
     return [last, ...(await Promise.all((await this.pods()).filter(hasFailed).map((pod) => this.logOf(pod))))];
+  }
+
+  /** Returns the time of the last backup job if it has found no files, and has therefore saved no snapshot. */
+  async foundEmptyAt(): Promise<string | undefined> {
+    const { lastSyncTime, latestMoverStatus: last } = (await this.read())?.status ?? {};
+    return last?.result === "Successful" && isEmptyVolumeLog(last.logs) ? lastSyncTime : undefined;
   }
 
   async remove(): Promise<void> {

@@ -11,7 +11,7 @@ import { itemId } from "../record.ts";
 import type { BackupItem, DataContext } from "../types.ts";
 import { resultOf, snapshotClassFor, unbound } from "./claims.ts";
 import { recordVerdicts } from "./completeness.ts";
-import { apiVersion, cacheFor, Mover } from "./mover.ts";
+import { apiVersion, cacheFor, isEmptyVolumeLog, Mover } from "./mover.ts";
 import { allowRoot, applicationUser, securityContextOf } from "./mover-user.ts";
 import { removeStaleLocks, repositoryFields, repositorySecret } from "./repository.ts";
 
@@ -109,7 +109,7 @@ export async function backUpNow(
   const status = { lastSyncStartTime: new Date().toISOString().replace(/\.\d+/, "") };
   await mergeInto(kubectl, [...mover.place, "--subresource=status"], { status });
   const log = await finish();
-  if (log.includes("Directory is empty")) {
+  if (isEmptyVolumeLog(log)) {
     warn(`${itemId(item)} is empty, so it has no new backup`);
     return "empty";
   }
