@@ -16,6 +16,7 @@ import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { type ClusterCommand, notDeployed, withCluster, withStoredCluster } from "../context/with-cluster.ts";
 import type { Terminal } from "../progress/terminal.ts";
 import { backupStatus } from "./backup-status.ts";
+import { markRestored } from "./restore-mark.ts";
 import { proxmoxFor, resumptionOf } from "./resume-downstream.ts";
 import { findSnapshot, readIdentities } from "./snapshot-source.ts";
 
@@ -79,6 +80,8 @@ export async function restore(
         if (snapshot) await openSnapshot({ ...found, log() {} }, { ...request, from: snapshot.file }, cwd, folder);
       };
       const { continued, paused = [] } = await restoreEtcd(found, options, checkSnapshot);
+      // The mark only improves the messages of `drift`, so its failure must not fail a finished restore.
+      if (!found.downstream) await markRestored(found.clusterState.stack).catch(() => {});
       return {
         snapshot: snapshot?.name ?? noSnapshot,
         ...(continued && { continued }),

@@ -1,6 +1,7 @@
 /**
  * Tells changes of the stack files that are not deployed yet from drift. A preview without a refresh only compares the
- * files with the state, so everything else that a refreshed preview finds was changed outside of Orrery.
+ * files with the state, so everything else that a refreshed preview finds was changed outside of Orrery,
+ * unless an import or a restore explains it.
  */
 
 import { orrery } from "../../config/command-name.ts";
@@ -29,10 +30,14 @@ export interface PlainPlan {
   differences: readonly Difference[];
   /** Whether the last `up` has failed or was interrupted. */
   isUnfinished: boolean;
+  /** URNs of the Helm releases that await their first `up`. The state lacks their deployed values. @default none */
+  imported?: readonly string[];
+  /** Whether etcd was restored after the last change of the state. @default false */
+  isRestored?: boolean;
 }
 
 /** With `unknown`, the preview without a refresh has failed. */
-type Origin = "files" | "unfinished" | "outside" | "repair" | "unknown";
+type Origin = "files" | "import" | "unfinished" | "restore" | "outside" | "repair" | "unknown";
 
 const verbs = { create: "is missing", update: "differs", replace: "differs", delete: "is no longer in the stack file" };
 
@@ -106,15 +111,21 @@ export function explain(
   plain?: PlainPlan,
 ): { text: string; origin: Origin }[] {
   const known = new Set(plain?.differences.flatMap(({ parts }) => parts));
+  const importedIn = (parts: string[]): string | undefined =>
+    plain?.imported?.find((urn) => parts.includes(`${urn} update`));
   const originOf = ({ parts, kind }: Difference): Origin => {
     if (kind === "repair") return "repair";
     if (!plain) return "unknown";
-    if (plain.differences.length === 0 || !parts.every((part) => known.has(part))) return "outside";
+    if (importedIn(parts)) return "import";
+    if (plain.differences.length === 0 || !parts.every((part) => known.has(part)))
+      return plain.isRestored ? "restore" : "outside";
     return plain.isUnfinished ? "unfinished" : "files";
   };
   const [up, refresh] = ["", " --refresh"].map((flag) => `\`${orrery(`up ${stack}${flag}`)}\``);
   const hints: Record<Origin, string> = {
     files: `to deploy the stack files, run ${up}`,
+    import: `to deploy it with the values of the stack files, run ${up}`,
+    restore: `etcd was restored after the last \`up\`; to deploy what has changed since its snapshot, run ${refresh}`,
     unfinished: `the last \`up\` has not finished; run ${up} again`,
     outside: `it was changed outside of Orrery; to restore it, run ${refresh}`,
     repair: `run ${refresh}`,
@@ -126,8 +137,9 @@ export function explain(
       ({ kind, origin }) =>
         kind !== "follower" || !all.some((other) => other.kind !== "follower" && other.origin === origin),
     )
-    .map(({ text, inFiles = text, origin }) => ({
-      text: `${origin === "files" ? inFiles : text}; ${hints[origin]}`,
-      origin,
-    }));
+    .map(({ text, inFiles = text, parts, origin }) => {
+      const imported = importedIn(parts);
+      const subject = imported ? `${labelOf(imported)} was imported` : origin === "files" ? inFiles : text;
+      return { text: `${subject}; ${hints[origin]}`, origin };
+    });
 }

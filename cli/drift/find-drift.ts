@@ -6,10 +6,12 @@ import { expiringCertificates } from "../../operations/rotation/expiring-certifi
 import { sharedStack } from "../../stacks/names.ts";
 import { labeled } from "../../stacks/summary/labels.ts";
 import type { AskedBackend } from "../backend/missing-stack.ts";
+import { isJustRestored } from "../backup/restore-mark.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import { ClusterState } from "../cluster-state/cluster-state.ts";
 import { expiryNotices } from "../cluster-state/expiry.ts";
 import type { RunRequest } from "../command-line/arguments.ts";
+import { importedReleases } from "../import/completed-state.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import { sorted } from "../review/stack-review.ts";
 import { preview } from "../run/preview.ts";
@@ -31,7 +33,7 @@ export interface Drift {
   failures: string[];
   /** Differences between the stack files and what runs, and certificates that `up` must renew now. */
   drift: string[];
-  /** The entries of `drift` that are only changes of the stack files, and wait for an `up`. Absent if there are none. */
+  /** The entries of `drift` that are only changes of the stack files or an import, and wait for an `up`. Absent if there are none. */
   undeployed?: string[];
   /** What was not compared because of a shutdown or a maintenance. This does not change the exit code. Absent if all was. */
   skipped?: string[];
@@ -94,7 +96,7 @@ export async function findDrift(request: Omit<RunRequest, "verb">, options: RunO
   for (const [stack, refreshed] of differences) {
     for (const { text, origin } of explain(stack, refreshed, plans.get(stack))) {
       found.drift.push(`${stack}: ${text}`);
-      if (origin === "files") undeployed.push(`${stack}: ${text}`);
+      if (origin === "files" || origin === "import") undeployed.push(`${stack}: ${text}`);
     }
   }
   if (undeployed.length > 0) found.undeployed = sorted(undeployed);
@@ -156,7 +158,8 @@ async function plainPlans(
     const stack = await run.context.engine.open(run.stack);
     if (!stack) return;
     const isUnfinished = hasPendingOperations(stack.opened) || (await stack.hasFailedUp());
-    plans.set(run.stack, { differences: differencesIn(run), isUnfinished });
+    const [imported, isRestored] = [importedReleases(stack.opened), await isJustRestored(stack)];
+    plans.set(run.stack, { differences: differencesIn(run), isUnfinished, imported, isRestored });
   });
   return plans;
 }

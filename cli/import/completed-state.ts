@@ -21,6 +21,16 @@ import {
   withValues,
 } from "../state/format.ts";
 
+/** The engine updates a resource that has an error, and then removes the error. */
+const importedMark = "it was imported";
+
+/** Returns the URNs of the Helm releases that no `up` has deployed since their import. */
+export function importedReleases(state: ExportedState): string[] {
+  return resourcesOf(state).flatMap(({ urn, initErrors }) =>
+    Array.isArray(initErrors) && initErrors.includes(importedMark) ? urn : [],
+  );
+}
+
 /** @param planned resources with the inputs that the program gives them */
 export function completed(
   state: ExportedState,
@@ -60,7 +70,7 @@ function withPlannedValues(helmRelease: DeploymentResource, planned: DeploymentR
   return {
     ...helmRelease,
     inputs: { ...helmRelease.inputs, values: isObject(values) ? values : {} },
-    initErrors: ["it was imported"],
+    initErrors: [importedMark],
   };
 }
 

@@ -27,6 +27,11 @@ describe("a difference that drift finds", () => {
     ["files", plainOf(created), `is new; to deploy the stack files, run ${up}`],
     ["unfinished", plainOf(created, true), `is missing; the last \`up\` has not finished; run ${up} again`],
     ["outside", plainOf([]), `is missing; it was changed outside of Orrery; to restore it, run ${refresh}`],
+    [
+      "restore",
+      { ...plainOf([]), isRestored: true },
+      `is missing; etcd was restored after the last \`up\`; to deploy what has changed since its snapshot, run ${refresh}`,
+    ],
     ["unknown", undefined, `is missing; to apply the stack files, run ${refresh}`],
   ]) {
     it(`has its cause and its command: ${origin}`, () => {
@@ -39,6 +44,12 @@ describe("a difference that drift finds", () => {
     const originOf = (refreshed) => explain("luna", refreshed, plainOf(merged))[0].origin;
     const all = [merged, updateOf("spec.replicas", "spec.paused"), created];
     assert.deepEqual(all.map(originOf), ["files", "outside", "outside"]);
+  });
+
+  it("is only due to an import if it updates an imported resource", () => {
+    const originOf = (refreshed, imported) => explain("luna", refreshed, { ...plainOf([]), imported })[0].origin;
+    const origins = [originOf(updateOf(), [web]), originOf(updateOf(), [`${web}2`]), originOf(created, [web])];
+    assert.deepEqual(origins, ["import", "outside", "outside"]);
   });
 
   it("only counts other outputs as undeployed if a plain preview has changes too", () => {
