@@ -30,7 +30,9 @@ function isSameProblem(one: Day<unknown>, other: Day<unknown>): boolean {
 
 /** Returns the first broken invariant without names and numbers. */
 function kindOf({ broken: [first = ""] }: Day<unknown>): string {
-  return first.split(":", 1)[0]?.replace(/\b\w*\d+\w*\b/g, "N") ?? "";
+  // A day without one of its steps often meets another, correct refusal, which must not replace the one that was found.
+  const parts = first.split(":", first.includes("without a way out") ? 2 : 1);
+  return parts.join(":").replace(/\b\w*\d+\w*\b/g, "N");
 }
 
 /**

@@ -38,6 +38,7 @@ export function waysOut(refusal: Refusal): WayOut[] {
     otherSuffix,
     removal,
     disks,
+    emptyDiskEntry,
     vnetGuests,
     groupRules,
   ];
@@ -120,6 +121,12 @@ function disks({ message, world, property }: Refusal): WayOut[] {
         }
       },
     }));
+}
+
+/** Only the Orrery CLI can correct the state before the provider fails on it. The advice is in docs/troubleshooting.md. */
+function emptyDiskEntry({ command, message }: Refusal): WayOut[] {
+  if (!command.run.startsWith("pulumi") || !message.includes("Defined disk interface not supported")) return [];
+  return [{ text: "correct the disks in the state", commands: [{ run: "orrery up", refresh: true }] }];
 }
 
 /** Only a destroy deletes the VNet, so no other command has a reason to refuse. */
