@@ -20,16 +20,7 @@ import {
   withResources,
   withValues,
 } from "../state/format.ts";
-
-/** The engine updates a resource that has an error, and then removes the error. */
-const importedMark = "it was imported";
-
-/** Returns the URNs of the Helm releases that no `up` has deployed since their import. */
-export function importedReleases(state: ExportedState): string[] {
-  return resourcesOf(state).flatMap(({ urn, initErrors }) =>
-    Array.isArray(initErrors) && initErrors.includes(importedMark) ? urn : [],
-  );
-}
+import { importedMark } from "../state/imported-releases.ts";
 
 /** @param planned resources with the inputs that the program gives them */
 export function completed(

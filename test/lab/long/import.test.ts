@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
 import { withoutNotes } from "../../../lab/protocol/properties.ts";
+import { driftOf } from "../days/conditions.ts";
 import { foreign, startForeignCluster } from "../support/foreign-cluster.ts";
 import { changesOf, events, importOf } from "../support/import.ts";
 import { secretsOf } from "../support/secrets.ts";
@@ -53,6 +54,8 @@ describe("import of a cluster from plain talosctl", () => {
       "update VmLegacy ctrl-00",
     ]);
     assert.doesNotMatch(home?.upgrade ?? "", /reboot/);
+    const { drift, undeployed, failures } = await driftOf(site, "home");
+    assert.deepEqual([drift, failures], [undeployed, []]);
     const { home: deployed } = await site.succeed("up home --only");
     assert.ok(deployed?.summary?.kind === "cluster");
     assert.deepEqual(
