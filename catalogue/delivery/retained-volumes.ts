@@ -7,7 +7,7 @@ import { claimLabel } from "../../operations/clients/persistent-volumes.ts";
 import { kubeconfigFor } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog, resourceHook } from "../../operations/hooks/hooks.ts";
 import type { Values } from "../addon.ts";
-import { classPolicies } from "../plan/chart-classes.ts";
+import { classPolicies, newlyRetained } from "../plan/chart-classes.ts";
 import { entryOf } from "../versions/upgrade-rules.ts";
 import { releaseIn } from "./release-inputs.ts";
 
@@ -43,11 +43,12 @@ export async function retainExistingVolumes(
   if (!volumeDrivers) return;
   const policiesIn = (values: Values = {}): Record<string, unknown> => reclaimPolicies(values);
   const before = policiesIn(releaseIn(oldInputs).values);
+  const retained = newlyRetained({ reclaimPolicies }, releaseIn(oldInputs).values, release.values);
   for (const [storageClass, policy] of Object.entries(policiesIn(release.values))) {
     const subject = `the existing volumes of the storage class ${storageClass}`;
     if (before[storageClass] === "Retain" && policy === "Delete")
       warn(`${subject} keep the reclaim policy Retain; only new ones get Delete`);
-    if (before[storageClass] !== "Delete" || policy !== "Retain") continue;
+    if (!retained.includes(storageClass)) continue;
     const config = await kubeconfig();
     if (config === undefined) return;
     const volumes = await readDeletableVolumes(config, storageClass, volumeDrivers).catch((error: unknown) => {

@@ -1,6 +1,6 @@
 /** Storage classes in chart values. Pure functions, which plans use before the Pulumi SDK is loaded. */
 import { isDeepStrictEqual } from "node:util";
-import type { Values } from "../addon.ts";
+import type { Addon, Values } from "../addon.ts";
 import { cephPoolKeys, cephPoolsIn } from "./ceph-pool-values.ts";
 
 /** Returns the names of removed storage classes, and of those that Kubernetes would have to change. */
@@ -14,6 +14,16 @@ export function classChanges(before: unknown, after: unknown): Record<"removed" 
 /** Returns the reclaim policies in chart values, by the name of their storage class. */
 export function classPolicies(values: Values): Record<string, unknown> {
   return Object.fromEntries(classesIn(values).map(([name, { reclaimPolicy }]) => [name, reclaimPolicy]));
+}
+
+/** Returns the storage classes whose reclaim policy changes from `Delete` to `Retain`. */
+export function newlyRetained(
+  { reclaimPolicies = classPolicies }: Pick<Addon, "reclaimPolicies">,
+  before: Values = {},
+  after: Values = {},
+): string[] {
+  const [old, next] = [reclaimPolicies(before), reclaimPolicies(after)];
+  return Object.keys(next).filter((name) => old[name] === "Delete" && next[name] === "Retain");
 }
 
 /** Returns the storage classes in chart values by name. */

@@ -10,6 +10,7 @@ import { foldersOf } from "../../project/folders.ts";
 import { hasFirstMachines } from "../../render/first-downstream-files.ts";
 import { filesToKeep } from "../../render/removed-files.ts";
 import { planStaged, type Rendered, type RenderPlan, renderChecked } from "../../render/render-stack.ts";
+import { retainBeforeRender } from "../../render/retained-volumes.ts";
 import type { States } from "../../render/site-states.ts";
 import { backUpBeforeRender } from "../../render/upgrade-backups.ts";
 import { changesIn, noLongerRendered } from "../../render/write.ts";
@@ -35,8 +36,10 @@ export async function renderCommand(request: RenderRequest, project: string): Pr
   const takenBack = request.takenBack && verdict.kind !== "refused";
   const checked = { ...plan, unapplied };
   // Only a state that has answered lists the unapplied files.
-  const unsaved = await backUpBeforeRender(checked, unapplied && states, (text) => warnings.push(text));
-  if (unsaved) throw new Error(`${unsaved}. Nothing was written`);
+  for (const precaution of [backUpBeforeRender, retainBeforeRender]) {
+    const failure = await precaution(checked, unapplied && states, (text) => warnings.push(text));
+    if (failure) throw new Error(`${failure}. Nothing was written`);
+  }
   return renderChecked({ ...request, takenBack }, project, checked, warnings);
 }
 
