@@ -89,6 +89,10 @@ export const fixes: Readonly<Record<string, Fix>> = {
     concerns: withAddon("talos-backup", ({ objects }) => mentions(objects, '"DATABASES"')),
     inDefaults: "v1.5",
   },
+  pingSharedFolder: {
+    text: "talos-backup: backup.ping stops if another site's cluster with the same name writes to the bucket, because its backups would count as this cluster's",
+    concerns: withAddon("talos-backup", ({ objects }) => mentions(objects, '"BACKUPS"')),
+  },
   privateImages: {
     text: "spegel: images from registries with a login are no longer shared, because Spegel serves them without one. Spegel restarts",
     concerns: withAddon("spegel", ({ values }) => mentions(valueAt(values, ["spegel", "registryFilters"]), "^(?:")),

@@ -81,6 +81,22 @@ describe("the job of backup.ping in examples/platform, with rclone, curl and Sea
       await upload(key);
     assert.equal(await check(), "0");
     assert.match(await check({ FOLDER: ":s3:missing/" }), /^[1-9]/);
+    // A rebuilt cluster follows its predecessor.
+    const runs = {
+      "kept/account-a.txt": 90,
+      "writers/a": 2,
+      "kept/account-b.txt": 1,
+      "writers/b": 1,
+      "writers/old": 9,
+    };
+    for (const folder of ["etcd/sol", "etcd/sol/downstream/dev"])
+      for (const [key, hours] of Object.entries(runs)) await upload(`${folder}/${key}`, hours);
+    assert.equal(await check(), "0");
+    for (const folder of ["etcd/sol", "etcd/sol/downstream/dev"]) {
+      await upload(`${folder}/writers/a`, 0.5);
+      assert.ok((await check()).startsWith(`1 two clusters with the same name write to ${folder}, `));
+      await upload(`${folder}/writers/a`, 4);
+    }
     for (const id of "cdef") await upload(`${volume}/1/snapshots/${id}`, 0.5);
     assert.equal(await check(), "0");
     await upload(`${volume}/1/snapshots/g`);
