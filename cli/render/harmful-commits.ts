@@ -17,10 +17,11 @@ import { hasRenderedAddons } from "../../stacks/charts/rendered-addons.ts";
 import { isSameVersion, type VersionOf, versionsIn } from "../../stacks/charts/stored-charts.ts";
 import { chartStepProblems } from "../../stacks/guards/charts/chart-steps.ts";
 import { announcedSteps } from "../../stacks/guards/upgrades/upgrade-notes.ts";
-import { renderedDataProblems } from "../../stacks/plan/guards/downstream/fixed-settings.ts";
+import { prunedDriverProblems, renderedDataProblems } from "../../stacks/plan/guards/downstream/fixed-settings.ts";
 import { exampleKeyProblems } from "../../stacks/plan/guards/hazards.ts";
 import { uninstalledChartProblems } from "../../stacks/plan/guards/network/cni-change.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import type { Rendering } from "./recorded-defaults.ts";
 import { objectsIn } from "./removed-files.ts";
 
 type Files = Readonly<Record<string, string>>;
@@ -31,12 +32,12 @@ type Files = Readonly<Record<string, string>>;
  */
 export function harmfulCommitProblems(
   stack: string,
-  plan: Pick<ClusterPlan, "facts" | "config" | "shared" | "addons" | "downstream">,
+  plan: Pick<ClusterPlan, "facts" | "config" | "shared" | "addons" | "downstream"> & Pick<Rendering, "generated">,
   before: Files,
   after: Files,
   allFiles: readonly unknown[] = [before],
 ): Problem[] {
-  const { facts, config, addons, downstream } = plan;
+  const { facts, config, addons, downstream, generated = [] } = plan;
   const objects = (isDownstream: boolean) =>
     Object.entries(before).flatMap(([path, text]) =>
       path.includes("/downstream/") === isDownstream ? objectsIn(text) : [],
@@ -52,6 +53,9 @@ export function harmfulCommitProblems(
       addon.delivery === "direct" ? [] : fixedSettingProblems(addon, { chart: chartIn(own, { addon: addon.name }) }),
     ),
     ...(downstream ? renderedDataProblems(clusters, config, downstream) : []),
+    ...(downstream && hasRenderedAddons(plan)
+      ? prunedDriverProblems([...objects(true), ...generated], config, downstream)
+      : []),
     ...(downstream && clusters.length > 0 ? misnamedProblems(clusters, downstream) : []),
     ...(downstream ? uncheckedDeletionProblems(clusters, downstream) : []),
     ...problemIf(config.rollout.canaries?.length && bringsRelease(facts, before, after), {

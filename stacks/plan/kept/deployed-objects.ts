@@ -7,7 +7,7 @@ export function deployedObjects(
   all: Objects,
   addon: string,
   cluster: string,
-  downstream: DownstreamPlace | undefined,
+  downstream: Pick<DownstreamPlace, "name"> | undefined,
 ): Objects {
   // A shared template says nothing about a cluster that it does not select yet.
   const showsClusters = all.some(({ kind }) => kind === "Cluster" || kind === "TenantCluster");

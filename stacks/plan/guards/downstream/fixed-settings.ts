@@ -1,6 +1,7 @@
 /** Refuses the edits of add-ons that would break the volumes or the pod network of a deployed downstream cluster. */
 import type { AddonPlan } from "../../../../catalogue/addon.ts";
 import { catalogue } from "../../../../catalogue/addons/index.ts";
+import { hasCephDrivers } from "../../../../catalogue/ceph-drivers.ts";
 import {
   type DeployedAddon,
   fixedSettingProblems,
@@ -9,13 +10,14 @@ import {
 import { entryOf } from "../../../../catalogue/versions/upgrade-rules.ts";
 import type { ClusterConfig, Problem } from "../../../../config/index.ts";
 import type { AddonRecords } from "../../../../model/addon-records.ts";
-import type { Deployed } from "../../../../model/facts.ts";
+import type { Deployed, KubernetesObject } from "../../../../model/facts.ts";
 import { types } from "../../../../model/resource-types.ts";
 import { downstreamChart, type Objects } from "../../../charts/delivered-addons.ts";
 import { chartKey } from "../../../charts/planned-charts.ts";
 import { storedObjects } from "../../../read/stored-objects.ts";
 import { addonPaths } from "../../downstream/addons.ts";
 import type { Downstream } from "../../downstream/downstream.ts";
+import { deployedObjects } from "../../kept/deployed-objects.ts";
 import { type DeployedValues, datapathProblems, datapathWarnings } from "../network/cilium-datapath.ts";
 
 type Stored = Pick<Deployed, "resources" | "records">;
@@ -29,7 +31,31 @@ interface Comparison extends Required<DeployedValues> {
 }
 
 export function downstreamDataProblems(deployed: Stored, config: ClusterConfig, planned: Planned): Problem[] {
-  return problemsOf(comparisons(deployed, planned), config, ({ eachFixed }) => eachFixed(fixedSettingProblems));
+  return [
+    ...problemsOf(comparisons(deployed, planned), config, ({ eachFixed }) => eachFixed(fixedSettingProblems)),
+    ...prunedDriverProblems(storedObjects(deployed, types.downstreamClusters).outputs, config, planned),
+  ];
+}
+
+/**
+ * Refuses another add-on with Ceph's drivers while Rook keeps other objects. Their profile or Application would prune
+ * Orrery's drivers, whereas its removal leaves them for that add-on.
+ */
+export function prunedDriverProblems(objects: Objects, config: ClusterConfig, planned: Planned): Problem[] {
+  return problemsOf(comparedWith(objects, planned), config, ({ cluster, addons }) => {
+    const rook = addons.find(({ name }) => name === "rook-ceph");
+    const successor = addons.find(hasCephDrivers);
+    if (!rook || !successor || hasCephDrivers(rook) || rook.objects.length + rook.objectsBefore.length === 0) return [];
+    const deployed = deployedObjects(objects, rook.name, cluster, { name: cluster }) as KubernetesObject[];
+    if (!hasCephDrivers({ objects: deployed })) return [];
+    return [
+      {
+        path: `addons.${rook.name}.manifests`,
+        message: `Ceph's CSI drivers would be pruned before ${successor.name} takes them over, so pods could not mount volumes`,
+        hint: `move these manifests to the add-on ${successor.name} in the same edit`,
+      },
+    ];
+  });
 }
 
 /** Like {@link downstreamDataProblems}, for the objects that Git already has. */

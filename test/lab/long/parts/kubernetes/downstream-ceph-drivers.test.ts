@@ -6,8 +6,13 @@ import { SiteRig } from "../../../parts/kubernetes/site-rig.ts";
 describe("a chart with Ceph's drivers that a downstream cluster gets later", () => {
   const { releases } = sharedValue({});
   const shared = testShared({ releases: { stable: { ...releases.stable, defaults: "v1.5" } } });
-  for (const platform of ["sveltos", "argocd"]) {
-    it(`finds Orrery's drivers and their accounts: ${platform}`, async () => {
+  const manifests = [{ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "notes", namespace: "rook-ceph" } }];
+  const cases = ["sveltos", "argocd"].flatMap((platform) => [
+    [platform, {}],
+    [platform, { manifests }],
+  ]);
+  for (const [platform, moved] of cases) {
+    it(`finds Orrery's drivers and their accounts: ${platform}${moved.manifests ? ", with Rook's manifests" : ""}`, async () => {
       const rig = new SiteRig();
       const deploy = async (more: object) => {
         const media = { id: 1, workers: 1, addons: { "rook-ceph": { chart: { version: "v1.20.7" } }, ...more } };
@@ -32,11 +37,11 @@ describe("a chart with Ceph's drivers that a downstream cluster gets later", () 
           .filter(({ metadata }) => /csi\.ceph\.com$|^(rbd|cephfs)-\w+plugin-sa$/.test(metadata.name))
           .map(({ metadata }) => metadata.uid);
       try {
-        await deploy({});
+        await deploy({ "rook-ceph": { chart: { version: "v1.20.7" }, ...moved } });
         const before = kept();
         assert.equal(before.length, 6);
         const chart = { repository: "https://charts.example.net", name: "ceph-csi-drivers", version: "1.0.4" };
-        assert.ok((await deploy({ drivers: { chart } })) > 0);
+        assert.ok((await deploy({ drivers: { chart, ...moved } })) > 0);
         assert.deepEqual(kept(), before);
       } finally {
         rig.git.remove();

@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
+import { harmfulCommitProblems } from "../../../../../../cli/render/harmful-commits.ts";
+import { manifestsOf } from "../../../../../../cli/render/write.ts";
 import { repositoryObjects } from "../../../../../../components/downstream-clusters/cluster-plan.ts";
 import { readStackFiles } from "../../../../../../config/load.ts";
 import type { Deployed } from "../../../../../../model/facts.ts";
 import { types } from "../../../../../../model/resource-types.ts";
+import { generatedChartsIn } from "../../../../../../stacks/charts/earlier-images.compat.ts";
+import { repositoryPart } from "../../../../../../stacks/plan/git-repository.ts";
 import {
   downstreamDatapathWarnings,
   renderedDataProblems,
@@ -15,7 +19,8 @@ import { testCluster, testShared } from "../../../../../support/site.ts";
 for (const settings of [{}, { platform: "argocd" }, { crossplane: true, writeAs: "tenant-cluster" }]) {
   describe(`add-ons of a deployed downstream cluster, with ${JSON.stringify(settings)}`, () => {
     const check = (downstream: object, deployed?: Deployed, more = {}) => {
-      const shared = { ...testShared(), releases: readStackFiles(fleet).shared.releases };
+      const { releases } = readStackFiles(fleet).shared;
+      const shared = { ...testShared(), releases: { ...releases, stable: { ...releases.stable, defaults: "v1.5" } } };
       const sol = testCluster({ ...platformConfig({ ...downstream, ...settings }, { crossplane: true }), ...more });
       const { plan, problems } = checkCluster("sol", { shared, clusters: { sol } }, { deployed });
       return { plan: plan ?? assert.fail(), problems: problems.map(({ path, message }) => `${path}: ${message}`) };
@@ -48,6 +53,38 @@ for (const settings of [{}, { platform: "argocd" }, { crossplane: true, writeAs:
       const deployed = deploy({ clusters: { ...clusters, media } });
       const next = { media, dev: { id: 2, addons: openebs("new") }, games: { id: 3, addons: openebs("new") } };
       assert.deepEqual(check({ clusters: next }, deployed).problems, []);
+    });
+
+    it("only hand Ceph's drivers to another add-on if nothing would prune them", () => {
+      const manifests = [{ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "notes", namespace: "rook-ceph" } }];
+      const rook = { chart: { version: "v1.20.7" } };
+      const drivers = {
+        chart: { repository: "https://charts.example.net", name: "ceph-csi-drivers", version: "1.0.4" },
+      };
+      const media = (addons: object) => ({ clusters: { media: { id: 1, addons } } });
+      const own = media({ "rook-ceph": { ...rook, manifests } });
+      const added = media({ "rook-ceph": { ...rook, manifests }, drivers });
+      const moved = media({ "rook-ceph": rook, drivers: { ...drivers, manifests } });
+      const inRender = (delivery: string) => (from: object, to: object) => {
+        const { facts, addons, downstream } = check({ ...from, delivery }).plan;
+        const part = repositoryPart(facts, addons, downstream);
+        const [earlier, generated] = [manifestsOf(part.files, part), generatedChartsIn(part.files)];
+        const problems = harmfulCommitProblems(
+          "sol",
+          { ...check({ ...to, delivery }).plan, generated },
+          earlier,
+          earlier,
+        );
+        return problems.map(({ path, message }) => `${path}: ${message}`);
+      };
+      const inUp = (from: object, to: object) => check(to, deploy(from)).problems;
+      for (const problems of [inRender("git"), settings.platform === "argocd" ? inRender("direct") : inUp]) {
+        assert.match(
+          problems(own, added).join(),
+          /media\.addons\.rook-ceph\.manifests: Ceph's CSI drivers .*\(in media\)$/,
+        );
+        assert.deepEqual([problems(own, moved), problems(own, own), problems(added, added)], [[], [], []]);
+      }
     });
 
     it("need consent for another datapath mode of Cilium", () => {
