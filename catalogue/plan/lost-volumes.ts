@@ -109,7 +109,7 @@ function unknownThreat({ kind, group, name, namespace }: Deletion): DeletionRisk
 }
 
 /** Returns whether the claim of a volume is an object, or is deleted with it. */
-function belongsTo(
+export function belongsTo(
   { claim, owner }: Volume,
   { kind, group, name }: Pick<Deletion, "kind" | "group" | "name">,
 ): boolean {

@@ -17,6 +17,8 @@ export interface Volume {
   claim: { name: string; namespace: string };
   /** False for a volume that is kept although its claim was deleted. */
   isBound: boolean;
+  /** The claim was deleted, and only stays while a pod uses it. */
+  isTerminating?: true;
   /** Release whose chart contains the claim. Claims of a StatefulSet are not part of a chart. */
   release?: string;
   /** Owner of the claim, which is deleted with it. */
@@ -48,6 +50,7 @@ function boundVolume(claim: ClaimObject, volumes: readonly VolumeObject[]): Volu
     ...kindOf(volume),
     claim: { name: metadata.name, namespace: metadata.namespace },
     isBound: true,
+    ...(metadata.deletionTimestamp ? { isTerminating: true } : {}),
     ...(release === undefined ? {} : { release }),
     ...(owner ? { owner: { group: owner.apiVersion.split("/")[0] ?? "", kind: owner.kind, name: owner.name } } : {}),
   };

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
+import { PersistentVolumeClaim } from "@pulumi/kubernetes/core/v1/persistentVolumeClaim.js";
 import { Cluster } from "../../../stacks/public.ts";
 import { byHand } from "../support/by-hand.ts";
 import { ProgramSite } from "../support/program-site.ts";
@@ -8,10 +9,17 @@ describe("a namespace of the user's own program", () => {
   const site = new ProgramSite();
   const settings = { id: 102, release: "stable", network: { mode: "vlan" }, controlPlanes: { count: 1 }, workers: {} };
   /** @param names of the namespaces, by those of their resources */
-  const program = (names: Record<string, string>) => () => {
-    const { kubernetes: provider } = new Cluster("luna", settings, { folder: site.work });
-    for (const [resource, name] of Object.entries(names)) new Namespace(resource, { metadata: { name } }, { provider });
-  };
+  const program =
+    (names: Record<string, string>, files: object | null = {}) =>
+    () => {
+      const { kubernetes: provider } = new Cluster("luna", settings, { folder: site.work });
+      for (const [resource, name] of Object.entries(names))
+        new Namespace(resource, { metadata: { name } }, { provider });
+      if (!files) return;
+      const metadata = { name: "files", namespace: "default", annotations: { "pulumi.com/skipAwait": "true" } };
+      const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } }, volumeName: "files" };
+      new PersistentVolumeClaim("files", { metadata, spec: { ...spec, ...files } }, { provider });
+    };
   const claim = (namespace: string) => ({
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
@@ -38,6 +46,11 @@ describe("a namespace of the user's own program", () => {
         api.apply(object);
         api.setStatus(api.live(object), { phase: "Bound" });
       }
+      const files = { ...claim("default"), metadata: { name: "files", namespace: "default" } };
+      const spec = { claimRef: files.metadata, nfs: { server: "nas", path: "/files" } };
+      const disk = { ...volume("files"), spec };
+      api.apply(disk);
+      for (const object of [disk, files]) api.setStatus(api.live(object), { phase: "Bound" });
     });
   });
   after(() => site.remove());
@@ -53,6 +66,12 @@ describe("a namespace of the user's own program", () => {
     await byHand(site, "luna", ({ api }) => api.delete("v1", "PersistentVolumeClaim", "data", "shop"));
     assert.equal(await site.pulumi("up", program({ blog: "blog" })), "");
     assert.ok(!has("shop"));
+  });
+
+  it("is guarded like a PVC that is replaced or leaves the program", async () => {
+    const lost = /cannot delete PVC files: 1 claim would lose its volume: default\/files; revert/;
+    assert.match(await site.pulumi("up", program({ blog: "blog" }, { storageClassName: "fast" })), lost);
+    assert.match(await site.pulumi("up", program({ blog: "blog" }, null)), lost);
   });
 
   it("is kept if it gets another name, but does not stop a destroy", async () => {

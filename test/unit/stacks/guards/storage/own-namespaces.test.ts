@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { types } from "../../../../../model/resource-types.ts";
 import { urnOf } from "../../../../../model/urn.ts";
@@ -69,12 +70,13 @@ describe("the deletion of a namespace in the user's program", () => {
       replies.set(/persistentvolumeclaims/, [
         { metadata: { name: "data", namespace: "shop" }, status: { phase: "Bound" } },
       ]);
-      const program = (watch: () => void): void => {
+      const program = async (watch: () => void): Promise<void> => {
         passedRefusals().isUpdate = () => isUpdate;
         guardOwnNamespaces(Promise.resolve(state));
         watch();
         for (const [resource, name] of Object.entries(planned))
           new pulumi.CustomResource(of, resource, name ? { metadata: { name } } : {}, opts());
+        await pulumi.runtime.waitForRPCs().then(() => nextTurn());
       };
       return withHooks(program, event, { urn, name: "shop", oldOutputs: outputs ?? undefined });
     },
@@ -100,6 +102,84 @@ describe("the deletion of a namespace in the user's program", () => {
       ],
       ["beside other hooks", { opts: () => ({ hooks: { afterCreate: [] } }) }, lost],
       ["not for another type", { of: "kubernetes:core/v1:ConfigMap" }, undefined],
+    ],
+  );
+});
+
+describe("the deletion of a PVC, a database or a Helm release in the user's program", () => {
+  const replies = toolReplies();
+  const stack = { project: "orrery", stack: "x" };
+  const state = {
+    [urnOf(stack, [types.talosCluster, types.kubeconfig], "x")]: {
+      type: types.kubeconfig,
+      outputs: { kubeconfigRaw: "text" },
+    },
+  };
+  const place = { name: "data", namespace: "shop" };
+  const owned = (apiVersion: string) => ({
+    name: "data-1",
+    ownerReferences: [{ apiVersion, kind: "Cluster", name: "data" }],
+  });
+  const ofChart = (release: string, more = {}) => ({ annotations: { "meta.helm.sh/release-name": release, ...more } });
+  const record = { metadata: { name: "sh.helm.release.v1.data.v1", labels: { name: "data", version: "1" } } };
+  const { database, helmRelease } = types;
+  const lost = (noun: string) => new RegExp(`^error: cannot delete ${noun} data: 1 claim .*; revert the change`);
+
+  table(
+    "is refused",
+    ({
+      type = types.volumeClaim,
+      planned = { other: { ...place, name: "other" } },
+      isRegistered = true,
+      claim = {},
+      phase = "Bound",
+      uid = "1",
+      history = [record],
+      opts = {},
+    }) => {
+      const valuesOf = (metadata: object) => (type === helmRelease ? metadata : { metadata });
+      replies.set(/get \S+ data --namespace shop/, { metadata: { uid } });
+      replies.set(/get secrets/, history);
+      replies.set(/persistentvolumeclaims/, [{ metadata: { ...place, ...claim }, status: { phase } }]);
+      const program = async (watch: () => void): Promise<void> => {
+        passedRefusals().isUpdate = () => true;
+        guardOwnNamespaces(Promise.resolve(state));
+        watch();
+        for (const [resource, each] of Object.entries(planned))
+          new pulumi.CustomResource(
+            type,
+            resource,
+            valuesOf({ ...each, namespace: pulumi.output(each.namespace) }),
+            opts,
+          );
+        if (isRegistered) await pulumi.runtime.waitForRPCs().then(() => nextTurn());
+      };
+      const step = { urn: urnOf(stack, [type], "data"), name: "data", oldOutputs: valuesOf({ ...place, uid: "1" }) };
+      return withHooks(program, "beforeDelete", step);
+    },
+    [
+      ["if a PVC leaves the program", {}, lost("PVC")],
+      ["if it is deleted before its replacement", { planned: { data: place }, isRegistered: false }, lost("PVC")],
+      ["if it moves to another namespace", { planned: { data: { ...place, namespace: "blog" } } }, lost("PVC")],
+      ["if only a namesake stays", { planned: { other: { ...place, namespace: "blog" } } }, lost("PVC")],
+      ["with another hint if its resource is renamed", { planned: { other: place } }, /^error: .*still contains it/],
+      ["not in a destroy", { planned: { data: place } }, undefined],
+      ["not if it is not bound", { phase: "Pending" }, undefined],
+      ["not if the user has deleted it", { claim: { deletionTimestamp: "2026-01-01T00:00:00Z" } }, undefined],
+      ["not with an empty list of hooks", { opts: { hooks: { beforeDelete: [] } } }, undefined],
+      ["not for another PVC", { claim: { name: "logs" } }, undefined],
+      ["not for a PVC in another namespace", { claim: { namespace: "blog" } }, undefined],
+      ["not for a PVC in another cluster", { uid: "2" }, undefined],
+      ["if a database has a PVC", { type: database, claim: owned("postgresql.cnpg.io/v1") }, lost("database")],
+      ["not for the PVC of another owner", { type: database, claim: owned("example.com/v1") }, undefined],
+      ["if a release has a PVC", { type: helmRelease, claim: ofChart("data") }, lost("Helm release")],
+      ["not for the PVC of another release", { type: helmRelease, claim: ofChart("web") }, undefined],
+      ["not if the release is gone", { type: helmRelease, claim: ofChart("data"), history: [] }, undefined],
+      [
+        "not if Helm keeps the PVC",
+        { type: helmRelease, claim: ofChart("data", { "helm.sh/resource-policy": "keep" }) },
+        undefined,
+      ],
     ],
   );
 });
