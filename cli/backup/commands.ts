@@ -4,6 +4,7 @@ import { exampleKey, exampleKeyProblem } from "../../catalogue/addons/talos-back
 import { describe } from "../../config/problems.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { Backup } from "../../operations/backup/backup.ts";
+import { erasuresIn } from "../../operations/backup/data/pending-erasures.ts";
 import { countObjects, type DrillResult } from "../../operations/backup/drill.ts";
 import { isRehearsal, noEtcdText } from "../../operations/backup/rehearsal.ts";
 import { decrypt, requireFrom, requireIntact } from "../../operations/backup/snapshot-file.ts";
@@ -73,6 +74,7 @@ export async function restore(
         wipe: request.wipe,
         discardsCorrupt: request.discardsCorrupt,
         record: restoreRecordIn(found.files),
+        erasures: found.downstream ? undefined : erasuresIn(found.files),
         healthTimeoutSeconds: found.config.rollout.healthTimeoutSeconds,
         workersAtOnce: found.config.rollout.workersAtOnce,
       };

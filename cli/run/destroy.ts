@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { erasuresIn, forgetErasures } from "../../operations/backup/data/pending-erasures.ts";
 import { abandonRestore, restoreRecordIn } from "../../operations/restore/restore-record.ts";
 import { removeClusterFiles } from "../cluster-state/cluster-files.ts";
 import { requireCurrent } from "../conditions/checkout.ts";
@@ -28,4 +29,5 @@ export async function destroy(run: StackRun): Promise<void> {
   run.outcome.result = "destroyed";
   removeClusterFiles(folders, run.stack);
   abandonRestore(restoreRecordIn(join(folders.root, run.stack)));
+  forgetErasures(erasuresIn(join(folders.root, run.stack)));
 }

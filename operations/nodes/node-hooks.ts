@@ -288,13 +288,14 @@ export class NodeHooks {
 
   /** A recovery of etcd has no Kubernetes yet, and keeps its own list of the lost disks. */
   private withErasure(hooks: pulumi.ResourceHookBinding): pulumi.ResourceHookBinding {
-    const { facts, deployed, configurations, awaitsEtcd } = this.args;
+    const { facts, deployed, configurations, awaitsEtcd, snapshots } = this.args;
     if (this.isPreview || awaitsEtcd || !deployed.isBootstrapped) return hooks;
     return withErasureMarks(this.name, hooks, {
       api: this.proxmox,
       deployed,
       talos: facts.release.talos,
       isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),
+      snapshotFolder: snapshots.folder,
       configurationOf: (node) =>
         requireKnown(configurations.get(node) ?? pulumi.output(""), "its configuration is not known yet"),
     });

@@ -13,6 +13,7 @@ import { requireWithin, waitUntil } from "../../machines/wait.ts";
 import { messageOf, withoutHint } from "../../model/message.ts";
 import { revokeAfterRestore } from "../access/bindings.ts";
 import { type BackupOptions, fileTime } from "../backup/backup.ts";
+import { forgetErasures, markPending, noteErasure } from "../backup/data/pending-erasures.ts";
 import { identityOf } from "../backup/identity.ts";
 import { keepSnapshots, renewJobAccount } from "../backup/kept-snapshots.ts";
 import { keepSnapshot } from "../backup/snapshot.ts";
@@ -46,6 +47,8 @@ export interface RestoreOptions extends BackupOptions {
   prepare: ((file: string) => Promise<void>) | undefined;
   /** File that holds the {@link Progress} from the bootstrap until the restore is complete. */
   record: string;
+  /** File that lists the nodes with erased disks. @default no PVC is marked as lost */
+  erasures?: string;
   healthTimeoutSeconds: number;
   /** Number of workers that reboot together. @default 1 */
   workersAtOnce?: number;
@@ -64,7 +67,7 @@ export class Restore extends Operation<RestoreOptions> {
    */
   run(): Promise<string | undefined> {
     return this.tools.use(async (tools) => {
-      const { cluster, record, store, hasJob, log } = this.options;
+      const { cluster, record, erasures, store, hasJob, log } = this.options;
       let working = await this.working(tools);
       const found = readProgress(record);
       if (found?.isOutdated) for (const warning of abandonRestore(record)) log(`warning: ${warning}`);
@@ -103,6 +106,9 @@ export class Restore extends Operation<RestoreOptions> {
         // Until now, there was no API to hold the lock.
         await new ClusterLock({ cluster, command: "restore", progress: log }).use(async () => {
           await revokeAfterRestore((await tools.kubectl()).kubectl, log);
+          const mark = async (): Promise<string[]> => (erasures ? markPending(erasures, cluster.nodes, tools) : []);
+          // Overdue backups of the empty volumes start as soon as pods run.
+          await mark();
           if (hasJob && !areKept) await renewJobAccount((await tools.kubectl()).kubectl);
           // The snapshot can be older than the cordon.
           await new SetAside(this.options).run();
@@ -114,6 +120,9 @@ export class Restore extends Operation<RestoreOptions> {
           await restartWorkers(workers, tools, this.options);
           if (configured.length > 1) log("waiting for the other control plane nodes to join etcd");
           await waitForVoters(request, tools.talosctl);
+          // A webhook for PVCs can have needed the workers.
+          for (const warning of await mark()) log(`warning: ${warning}`);
+          if (erasures) forgetErasures(erasures);
         });
       } catch (error) {
         const reason = withoutHint(error);
@@ -209,7 +218,7 @@ export class Restore extends Operation<RestoreOptions> {
 
   /** Saves and deletes the old data. No member may keep it, because the others would try to join it. */
   private async wipe(nodes: ControlPlane[], password: string, tools: Tools): Promise<void> {
-    const { cluster, folder, healthTimeoutSeconds, log } = this.options;
+    const { cluster, folder, erasures, healthTimeoutSeconds, log } = this.options;
     const { talosctl } = tools;
     for (const node of nodes) {
       const copy = await copyDatabase(node, tools).catch((error: unknown) => {
@@ -228,6 +237,7 @@ export class Restore extends Operation<RestoreOptions> {
     for (const node of nodes) {
       log(`deleting the old data of ${node.name}`);
       await talosctl.wipe(node, [node.partition]);
+      if (erasures && node.partition === "EPHEMERAL") noteErasure(erasures, node.name, true);
     }
     for (const node of nodes) {
       log(`waiting for ${node.name} to boot`);

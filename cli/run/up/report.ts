@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import type { Deployed } from "../../../model/facts.ts";
 import { revealed } from "../../../model/secret-marks.ts";
+import { erasuresIn, forgetErasures } from "../../../operations/backup/data/pending-erasures.ts";
 import { describeWait } from "../../../operations/downstream/control-plane-waits.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { abandonRestore, restoreRecordIn } from "../../../operations/restore/restore-record.ts";
@@ -27,9 +28,10 @@ export async function reportResult(run: StackRun, stack: EngineStack): Promise<v
   await reportDownstreamClusters(run, stack);
 }
 
-/** Deletes the record of an unfinished restore, which does not fit the deployed cluster, and warns of it. */
+/** Deletes the records for a restore, which do not fit the deployed cluster, and warns of an unfinished one. */
 export function reportAbandonedRestore({ context, stack, outcome }: StackRun): void {
   outcome.warnings.push(...abandonRestore(restoreRecordIn(join(context.engine.folders.root, stack))));
+  forgetErasures(erasuresIn(join(context.engine.folders.root, stack)));
 }
 
 /** Reports the health of the add-ons, the settings that are not in effect, and the files that Git lacks. */

@@ -83,6 +83,20 @@ describe("a hostPath volume on a replaced disk", function () {
     assert.equal(await isScheduled(), true);
   });
 
+  it("is reported after a restore of etcd, if its VM was lost with the only control plane", async () => {
+    await withLab(site, ({ env }) => stopVms(env, ["lunacp01", "lunawk01"], "delete"));
+    assert.match(JSON.stringify(await runCommand(site, 1, "up", "luna", "--only", "--refresh")), /has lost its data/);
+    await runCommand(site, 0, "restore", "luna", "--from", "latest", "--key", key);
+    await write("started empty");
+    assert.equal(await isScheduled(), false);
+    const causes = await causesAfter(0, "up", "luna", "--only", "--refresh");
+    const [, command] = lost.exec(causes) ?? assert.fail(causes);
+    assert.equal(await isScheduled(), false);
+    await runCommand(site, 0, ...command.split(" "), "--yes");
+    assert.deepEqual([(await readShop(site)).volume, await isScheduled()], ["saved", true]);
+    assert.equal(await causesAfter(0, "status", "luna", "--strict"), "");
+  });
+
   it("returns with `recover`, which leaves no mark", async () => {
     await withLab(site, ({ env }) => stopVms(env, ["lunawk01"], "delete"));
     await write("started empty");

@@ -76,6 +76,30 @@ describe("backup and restore of etcd", () => {
     assert.match(lines.join("\n"), /revoked the kubeconfigs of alice/);
   });
 
+  it("marks the hostPath volume of a wiped node as lost, and no other", async () => {
+    const volumes = {
+      wiped: ["node11", "/var/shop"],
+      disk: ["node11", "/var/mnt/bulk"],
+      away: ["node12", "/var/shop"],
+    };
+    for (const [name, [node, path]] of Object.entries(volumes)) {
+      const metadata = { name, namespace: "default" };
+      const matchExpressions = [{ key: "kubernetes.io/hostname", operator: "In", values: [node] }];
+      const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions }] } };
+      const common = { accessModes: ["ReadWriteOnce"], storageClassName: "" };
+      const spec = { ...common, capacity: { storage: "1Gi" }, claimRef: metadata, hostPath: { path }, nodeAffinity };
+      const wanted = { ...common, volumeName: name, resources: { requests: { storage: "1Gi" } } };
+      rig.kubernetes().create({ apiVersion: "v1", kind: "PersistentVolume", metadata: { name }, spec });
+      rig.kubernetes().create({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec: wanted });
+    }
+    file = await new Backup(base()).run();
+    await lose("node12", "node13");
+    const erasures = join(rig.lab.folder, "erased-nodes");
+    await restore({ wipe: names, erasures });
+    const marked = Object.values(objects()).filter(({ metadata }) => metadata.annotations?.["orrery/data-lost"]);
+    assert.deepEqual([marked.map(({ metadata }) => metadata.name), existsSync(erasures)], [["wiped"], false]);
+  });
+
   it("refuses while etcd has a quorum, then restores new machines from a file in the format of openssl", async () => {
     await assert.rejects(restore({ wipe: names }), {
       message:

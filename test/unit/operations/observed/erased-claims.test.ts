@@ -1,6 +1,14 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { markErased } from "../../../../operations/backup/data/mark-erased.ts";
+import {
+  erasuresIn,
+  forgetErasures,
+  markPending,
+  noteErasure,
+} from "../../../../operations/backup/data/pending-erasures.ts";
 import { erasureOn, isErasedBy, outlivesVm } from "../../../../operations/observed/storage/erased-claims.ts";
 import { isLostClaim, readLostClaims } from "../../../../operations/observed/storage/lost-claims.ts";
 
@@ -100,6 +108,58 @@ describe("volumes on replaced disks", () => {
       assert.equal(lost.length > 0 ? step : "kept", expected);
     });
   }
+
+  describe("after a restore of etcd", () => {
+    const day = 24 * 3_600_000;
+    const [lvm, folder] = [csi("topolvm.io"), host("/var/shop")];
+    const lost =
+      (ms = 0, node = "a") =>
+      (file) =>
+        noteErasure(file, node, false, ms);
+    const wiped =
+      (ms = 0) =>
+      (file) =>
+        noteErasure(file, "a", true, ms);
+    const toolsWith = (kubectl) => ({
+      talosctl: { machineConfiguration: async () => configuration },
+      kubectl: async () => ({ kubectl }),
+    });
+    let files: string;
+    beforeEach(() => {
+      files = mkdtempSync(join(tmpdir(), "erasures-"));
+    });
+    afterEach(() => rmSync(files, { recursive: true }));
+
+    for (const [title, source, steps, nowMs, isMarked, warnings] of [
+      ["no erased node", folder, [], 0, false, 0],
+      ["LVM on a lost VM", lvm, [lost()], day, true, 0],
+      ["LVM on a wiped node", lvm, [wiped()], 0, false, 0],
+      ["a folder on a wiped node", folder, [wiped()], 0, true, 0],
+      ["LVM on a lost VM that was wiped later", lvm, [lost(), wiped(day)], day, true, 0],
+      ["LVM on a wiped node whose VM was lost long ago", lvm, [lost(), wiped(day + 1)], day + 1, false, 0],
+      ["another lost VM", folder, [lost(0, "b")], 0, false, 0],
+      ["two lost VMs", folder, [lost(), lost(0, "b")], 0, true, 0],
+      ["an old loss", folder, [lost()], day + 1, false, 1],
+      ["a cluster that has run since", folder, [lost(), forgetErasures], 0, false, 0],
+    ] as const) {
+      it(`${isMarked ? "marks the PVC" : "marks nothing"} for ${title}`, async () => {
+        const { claim, kubectl } = clusterWith(source);
+        for (const step of steps) step(erasuresIn(files));
+        const found = await markPending(erasuresIn(files), [{ name: "b" }, { name: "a" }], toolsWith(kubectl), nowMs);
+        assert.deepEqual(["orrery/data-lost" in claim.metadata.annotations, found.length], [isMarked, warnings]);
+      });
+    }
+
+    it("tries again after a failure, but not after a success", async () => {
+      const { claim, cluster, kubectl } = clusterWith(folder);
+      const mark = (client) => markPending(erasuresIn(files), cluster.nodes, toolsWith(client), 0);
+      const refuse = () => Promise.reject(new Error("webhook is down"));
+      lost()(erasuresIn(files));
+      assert.match(String(await mark(refuse)), /disks of a: webhook is down/);
+      assert.deepEqual([await mark(kubectl), await mark(refuse)], [[], []]);
+      assert.deepEqual(claim.metadata.annotations, { "orrery/data-lost": "1" });
+    });
+  });
 });
 
 describe("the disks of a machine that is installed again", () => {
