@@ -210,7 +210,7 @@ describe("a site whose laptop is lost", function () {
     state.checkpoint.latest.resources.at(-1).protect = false;
     writeFileSync(file, JSON.stringify(state));
     assert.match(await orrery(1, "up shared --refresh"), /shared lacks changes that the latest recovery file has/);
-    assert.match(await orrery(0, "recover --state-only", given), /state of shared: replace an outdated one/);
+    assert.match(await orrery(0, "recover --state-only --yes", given), /state of shared: replace an outdated one/);
   });
 
   it("recovers from a path into another backend with an empty stack, and prefers a given token", async () => {
