@@ -35,7 +35,7 @@ export interface Drift {
   drift: string[];
   /** The entries of `drift` that are only changes of the stack files or an import, and wait for an `up`. Absent if there are none. */
   undeployed?: string[];
-  /** What was not compared because of a shutdown or a maintenance. This does not change the exit code. Absent if all was. */
+  /** Checks that a shutdown or a maintenance has prevented, if any. They do not change the exit code. */
   skipped?: string[];
   /** Why charts or data of downstream clusters were not compared. This does not change the exit code. Absent if all were. */
   unseen?: string[];
