@@ -71,7 +71,10 @@ export function describeFirstUp({ commit, deleted, edit, hasOutage }: (typeof ea
       it("have kept the version of each chart, and of Cluster API", async () => {
         const { versions, defaults }: Outdated = await runCommand(site, 0, "outdated", "sol");
         assert.equal(versions.find(({ name }) => name === "cluster-api")?.running, "v1.12.10");
-        assert.doesNotMatch(site.read(".orrery/lab/state/.pulumi/stacks/orrery/sol.json"), /"chartChanges"/);
+        const { checkpoint } = JSON.parse(site.read(".orrery/lab/state/.pulumi/stacks/orrery/sol.json"));
+        const [{ type, outputs }] = checkpoint.latest.resources;
+        assert.equal(type, "pulumi:pulumi:Stack");
+        assert.equal(outputs.chartChanges, undefined);
         assert.match(String(defaults?.[0]?.changes), /cluster-api v1.12.10 -> v1.14/);
       });
     }
