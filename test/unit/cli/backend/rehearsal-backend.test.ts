@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { localBackendOf } from "../../../../cli/backend/local-backend.ts";
@@ -10,7 +10,7 @@ describe("the project file in a rehearsal's clone", () => {
   const project = "name: site\nruntime: nodejs\n";
   let folder = "";
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "orrery-rehearsal-"));
+    folder = mkdtempSync(join(tmpdir(), "orrery rehearsal-"));
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
@@ -23,8 +23,12 @@ describe("the project file in a rehearsal's clone", () => {
       markRehearsal({ folder });
       assert.equal(localBackendOf(folder), site);
       const env = { PATH: process.env.PATH, PULUMI_HOME: join(folder, "home"), PULUMI_SKIP_UPDATE_CHECK: "true" };
-      const { url } = JSON.parse(execFileSync("pulumi", ["whoami", "--json"], { cwd: folder, env, encoding: "utf8" }));
-      assert.equal(url, `file://${folder}/.orrery/rehearsal`);
+      execFileSync("pulumi", ["stack", "init", "luna"], {
+        cwd: folder,
+        env: { ...env, PULUMI_CONFIG_PASSPHRASE: "x" },
+        stdio: "pipe",
+      });
+      assert.ok(existsSync(join(folder, ".orrery/rehearsal/.pulumi/stacks/site/luna.json")));
     });
   }
 
