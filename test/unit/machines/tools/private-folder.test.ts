@@ -77,9 +77,11 @@ describe("private folders", () => {
     if (process.platform !== "linux") this.skip();
     await run(program, "SIGKILL");
     const [used = ""] = readdirSync(folder);
-    const tool = spawn("sleep", ["600"], { env: { ...process.env, TMPDIR: join(folder, used) } });
+    const tool = spawn("cat", { env: { ...process.env, TMPDIR: join(folder, used) } });
     try {
-      await once(tool, "spawn");
+      // At the event "spawn", /proc may not have the environment yet.
+      tool.stdin.write("ready\n");
+      await once(tool.stdout, "data");
       const { startMs = 0 } = ownProcesses()?.find(({ text }) => text.includes(used)) ?? {};
       assert.ok(startMs > performance.timeOrigin - 5000 && startMs < Date.now() + 5000);
       deleteAbandonedFolders(folder);
