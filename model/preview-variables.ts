@@ -5,7 +5,7 @@ import { type ReportedVerdict, stopsRun } from "./verdict.ts";
 /** Selects the refusals that fail a preview. */
 export const strictVariable = "ORRERY_FAIL_ON_REFUSAL";
 
-/** Makes a cluster's preview plan with the releases in the file of `shared`, instead of the deployed ones. */
+/** If set, a cluster's preview plans with the releases in the file of `shared`, instead of the deployed ones. */
 export const afterSharedVariable = "ORRERY_AFTER_SHARED";
 
 /** With `certain`, a preview passes if a repair by `up`, or the push that precedes it, can resolve the refusal. */

@@ -33,7 +33,7 @@ export function markRehearsal(place: Place): void {
   if (!place.lab) redirectPulumi(place.folder ?? siteFolder() ?? ".");
 }
 
-/** Returns `backend.url` as it was before the rehearsal; undefined in another clone. It names the site and its passphrase. */
+/** Returns `backend.url` from before the rehearsal, which identifies the site and its passphrase; undefined in another clone. */
 export function productionBackendOf(project: string): string | undefined {
   return existsSync(recordOf(project)) ? readFileSync(recordOf(project), "utf8") : undefined;
 }

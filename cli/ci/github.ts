@@ -25,8 +25,8 @@ export function addSummary(markdown: string): void {
 }
 
 /**
- * Creates the workflow's comment on the pull request, or updates it. It names its commit, because it stays if a later
- * job fails before Orrery is installed.
+ * Creates the workflow's comment on the pull request, or updates it. The comment includes its commit, because it stays if a
+ * later job fails before Orrery is installed.
  * @param name distinguishes the comments of the sites in a repository
  */
 export async function postComment(name: string, markdown: string): Promise<void> {

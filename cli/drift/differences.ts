@@ -19,8 +19,8 @@ export interface Difference {
   /** Replaces `text` if the stack files explain the difference. @default `text` */
   inFiles?: string;
   /**
-   * Every preview finds a `repair` of nodes by querying the cluster. A `follower` is a step without an effect of its own,
-   * which runs because of other changes. @default neither
+   * Every preview finds a `repair` of nodes by querying the cluster. A `follower` is a step that changes nothing itself,
+   * and only runs because of other changes. @default neither
    */
   kind?: "repair" | "follower";
 }

@@ -10,7 +10,7 @@ import { currentRun, type RunStore } from "../sdk-patches/run-store.ts";
 const strictRuns = new WeakSet<RunStore>();
 
 /**
- * Makes a later refusal fail the preview, in strict mode.
+ * Fails the preview on any later refusal, in strict mode.
  * The Orrery CLI must not call this: it evaluates the verdicts itself, and its `up` also begins with a preview.
  */
 export function watchRefusals(): void {

@@ -21,7 +21,7 @@ export function workflowOf(name: string, version: "current" | "1.8" = "current")
   return parse(readFileSync(join(import.meta.dirname, "../lab/released-programs", version, "workflows", file), "utf8"));
 }
 
-/** The workflows only use operators that JavaScript has too. A missing property is no error on GitHub. */
+/** The workflows only use operators that JavaScript has too. GitHub allows a missing property. */
 function evaluate(expression: string, context: object) {
   const code = expression.replace(/'[^']*'|(?<=[\w)\]])\./g, (part) => (part === "." ? "?." : part));
   const format = (text, ...values) => text.replace(/\{(\d)\}/g, (_, index) => values[index]);

@@ -14,7 +14,7 @@ import { runRequest } from "../run.ts";
 
 /**
  * Each scope includes the one before it. `add-ons` also has the conditions of nodes, and the health checks. It is the scope
- * of deployments in CI, which go on during a host's maintenance.
+ * of deployments in CI, which continue during a host's maintenance.
  */
 type HealthScope = "nodes" | "add-ons" | "backups";
 

@@ -1,4 +1,4 @@
-/** An empty etcd does not know the PVCs on a NAS, so `recover` must be told whether that has survived. */
+/** An empty etcd has no record of the PVCs on a NAS, so `recover` asks whether the NAS has survived. */
 import assert from "node:assert/strict";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";

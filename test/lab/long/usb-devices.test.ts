@@ -28,7 +28,7 @@ describe("a node with five USB devices", function () {
     assert.deepEqual((await site.succeed("up luna --only --refresh")).luna.changes, []);
   });
 
-  it("gets a sixth, and is told how to remove it again", async () => {
+  it("gets a sixth, and the steps to remove it again", async () => {
     attach(names);
     await site.succeed("up luna --only");
     assert.deepEqual(attached(), names);

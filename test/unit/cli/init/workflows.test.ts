@@ -26,7 +26,7 @@ const onPush = { event: "push", vars: { ORRERY_PRODUCTION: "push" } };
 
 table("the jobs of a deployment", jobsOf, [
   ["a push stops after staging", { event: "push" }, "shared, luna, terra"],
-  ["another value is no request", { event: "push", vars: { ORRERY_PRODUCTION: "false" } }, "shared, luna, terra"],
+  ["another value does not promote", { event: "push", vars: { ORRERY_PRODUCTION: "false" } }, "shared, luna, terra"],
   ["a push promotes on request", onPush, "shared, luna, terra, preview, sol"],
   ["a manual run promotes", {}, "shared, luna, terra, preview, sol"],
   ["a rollback of staging", { vars: onPush.vars, inputs: { production: false } }, "shared, luna, terra"],
