@@ -98,6 +98,21 @@ export function cliWithoutStack(tool: Tool): string {
   return lab || folder !== undefined || execTools?.includes(tool) ? `${commandLine("exec")} ${tool}` : tool;
 }
 
+/** Returns Proxmox VE's `qm`. In the lab, that is the simulated one, because a real VM can have the same ID. */
+export function qm(): string {
+  return invocation()?.lab ? `${commandLine("exec")} qm` : "qm";
+}
+
+/**
+ * Marks a command that the lab does not simulate. There, it gets a comment, and can't reach a real host if it is copied.
+ * @param command a whole line, such as `pvesm status`, or one that starts with {@link cli}
+ */
+export function needsRealCluster(command: string): string {
+  if (!invocation()?.lab) return command;
+  const exec = command.startsWith(`${commandName()} `) ? "" : `${commandLine("exec")} `;
+  return `${exec}${command} # needs a real cluster`;
+}
+
 /** Returns the hint for a user who lacks credentials, and may have no hosts at all. */
 export function labHint(): string {
   return `to use simulated hosts, add --lab, or run pulumi with \`${commandLine("exec", { lab: true })}\``;

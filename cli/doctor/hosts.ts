@@ -5,6 +5,7 @@
  * github.com/proxmox/pve-storage: src/PVE/API2/Storage/Status.pm (`index`).
  */
 
+import { needsRealCluster } from "../../config/command-name.ts";
 import { suggestion } from "../../config/index.ts";
 import { imageStorageOf } from "../../config/shared.ts";
 import { proxmoxFailedWith } from "../../machines/proxmox/errors.ts";
@@ -91,7 +92,7 @@ export async function checkPools(planned: Planned, get: Get): Promise<Diagnosis[
 async function checkPool(pool: string, get: Get): Promise<Diagnosis[]> {
   const refusal = await get(`/pools?${new URLSearchParams({ poolid: pool })}`).then(() => "", messageOf);
   if (!proxmoxFailedWith(refusal, "missing-object")) return [];
-  return [inStep("tokens", error(`resource pool ${pool} does not exist`, `pveum pool add ${pool}`))];
+  return [inStep("tokens", error(`resource pool ${pool} does not exist`, needsRealCluster(`pveum pool add ${pool}`)))];
 }
 
 /** @param online hosts of the stack file that answer */
@@ -114,10 +115,15 @@ export async function checkStorages(planned: Planned, get: Get, online: string[]
       }
       if (!storage.enabled || !storage.active) {
         const state = storage.enabled ? "not available" : "disabled";
-        return error(`storage ${name} is ${state} on ${host}`, `enable it there; \`pvesm status\` on ${host} shows it`);
+        return error(
+          `storage ${name} is ${state} on ${host}`,
+          `enable it there; \`${needsRealCluster("pvesm status")}\` on ${host} shows it`,
+        );
       }
       if (!storage.content.split(",").includes(content)) {
-        const fix = `pvesm set ${name} --content ${[storage.content, content].filter(Boolean).join(",")}`;
+        const fix = needsRealCluster(
+          `pvesm set ${name} --content ${[storage.content, content].filter(Boolean).join(",")}`,
+        );
         return error(`storage ${name} does not accept the content ${content}`, fix);
       }
       const isShared = storage.shared === 1;

@@ -3,6 +3,7 @@
  * Source: github.com/proxmox/pve-access-control: src/PVE/API2/AccessControl.pm (`permissions`). Every user can read its
  * own. The value of a privilege only says whether it propagates. The privileges of a pool only apply to its members.
  */
+import { needsRealCluster } from "../../config/command-name.ts";
 import { type Diagnosis, error, type Get, warning } from "./findings.ts";
 import { type Grant, grantCommands, type Role } from "./roles.ts";
 import { inStep } from "./steps.ts";
@@ -73,7 +74,7 @@ export class Permissions {
     if (outside.length === 0) return [];
     const finding = error(
       `${this.account} lacks privileges on VMs outside the resource pool ${pool}: ${outside.join(", ")}`,
-      `pveum pool modify ${pool} --vms ${outside.join(",")} (add --allow-move 1 for VMs of another pool)`,
+      `${needsRealCluster(`pveum pool modify ${pool} --vms ${outside.join(",")}`)} (add --allow-move 1 for VMs of another pool)`,
     );
     return [inStep("tokens", finding)];
   }

@@ -1,6 +1,6 @@
 /** Compares the privileges of the credentials with those that the stack files need. */
 
-import { orrery } from "../../config/command-name.ts";
+import { needsRealCluster, orrery } from "../../config/command-name.ts";
 import { imageStorageOf } from "../../config/shared.ts";
 import { bridgeOf } from "../../model/addressing.ts";
 import { shellWord } from "../../model/shell-word.ts";
@@ -22,7 +22,7 @@ export async function checkPrivileges(planned: Planned, get: Get, account: strin
     return [
       error(
         `the token ${account} has no privileges`,
-        `run the script of \`${orrery(`tokens --token-id ${shellWord(account)}`)}\` on a host, and give the token the roles of its user: pveum user token modify ${user} ${token} --privsep 0`,
+        `run the script of \`${orrery(`tokens --token-id ${shellWord(account)}`)}\` on a host, and give the token the roles of its user: ${needsRealCluster(`pveum user token modify ${user} ${token} --privsep 0`)}`,
       ),
     ];
   }
@@ -58,7 +58,7 @@ async function checkImageDeletion(planned: Planned, get: Get, account: string) {
     findings.push(
       warning(
         `${account} can read and delete all backups and disks on ${storage}, which only \`images --prune\` and \`retiredImages: remove\` need`,
-        `${grant} && pveum acl delete ${path} --users ${user} --roles OrreryImages`,
+        `${grant} && ${needsRealCluster(`pveum acl delete ${path} --users ${user} --roles OrreryImages`)}`,
       ),
     );
   }

@@ -1,4 +1,5 @@
 /** The Proxmox VE roles that `tokens` creates, and the commands that grant them. */
+import { needsRealCluster } from "../../config/command-name.ts";
 import { shellWord } from "../../model/shell-word.ts";
 
 /**
@@ -75,10 +76,14 @@ export function grantCommands(
   const existing = roles.find(({ roleid }) => roleid === role);
   const lacking = missing.filter((privilege) => !existing?.privs?.split(",").includes(privilege));
   const prepare = existing
-    ? `pveum role modify ${role} --append 1 --privs "${lacking.join(" ")}"`
-    : `pveum role add ${role} --privs "${[...new Set([...(rolePrivileges[role] ?? []), ...missing])].join(" ")}"`;
+    ? needsRealCluster(`pveum role modify ${role} --append 1 --privs "${lacking.join(" ")}"`)
+    : needsRealCluster(
+        `pveum role add ${role} --privs "${[...new Set([...(rolePrivileges[role] ?? []), ...missing])].join(" ")}"`,
+      );
   const who = `--users ${user}${token ? ` --tokens ${shellWord(token)}` : ""}`;
-  const grant = `pveum acl modify ${path} ${who} --roles ${role}${isPropagated([path, role]) ? "" : " --propagate 0"}`;
+  const grant = needsRealCluster(
+    `pveum acl modify ${path} ${who} --roles ${role}${isPropagated([path, role]) ? "" : " --propagate 0"}`,
+  );
   // The roles of Proxmox VE exist, and cannot be changed.
   return lacking.length > 0 && !role.startsWith("PVE") ? `${prepare} && ${grant}` : grant;
 }

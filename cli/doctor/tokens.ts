@@ -1,6 +1,6 @@
 /** Checks the access that pods have to Proxmox VE: the tokens of Cluster API and of the add-on proxmox-csi. */
 
-import { cliWithoutStack, orrery } from "../../config/command-name.ts";
+import { cliWithoutStack, needsRealCluster, orrery } from "../../config/command-name.ts";
 import { withAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { hasStatus } from "../../model/request-error.ts";
 import { shellWord } from "../../model/shell-word.ts";
@@ -43,7 +43,7 @@ export async function checkTokens(
         ? [
             error(
               `Proxmox VE rejects the token ${account} with the secret in orrery:${key}`,
-              `run the script of \`${orrery("tokens")}\` on a host; if the token exists and its secret is lost, first run \`pveum user token remove ${user} ${name}\`; then store the secret: ${cliWithoutStack("pulumi")} config set --secret orrery:${key} --stack ${stack}`,
+              `run the script of \`${orrery("tokens")}\` on a host; if the token exists and its secret is lost, first run \`${needsRealCluster(`pveum user token remove ${user} ${name}`)}\`; then store the secret: ${cliWithoutStack("pulumi")} config set --secret orrery:${key} --stack ${stack}`,
             ),
           ]
         : Promise.reject(reason);

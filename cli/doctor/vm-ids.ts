@@ -1,4 +1,5 @@
 /** Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources` omits guests without `VM.Audit`, `nextid`). */
+import { needsRealCluster } from "../../config/command-name.ts";
 import { clusterKey, describe, locate, stackFileName } from "../../config/index.ts";
 import { placeholderCommand, unreservedRisk, volumeOwnerId } from "../../machines/proxmox/pod-volumes.ts";
 import { hasStatus } from "../../model/request-error.ts";
@@ -44,7 +45,7 @@ export async function checkVmIds(planned: Planned, get: Get, guests: Guest[]): P
     );
   }
   if (needsPlaceholder(planned) && !guests.some(({ vmId }) => vmId === volumeOwnerId)) {
-    findings.push(inStep("tokens", warning(unreservedRisk, placeholderCommand)));
+    findings.push(inStep("tokens", warning(unreservedRisk, needsRealCluster(placeholderCommand))));
   }
   return findings;
 }

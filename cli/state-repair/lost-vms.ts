@@ -2,7 +2,9 @@
  * Corrects the state of a cluster whose VMs are no longer at their IDs. It drops the resources that would act on another
  * guest, and points those of a restored VM to its new ID. It sends Proxmox VE no request that changes anything.
  */
+
 import { isDeepStrictEqual } from "node:util";
+import { needsRealCluster } from "../../config/command-name.ts";
 import type { StackFiles } from "../../config/load.ts";
 import type { ConfiguredGuest } from "../../machines/proxmox/vms/guest-configs.ts";
 import { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
@@ -78,7 +80,7 @@ async function requireUsable({ engine, name }: EngineStack, files: StackFiles, d
   const vms = new VmControl(await proxmoxOf(engine, name, proxmox));
   for (const each of decisions) {
     if (each.action !== "adopt" || (await vms.mayStart(each.guest))) continue;
-    const command = `pveum pool modify ${proxmox.pool ?? "<pool>"} --vms ${each.guest.vmId}`;
+    const command = needsRealCluster(`pveum pool modify ${proxmox.pool ?? "<pool>"} --vms ${each.guest.vmId}`);
     enforceGuard("lost-vms", `${each.finding}, which the token cannot change; add it to its pool (\`${command}\`)`);
   }
 }

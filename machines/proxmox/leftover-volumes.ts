@@ -3,6 +3,7 @@
  * name, so a remaining one blocks the next VM with that ID.
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`destroy_vm`), src/PVE/API2/Qemu.pm (`create_disks`).
  */
+import { needsRealCluster } from "../../config/command-name.ts";
 import type { ProxmoxApi } from "./api.ts";
 import type { VmAddress } from "./vms/vm-control.ts";
 
@@ -38,6 +39,6 @@ export async function undeletedVolumes(api: Api, { host, vmId }: VmAddress): Pro
 }
 
 export function freeingHint(volumes: readonly string[], host: string): string {
-  const commands = volumes.map((volume) => `pvesm free ${volume}`).join("; ");
+  const commands = volumes.map((volume) => needsRealCluster(`pvesm free ${volume}`)).join("; ");
   return `unless another VM uses ${volumes.length > 1 ? "them" : "it"}, run \`${commands}\` on ${host}`;
 }

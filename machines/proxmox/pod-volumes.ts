@@ -3,7 +3,7 @@
  * configuration, including unused ones, and all others with `destroy-unreferenced-disks`, which is the provider's default.
  * Source: github.com/proxmox/qemu-server, src/PVE/QemuServer.pm (`destroy_vm`).
  */
-import { cliWithoutStack, stackFileCommand } from "../../config/command-name.ts";
+import { cliWithoutStack, qm, stackFileCommand } from "../../config/command-name.ts";
 import { stackOf } from "../../model/urn.ts";
 import type { ProxmoxApi } from "./api.ts";
 import { isPodVolume } from "./vms/vm-changes.ts";
@@ -64,7 +64,7 @@ export async function requireKeptVolumes(
     // A refresh of all resources needs Kubernetes, which a destroy has already stopped.
     const refresh = `${cliWithoutStack("pulumi")} refresh -s ${stackOf(urn).stack} --target '${urn}'`;
     throw new Error(
-      `${refusal}; run \`qm stop ${vmId} && qm destroy ${vmId}\` on ${host}, which keeps them, then \`${refresh}\` and the command again; ${lostGrantHint()}`,
+      `${refusal}; run \`${qm()} stop ${vmId} && ${qm()} destroy ${vmId}\` on ${host}, which keeps them, then \`${refresh}\` and the command again; ${lostGrantHint()}`,
     );
   }
 }

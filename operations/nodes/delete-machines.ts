@@ -1,5 +1,6 @@
 /** Deletes the VMs of a cluster and resets its bare metal. Each step follows from what the machines report. */
 
+import { qm } from "../../config/command-name.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { volumeOwnerId } from "../../machines/proxmox/pod-volumes.ts";
 import { identifyVms } from "../../machines/proxmox/vms/identify-vms.ts";
@@ -57,7 +58,7 @@ export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
     if (vm.vmId === volumeOwnerId)
       problems.push(`${refusal}, because its ID owns the volumes of proxmox-csi; first give the node another one`);
     if (Number(vm.config.protection))
-      problems.push(`${refusal}, because it is protected; run \`qm set ${vm.vmId} --protection 0\` on ${vm.host}`);
+      problems.push(`${refusal}, because it is protected; run \`${qm()} set ${vm.vmId} --protection 0\` on ${vm.host}`);
     found.push({ ...vm, node: known.name });
   }
   problems.push(...textsOf((await Promise.all(disks)).flat(), "refusal", "unknown"));

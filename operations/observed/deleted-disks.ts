@@ -4,6 +4,7 @@
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`destroy_vm`).
  */
 
+import { needsRealCluster } from "../../config/command-name.ts";
 import { describeDisk, storageOf, unusedVolumes, volumesIn } from "../../machines/proxmox/vms/attached-disks.ts";
 import { at, firmwareBytes, isLeftByMove, provenDisks } from "../../machines/proxmox/vms/disk-ownership.ts";
 import type { ConfiguredGuest } from "../../machines/proxmox/vms/guest-configs.ts";
@@ -86,7 +87,7 @@ export function unreferencedProblems(vm: DeletedVm, sizes: VolumeSizes, known: r
     .filter(([volume, bytes]) => deletes(vm, volume) && isDisk(volume, bytes) && !referenced.includes(volume))
     .map(
       ([volume]) =>
-        `the deletion of ${name} would delete ${volume}, which has its ID but is not among its disks; to keep it, run \`qm disk rescan --vmid ${vmId}\` on ${host} and ${reassign}; otherwise, run \`pvesm free ${volume}\` there`,
+        `the deletion of ${name} would delete ${volume}, which has its ID but is not among its disks; to keep it, run \`${needsRealCluster(`qm disk rescan --vmid ${vmId}`)}\` on ${host} and ${reassign}; otherwise, run \`${needsRealCluster(`pvesm free ${volume}`)}\` there`,
     );
 }
 

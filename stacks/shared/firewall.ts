@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type ApiContext, ApiResources, type ChangePlan } from "../../components/network/api-resources.ts";
+import { needsRealCluster } from "../../config/command-name.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import type { GroupProvider } from "../../machines/proxmox/group-providers.ts";
 import { firewallName } from "../../machines/proxmox/stored-groups.ts";
@@ -53,7 +54,7 @@ export async function planFirewall(
 /** The filter of a guest drops all connections by default. The rules of hosts only refuse what they name. */
 function withDormantRules(plan: ChangePlan, { guests, others, unknown }: DormantRules): ChangePlan {
   const enabling = "enabling the firewall of the data center";
-  const enable = "run `pvesh set /cluster/firewall/options --enable 1 --policy_in ACCEPT` on a host";
+  const enable = `run \`${needsRealCluster("pvesh set /cluster/firewall/options --enable 1 --policy_in ACCEPT")}\` on a host`;
   if (guests.length > 0) {
     const refusal =
       `${enabling} would also filter other guests, whose own firewall is enabled but has no effect yet: ${guests.join(", ")}; ` +

@@ -6,6 +6,7 @@
 import { Haresource } from "@muhlba91/pulumi-proxmoxve/haresource.js";
 import { Harule } from "@muhlba91/pulumi-proxmoxve/harule.js";
 import * as pulumi from "@pulumi/pulumi";
+import { needsRealCluster } from "../../../config/command-name.ts";
 import { aboutThisStack } from "../../../config/hint-context.ts";
 import type { NodePlan } from "../../../model/facts.ts";
 import { frozenIfOffline } from "../../../model/offline.ts";
@@ -127,7 +128,9 @@ async function waitForManager(api: ProxmoxApi): Promise<void> {
     return Object.keys(status?.node_status ?? {}).length > 0 ? [] : ["its manager for high availability does not run"];
   }, managerSeconds);
   if (problem)
-    throw new Error(`Proxmox VE cannot check rules, because ${problem}; see \`ha-manager status\` on a host`);
+    throw new Error(
+      `Proxmox VE cannot check rules, because ${problem}; see \`${needsRealCluster("ha-manager status")}\` on a host`,
+    );
 }
 
 /** Deletes a resource or rule that an interrupted `up` has created. The provider reports those of other tools. */

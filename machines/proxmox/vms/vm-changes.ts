@@ -1,7 +1,7 @@
 /** Determines whether an update of a VM changes its disks, its network or other hardware, as the provider does. */
 
 import { isDeepStrictEqual } from "node:util";
-import { cli, cliWithoutStack, settingsPlace } from "../../../config/command-name.ts";
+import { cli, cliWithoutStack, qm, settingsPlace } from "../../../config/command-name.ts";
 import { movedVolumes, storagesOf } from "./vm-volumes.ts";
 
 /** A disk or network device in the inputs or outputs of a VM, as passed to resource hooks. */
@@ -208,7 +208,7 @@ export function migrationProblem(
     return `Proxmox VE cannot migrate it until it has installed Talos again: ${keep} for one \`up\``;
   return (
     "Proxmox VE cannot migrate it, because its CD drive contains an image on a local storage: " +
-    `${keep}, or run \`qm set ${old?.vmId} --ide0 none,media=cdrom\` there ` +
+    `${keep}, or run \`${qm()} set ${old?.vmId} --ide0 none,media=cdrom\` there ` +
     `and \`${cliWithoutStack("pulumi")} refresh -s ${stack}\`, then \`up\``
   );
 }

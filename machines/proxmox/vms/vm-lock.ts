@@ -2,6 +2,7 @@
  * Proxmox VE does not change, stop or delete a locked VM.
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/API2/Qemu.pm and src/PVE/QemuServer.pm (`check_lock`).
  */
+import { qm } from "../../../config/command-name.ts";
 import { waitUntil } from "../../wait.ts";
 import type { ProxmoxApi } from "../api.ts";
 import { pathOf, type VmAddress, type VmConfig } from "./vm-control.ts";
@@ -17,8 +18,8 @@ function lockOf(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<string | 
 }
 
 export function lockProblem({ vmId, host }: VmAddress, lock: string): string {
-  if (lock === "suspended") return `its VM is hibernated; run \`qm start ${vmId}\` on ${host} first`;
-  return `its VM is locked (${lock}); wait until that task has ended, or run \`qm unlock ${vmId}\` on ${host} if it no longer runs`;
+  if (lock === "suspended") return `its VM is hibernated; run \`${qm()} start ${vmId}\` on ${host} first`;
+  return `its VM is locked (${lock}); wait until that task has ended, or run \`${qm()} unlock ${vmId}\` on ${host} if it no longer runs`;
 }
 
 /**

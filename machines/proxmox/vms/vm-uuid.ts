@@ -5,6 +5,7 @@
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmReadCustom`, `vmUpdate`,
  * `vmGetSMBIOS`); github.com/siderolabs/talos, v1.14.1: internal/pkg/encryption/keys/nodeid.go.
  */
+import { needsRealCluster } from "../../../config/command-name.ts";
 import { optionsIn } from "./manual-settings.ts";
 import type { Setting, VmAddress, VmConfig } from "./vm-control.ts";
 import type { VmValues } from "./vm-volumes.ts";
@@ -31,5 +32,5 @@ export function pendingUuidProblem({ vmId, host }: VmAddress, settings: readonly
   const { value, pending = value, delete: isDeleted } = settings.find(({ key }) => key === "smbios1") ?? {};
   const uuid = uuidIn(value);
   if (!uuid || (!isDeleted && uuidIn(pending) === uuid)) return undefined;
-  return `at its next power cycle, VM ${vmId} would lose its UUID ${uuid}, which identifies it and unlocks its disks; run \`qm set ${vmId} --revert smbios1\` on ${host} first`;
+  return `at its next power cycle, VM ${vmId} would lose its UUID ${uuid}, which identifies it and unlocks its disks; run \`${needsRealCluster(`qm set ${vmId} --revert smbios1`)}\` on ${host} first`;
 }

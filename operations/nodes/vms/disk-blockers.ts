@@ -2,7 +2,7 @@
  * Decides whether the provider may change the disks of a VM. It gives an empty interface a new disk, takes over whichever
  * disk is on a planned one, and detaches all others. Pure functions.
  */
-import { orrery, settingsPlace } from "../../../config/command-name.ts";
+import { needsRealCluster, orrery, qm, settingsPlace } from "../../../config/command-name.ts";
 import { diskNumber } from "../../../machines/nodes/node-settings.ts";
 import {
   type AttachedDisk,
@@ -63,7 +63,7 @@ function exchangeProblem(update: VmUpdate, config: VmConfig, known: RecordedDisk
   const finding = `${describeDisk(present)} was attached by hand in the place of the node's disk (${known.volume}, ${known.sizeGiB} GiB)`;
   const other =
     candidates.length > 0
-      ? `if ${listed(candidates)} has the data, run \`qm set ${vmId} --${name} <that volume>\` on ${host}, which keeps the present disk as an unused one`
+      ? `if ${listed(candidates)} has the data, run \`${needsRealCluster(`qm set ${vmId} --${name} <that volume>`)}\` on ${host}, which keeps the present disk as an unused one`
       : "if it is not the node's, give it to another VM (Disk Action > Reassign Owner), and the node gets an empty disk";
   return `${finding}; if it has the node's data, ${accept}; ${other}; then run \`${orrery(`up ${update.stack} --refresh`)}\``;
 }
@@ -107,7 +107,7 @@ export function foreignDiskProblem({ stack, old, next, record }: VmUpdate, confi
   const isNext = disks.every((disk, index) => disk.storage && disk.interface === `scsi${count + index}`);
   const resizes = disksOf(next)
     .filter((disk) => (at(disksOf(old), disk) ?? disk).size < disk.size && !at(disks, disk))
-    .map((disk) => `qm disk resize ${vmId} ${disk.interface} ${disk.size}G`);
+    .map((disk) => needsRealCluster(`qm disk resize ${vmId} ${disk.interface} ${disk.size}G`));
   // Without a record, a disk on such an interface can be the node's own.
   const named = disks.filter((disk) => at(disksOf(old), disk) && at(disksOf(next), disk));
   const taken = disks.filter((disk) => at(disksOf(next), disk)).map((disk) => disk.interface);

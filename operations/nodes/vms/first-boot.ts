@@ -2,7 +2,9 @@
  * Waits until Talos answers in a VM that has no configuration yet. Talos can hang on every such boot, when it reads
  * the cloud-init drive twice at the same time: for its configuration, and for its network. Only a reset ends that.
  */
+
 import { RunError } from "@pulumi/pulumi";
+import { qm } from "../../../config/command-name.ts";
 import type { VmAddress, VmControl } from "../../../machines/proxmox/vms/vm-control.ts";
 import { type Unmet, waitUntil } from "../../../machines/wait.ts";
 import { messageOf } from "../../../model/message.ts";
@@ -73,7 +75,7 @@ export class FirstBoots {
       `${node.name} does not answer at ${node.address}${attempt}: ${reason}\n` +
         `Talos can hang on its first boot while it reads the cloud-init drive: if the console of VM ${vm.vmId} stops at ` +
         `"downloading config", or shows maintenance mode without the address ${node.address}, ` +
-        `run \`qm reset ${vm.vmId}\` on ${vm.host}, then run \`up\` again\n` +
+        `run \`${qm()} reset ${vm.vmId}\` on ${vm.host}, then run \`up\` again\n` +
         `if the console shows maintenance mode with that address, check the route from this machine to port 50000 of ${node.address}`,
     );
   }

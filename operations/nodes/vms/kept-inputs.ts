@@ -1,6 +1,6 @@
 /** Changes the final inputs of an existing VM, so that an update keeps what Orrery does not manage. */
 import * as pulumi from "@pulumi/pulumi";
-import { settingsPlace } from "../../../config/command-name.ts";
+import { needsRealCluster, settingsPlace } from "../../../config/command-name.ts";
 import {
   describeDevice,
   deviceEntries,
@@ -53,7 +53,7 @@ export class KeptInputs {
     for (const kind of hardware) {
       for (const device of undeletedDevices(kind, config, own, props))
         warn(
-          `the VM of ${name} keeps ${describeDevice(kind, device)}, because the provider cannot remove it; on its host, run \`qm set ${record?.vmId} --delete ${device.slot}\``,
+          `the VM of ${name} keeps ${describeDevice(kind, device)}, because the provider cannot remove it; on its host, run \`${needsRealCluster(`qm set ${record?.vmId} --delete ${device.slot}`)}\``,
         );
     }
     // A VM that takes the place of a lost one must not pass for it.

@@ -2,7 +2,7 @@
  * Checks a VM in Proxmox VE before it is updated. The update would remove disks and devices that someone else has
  * added, and a lock, a snapshot or a leftover volume can make it fail halfway.
  */
-import { cliWithoutStack, orrery, settingsPlace } from "../../../config/command-name.ts";
+import { cliWithoutStack, needsRealCluster, orrery, qm, settingsPlace } from "../../../config/command-name.ts";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { freeingHint, isDriveOf, volumesOn } from "../../../machines/proxmox/leftover-volumes.ts";
 import { removedDisks, shiftProblem } from "../../../machines/proxmox/vms/disk-order.ts";
@@ -124,6 +124,6 @@ async function liveMigrationProblem(api: Api, vm: VmAddress, { next }: VmUpdate)
 
 function snapshotProblem({ vmId, host }: VmAddress, names: string[], action: string): string | undefined {
   if (names.length === 0) return undefined;
-  const commands = names.map((name) => `qm delsnapshot ${vmId} ${name}`).join("; ");
+  const commands = names.map((name) => needsRealCluster(`qm delsnapshot ${vmId} ${name}`)).join("; ");
   return `Proxmox VE cannot ${action} while its VM has snapshots; run \`${commands}\` on ${host} first`;
 }

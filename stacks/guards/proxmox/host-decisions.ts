@@ -1,4 +1,5 @@
 /** The open decisions that only Proxmox VE can reveal. */
+import { needsRealCluster } from "../../../config/command-name.ts";
 import { type Client, clientOf } from "../../../machines/proxmox/group-access.ts";
 import { placeholderCommand, unreservedRisk, volumeOwnerId } from "../../../machines/proxmox/pod-volumes.ts";
 import type { Decision } from "../../../model/decisions.ts";
@@ -22,7 +23,7 @@ export async function hostDecisions(api: Client, plan: ClusterPlan, warn: Warn):
  */
 async function freeVmIdDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
   const vms = plan.facts.nodes.flatMap(({ vm }) => vm ?? []);
-  const fix = `run \`${placeholderCommand}\` on ${vms[0]?.host ?? "a host"}`;
+  const fix = `run \`${needsRealCluster(placeholderCommand)}\` on ${vms[0]?.host ?? "a host"}`;
   const decisions = unlessAccepted(plan.config, `vm-${volumeOwnerId}-free`, unreservedRisk, fix);
   if (decisions.length === 0 || !hasPodVolumes(plan) || vms.some(({ vmId }) => vmId === volumeOwnerId)) return [];
   try {

@@ -2,7 +2,7 @@
  * Decides what a run does about VMs that are no longer at their ID. The program refuses a state that still acts on
  * another guest's ID, and `orrery` corrects that state first. Pure functions.
  */
-import { correctionHint, orrery, stackFileCommand } from "../../../config/command-name.ts";
+import { correctionHint, needsRealCluster, orrery, qm, stackFileCommand } from "../../../config/command-name.ts";
 import type { ConfiguredGuest } from "../../../machines/proxmox/vms/guest-configs.ts";
 import { isSameVm } from "../../../machines/proxmox/vms/vm-inventory.ts";
 import {
@@ -104,7 +104,7 @@ export function copyWarnings({ claim, ownership }: OwnedVm, seen: IdentifiedVms)
     .filter(({ status }) => status === "running")
     .map(
       (guest) =>
-        `VM ${guest.vmId} "${guest.name}" on ${guest.host} is a running copy of ${claim.name}, with its keys and its address; stop it with \`qm stop ${guest.vmId}\``,
+        `VM ${guest.vmId} "${guest.name}" on ${guest.host} is a running copy of ${claim.name}, with its keys and its address; stop it with \`${qm()} stop ${guest.vmId}\``,
     );
 }
 
@@ -114,7 +114,9 @@ function removalWay({ role }: WantedVm): string {
 
 /** A restored VM is in no pool, and the token can only change the VMs in its own. */
 function poolStep({ pool }: WantedVm, guest: ConfiguredGuest): string {
-  return pool && !guest.pool ? `add it to the pool (\`pveum pool modify ${pool} --vms ${guest.vmId}\`), ` : "";
+  return pool && !guest.pool
+    ? `add it to the pool (\`${needsRealCluster(`pveum pool modify ${pool} --vms ${guest.vmId}`)}\`), `
+    : "";
 }
 
 function overridesFor({ host }: StackClaim, { key }: WantedVm, guest: ConfiguredGuest): string {
@@ -133,5 +135,5 @@ function identityCommand(
     .split(",")
     .filter((option) => option && !option.startsWith("uuid="));
   const smbios = record?.uuid ? ` --smbios1 ${[`uuid=${record.uuid}`, ...others].join()}` : "";
-  return `qm set ${vmId}${smbios}${config.net0 === undefined ? "" : ` --net0 ${net0}`}`;
+  return needsRealCluster(`qm set ${vmId}${smbios}${config.net0 === undefined ? "" : ` --net0 ${net0}`}`);
 }

@@ -4,7 +4,7 @@
  * it holds any.
  * Source: github.com/proxmox/pve-storage, 9.1.7: src/PVE/Storage.pm (`check_volume_access`).
  */
-import { orrery } from "../../../config/command-name.ts";
+import { needsRealCluster, orrery } from "../../../config/command-name.ts";
 import { imageStorageOf } from "../../../config/shared.ts";
 import { machineHosts } from "../../../machines/proxmox/cluster-api-hosts.ts";
 import { isSilence } from "../../../machines/proxmox/connection.ts";
@@ -51,7 +51,7 @@ async function volumeStorageDecisions(api: Client, plan: Plan, warn: Warn): Prom
     if (!content.isKnown || !content.value.includes("backup")) continue;
     const others = content.value.filter((type) => type !== "backup").join() || "images";
     const risk = `the token of proxmox-csi can read and delete the backups on ${storage}, because it needs Datastore.Allocate there`;
-    const fix = `move these backups and their jobs to another storage, then run \`pvesm set ${shellWord(storage)} --content ${others}\` on a host`;
+    const fix = `move these backups and their jobs to another storage, then run \`${needsRealCluster(`pvesm set ${shellWord(storage)} --content ${others}`)}\` on a host`;
     decisions.push(...unlessAccepted(config, name, risk, fix));
   }
   return decisions;
@@ -84,7 +84,7 @@ async function imageStorageDecisions(api: Client, plan: Plan, warn: Warn): Promi
   const shared = [...mixed.keys()].every((storage) => proxmox.storages[storage]?.shared);
   const create = shared
     ? "create this shared storage with only the content type iso"
-    : `run \`pvesm add dir ${separate} --path /var/lib/${separate} --content iso\` on a host`;
+    : `run \`${needsRealCluster(`pvesm add dir ${separate} --path /var/lib/${separate} --content iso`)}\` on a host`;
   const narrow = orrery(`tokens --narrow ${shellWord(downstream.proxmox.tokenId)}`);
   const reached = [...mixed].map(([storage, kinds]) => `the ${kinds.join(" and ")} on ${storage}`).join(", and ");
   return [
@@ -139,7 +139,9 @@ export async function ownTokenDecisions(api: Client, plan: ClusterPlan, warn: Wa
       if (expectedSecrets(plan).some(({ secret }) => secret?.tokenId?.startsWith(`${user}!`))) continue;
       const risk = `${account} can read and delete the ${reach.value.join(" and ")} on ${storage}, and only \`images --prune\` needs that`;
       const script = orrery(account === user ? "tokens" : `tokens --token-id ${shellWord(account)}`);
-      const revoke = `pveum acl delete ${shellWord(`/storage/${storage}`)} --users ${shellWord(user)} --roles OrreryImages`;
+      const revoke = needsRealCluster(
+        `pveum acl delete ${shellWord(`/storage/${storage}`)} --users ${shellWord(user)} --roles OrreryImages`,
+      );
       const fix = `run the script of \`${script}\` and then \`${revoke}\` on ${users[0]}, unless Cluster API or another site needs that role of ${user}; if another role grants Datastore.Allocate there, remove that one`;
       decisions.push(...unlessAccepted(config, name, risk, fix));
     }

@@ -1,5 +1,6 @@
 /** Reports the data disks that leave a VM. */
 
+import { needsRealCluster } from "../../../config/command-name.ts";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { unusedVolumes } from "../../../machines/proxmox/vms/attached-disks.ts";
 import { type Finding, finding } from "../../../model/findings.ts";
@@ -64,7 +65,7 @@ export async function leftDiskWarnings(
     const unused = unusedVolumes(seen.value).map(({ key, volume }) => ({ interface: key, volume }));
     return [...attached, ...unused].map(
       (disk) =>
-        `${node.name} has the disk ${disk.interface} (${disk.volume}), which an unfinished removal can have left; if it is the removed disk, delete it with \`qm disk unlink ${vmId} --idlist ${disk.interface} --force\` on ${live.host}; otherwise, remove the node's entries from allowDataLoss`,
+        `${node.name} has the disk ${disk.interface} (${disk.volume}), which an unfinished removal can have left; if it is the removed disk, delete it with \`${needsRealCluster(`qm disk unlink ${vmId} --idlist ${disk.interface} --force`)}\` on ${live.host}; otherwise, remove the node's entries from allowDataLoss`,
     );
   });
   return (await Promise.all(found)).flat();

@@ -1,6 +1,6 @@
 /** Changes of its image that an installed node cannot make, or not in one step. Pure functions. */
 
-import { cli } from "../../../../config/command-name.ts";
+import { cli, needsRealCluster } from "../../../../config/command-name.ts";
 import { type Problem, problemIf, sharedKey, stackFileName } from "../../../../config/index.ts";
 import { guestAgent, needsOf } from "../../../../machines/nodes/extension-services.ts";
 import { hasKernelLinkNames } from "../../../../machines/nodes/link-names.ts";
@@ -124,7 +124,7 @@ function agentProblems(change: Change): Problem[] {
   return problemIf(isAdded && (before.image ? !before.image.extensions.includes(guestAgent) : !wasInRelease), {
     ...(isOwn ? { path: settingsPath(config, node, "extensions") } : inRelease(change, "extensions")),
     message: `cannot add ${guestAgent} to ${node.name}, whose VM has no port for the agent until it is powered off and on`,
-    hint: `for one VM at a time, run \`qm set ${before.vmId} --agent 1\`, shut it down and start it; then run \`${cli("pulumi")} refresh\` and \`up\``,
+    hint: `for one VM at a time, run \`${needsRealCluster(`qm set ${before.vmId} --agent 1`)}\`, shut it down and start it; then run \`${cli("pulumi")} refresh\` and \`up\``,
   });
 }
 
