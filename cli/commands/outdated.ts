@@ -3,8 +3,8 @@ import { commonOptions, defineCommand, exitCodes } from "../command-line/command
 export default defineCommand({
   names: "[clusters...]",
   details: `Shows the deployed version, the latest patch and the latest compatible version of Talos, Kubernetes, Cilium and
-each chart. It also lists known vulnerabilities, and what Orrery's newer defaults would change. It reads the Pulumi
-state, and doesn't connect to the clusters.
+each chart, unless the latest one is deployed; --json lists those too. It also lists known vulnerabilities, and what
+Orrery's newer defaults would change. It reads the Pulumi state, and doesn't connect to the clusters.
 
 --update only edits the stack files. A release changes for all clusters that use it, even those that you do not name.
   deployed  records the defaults that the clusters have, and changes no version

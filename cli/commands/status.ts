@@ -13,15 +13,16 @@ const waitSeconds = 600;
 
 export default defineCommand({
   names: "[stacks...]",
-  details: `Shows the health, nodes and add-ons of the named stacks, or of all stacks, with the cause of each problem.
-It warns about a failed up, undeployed changes, pending restarts, expiring certificates and unused boot images. It
-doesn't run the Pulumi program. Health only affects the exit code with --wait or --strict.
+  details: `Shows the health of all stacks, with the cause of each problem. If you name a cluster, or if it's unhealthy,
+you also get its nodes and add-ons. It warns about a failed up, undeployed changes, pending restarts, expiring
+certificates and unused boot images. It doesn't run the Pulumi program. Health only affects the exit code with --wait
+or --strict.
 
 If the site has a bucket, --strict also fails for a PVC or database without a current backup, unless it's listed in
 \`backup.exclude\`. So do overdue etcd snapshots and a missing recovery file.`,
   examples: [
     ["Show all stacks", "status"],
-    ["Show the stacks in the lab", "status --lab"],
+    ["Show the nodes and add-ons of the cluster luna in the lab", "status luna --lab"],
     ["Wait up to five minutes until the cluster luna is healthy", "status luna --wait --timeout 300"],
     ["Fail unless the nodes and all add-ons of luna work", "status luna --strict"],
   ],

@@ -27,7 +27,16 @@ function preparationLines({ preparations = {} }: Outdated): string[] {
   );
 }
 
-function clusterText(cluster: string, rows: VersionRow[]): string {
+/** A version is also listed if the stack files have the latest one, but the cluster runs another. */
+function isListed({ status, running, wanted }: VersionRow): boolean {
+  // The state only has the minor Talos version of a downstream cluster.
+  return status !== "current" || (running !== null && !`${wanted}.`.startsWith(`${running}.`));
+}
+
+function clusterText(cluster: string, all: VersionRow[]): string {
+  const heading = `${cluster} (release ${all[0]?.release})`;
+  const rows = all.filter(isListed);
+  if (rows.length === 0) return `${heading}: all versions are current`;
   const head = ["name", "running", "wanted", "origin", "patch", "fits", "known", "latest", "status"] as const;
   const table = new Table({ head: [...head], style: { head: [], border: [], compact: true } });
   table.push(
@@ -39,7 +48,7 @@ function clusterText(cluster: string, rows: VersionRow[]): string {
   const caveats = rows.flatMap(({ name, wanted, fits, caveat }) =>
     caveat && fits !== wanted ? `${name}: ${caveat}` : [],
   );
-  return [`${cluster} (release ${rows[0]?.release})`, table.toString(), ...caveats, ...reasons].join("\n");
+  return [heading, table.toString(), ...caveats, ...reasons].join("\n");
 }
 
 function defaultsLines({ wanted, latest, changes, preparations, warnings }: DefaultsRow): string[] {

@@ -9,7 +9,7 @@ import type { RunOutcome } from "../summary/outcome.ts";
  * @param refused message if the user does not confirm the run
  */
 export async function perform(
-  request: EngineRequest,
+  request: EngineRequest & Partial<Pick<RunRequest, "stacks">>,
   run: (terminal: Terminal) => Promise<RunOutcome | undefined>,
   refused = "nothing was destroyed",
 ): Promise<number> {
@@ -17,7 +17,7 @@ export async function perform(
   const { printOutcome } = await import("../summary/print-outcome.ts");
   const { openTerminal } = await import("../progress/terminal.ts");
   const outcome = await run(openTerminal(request));
-  if (outcome) return printOutcome(outcome, request.json);
+  if (outcome) return printOutcome(outcome, request.json, request.stacks?.length === 0);
   process.stderr.write(`${refused}\n`);
   return exitCodes.failed;
 }

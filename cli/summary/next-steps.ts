@@ -1,9 +1,10 @@
 import { isAbsolute, relative } from "node:path";
 import { cli, orrery } from "../../config/command-name.ts";
 import { isRefused } from "../../stacks/summary/findings-text.ts";
-import type { RunOutcome } from "./outcome.ts";
+import type { RunOutcome, StackOutcome } from "./outcome.ts";
 
-export function nextSteps(outcome: RunOutcome): string[] {
+/** @param brief stacks that are printed without their details */
+export function nextSteps(outcome: RunOutcome, brief: readonly StackOutcome[]): string[] {
   if (!outcome.ok) return [];
   const only = outcome.only ? ["--only"] : [];
   if (outcome.verb === "preview") {
@@ -18,7 +19,9 @@ export function nextSteps(outcome: RunOutcome): string[] {
   const waysOut = outcome.stacks.flatMap(({ conditions = [] }) => conditions.map(({ next }) => next));
   if (waysOut.length > 0) return [...new Set(waysOut)];
   const clusters = outcome.stacks.flatMap((stack) => (stack.summary?.kind === "cluster" ? [stack] : []));
-  const first = clusters[0];
+  const first = clusters.find((stack) => !brief.includes(stack));
+  if (!first && clusters[0] && outcome.verb === "status")
+    return [`to list a cluster's nodes and add-ons: ${orrery(`status ${clusters[0].stack}`)}`];
   if (first?.summary?.kind !== "cluster") return [];
   const preview = orrery(["preview", first.stack, ...only].join(" "));
   const change = `change ${first.definedByProgram ? "your program" : `Pulumi.${first.stack}.yaml`}, then: ${preview}`;

@@ -12,6 +12,7 @@ import { describeBackend } from "../backend/missing-stack.ts";
 import { backupText } from "../backup/backup-status.ts";
 import { type DataStatus, itemText } from "../backup/data-status.ts";
 import { duration } from "../progress/format.ts";
+import { isBrief } from "./brief.ts";
 import { etcdText } from "./etcd-text.ts";
 import { renderFailure, untouched } from "./failure.ts";
 import { nextSteps, shortPath } from "./next-steps.ts";
@@ -20,20 +21,22 @@ import { describeChanges, type RunOutcome, type StackOutcome } from "./outcome.t
 import { addonDetails, platformLines } from "./platform-text.ts";
 import type { ClusterSummary, SharedSummary } from "./stack-summary.ts";
 
-export function renderOutcome(outcome: RunOutcome, folder: string): string {
-  const parts = outcome.stacks.map((stack) => renderStack(outcome, stack, folder));
+/** @param isOverview whether the command names no stack */
+export function renderOutcome(outcome: RunOutcome, folder: string, isOverview = false): string {
+  const brief = outcome.stacks.filter((stack) => isBrief(outcome, stack, isOverview));
+  const parts = outcome.stacks.map((stack) => renderStack(outcome, stack, folder, brief.includes(stack)));
   if (outcome.backend) parts.push(describeBackend(outcome.backend));
   if (outcome.state) parts.push(`state: ${shortPath(outcome.state, folder)}`);
   const { location, problem, exposures = [] } = outcome.recoveryFile ?? {};
   if (problem) parts.push(`warning: ${problem.message}; ${problem.fix}`);
   else if (location) parts.push(`recovery file: ${location}`);
   parts.push(...exposures.map(({ message, fix }) => `warning: ${message}; ${fix}`));
-  const next = nextSteps(outcome);
+  const next = nextSteps(outcome, brief);
   if (next.length > 0) parts.push(["next steps:", ...next.map((line) => `  ${line}`)].join("\n"));
   return printable(`${parts.filter((part) => part !== "").join("\n\n")}\n`);
 }
 
-function renderStack(outcome: RunOutcome, stack: StackOutcome, folder: string): string {
+function renderStack(outcome: RunOutcome, stack: StackOutcome, folder: string, isShort: boolean): string {
   const lines = [headline(outcome, stack)];
   // Conditions have warnings, with their ways out.
   const problems = stack.health?.problems.filter((problem) => !stack.conditions?.some(({ text }) => text === problem));
@@ -51,13 +54,43 @@ function renderStack(outcome: RunOutcome, stack: StackOutcome, folder: string): 
   for (const text of stack.restores ?? [])
     lines.push(`  ${outcome.verb === "up" ? "restored" : "to restore"}: ${text}`);
   lines.push(...planLines(stack, hasPlan(stack), outcome.verb === "preview" ? "--verbose" : undefined, outcome.stacks));
-  if (stack.summary?.kind === "cluster")
-    lines.push(renderCluster(stack.summary, stack.conditions ?? [], folder), ...labNote(outcome));
-  if (stack.summary?.kind === "shared") lines.push(renderShared(stack.summary));
-  if (stack.deployedFrom) lines.push(`  deployed with ${describeCheckout(stack.deployedFrom)}`);
+  if (!isShort) lines.push(...detailLines(outcome, stack, folder));
+  else if (outcome.verb === "status" && stack.summary) lines.push(renderOverview(stack.summary));
   lines.push(...findingLines(stack));
   if (stack.failure) lines.push(renderFailure(stack.failure));
   return lines.join("\n");
+}
+
+function detailLines(outcome: RunOutcome, stack: StackOutcome, folder: string): string[] {
+  const { summary, conditions = [], deployedFrom } = stack;
+  return [
+    ...(summary?.kind === "cluster" ? [renderCluster(summary, conditions, folder), ...labNote(outcome)] : []),
+    ...(summary?.kind === "shared" ? [renderShared(summary)] : []),
+    ...(deployedFrom ? [`  deployed with ${describeCheckout(deployedFrom)}`] : []),
+  ];
+}
+
+function renderOverview(summary: ClusterSummary | SharedSummary): string {
+  const facts: [string, string][] =
+    summary.kind === "shared"
+      ? [["releases", releasesText(summary)]]
+      : [
+          ["release", releaseText(summary.release.name, summary.release)],
+          ["downstream", summary.downstream.map(({ name, state }) => `${name}: ${state}`).join("\n")],
+          ["backup", backupText(summary.backup)],
+          ["data", summary.data?.problem ?? ""],
+        ];
+  return indent(factLines(facts).join("\n"));
+}
+
+function releaseText(name: string, { talos, kubernetes }: { talos: string; kubernetes: string }): string {
+  return `${name} (Talos ${talos}, Kubernetes ${kubernetes})`;
+}
+
+function releasesText({ releases }: SharedSummary): string {
+  return inOrder(releases)
+    .map(([name, release]) => releaseText(name, release))
+    .join(", ");
 }
 
 /** A preview that has only failed for its refusals has a plan too. */
@@ -108,7 +141,7 @@ function renderCluster(cluster: ClusterSummary, conditions: Condition[], folder:
   const { release } = cluster;
   const facts: [string, string][] = [
     ["endpoint", cluster.endpoint],
-    ["release", `${release.name} (Talos ${release.talos}, Kubernetes ${release.kubernetes})`],
+    ["release", releaseText(release.name, release)],
     ["purpose", cluster.purpose],
     ["owner", [cluster.owner, ...cluster.contacts].filter((text) => text !== "").join(", ")],
     [
@@ -164,15 +197,12 @@ function nodeLine({
 }
 
 function renderShared(shared: SharedSummary): string {
-  const releases = inOrder(shared.releases).map(
-    ([name, { talos, kubernetes }]) => `${name} (Talos ${talos}, Kubernetes ${kubernetes})`,
-  );
   const files = inOrder(shared.images).flatMap(([name, { fileIds }]) => {
     const hosts = Object.keys(fileIds);
     return hosts.length > 0 ? [`${name} on ${hosts.join(", ")}`] : [];
   });
   const facts: [string, string][] = [
-    ["releases", releases.join(", ")],
+    ["releases", releasesText(shared)],
     ["images", files.join("; ")],
     ["SDN zone", shared.sdn?.zone ?? ""],
   ];

@@ -193,7 +193,7 @@ new Cluster("a", { id: 1, release: "stable", network: { mode: "vlan" } });
     const folder = install("from-git", copyToRepository(site("repository")));
     orrery(folder, "init");
     assert.deepEqual(results(folder, "start"), ["shared changed", "luna changed"]);
-    assert.match(orrery(folder, "status --lab"), /lunawk03/);
+    assert.match(orrery(folder, "status luna --lab"), /lunawk03/);
     orrery(folder, "report --lab --to page");
     assert.match(readFileSync(join(folder, "page", "index.html"), "utf8"), /lunawk03/);
   });
