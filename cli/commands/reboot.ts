@@ -16,7 +16,8 @@ nodes, or use --host to reboot the nodes on a Proxmox VE host. --host covers all
     host: { type: "string", value: "name", description: "reboot all nodes on this host" },
     "power-cycle": {
       type: "boolean",
-      description: "power-cycle the VMs, to apply pending changes or recover a hung node",
+      description:
+        "power-cycle VMs, to apply pending changes or recover a hung node; boot bare metal through its firmware",
     },
     yes: yesOption,
     verbose,

@@ -26,7 +26,7 @@ interface RebootRequest extends ProjectRequest {
   nodes: string[];
   /** Selects the nodes instead of their names. @default none */
   host?: string;
-  /** Restarts the VMs, which applies their pending changes. @default false */
+  /** Restarts VMs, which applies their pending changes, and boots bare metal through its firmware. @default false */
   powerCycle?: boolean;
   /** Skips the question. @default false */
   yes?: boolean;
@@ -71,7 +71,9 @@ export async function rebootNodes(
       return { ok: true, rebooted, remaining: [] };
     }
     await withClusters(wanted, { options, log }, async (clusters, vms) => {
-      const inventory = host === undefined && !powerCycle ? undefined : await locateVms(clusters, vms, request, log);
+      const hasVm = clusters.flatMap(nodesOf).some(({ name, vmId }) => vmId !== undefined && chosen.includes(name));
+      const needsVms = host !== undefined || (powerCycle && hasVm);
+      const inventory = needsVms ? await locateVms(clusters, vms, request, log) : undefined;
       // The nodes of a cluster are unknown during its import.
       for (const each of cluster ? clusters : []) requireAllowed("reboot", await each.conditions());
       if (cluster && clusters.flatMap(runningNodes).length === 0) {

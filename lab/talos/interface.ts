@@ -11,6 +11,8 @@ export interface MachineHardware {
   key: string;
   /** In its SMBIOS tables. @default it reports none */
   uuid?: string;
+  /** Model in its SMBIOS tables. @default it reports none */
+  productName?: string;
   cores: number;
   memoryMiB: number;
   disks: LabDisk[];

@@ -39,6 +39,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     reboot,
     write,
     failBoot,
+    selectPrevious,
     wipe,
   };
   world.clock.handle("talos.phase", (key) => advance(part.machines[key] as Machine));
@@ -204,12 +205,17 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     etcd.considerJoins(machine.active?.clusterId ?? "");
   }
 
-  function reboot(machine: Machine, reason: string): void {
+  /**
+   * Without Secure Boot, Talos starts the next kernel with kexec, unless the request has the mode `powercycle`.
+   * Source: github.com/siderolabs/talos, v1.14.1: `KexecPrepare` in internal/app/machined/pkg/runtime/v1alpha1.
+   */
+  function reboot(machine: Machine, reason: string, mode = "default"): void {
     if (machine.phase === "off") return;
     const cluster = machine.active ? { cluster: machine.active.clusterName } : {};
     world.record("node.reboot", nameOf(machine), { ...cluster, reason });
     if (machine.hardware.reservation) machine.hardware.addresses = [machine.hardware.reservation];
     enter(machine, "rebooting", durationsMs.reboot);
+    if (mode !== "powercycle" && !isSigned(machine.installed)) machine.usesKexec = true;
   }
 
   /**
@@ -232,7 +238,17 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
       machine.installed = machine.fallback;
       delete machine.fallback;
     }
-    reboot(machine, reason);
+    reboot(machine, reason, "powercycle");
+  }
+
+  /** Power-cycles a machine, and selects the previous system in its boot menu. The default entry stays. */
+  function selectPrevious(machine: Machine): void {
+    const { installed, fallback } = machine;
+    if (!fallback) throw new Error(`the boot menu of ${nameOf(machine)} has only one system`);
+    machine.installed = fallback;
+    delete machine.fallback;
+    machine.skipped = installed;
+    enter(machine, "booting", durationsMs.boot);
   }
 
   /**
@@ -299,6 +315,8 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     machine.boots += 1;
     machine.installed = machine.written ?? machine.installed;
     delete machine.written;
+    if (machine.skipped) machine.written = machine.skipped;
+    delete machine.skipped;
     delete machine.etcdStopped;
     delete machine.agentStopped;
     delete machine.resolversChangedMs;
@@ -312,8 +330,9 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
       return;
     }
     const fault = machine.bootFault;
-    if (fault && (fault.talosVersion ?? talosVersionOf(machine)) === talosVersionOf(machine)) {
-      if (fault.isPanic) enter(machine, "booting");
+    const isSkipped = fault?.isInFirmware && machine.usesKexec;
+    if (fault && !isSkipped && (fault.talosVersion ?? talosVersionOf(machine)) === talosVersionOf(machine)) {
+      if (fault.isPanic || fault.isInFirmware) enter(machine, "booting");
       else failBoot(machine, fault.reason);
       return;
     }
@@ -359,6 +378,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
   function enter(machine: Machine, phase: MachinePhase, forMs?: number): void {
     const { key } = machine.hardware;
     world.clock.cancel("talos.phase", key);
+    delete machine.usesKexec;
     machine.phase = phase;
     machine.phaseSinceMs = world.clock.nowMs;
     if (forMs !== undefined) world.clock.schedule(forMs, "talos.phase", key);

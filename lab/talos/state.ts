@@ -118,6 +118,8 @@ interface BootFault {
   reason: string;
   /** Whether the kernel fails, so that nothing returns to the previous system. @default false */
   isPanic?: boolean;
+  /** Whether only the firmware cannot start the system, which is like a panic. With kexec, it boots. @default false */
+  isInFirmware?: boolean;
 }
 
 export interface Machine {
@@ -134,6 +136,8 @@ export interface Machine {
   podLinks?: Record<string, string>;
   /** System that an installer has written for the next boot. @default none */
   written?: Installation;
+  /** Default entry of its boot menu, while it boots the other one. @default none */
+  skipped?: Installation;
   /** Files of storages in EPHEMERAL, by path. @default none */
   systemFiles?: Record<string, string>;
   /** Files of storages on the data disks of bare metal, by path. @default none */
@@ -144,6 +148,8 @@ export interface Machine {
   fallback?: Installation;
   /** @default none */
   bootFault?: BootFault;
+  /** Whether its running reboot skips the firmware. @default false */
+  usesKexec?: boolean;
   /** Configuration on the disk, which the next boot uses. */
   persisted?: ConfigurationFacts;
   /** Configuration of the running system. */

@@ -32,11 +32,13 @@ export async function writeSystem(talosctl: Talosctl, node: NodeAddress, install
 }
 
 /**
- * Writes another system and reboots the node. The node can return to the old system, although the command succeeds.
+ * Writes another system and reboots the node through its firmware. It can return to the old system, although the
+ * command succeeds.
  * @returns the last error that the node has reported during the upgrade; empty if there was none
  */
 export async function writeAndReboot(talosctl: Talosctl, node: NodeAddress, installer: string): Promise<string> {
-  const args = ["upgrade", "--image", pullable(installer), "--timeout", `${upgradeMinutes}m`];
+  const timeout = ["--timeout", `${upgradeMinutes}m`];
+  const args = ["upgrade", "--image", pullable(installer), "--reboot-mode", "powercycle", ...timeout];
   // Since 1.13, talosctl drains the node and uncordons it, even if a user has cordoned it.
   let answer = await talosctl.tryCall(node, [...args, "--drain=false"], limit);
   if (lacksFlag(answer, "--drain")) answer = await talosctl.tryCall(node, args, limit);

@@ -34,6 +34,8 @@ export interface KubernetesNode {
   bootId?: string;
   /** Changes that this program has prepared during that boot, for the next one. @default nothing */
   pending?: Partial<Record<Pending, string>>;
+  /** Installer that wrote its disk in an earlier boot, if no run has seen the node return from that. @default none */
+  unconfirmedSystem?: string;
 }
 
 /**
@@ -130,7 +132,9 @@ export class KubernetesNodes {
         const [boot, value = ""] = metadata.annotations?.[pendingMark(what)]?.split(" ") ?? [];
         return bootId && boot === bootId ? [[what, value]] : [];
       });
+      const [writtenIn, written] = metadata.annotations?.[pendingMark("system")]?.split(" ") ?? [];
       return {
+        ...(bootId && written && writtenIn !== bootId ? { unconfirmedSystem: written } : {}),
         ...(bootId ? { bootId, pending: Object.fromEntries(pending) } : {}),
         ...(status?.nodeInfo?.osImage ? { versions: reportedVersions(status.nodeInfo) } : {}),
         ...(metadata.annotations?.[catchUpMark] ? { isCatchingUp: true } : {}),

@@ -78,10 +78,10 @@ export interface TalosSpecs {
   platformmetadata: { platform?: string };
   resolvers: unknown;
   routes: RouteStatus;
-  securitystate: { secureBoot?: boolean };
+  securitystate: { secureBoot?: boolean; bootedWithUKI?: boolean };
   staticpods: { metadata?: { annotations?: Record<string, string> } };
   systemdisk: { diskID: string; devPath: string };
-  systeminformation: { uuid?: string };
+  systeminformation: { uuid?: string; manufacturer?: string; productName?: string };
   timeservers: { timeServers?: string[] };
   timestatus: { synced?: boolean };
   volumestatus: {

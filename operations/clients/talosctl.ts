@@ -259,8 +259,9 @@ export class Talosctl {
     await this.call(node, ["reset", "--graceful=false", ...(reboots ? ["--reboot"] : []), "--wait=false", ...flags]);
   }
 
-  async reboot(node: NodeAddress): Promise<void> {
-    await this.call(node, ["reboot", "--wait=false"]);
+  /** @param viaFirmware skips kexec, with which Talos starts the next kernel directly. @default false */
+  async reboot(node: NodeAddress, viaFirmware = false): Promise<void> {
+    await this.call(node, ["reboot", "--wait=false", ...(viaFirmware ? ["--mode", "powercycle"] : [])]);
   }
 
   /**

@@ -171,11 +171,11 @@ export class Gate extends Operation<GateOptions> {
   }
 
   /** Drains and reboots a node, and waits until it is healthy again. */
-  reboot(name: string): Promise<void> {
+  reboot(name: string, { viaFirmware = false } = {}): Promise<void> {
     return this.restart(
       name,
       "was rebooted",
-      (tools, node, update) => rebootNode(node, tools, { update, progress: this.options.progress }),
+      (tools, node, update) => rebootNode(node, tools, { update, viaFirmware, progress: this.options.progress }),
       { staysSame: true },
     );
   }

@@ -24,6 +24,8 @@ interface RebootChanges {
   address?: string;
   /** Extends the wait if it is longer than {@link bootSeconds}. @default 0 */
   healthTimeoutSeconds?: number;
+  /** Whether the machine boots through its firmware and boot loader, as after a power cut. @default Talos uses kexec */
+  viaFirmware?: boolean;
   /** @default not reported */
   progress?: Progress;
 }
@@ -35,11 +37,11 @@ interface RebootChanges {
 export async function rebootNode(
   node: NodeAddress,
   { talosctl, write }: Tools,
-  { update, configuration, address, healthTimeoutSeconds = 0, progress }: Permission & RebootChanges,
+  { update, configuration, address, healthTimeoutSeconds = 0, viaFirmware, progress }: Permission & RebootChanges,
 ): Promise<void> {
   const { bootedAt } = update?.before ?? (await talosctl.machineStatus(node));
   if (configuration) await talosctl.applyAtNextBoot(node, await write(`${node.name}.yaml`, configuration));
-  await talosctl.reboot(node);
+  await talosctl.reboot(node, viaFirmware);
   if (address) Object.assign(node, { address, nextAddress: undefined });
   const seconds = Math.max(bootSeconds, healthTimeoutSeconds);
   const missing = await waitForBoot(node, bootedAt, talosctl, progress, seconds);

@@ -11,7 +11,7 @@ interface RebootOptions extends Omit<OperationOptions, "machineConfiguration"> {
   endpoint: string;
   /** Command that tries again after a failure, for messages. */
   retry: string;
-  /** Restarts the VMs of the nodes that have one. @default Talos reboots inside its VM */
+  /** Restarts the VMs of the nodes that have one, and boots other machines through their firmware. @default kexec */
   restarts?: { vms: VmControl; vmOf: (node: string) => VmAddress | undefined };
 }
 
@@ -84,6 +84,6 @@ export class Reboot extends Operation<RebootOptions> {
     const vm = restarts?.vmOf(name);
     return restarts && vm
       ? restartVm(this.gate, restarts.vms, name, vm, { log: this.options.progress, cutsPower: true })
-      : this.gate.reboot(name);
+      : this.gate.reboot(name, { viaFirmware: restarts !== undefined });
   }
 }

@@ -11,11 +11,12 @@ import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
 import { reporting } from "../clients/progress.ts";
 import { holderLast, vipHolder } from "../health/vip.ts";
-import { type RunningVersions, runsSystem, versionsIn } from "../observed/configured-versions.ts";
+import { isSameInstaller, type RunningVersions, runsSystem, versionsIn } from "../observed/configured-versions.ts";
 import { observe } from "../observed/observation.ts";
 import { surplusOf } from "../observed/running-differences.ts";
 import { observeRunning, type RunningSystem } from "../observed/running-system.ts";
 import type { PlannedSystems } from "./catch-up.ts";
+import { readKinds, withFirstAlone } from "./machine-kinds.ts";
 import { type UpgradeStep, upgradeOrder } from "./upgrade-order.ts";
 
 export interface UpgradeNode {
@@ -29,6 +30,8 @@ export interface UpgradeNode {
   canReturn: boolean;
   /** Its state in Kubernetes, including a system that an earlier run has written. @default unknown */
   seen?: KubernetesNode;
+  /** The same for machines that boot the next system in the same way. @default one kind for all nodes */
+  kind?: string;
 }
 
 export interface Survey {
@@ -103,9 +106,13 @@ export async function survey(options: SurveyOptions, tools: Tools, timeoutSecond
   ]);
   const seen = listed.isKnown ? listed.value : [];
   const nodes = answering.map((each) => ({ ...each, seen: seen.find(({ name }) => name === each.node.name) }));
-  const outdated = nodes.filter(
-    ({ running, next, seen }) => !runsSystem(running, next.talos, next) || seen?.pending?.system,
-  );
+  const outdated: UpgradeNode[] = nodes.filter(needsSystem);
+  // Control plane nodes always go alone.
+  if (outdated.length > 1 && outdated.some(({ node }) => node.role === "worker")) {
+    const installers = outdated.map(({ node, next }) => ({ node, installer: next.installer }));
+    const kinds = await readKinds(installers, tools.talosctl);
+    for (const each of outdated) each.kind = kinds.get(each.node.name);
+  }
   const waveOf = (names: readonly string[]) => outdated.filter(({ node }) => names.includes(node.name));
   const first = holderLast(controlPlanes, holder).map(({ name }) => [name]);
   const others = options.waves.filter((wave) => !controlPlanes.some(({ name }) => wave.includes(name)));
@@ -115,10 +122,18 @@ export async function survey(options: SurveyOptions, tools: Tools, timeoutSecond
     nodes,
     problems,
     unknownWrites: listed.isKnown ? undefined : listed.reason,
-    waves: [...first, ...others].map(waveOf).filter((wave) => wave.length > 0),
+    waves: withFirstAlone([...first, ...others].map(waveOf), ({ kind }) => kind),
     otherKubernetes: [...versions].filter((version) => version !== release.kubernetes).sort(compareVersions),
     endpoint,
   };
+}
+
+/** Returns whether a node runs another system than the next one, or can start another one after a reboot. */
+function needsSystem({ running, next, seen }: UpgradeNode): boolean {
+  if (!runsSystem(running, next.talos, next) || seen?.pending?.system) return true;
+  // The selection of the previous system in the boot menu lasts for one boot.
+  const written = seen?.unconfirmedSystem;
+  return written !== undefined && !isSameInstaller(written, next.installer);
 }
 
 export function talosOf(

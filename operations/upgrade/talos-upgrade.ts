@@ -4,6 +4,9 @@
  * From Talos 1.13 on, a node writes the new system while it still runs pods, and is only drained for the reboot. The
  * written system cannot be withdrawn, and with GRUB a second write replaces the system to fall back to. Therefore the node
  * gets a mark in Kubernetes, which later runs read.
+ *
+ * Each node boots through its firmware. With kexec, a system that the firmware or the boot loader cannot start would pass
+ * all health checks, and only fail at the next power cut. That also depends on the disk and NVRAM of each machine, even a VM.
  * Source: github.com/siderolabs/talos, v1.13.9: internal/app/lifecycle, and bootloader/grub (`flip`) of machined.
  */
 
@@ -59,8 +62,9 @@ export class TalosUpgrade {
 
   async run(waves: UpgradeNode[][]): Promise<void> {
     for (const [index, wave] of waves.entries()) {
-      // Once the new system has started on a node, the next workers write it while this wave reboots.
-      const ahead = index > 0 ? (waves[index + 1] ?? []).filter(({ node }) => node.role === "worker") : [];
+      // Once a machine of their kind has booted the new system, the next workers write it while this wave reboots.
+      const booted = new Set(waves.slice(0, index).flatMap((each) => each.map(({ kind }) => kind)));
+      const ahead = (waves[index + 1] ?? []).filter(({ node, kind }) => node.role === "worker" && booted.has(kind));
       const failures = await this.upgradeWave(wave, ahead).catch((error: unknown) => [messageOf(error)]);
       if (failures.length === 0) continue;
       await Promise.allSettled(this.writes.values());
@@ -96,7 +100,7 @@ export class TalosUpgrade {
       hasBegun = true;
       const install = (): Promise<string> => writeAndReboot(talosctl, node, next.installer);
       if (!isWritten) reason = await during(`installing Talos ${talos} on ${node.name}`, progress, install);
-      else await rebootNode(node, tools, { update, progress });
+      else await rebootNode(node, tools, { update, viaFirmware: true, progress });
       this.waiting.delete(node.name);
       if (update.hasBooted) await requireWithin(bootSeconds, () => supplyExtensionFile(node, configuration, tools));
     });
@@ -151,7 +155,8 @@ export class TalosUpgrade {
 /** The boot loader counts no attempts. Talos itself returns to the previous system, if it gets as far as its disks. */
 function notBooting(node: string): string {
   return (
-    `if the console shows that the new system does not boot, ${node} does not return to the previous one automatically: ` +
+    `the upgrade boots ${node} through its firmware, as after a power cut, so check its console and its boot order; ` +
+    `if the new system does not boot, ${node} does not return to the previous one automatically: ` +
     "see docs/troubleshooting.md#a-node-does-not-boot-after-an-upgrade"
   );
 }

@@ -18,12 +18,12 @@ import { kernelLog, serviceLog } from "./kernel-log.ts";
 import { getResources } from "./resources.ts";
 import { etcdServiceOf } from "./services.ts";
 import { copyDatabase, recover, saveSnapshot } from "./snapshots.ts";
-import { pull, upgrade } from "./upgrade.ts";
+import { pull, rebootMode, upgrade } from "./upgrade.ts";
 import { upgradeKubernetes } from "./upgrade-k8s.ts";
 
 const flags: FlagSet = {
   values:
-    "talosconfig nodes endpoints output file mode timeout image to wipe-mode system-labels-to-wipe recover-from namespace check tail method",
+    "talosconfig nodes endpoints output file mode reboot-mode timeout image to wipe-mode system-labels-to-wipe recover-from namespace check tail method",
   switches:
     "insecure force dry-run wait graceful reboot drain with-docs with-examples no-reboot manifests-no-prune kubernetes",
   short: { n: "nodes", e: "endpoints", o: "output", f: "file", m: "mode", i: "insecure", k: "kubernetes" },
@@ -230,7 +230,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     const { boots } = machine;
     const labels = parsed.values["system-labels-to-wipe"];
     const keepsState = labels?.includes("STATE") === false;
-    if (verb === "reboot") api.machines.reboot(machine, "talosctl reboot");
+    if (verb === "reboot") api.machines.reboot(machine, "talosctl reboot", rebootMode(parsed, "mode"));
     else explain("error executing reset", () => api.reset(machine, graceful, labels));
     if (lastOf(parsed, "wipe-mode") === "system-disk" && !labels) delete machine.installed;
     if (verb === "reset" && !reboot) api.machines.powerOff(machine.hardware.key);

@@ -138,7 +138,8 @@ const kinds: Record<string, Kind> = {
   systeminformation: {
     type: "SystemInformations.hardware.talos.dev",
     namespace: "hardware",
-    items: (_api, { hardware: { uuid } }) => (uuid ? { systeminformation: { uuid } } : {}),
+    items: (_api, { hardware: { uuid, productName } }) =>
+      uuid || productName ? { systeminformation: { uuid, productName } } : {},
   },
   securitystate: {
     type: "SecurityStates.talos.dev",

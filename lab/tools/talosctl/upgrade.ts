@@ -40,6 +40,7 @@ export async function upgrade(
 ): Promise<ToolResult> {
   const image = lastOf(parsed, "image");
   if (image === undefined) throw new ToolFailure("the lab requires the flag --image");
+  const mode = rebootMode(parsed, "reboot-mode");
   const mark = world.state.records.length;
   const { boots } = machine;
   const isLegacy = minorNumber(talosVersionOf(machine)) < 13;
@@ -70,7 +71,7 @@ export async function upgrade(
   if (!isLegacy && parsed.switches["no-reboot"]) {
     return { stdout: "", stderr: `${[...output, `${node}: upgrade completed`].join("\n")}\n`, code: 0 };
   }
-  api.machines.reboot(machine, "upgrade");
+  api.machines.reboot(machine, "upgrade", mode);
   const isDone = () => machine.boots > boots && machine.bootFinished && machine.ready;
   const within = parseDuration(lastOf(parsed, "timeout") ?? "30m") ?? 0;
   if (await world.clock.until(isDone, within)) {
@@ -85,6 +86,13 @@ export async function upgrade(
     };
   }
   throw failure("error during upgrade: context deadline exceeded");
+}
+
+/** @throws ToolFailure unless all supported versions of `talosctl` accept the value of the flag */
+export function rebootMode(parsed: Parsed, flag: string): string {
+  const mode = lastOf(parsed, flag) ?? "default";
+  if (mode !== "default" && mode !== "powercycle") throw new ToolFailure(`invalid reboot mode: "${mode}"`);
+  return mode;
 }
 
 /**

@@ -48,8 +48,12 @@ describe("a talosctl that is old, hangs or loses its connection", () => {
     await upgrade();
     tools.answer(node.address, "upgrade --image a:v1 --no-reboot", unknown("--no-reboot"));
     assert.equal(await writeSystem(talosctl, node, "a:v1"), false);
-    tools.answer(node.address, "upgrade --image a:v1 --timeout 30m --drain=false", unknown("--drain"));
-    tools.answer(node.address, "upgrade --image a:v1 --timeout 30m", "");
+    tools.answer(
+      node.address,
+      "upgrade --image a:v1 --reboot-mode powercycle --timeout 30m --drain=false",
+      unknown("--drain"),
+    );
+    tools.answer(node.address, "upgrade --image a:v1 --reboot-mode powercycle --timeout 30m", "");
     assert.equal(await writeAndReboot(talosctl, node, "a:v1"), "");
   });
 
