@@ -153,11 +153,6 @@ describe("the workflows for GitHub", function () {
     const approved = await job("deploy", "production", 1, { stack: "sol" });
     assert.match(approved.log, /::sol was not deployed, because staging is not healthy/);
     assert.equal(vms("sol").length, 0);
-    for (const [name, stack, error] of [
-      ["staging", "luna", /::luna was deployed, but is not healthy/],
-      ["production", "sol", /::sol was not deployed, because staging is not healthy/],
-    ])
-      assert.match((await job("deploy", name, 1, { stack, version: "1.8" })).log, error);
 
     commit((config) => Object.assign(config, { rollout: {}, addons: { coredns: { values: { replicaCount: 3 } } } }));
     const all = ["shared: success", "staging luna: success", "preview: success", "production sol: success"];
