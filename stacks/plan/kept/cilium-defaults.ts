@@ -1,6 +1,10 @@
 /** Gives Cilium the value `upgradeCompatibility` from its first minor upgrade on. The deployed values are its record. */
 import type { AddonPlan } from "../../../catalogue/addon.ts";
-import { compatibilityFor, hasOlderDefaults } from "../../../catalogue/addons/cilium/upgrade-compatibility.ts";
+import {
+  changesXdsMode,
+  compatibilityFor,
+  hasOlderDefaults,
+} from "../../../catalogue/addons/cilium/upgrade-compatibility.ts";
 import { deployedValue } from "../../../catalogue/delivery/deployed-values.ts";
 import { chartVersionIn } from "../../../catalogue/delivery/release-inputs.ts";
 import { withContent } from "../../../catalogue/plan/addon-content.ts";
@@ -29,7 +33,8 @@ export function withCiliumDefaults(
   const kept = key in values ? undefined : compatibilityFor(version, deployed);
   if (kept === undefined) return addons;
   const setting = `${downstream?.pathOfAddon(name) ?? `addons.${name}`}.values.${key}`;
-  const warning = `keeps the defaults of Cilium ${kept}, which a rebuilt cluster would not get; set ${setting} to "${kept}", or to "${minorOf(version)}" for the new defaults`;
+  const exception = changesXdsMode(version, kept) ? `. Either way, the chart sets Envoy's xDS mode to "ads"` : "";
+  const warning = `keeps some defaults of Cilium ${kept}, which a rebuilt cluster would not get; set ${setting} to "${kept}", or to "${minorOf(version)}" for the new defaults${exception}`;
   return withKeptWarnings(
     withContent(addons, name, (content) => ({ values: { ...content.values, [key]: kept } })),
     name,

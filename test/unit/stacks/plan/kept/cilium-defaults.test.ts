@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { compatibilityFor, hasOlderDefaults } from "../../../../../catalogue/addons/cilium/upgrade-compatibility.ts";
+import {
+  changesXdsMode,
+  compatibilityFor,
+  hasOlderDefaults,
+} from "../../../../../catalogue/addons/cilium/upgrade-compatibility.ts";
 import { platformConfig } from "../../../../support/platform.ts";
 import { byGit, byPulumi, type Deploy } from "./deliveries.ts";
 
@@ -33,6 +37,14 @@ describe("Cilium's upgradeCompatibility", () => {
     );
   });
 
+  it("only keeps Envoy's xDS mode in 1.21 with a value before 1.20", () => {
+    const pairs = ["1.20.6 1.19", "1.20.6 1.20", "1.21.0 1.19", "1.21.0 1.20", "1.21.0 1.21"];
+    assert.deepEqual(
+      pairs.filter((pair) => changesXdsMode(...pair.split(" "))),
+      ["1.21.0 1.20"],
+    );
+  });
+
   const valuesIn = ({ text }: { text: string }) =>
     [...text.matchAll(/upgradeCompatibility\W+([\d.]+)/g)].map(([, each]) => each);
   const git = byGit();
@@ -59,7 +71,7 @@ describe("Cilium's upgradeCompatibility", () => {
     const deploy = byPulumi();
     deploy({}, { cilium: "1.20.5" });
     assert.deepEqual(deploy({}, { cilium: "1.21.0" }).warnings, [
-      'add-on cilium: keeps the defaults of Cilium 1.20, which a rebuilt cluster would not get; set addons.cilium.values.upgradeCompatibility to "1.20", or to "1.21" for the new defaults',
+      `add-on cilium: keeps some defaults of Cilium 1.20, which a rebuilt cluster would not get; set addons.cilium.values.upgradeCompatibility to "1.20", or to "1.21" for the new defaults. Either way, the chart sets Envoy's xDS mode to "ads"`,
     ]);
     const named = (upgradeCompatibility: string) =>
       deploy({ addons: { cilium: { values: { upgradeCompatibility } } } }, { cilium: "1.21.0" });
