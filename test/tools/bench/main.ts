@@ -34,7 +34,7 @@ Options
   --status              only status, with few and with 5,000 pods; writes no page
   --validate            only validate; writes no page
   --charts <kubeconfig> only the calls of Helm, in a cluster as for test:real:kubernetes; writes no page
-  --baseline <tarball>  also compares common commands with those of this package
+  --baseline <tarball>  also prints how common commands compare with those of this package
   --compare             only that comparison; writes no page
   --nodes <list>        sizes of one cluster (default 6,30,60)
   --clusters <list>     numbers of clusters (default 3,10,100)
@@ -103,8 +103,7 @@ async function run(): Promise<void> {
     install(folder, tarball || pack(folder));
     useDefaultCosts();
     // The comparison comes first, so that both packages begin with an empty compile cache.
-    const comparison = baseline ? await compareWith(baseline, folder, runs) : undefined;
-    if (comparison) console.log(comparisonTable(comparison));
+    if (baseline) console.log(comparisonTable(await compareWith(baseline, folder, runs)));
     if (values.compare) return;
     if (values.upgrade) return await upgrades(folder);
     if (values.status)
@@ -142,7 +141,6 @@ async function run(): Promise<void> {
         validateMs,
         snapshots,
         downstream,
-        comparison,
         tarball,
       };
       if (hasPage) writePage(resolve(import.meta.dirname, "../../../docs/benchmarks.md"), results);

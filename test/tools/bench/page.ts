@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus, totalmem } from "node:os";
-import { aimsTable, comparisonTable, cpuTable, linesOf, type Results, sizesTable } from "./report.ts";
+import { aimsTable, cpuTable, linesOf, type Results, sizesTable } from "./report.ts";
 
 const begin = "<!-- results: begin -->";
 const end = "<!-- results: end -->";
@@ -25,7 +25,6 @@ export function resultText(results: Results): string {
     `Measured ${results.tarball ?? own} on ${machine}.`,
     "## Aims",
     aimsTable(linesOf(results)),
-    ...(results.comparison ? ["## Comparison with the baseline", comparisonTable(results.comparison)] : []),
     ...(results.plainPreview ? ["## CPU time of a plain preview", cpuTable(results.plainPreview)] : []),
     "## Sizes",
     sizesTable([...results.nodes, ...results.clusters]),

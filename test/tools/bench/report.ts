@@ -30,7 +30,6 @@ export interface Results {
   status?: StatusCosts;
   /** CPU time of `validate`. */
   validateMs?: number;
-  comparison?: Comparison;
   /** The measured package, unless it was packed from this repository. */
   tarball?: string;
 }
