@@ -1,4 +1,4 @@
-/** Downstream clusters of earlier releases keep their pools until the stack file names others. Only the state shows that. */
+/** Deployed downstream clusters keep their pools until the stack file names others. Only the state shows that. */
 import type { Deployed } from "../../model/facts.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { checkCluster } from "../../stacks/plan/plan.ts";

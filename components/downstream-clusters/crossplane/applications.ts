@@ -9,7 +9,7 @@ export interface Application {
   chart: { repository: string; name: string; version: string };
   namespace: string;
   values: Values;
-  /** Further values, unless Orrery 1.8 or earlier has created the service: its cluster can lack a storage class. */
+  /** Further values, unless the service was created without them: its cluster can lack a storage class. */
   newValues?: Values;
   /** An operator that is installed under its name, and kept when the service is deleted. @default none */
   operator?: Application & { name: string };

@@ -60,7 +60,7 @@ export function planStackSecrets(
   });
 }
 
-/** The recovery of a cluster from Orrery 1.8 or earlier only has its outputs, and restores data that has the plain keys. */
+/** A recovery only has the former outputs. If those have no `orreryFixes`, it restores data that has the plain keys. */
 function isRecoveredFromEarlier(cluster: string, deployed?: Deployed): boolean {
   const { downstream, orreryFixes } = (deployed?.isRebuilt && deployed.outputs?.()) || {};
   return !orreryFixes && Boolean((downstream as { clusters?: string[] } | undefined)?.clusters?.includes(cluster));
