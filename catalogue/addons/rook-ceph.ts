@@ -47,7 +47,7 @@ export default defineAddon({
   upgradePath: { up: "minor", down: "patch" },
   stepWarning: (from, to) =>
     inRange(from, "<1.20") && inRange(to, ">=1.20")
-      ? "Rook 1.20 upgrades Ceph from 19 to 20, and restarts its CSI drivers; start only while Ceph is healthy, see docs/update-orrery.md"
+      ? "Rook 1.20 upgrades Ceph from 19 to 20, and restarts its CSI drivers; start only while Ceph is healthy, see docs/upgrade.md"
       : undefined,
   // Daemons access disks, and the CSI plugin mounts them for all pods.
   namespace: { name: "rook-ceph", podSecurity: "privileged" },

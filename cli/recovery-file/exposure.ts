@@ -18,7 +18,7 @@ export interface Exposure {
   isKnown: boolean;
 }
 
-const guide = "docs/update-orrery.md#a-backup-key-that-opens-other-clusters";
+const guide = "docs/replace-credentials.md#a-backup-key-that-opens-other-clusters";
 
 /** Makes no request unless a cluster has its own bucket. */
 export async function findExposures(engine: Engine): Promise<Exposure[]> {

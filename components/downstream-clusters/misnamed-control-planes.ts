@@ -4,7 +4,7 @@ import { valueAt } from "../../config/schema-tree.ts";
 import type { DownstreamObjects, DownstreamPlan } from "./cluster-plan.ts";
 import { type Inputs, replacedBy, replacedOfTenants, withoutDefaults } from "./new-machines.ts";
 
-export const renameHint = 'first follow "Rename control planes" in docs/update-orrery.md';
+export const renameHint = 'first follow "Rename control planes" in docs/downstream-clusters.md';
 
 export type Planned = Pick<DownstreamObjects, "clusters" | "interfaces">;
 

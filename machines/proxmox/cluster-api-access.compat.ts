@@ -65,6 +65,6 @@ export function renderedAccess(texts: readonly string[]): DeployedAccess {
 export function accessWarnings({ proxmox }: DownstreamConfig): string[] {
   if (!proxmox) return [];
   const misnamed =
-    'Cluster API removes control plane nodes of downstream clusters from etcd as soon as a cluster has two, also during an upgrade, because they do not have the names of their VMs; before you change these clusters, follow "Rename control planes" in docs/update-orrery.md';
+    'Cluster API removes control plane nodes of downstream clusters from etcd as soon as a cluster has two, also during an upgrade, because they do not have the names of their VMs; before you change these clusters, follow "Rename control planes" in docs/downstream-clusters.md';
   return proxmox.controlPlaneNames === "machine" ? [misnamed] : [];
 }

@@ -21,7 +21,7 @@ import { unreviewed } from "../support/stored-suites/unchanged.ts";
 const ofDownstream = (changes: (cluster: string) => string[]) => ["dev", "media"].flatMap(changes);
 const account = ["serviceaccount", "role", "rolebinding"];
 
-/** Changes of the first `up` other than those in `reviewedChanges`, by their reason. docs/update-orrery.md or the changelog must explain each reason. */
+/** Changes of the first `up` other than those in `reviewedChanges`, by their reason. The changelog must have any step that they need. */
 const expected = Object.values({
   "pods wait for OpenBAO's injector": ["update sol-openbao: values"],
   "Sveltos gets a token that does not expire": ["update sol-sveltos: values"],

@@ -267,7 +267,7 @@ const timeoutSeconds = 900;
     });
 
     it("renames it with the steps of the manual", async () => {
-      const manual = readFileSync(join(import.meta.dirname, "../../../docs/update-orrery.md"), "utf8");
+      const manual = readFileSync(join(import.meta.dirname, "../../../docs/downstream-clusters.md"), "utf8");
       servers.run(["sh", "-ec", /### Rename control planes.*?```sh\n(.*?)```/s.exec(manual)?.[1] ?? assert.fail()]);
       const [{ name }] = await machinesOf(kubectl, "dev");
       await watch(kubectl, ["machine", name, "--namespace", "dev"], `jsonpath={.status.addresses[0].address}=${name}`);

@@ -33,15 +33,14 @@ function phrasesIn(page: string, patterns: RegExp[]): string[] {
 }
 
 describe("the subjects of the manual's pages", () => {
-  it("only update-orrery.md describes earlier versions of Orrery", () => {
-    // The other two name the release that a test has updated, or that a benchmark is compared with.
-    const exempt = ["docs/update-orrery.md", "docs/tested.md", "docs/benchmarks.md"];
-    const pages = ["README.md", ...manual].filter((page) => !exempt.includes(page));
+  it("only the changelog describes earlier versions of Orrery", () => {
+    // That page names the release that a test has updated.
+    const pages = ["README.md", ...manual].filter((page) => page !== "docs/tested.md");
     assert.deepEqual(
       pages.flatMap((page) => phrasesIn(page, history)),
       [],
     );
-    assert.notDeepEqual(phrasesIn("docs/update-orrery.md", history), []);
+    assert.notDeepEqual(phrasesIn("CHANGELOG.md", history), []);
   });
 
   it("only tested.md says what has run", () => {

@@ -35,7 +35,7 @@ const stateOf = (outputs: object) => ({
 });
 
 const misnamed =
-  'Cluster API removes control plane nodes of downstream clusters from etcd as soon as a cluster has two, also during an upgrade, because they do not have the names of their VMs; before you change these clusters, follow "Rename control planes" in docs/update-orrery.md';
+  'Cluster API removes control plane nodes of downstream clusters from etcd as soon as a cluster has two, also during an upgrade, because they do not have the names of their VMs; before you change these clusters, follow "Rename control planes" in docs/downstream-clusters.md';
 
 /** Returns the sources of host names in the objects of a kind. */
 function hostnames({ objects }: ReturnType<typeof planned>, kind: string): string[] {
