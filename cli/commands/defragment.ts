@@ -29,7 +29,7 @@ compact its history.`,
         ...members.map(
           (each) => `defragmented ${each.node} from ${sizeText(each.beforeBytes)} to ${sizeText(each.afterBytes)}`,
         ),
-        ...skipped.map((node) => `skipped ${node}, whose etcd does not answer`),
+        ...skipped.map((node) => `skipped ${node}, whose etcd does not answer or is a learner`),
         ...(disarmed ? ["disarmed the alarm NOSPACE"] : []),
       ].join("\n"),
     );

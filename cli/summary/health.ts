@@ -1,5 +1,6 @@
 /** Judges what `status` has read of a cluster. Pure functions. */
 import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
+import { etcdProblems } from "../../operations/etcd/summary.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { stateOf } from "../../operations/observed/platform/causes.ts";
 import type { PlatformHealth } from "../../operations/observed/platform/types.ts";
@@ -26,14 +27,9 @@ export function healthOf(summary: ClusterSummary, conditions: readonly Condition
   const ongoing = conditions.map(({ text }) => text);
   const isShutDown = conditions.some(({ kind }) => kind === "shutdown");
   if (isShutDown && expected.length === 0) return { state: "shut down", text: "shut down", problems: ongoing };
-  const silent = expected
-    .filter(({ name, role }) => role === "controlplane" && !etcd?.members.some(({ node }) => node === name))
-    .map(({ name }) => name);
-  const ofEtcd = [
-    // During a shutdown, `status` does not ask etcd.
-    ...(silent.length > 0 && !isShutDown ? [`etcd does not answer on ${silent.join(", ")}`] : []),
-    ...(etcd?.alarms ?? []).map((alarm) => `etcd has the alarm ${alarm}`),
-  ];
+  // During a shutdown, `status` does not ask etcd.
+  const controlPlanes = isShutDown ? [] : expected.flatMap(({ name, role }) => (role === "controlplane" ? name : []));
+  const ofEtcd = etcdProblems(etcd, controlPlanes);
   if (nodes.every(({ state }) => state === "unknown")) {
     const problems = ["the Kubernetes API does not answer", ...ofEtcd, ...ongoing];
     return { state: "unreachable", ...(platform && { overall: "unknown" }), text: "unreachable", problems };

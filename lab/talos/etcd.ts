@@ -11,6 +11,12 @@ const joinMs = 10_000;
 /** Time until a learner votes. etcd accepts no other new member in the meantime. */
 const promotionMs = 15_000;
 
+/**
+ * Time for which Talos tries to promote a member, if etcd does not start again.
+ * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/system/services/etcd.go (`promoteMember`).
+ */
+const promotionTimeoutMs = 600_000;
+
 /** The etcd clusters on the machines: their members and quorum, and how members join and leave. */
 export function openEtcd(world: World, part: TalosPart) {
   world.clock.handle("talos.etcd.join", (key) => join(key));
@@ -23,6 +29,7 @@ export function openEtcd(world: World, part: TalosPart) {
 
   /** Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/system/services/etcd.go (`PreFunc`). */
   function readFlags(machine: Machine): void {
+    delete machine.promotesUntilMs;
     if (machine.active?.components?.etcd?.crashes) machine.etcdExits = true;
     else delete machine.etcdExits;
     machine.etcdQuota = machine.active?.components?.etcd?.quotaBytes;
@@ -110,6 +117,9 @@ export function openEtcd(world: World, part: TalosPart) {
   function leave(machine: Machine): void {
     const cluster = at(machine);
     if (!cluster || !machine.etcd) return;
+    // Talos waits three minutes for the ID of its member, which it only reads from a healthy etcd.
+    if (!votes(machine))
+      throw new TalosError("Unknown", "failed to get local etcd member ID: context deadline exceeded");
     if (cluster.members.length === 1) {
       throw new TalosError("FailedPrecondition", "etcd member is the last one in the cluster, can't leave");
     }
@@ -189,7 +199,11 @@ export function openEtcd(world: World, part: TalosPart) {
     const machine = part.machines[key];
     const facts = machine?.active;
     const cluster = facts && of(facts.clusterId).find((candidate) => health(candidate).quorum);
-    if (!cluster || !canJoin(machine) || cluster.members.some(({ isLearner }) => isLearner)) return;
+    if (!cluster || !canJoin(machine)) return;
+    // Talos first removes a member with its own name (`addMember`). The lab only does that for a learner.
+    const former = cluster.members.find(({ name, isLearner }) => isLearner && name === shortName(facts.nodeName));
+    if (former) drop(cluster, former.id, "removed");
+    if (cluster.members.some(({ isLearner }) => isLearner)) return;
     const address = advertisedAddress(facts, machine);
     // etcd rejects a new member with the address of an existing one.
     if (cluster.members.some((member) => member.address === address)) {
@@ -197,6 +211,10 @@ export function openEtcd(world: World, part: TalosPart) {
       return;
     }
     addMember(cluster.id, machine, facts, true);
+    machine.promotesUntilMs = world.clock.nowMs + promotionTimeoutMs;
+    // The fault stands for a restart of etcd during the join.
+    if (part.interruptedJoins?.includes(key)) delete machine.promotesUntilMs;
+    part.interruptedJoins &&= part.interruptedJoins.filter((each) => each !== key);
     world.record("etcd.join", facts.nodeName, { cluster: facts.clusterName, etcd: cluster.id });
     observe();
     considerJoins(facts.clusterId);
@@ -207,6 +225,8 @@ export function openEtcd(world: World, part: TalosPart) {
     const cluster = machine && at(machine);
     const member = cluster?.members.find((each) => each.machine === key && each.isLearner);
     if (!cluster || !member || !runs(member) || !health(cluster).quorum) return;
+    if (world.clock.nowMs > (machine?.promotesUntilMs ?? -1)) return;
+    delete machine?.promotesUntilMs;
     member.isLearner = false;
     observe();
     world.clock.schedule(0, "talos.api-server", key);

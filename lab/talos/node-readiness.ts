@@ -44,7 +44,7 @@ export function openReadiness(
   function update(machine: Machine): void {
     const facts = machine.active;
     if (!facts) return;
-    const hasEtcd = facts.role === "worker" || (etcd.at(machine) !== undefined && etcd.hasQuorum(facts.clusterId));
+    const hasEtcd = facts.role === "worker" || (etcd.votes(machine) && etcd.hasQuorum(facts.clusterId));
     machine.bootFinished ||= hasKubelet(machine) && hasEtcd && waitingServices(world, machine).length === 0;
     const ready = hasKubelet(machine) && !machine.disconnected && (!facts.externalCni || cniRunning(facts.clusterId));
     if (ready && machine.bootFinished && !machine.written) delete machine.fallback;

@@ -190,6 +190,8 @@ export interface Machine {
   /** Whether all services have started since its boot. */
   bootFinished: boolean;
   ready: boolean;
+  /** End of its attempts to promote its etcd learner. @default it makes none */
+  promotesUntilMs?: number;
 }
 
 export interface EtcdMember {
@@ -245,6 +247,8 @@ export interface TalosPart {
   badReleases?: string[];
   /** Number of boots that hang at the cloud-init drive, by the key of a machine without a configuration. @default none */
   hangingBoots?: Record<string, number>;
+  /** Keys of the machines whose next etcd member stays a learner. @default none */
+  interruptedJoins?: string[];
 }
 
 declare module "../world/state.ts" {

@@ -31,6 +31,8 @@ export interface EtcdHealth {
   healthy: boolean;
   /** @default none are known */
   alarms?: EtcdAlarm[];
+  /** A learner does not count for the quorum. @default false, or unknown */
+  isLearner?: boolean;
 }
 
 export function controlPlanesOf<N extends { role: GateNode["role"] }>(nodes: N[]): N[] {

@@ -17,6 +17,8 @@ export interface EtcdStatus {
   /** Whether it is a voting member that has a leader, with or without an alarm. */
   votes: boolean;
   isLeader: boolean;
+  /** A learner answers only this request. It does not count for the quorum. */
+  isLearner: boolean;
   /** Size of the database file, which counts for the quota. `talosctl` rounds sizes to two or three digits. */
   sizeBytes: number;
   /** The part of the file that a defragmentation keeps. */
@@ -36,6 +38,7 @@ export function etcdStatusIn(row: Record<string, string>): EtcdStatus {
     id,
     votes: /[1-9a-f]/.test(leader) && row.LEARNER !== "true" && !hasOtherError,
     isLeader: id === leader,
+    isLearner: row.LEARNER === "true",
     sizeBytes: bytesIn(row["DB SIZE"]),
     usedBytes: bytesIn(row["IN USE"]),
     alarms: [...errors.matchAll(alarm)].map(([, member = "0", type = ""]) =>

@@ -66,16 +66,19 @@ export function largerQuotaHint(state: EtcdState, stack: string): string {
   return `set ${quotaSetting} to "${bytes}" in a patch in machine.controlPlanePatches and run \`${orrery(`up ${stack}`)}\``;
 }
 
-function restoreHint({ members, silent }: EtcdState, stack: string): string {
-  const wipes = [...members.map(({ node }) => node), ...silent].map(({ name }) => name).join(" --wipe ");
+function restoreHint({ members, learners = [], silent }: EtcdState, stack: string): string {
+  const wipes = [...[...members, ...learners].map(({ node }) => node), ...silent]
+    .map(({ name }) => name)
+    .join(" --wipe ");
   const command = orrery(`restore ${stack} --from <snapshot> --discard-corrupt --wipe ${wipes}`);
   return `restore a snapshot from before the damage with \`${command}\`, which can delete the volumes on the system disks of these nodes`;
 }
 
 function corruptAdvice(state: EtcdState, witness: Member, stack: string): Advice {
-  const { members, silent, offline } = state;
+  const { members, learners = [], silent, offline } = state;
   const ids = corruptIds(members);
-  const nameOf = (id?: string): string | undefined => members.find((member) => member.id === id)?.node.name;
+  const nameOf = (id?: string): string | undefined =>
+    [...members, ...learners].find((member) => member.id === id)?.node.name;
   const names = ids.map((id) => nameOf(id) ?? (id ? `member ${id}` : "an unknown member"));
   const problem = `etcd has the alarm CORRUPT for ${names.join(", ")} and refuses writes`;
   const id = ids.length === 1 ? ids[0] : undefined;
@@ -88,7 +91,7 @@ function corruptAdvice(state: EtcdState, witness: Member, stack: string): Advice
     return { problem, remedy: `${remedy}, which keeps the data of the other members` };
   }
   const count = members.length + silent.length + offline.length;
-  if (node && count > 2) {
+  if (node && (count > 2 || learners.some((learner) => learner.id === id))) {
     const replace = stackFileCommand(`replace ${stack} ${node}`);
     const others = members.filter((member) => member.node.name !== node).length;
     const down = silent.flatMap(({ name }) => (name === node ? [] : name));

@@ -32,7 +32,7 @@ export async function removeCorruptMember(
   const own = members.find(({ hostname }) => hostname === shortName(node.name));
   // The alarm outlasts its member, which an interrupted run can have removed.
   const isOwn = own ? own.id === id : !members.some((member) => member.id === id);
-  if (!id || more.length > 0 || !isOwn || 2 * voters.length <= members.length) {
+  if (!id || more.length > 0 || !isOwn || 2 * voters.length <= members.filter(({ learner }) => !learner).length) {
     const nodes = [...cluster.nodes, { ...node, role: "controlplane" as const }];
     const all = own ? await readEtcd({ ...cluster, nodes }, talosctl) : state;
     throw alarmIn(all, cluster.name) ?? alarm;

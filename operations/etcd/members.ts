@@ -18,7 +18,10 @@ export interface Member extends EtcdStatus {
 }
 
 export interface EtcdState {
+  /** The members that have answered, without learners. */
   members: Member[];
+  /** @default none */
+  learners?: Member[];
   /** Control planes that did not answer. */
   silent: GateNode[];
   /** Control planes that wait for repair, and were not asked. */
@@ -40,9 +43,10 @@ export async function readEtcd(
     const running = status && (await talosctl.machineConfiguration(node, { timeoutSeconds: 10 }).catch(() => ""));
     return status && running ? [{ ...status, node, quotaBytes: quotaIn(running) }] : [];
   });
-  const members = (await Promise.all(reading)).flat();
-  const silent = controlPlanes.filter((node) => !members.some((member) => member.node === node));
-  return { members, silent, offline: controlPlanesOf(offline) };
+  const all = (await Promise.all(reading)).flat();
+  const silent = controlPlanes.filter((node) => !all.some((member) => member.node === node));
+  const [members, learners] = [all.filter(({ isLearner }) => !isLearner), all.filter(({ isLearner }) => isLearner)];
+  return { members, learners, silent, offline: controlPlanesOf(offline) };
 }
 
 /** Returns whether the gate refuses every reboot of a control plane, even after the silent ones have started. */

@@ -1,28 +1,78 @@
 /** The state of etcd for `status`, `report` and `doctor`. */
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { alarmTypes } from "../clients/etcd-status.ts";
+import type { EtcdMember } from "../clients/talosctl.ts";
 import { type Advice, adviceFor } from "./advice.ts";
-import { readEtcd } from "./members.ts";
+import { isMemberOn, learnerHint, strayLearnerHint } from "./learners.ts";
+import { type EtcdState, readEtcd } from "./members.ts";
 
 export interface EtcdSummary {
   /** `NOSPACE`, `CORRUPT`, both or none. */
   alarms: string[];
-  /** The members that have answered. `quotaBytes` is absent if the quota is disabled. */
+  /** The members that have answered, without learners. `quotaBytes` is absent if the quota is disabled. */
   members: { node: string; isLeader: boolean; sizeBytes: number; usedBytes: number; quotaBytes?: number }[];
+  /** Nodes whose member is a learner, or its ID if it has no planned node. @default none */
+  learners?: string[];
   /** @default etcd needs no attention */
   advice?: Advice;
 }
 
 /** Reads the members' database sizes, and advice if they need any; undefined if no member answers. */
 export async function readEtcdSummary(cluster: RunningCluster): Promise<EtcdSummary | undefined> {
-  const state = await new ClusterTools(cluster)
-    .use(({ talosctl }) => readEtcd(cluster, talosctl))
+  return new ClusterTools(cluster)
+    .use(async ({ talosctl }) => {
+      const state = await readEtcd(cluster, talosctl);
+      const witness = state.members.find(({ votes }) => votes)?.node;
+      const listed = witness ? await talosctl.etcdMembers(witness).catch(() => []) : [];
+      return summarizeEtcd(state, listed, cluster.name);
+    })
     .catch(() => undefined);
-  if (!state?.members.length) return undefined;
+}
+
+/** @param listed the members according to a voting one, which also knows the learners that do not answer */
+export function summarizeEtcd(state: EtcdState, listed: EtcdMember[], cluster: string): EtcdSummary | undefined {
+  const answering = (state.learners ?? []).map(({ node }) => node);
+  if (state.members.length + answering.length === 0) return undefined;
   const members = state.members.map(({ node, isLeader, sizeBytes, usedBytes, quotaBytes }) => ({
     ...{ node: node.name, isLeader, sizeBytes, usedBytes },
     ...(Number.isFinite(quotaBytes) ? { quotaBytes } : {}),
   }));
-  const advice = adviceFor(state, cluster.name);
-  return { alarms: alarmTypes(state.members), members, ...(advice ? { advice } : {}) };
+  const listedLearners = listed.filter(({ learner }) => learner);
+  const planned = [
+    ...answering,
+    ...state.silent.filter((node) => listedLearners.some((each) => isMemberOn(each, node))),
+  ];
+  const known = [...planned, ...state.offline, ...state.members.map(({ node }) => node)];
+  const stray = listedLearners.filter((each) => !known.some((node) => isMemberOn(each, node)));
+  const learners = [...planned.map(({ name }) => name), ...stray.map(({ id }) => id)];
+
+  const [alarms, witness] = [alarmTypes(state.members), state.members.find(({ votes }) => votes)?.node];
+  const [learner] = learners;
+  // Both repairs need a quorum, and an alarm blocks `replace`.
+  const advice =
+    learner && witness && alarms.length === 0
+      ? {
+          problem: `${learnerText(learner)}, and etcd accepts no other new member`,
+          remedy:
+            planned.length > 0
+              ? learnerHint(learner, cluster)
+              : `it has no node, so ${strayLearnerHint(learner, witness)}`,
+        }
+      : adviceFor(state, cluster);
+  return { alarms, members, ...(learners.length > 0 && { learners }), ...(advice && { advice }) };
+}
+
+/** Returns why etcd is not healthy; empty if it is. @param expected control plane nodes that must have a member */
+export function etcdProblems(etcd: EtcdSummary | undefined, expected: string[]): string[] {
+  const { members = [], learners = [], alarms = [] } = etcd ?? {};
+  const silent = expected.filter((name) => !learners.includes(name) && !members.some(({ node }) => node === name));
+  return [
+    ...(silent.length > 0 ? [`etcd does not answer on ${silent.join(", ")}`] : []),
+    ...learners.map(learnerText),
+    ...alarms.map((alarm) => `etcd has the alarm ${alarm}`),
+  ];
+}
+
+function learnerText(name: string): string {
+  return `${name} is an etcd learner, which does not vote`;
 }

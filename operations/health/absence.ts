@@ -1,6 +1,5 @@
 /** Finds planned nodes that are outside their cluster although their machines run, and the remedy for each. */
 
-import { cli } from "../../config/command-name.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { etcdPartition } from "../../machines/nodes/system-partitions.ts";
 import { tryUntil, waitUntil } from "../../machines/wait.ts";
@@ -11,6 +10,7 @@ import { controlPlanesOf, type GateNode, queryControlPlanes } from "../clients/c
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
 import type { EtcdMember, Talosctl } from "../clients/talosctl.ts";
+import { wipeCommand } from "../etcd/learners.ts";
 import { findMachine } from "../observed/find-machine.ts";
 import { waitsForNetwork } from "./health.ts";
 
@@ -182,7 +182,7 @@ export function describeAbsence({ node: { name, address }, remedy, problem, disk
     const [label, more] = remedy === "wipe" ? ["EPHEMERAL", volumes] : ["ETCD", ""];
     return (
       `${name} is not an etcd member in cluster ${cluster}, and cannot join with its old data: ` +
-      `\`${cli("talosctl")} -n ${address} -e ${address} reset --graceful=false --reboot --system-labels-to-wipe ${label}\` deletes it${more}; ` +
+      `\`${wipeCommand({ address }, label)}\` deletes it${more}; ` +
       "then run `up` again"
     );
   }

@@ -1,17 +1,17 @@
 /** Reads the health of etcd's members. `quorum.ts` decides what it means. */
 
-import { shortName } from "../../model/node-names.ts";
 import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
 import { isHealthyMember } from "../clients/etcd-status.ts";
 import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
 import type { EtcdMember, Talosctl } from "../clients/talosctl.ts";
+import { isMemberOn } from "../etcd/learners.ts";
 import { type Etcd, type Member, reasonsAgainstAbsence } from "./quorum.ts";
 
 export function readEtcdHealth(nodes: GateNode[], talosctl: Talosctl): Promise<EtcdHealth[]> {
   return Promise.all(
     controlPlanesOf(nodes).map(async (node) => {
       const status = await talosctl.etcdStatus(node).catch(() => undefined);
-      return { node, healthy: isHealthyMember(status), alarms: status?.alarms };
+      return { node, healthy: isHealthyMember(status), alarms: status?.alarms, isLearner: status?.isLearner };
     }),
   );
 }
@@ -26,7 +26,7 @@ export function memberStates(members: EtcdMember[], talosctl: Talosctl): Promise
 /** @param asked recent state of planned nodes, which are not asked again */
 async function stateOf(member: EtcdMember, talosctl: Talosctl, asked: EtcdHealth[]): Promise<MemberState> {
   const { hostname: name, address } = member;
-  const planned = asked.find(({ node }) => shortName(node.name) === name || node.address === address);
+  const planned = asked.find(({ node }) => isMemberOn(member, node));
   const healthy = planned?.healthy ?? (await talosctl.etcdHealthy({ name, address }).catch(() => false));
   return { name: planned?.node.name ?? name, healthy };
 }
@@ -36,7 +36,13 @@ export function withHealth(listed: EtcdMember[], talosctl: Talosctl, asked: Etcd
   return Promise.all(
     listed.map(async (member): Promise<Member> => {
       const { id, hostname: name, learner } = member;
-      return { id, learner, ...(learner ? { name, healthy: false } : await stateOf(member, talosctl, asked)) };
+      if (!learner) return { id, learner, ...(await stateOf(member, talosctl, asked)) };
+      return {
+        id,
+        learner,
+        name: asked.find(({ node }) => isMemberOn(member, node))?.node.name ?? name,
+        healthy: false,
+      };
     }),
   );
 }

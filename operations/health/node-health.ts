@@ -3,7 +3,8 @@
  * shows a node and its pods as before for about a minute after its kubelet has stopped. Therefore each part is queried
  * itself, what is left from before a reboot does not count, and the result must last.
  */
-import { cli } from "../../config/command-name.ts";
+import { cli, orrery } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
 import { pause, type Unmet } from "../../machines/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { alarmReason } from "../clients/etcd-status.ts";
@@ -91,6 +92,12 @@ async function observe(
     const etcd = await asked.etcd;
     const alarm = alarmReason([etcd]);
     if (alarm) return because(alarm);
+    if (etcd?.isLearner) {
+      return because({
+        text: `${name} is still an etcd learner, and if that lasts, \`${orrery(`status ${hintedStack()}`)}\` names the repair`,
+        phase: `${name} is joining etcd`,
+      });
+    }
     if (status.stage === "booting" && isControlPlane && !etcd?.votes) {
       return because({
         text: `${name} is booting, and its etcd is not healthy, see \`${cli("talosctl")} -n ${node.address} logs etcd\``,

@@ -7,6 +7,7 @@ import { waitReasons } from "../../model/guards.ts";
 import { shortName } from "../../model/node-names.ts";
 import type { EtcdHealth } from "../clients/cluster-nodes.ts";
 import { alarmReason } from "../clients/etcd-status.ts";
+import { learnerHint } from "../etcd/learners.ts";
 
 export interface Member {
   id: string;
@@ -41,12 +42,19 @@ function absenceProblems({ planned, members }: Etcd, { node, interrupts }: Absen
   if (!planned.some(({ healthy }) => healthy))
     return [alarmReason(planned) ?? "no control plane has a healthy etcd member"];
   const voters = members.filter(({ learner }) => !learner);
+  const learners = members.filter(({ learner }) => learner);
+  const awaited = ({ name, id }: Member): string => {
+    const isPlanned = planned.some((each) => each.node.name === name);
+    return `${name || id} is still an etcd learner${isPlanned ? ` (${learnerHint(name)})` : ""}`;
+  };
+  // A reboot would end its promotion.
+  const own = learners.find(({ name }) => shortName(name) === shortName(node));
+  if (own && interrupts) return [awaited(own)];
   // Once the learners vote, the cluster survives the absence of its first member.
   if (voters.length === 1) {
     // Only a voting member is healthy. Its name in etcd can differ from that of its node.
     const isTheVoter = planned.every((each) => !each.healthy || each.node.name === node);
-    const awaited = isTheVoter ? members.filter(({ learner }) => learner) : [];
-    return awaited.map(({ name, id }) => `${name || id} is still an etcd learner`);
+    return isTheVoter ? learners.map(awaited) : [];
   }
   const others = voters.filter(({ name }) => shortName(name) !== shortName(node));
   const needed = quorumOf(voters);
@@ -59,7 +67,8 @@ function absenceProblems({ planned, members }: Etcd, { node, interrupts }: Absen
   return [
     `etcd has ${voters.length} members and needs ${needed}; without ${node} only ${remaining} would be healthy` +
       (unhealthy.length > 0 ? ` (not healthy: ${unhealthy.join(", ")})` : "") +
-      hintFor({ planned, members: voters }, { isHealthyPair }),
+      (learners.length > 0 ? "" : hintFor({ planned, members }, { isHealthyPair })),
+    ...learners.map(awaited),
   ];
 }
 

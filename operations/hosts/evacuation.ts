@@ -168,8 +168,9 @@ export class Evacuation extends HostOperation {
         const alarm = alarmTypes(etcd).length > 0 && (await readAlarm(cluster, talosctl));
         if (alarm) return `cluster ${cluster.name} cannot drain a node: ${alarm.message}`;
         const left = etcd.filter(({ node, healthy }) => healthy && !away.includes(node.name)).length;
-        if (2 * left <= etcd.length) {
-          return `cluster ${cluster.name} would lose etcd quorum: ${without}, ${left} of ${etcd.length} members would be healthy; ${hint}`;
+        const voters = etcd.filter(({ isLearner }) => !isLearner).length;
+        if (2 * left <= voters) {
+          return `cluster ${cluster.name} would lose etcd quorum: ${without}, ${left} of ${voters} members would be healthy; ${hint}`;
         }
       }
       const takesPods = ({ role }: HostedNode) => role === "worker" || podsOnControlPlanes;

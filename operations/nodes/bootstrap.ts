@@ -6,13 +6,13 @@ import { requireTools } from "../../machines/tools/required-tools.ts";
 import { describeUnmet, tryUntil, waitUntil } from "../../machines/wait.ts";
 import type { KubeconfigPath, KubeconfigText } from "../../model/kubeconfig.ts";
 import { HintedError } from "../../model/message.ts";
-import { shortName } from "../../model/node-names.ts";
 import { etcdState } from "../clients/bootstrap-state.ts";
 import { queryControlPlanes } from "../clients/cluster-nodes.ts";
 import { kubectlFor } from "../clients/kubectl.ts";
 import { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import { type Progress, reporting } from "../clients/progress.ts";
-import { type NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { type EtcdMember, type NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { firstLearnerHint, isMemberOn, learnerHint, strayLearnerHint } from "../etcd/learners.ts";
 import { ofNodes, waitingFor, withCauses } from "../health/wait-causes.ts";
 import type { BootstrapRequest } from "./bootstrap-request.ts";
 
@@ -37,7 +37,7 @@ export async function bootstrap(
     progress?.("waiting for Kubernetes");
     await waitForKubernetes(request, talosctl, (kubeconfig) => folder.write("kubeconfig", kubeconfig), progress);
     // Control planes that join a running cluster can get their configuration later in the run.
-    if (!joining) await waitForVoters(request, talosctl, progress);
+    if (!joining) await waitForVoters(request, talosctl, progress, (node) => firstLearnerHint(node, talosctl));
     return result;
   });
 }
@@ -125,19 +125,23 @@ export async function waitForKubernetes(
   );
 }
 
+type LearnerHint = (node: NodeAddress) => Promise<string>;
+
 /** New members are learners, which Talos promotes one at a time. Until then, the cluster survives no failure. */
 export async function waitForVoters(
   { cluster, controlPlanes, timeoutSeconds }: BootstrapRequest,
   talosctl: Talosctl,
   progress?: Progress,
+  hintFor: LearnerHint = async ({ name }) => learnerHint(name, cluster),
 ): Promise<void> {
   let nonVoters = controlPlanes.length;
+  let members: EtcdMember[] = [];
   const poll = withCauses(ofNodes(controlPlanes, talosctl), async () => {
-    const members = await queryControlPlanes(controlPlanes, (node) => talosctl.etcdMembers(node));
-    const reasons = controlPlanes.flatMap(({ name, address }) => {
-      const member = members.find((each) => each.hostname === shortName(name) || each.address === address);
-      if (!member) return [`${name} has not joined yet`];
-      return member.learner ? [`${name} is still a learner`] : [];
+    members = await queryControlPlanes(controlPlanes, (node) => talosctl.etcdMembers(node));
+    const reasons = controlPlanes.flatMap((node) => {
+      const member = members.find((each) => isMemberOn(each, node));
+      if (!member) return [`${node.name} has not joined yet`];
+      return member.learner ? [`${node.name} is still a learner`] : [];
     });
     nonVoters = reasons.length;
     return reasons;
@@ -155,9 +159,25 @@ export async function waitForVoters(
     }, timeoutSeconds);
   }
   if (missing.length === 0) return;
+  const repair = await learnerRepair(members, controlPlanes, hintFor);
   throw new HintedError(
     `cluster ${cluster} is bootstrapped, but not all control plane nodes are voting etcd members after ${timeoutSeconds} seconds: ` +
-      `${missing.join("; ")}; check \`${cli("talosctl")} logs etcd\` on them`,
+      `${missing.join("; ")}; ${repair ?? `check \`${cli("talosctl")} logs etcd\` on them`}`,
     ", then run `up` again",
   );
+}
+
+/** Returns the repair for the learner, behind which all other new members wait; undefined if there is none. */
+async function learnerRepair(
+  members: EtcdMember[],
+  controlPlanes: NodeAddress[],
+  hintFor: LearnerHint,
+): Promise<string | undefined> {
+  const learner = members.find((member) => member.learner);
+  if (!learner) return undefined;
+  const node = controlPlanes.find((each) => isMemberOn(learner, each));
+  if (node) return hintFor(node);
+  const witness = controlPlanes.find((each) => members.some((member) => isMemberOn(member, each)));
+  const blocker = `etcd accepts no new member while ${learner.hostname || learner.id} is a learner`;
+  return witness && `${blocker}, so ${strayLearnerHint(learner.id, witness)}`;
 }

@@ -302,7 +302,8 @@ export class Rejoin extends Operation<RejoinOptions> {
       log(`cannot check the nodes of cluster ${cluster.name}: ${reasons.join("; ")}`, { reason: "postponed" });
       return undefined;
     }
-    if (2 * lost.length + offlineMembers(cluster).length < controlPlanesOf(cluster.nodes).length) {
+    const voters = (await readEtcdHealth(cluster.nodes, tools.talosctl)).filter(({ isLearner }) => !isLearner);
+    if (2 * lost.length + offlineMembers(cluster).length < voters.length) {
       throw new RunError(
         `cannot restore ${lost.map(({ node }) => node.name).join(", ")} in cluster ${cluster.name}: ${reasons.join("; ")}; ` +
           "ensure that the other control plane nodes run, then run `up` again",

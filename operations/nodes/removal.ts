@@ -126,7 +126,8 @@ export class Removal extends Operation<RemovalOptions> {
       },
       "leave-etcd": async () => {
         const replacement = successorOf(node, options);
-        if (member) await memberRemovals.leave({ node, id: member.id, witness, replacement }, talosctl);
+        if (!member) return;
+        await memberRemovals.leave({ node, id: member.id, isLearner: member.learner, witness, replacement }, talosctl);
       },
       "delete-from-kubernetes": () => deleteFromKubernetes(node.name, options, tools),
       "reset-machine": () => resetMachine(node, options, tools),

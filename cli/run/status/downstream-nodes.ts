@@ -19,7 +19,7 @@ import {
   readDownstreamNodes,
 } from "../../../operations/downstream/running-cluster.ts";
 import { adviceText } from "../../../operations/etcd/advice.ts";
-import { readEtcdSummary } from "../../../operations/etcd/summary.ts";
+import { etcdProblems, readEtcdSummary } from "../../../operations/etcd/summary.ts";
 import { stateOf } from "../../../operations/health/node-states.ts";
 import { type Observation, observe } from "../../../operations/observed/observation.ts";
 import { backupStatus } from "../../backup/backup-status.ts";
@@ -132,13 +132,12 @@ async function readInside(management: Management, name: string): Promise<Inside>
   const nodes: NonNullable<Entry["nodes"]> = seen.isKnown
     ? seen.value.map((node) => ({ name: node.name, state: stateOf(node), versions: node.silence ? {} : node.versions }))
     : cluster.nodes.map((node) => ({ name: node.name, state: "unknown" }));
-  const silent = controlPlanesOf(cluster.nodes).filter((each) => !etcd?.members.some(({ node }) => node === each.name));
+  const controlPlanes = controlPlanesOf(cluster.nodes).map((node) => node.name);
   const problems = [
     ...(seen.isKnown
       ? nodes.flatMap(({ name, state }) => (state === "ready" ? [] : `${name} is ${state}`))
       : [seen.reason]),
-    ...silent.map((node) => `etcd does not answer on ${node.name}`),
-    ...(etcd?.alarms ?? []).map((alarm) => `etcd has the alarm ${alarm}`),
+    ...etcdProblems(etcd, controlPlanes),
   ];
   return { nodes, problems, etcd };
 }

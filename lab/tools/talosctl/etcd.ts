@@ -46,8 +46,15 @@ function leave(api: TalosApi, { machine }: Session): string {
   return "";
 }
 
+/** Source: github.com/etcd-io/etcd, v3.7.1: server/etcdserver/api/v3rpc/util.go (`isRPCSupportedForLearner`). */
+function refuseLearner(api: TalosApi, machine: Session["machine"], step: string): void {
+  if (api.etcd.votes(machine)) return;
+  throw new ToolFailure(`${step}: rpc error: code = Unknown desc = etcdserver: rpc not supported for learner`);
+}
+
 function defragment(api: TalosApi, { machine }: Session): string {
   const cluster = api.etcdOf(machine, false);
+  refuseLearner(api, machine, "error defragmenting");
   // An alarm that is due must outlast the defragmentation.
   alarmsOf(api.part, cluster);
   for (const member of cluster.members.filter(({ id }) => id === machine.etcd?.memberId)) {
@@ -59,6 +66,7 @@ function defragment(api: TalosApi, { machine }: Session): string {
 
 function alarm(api: TalosApi, { node, machine }: Session, verb: string): string {
   const cluster = api.etcdOf(machine);
+  refuseLearner(api, machine, "error getting alarms");
   const rows = alarmsOf(api.part, cluster).map(({ type, member = "0".repeat(16) }) => [node, member, type]);
   if (verb === "disarm") {
     delete cluster.alarms;
@@ -69,11 +77,7 @@ function alarm(api: TalosApi, { node, machine }: Session, verb: string): string 
 
 function members(api: TalosApi, { node, machine }: Session): string {
   const cluster = explain("error getting members", () => api.etcdOf(machine));
-  if (!api.etcd.votes(machine)) {
-    throw new ToolFailure(
-      "error getting members: rpc error: code = Unknown desc = etcdserver: rpc not supported for learner",
-    );
-  }
+  refuseLearner(api, machine, "error getting members");
   const rows = cluster.members.map(({ id, name, address, isLearner = false }) => {
     const host = address.includes(":") ? `[${address}]` : address;
     return [node, id, name, `https://${host}:2380`, `https://${host}:2379`, isLearner];

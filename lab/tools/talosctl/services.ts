@@ -5,8 +5,8 @@ import { isSilent } from "../../talos/kubelets.ts";
 import type { Machine } from "../../talos/state.ts";
 
 /**
- * Returns the state of a control plane's etcd: it prepares until it has a cluster, fails its health check without a
- * quorum, and stops after it has left the cluster. With the data of a removed member, it restarts indefinitely.
+ * Returns the state of a control plane's etcd: it prepares until it has a cluster, fails its health check as a
+ * learner or without a quorum, and stops after it has left the cluster. With the data of a removed member, it restarts indefinitely.
  */
 export function etcdServiceOf({ etcd }: TalosApi, machine: Machine) {
   if (machine.waitsForTime) return { state: "Waiting", health: "?", event: "Waiting for time sync" };
@@ -24,6 +24,13 @@ export function etcdServiceOf({ etcd }: TalosApi, machine: Machine) {
     };
   }
   if (!cluster) return { state: "Preparing", health: "?", event: "Running pre state" };
+  if (!etcd.votes(machine)) {
+    return {
+      state: "Running",
+      health: "Fail",
+      event: "Health check failed: etcdserver: rpc not supported for learner",
+    };
+  }
   return etcd.health(cluster).quorum
     ? { state: "Running", health: "OK", event: "Health check successful" }
     : { state: "Running", health: "Fail", event: "Health check failed: context deadline exceeded" };

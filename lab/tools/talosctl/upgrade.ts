@@ -111,6 +111,6 @@ function etcdProblem({ etcd }: TalosLab["api"], machine: Machine): string | unde
   if (cluster.members.length === 2) {
     return "etcd member count(2) is insufficient to maintain quorum if upgrade commences";
   }
-  const silent = cluster.members.find((member) => !etcd.runs(member));
+  const silent = cluster.members.find((member) => member.isLearner || !etcd.runs(member));
   return silent && `etcd member ${silent.id} is not healthy; all members must be healthy to perform an upgrade`;
 }

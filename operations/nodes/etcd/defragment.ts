@@ -52,7 +52,9 @@ export class Defragment extends Operation<Omit<GateOptions, "retry" | "lock">> {
       throw new Error(`cluster ${cluster.name} was defragmented, but ${advice?.problem}; ${hint}`);
     }
     if (advice) log(adviceText(advice));
-    return { members, skipped: state.silent.map(({ name }) => name).filter(isLeft), disarmed };
+    // A learner refuses a defragmentation.
+    const skipped = [...state.silent, ...(state.learners ?? []).map(({ node }) => node)].map(({ name }) => name);
+    return { members, skipped: skipped.filter(isLeft), disarmed };
   }
 
   /** @throws Error if etcd is corrupt or has no quorum */

@@ -18,6 +18,8 @@ interface MemberRemoval {
   node: NodeAddress;
   /** ID of its member. */
   id: string;
+  /** Talos cannot take a learner out of etcd on its own node: it waits for a healthy member. @default false */
+  isLearner?: boolean;
   /** A remaining control plane with a healthy member. */
   witness: NodeAddress;
   /** Name of the planned node that has its address now. @default none */
@@ -34,12 +36,12 @@ export class MemberRemovals {
   }
 
   /** Removes a node from etcd, by itself or through the witness if it is not available. */
-  async leave({ node, id, witness, replacement }: MemberRemoval, talosctl: Talosctl): Promise<void> {
+  async leave({ node, id, isLearner = false, witness, replacement }: MemberRemoval, talosctl: Talosctl): Promise<void> {
     const { healthTimeoutSeconds, log } = this.options;
-    let mustRemove = false;
+    let mustRemove = isLearner;
     try {
       if (replacement) throw new Error(`its address now belongs to ${replacement}`);
-      await talosctl.leaveEtcd(node);
+      if (!isLearner) await talosctl.leaveEtcd(node);
     } catch (error) {
       log(`${node.name} could not leave etcd, so ${witness.name} removes it: ${messageOf(error)}`);
       mustRemove = true;

@@ -1,8 +1,8 @@
 /** Waits for control planes that join a running cluster. Until they vote, etcd tolerates fewer failures than planned. */
-import { shortName } from "../../../model/node-names.ts";
 import { controlPlanesOf } from "../../clients/cluster-nodes.ts";
 import type { OperationOptions } from "../../clients/cluster-tools.ts";
 import type { EtcdMember, NodeAddress, Talosctl } from "../../clients/talosctl.ts";
+import { isMemberOn } from "../../etcd/learners.ts";
 import { memberStates } from "../../health/health.ts";
 import { waitForVoters } from "../bootstrap.ts";
 
@@ -19,7 +19,7 @@ export async function waitForJoining(
   talosctl: Talosctl,
 ): Promise<void> {
   const planned = controlPlanesOf(cluster.nodes);
-  const voters = planned.filter((node) => members.some((member) => isNode(member, node) && !member.learner));
+  const voters = planned.filter((node) => members.some((member) => isMemberOn(member, node) && !member.learner));
   const joining: NodeAddress[] = [];
   for (const node of planned.filter((each) => !voters.includes(each))) {
     const stage = await talosctl.stage(node).catch(() => undefined);
@@ -27,7 +27,7 @@ export async function waitForJoining(
   }
   if (joining.length === 0) return;
   // etcd accepts no new member while another one is away, and the engine removes nodes after the program has ended.
-  const leaving = members.filter((member) => !planned.some((node) => isNode(member, node)));
+  const leaving = members.filter((member) => !planned.some((node) => isMemberOn(member, node)));
   if ((await memberStates(leaving, talosctl)).some(({ healthy }) => !healthy)) return;
   const { name, talos } = cluster;
   const controlPlanes = [...voters, ...joining];
@@ -36,8 +36,4 @@ export async function waitForJoining(
     talosctl,
     progress,
   );
-}
-
-function isNode({ hostname, address }: EtcdMember, node: NodeAddress): boolean {
-  return hostname === shortName(node.name) || address === node.address;
 }

@@ -5,7 +5,7 @@ import { shortName } from "../../../model/node-names.ts";
 import { bootstrapState } from "../../clients/bootstrap-state.ts";
 import type { GateNode } from "../../clients/cluster-nodes.ts";
 import { ClusterTools, type OperationOptions, offlineMembers } from "../../clients/cluster-tools.ts";
-import type { NodeAddress, Talosctl } from "../../clients/talosctl.ts";
+import type { EtcdMember, NodeAddress, Talosctl } from "../../clients/talosctl.ts";
 import { removeCorruptMember } from "../../etcd/corrupt-member.ts";
 import { readEtcdHealth, withHealth } from "../../health/health.ts";
 import { type EtcdDecision, type EtcdFacts, type FurtherFacts, type Membership, mayLeaveEtcd } from "./decide.ts";
@@ -69,7 +69,10 @@ async function readMembers(
   talosctl: Talosctl,
 ): Promise<FurtherFacts["members"]> {
   const listed = await talosctl.etcdMembers(witness);
-  const own = listed.find(({ hostname }) => hostname === shortName(node.name));
+  // A learner that has never started has no name. At the address of a planned node, it belongs to that node.
+  const isNameless = ({ hostname, address }: EtcdMember): boolean =>
+    !hostname && address === node.address && !successorOf(node, { cluster });
+  const own = listed.find((member) => member.hostname === shortName(node.name) || isNameless(member));
   const others = own ? listed.filter((member) => member !== own) : [];
   return { own, others: await withHealth(others, talosctl, offlineMembers(cluster)) };
 }

@@ -18,6 +18,7 @@ describe("the status of a member of etcd", () => {
       id: row.MEMBER,
       votes: true,
       isLeader: true,
+      isLearner: false,
       sizeBytes: 31e6,
       usedBytes: 30e6,
       alarms,

@@ -260,7 +260,7 @@ describe("gate for changes to running nodes", () => {
     const through = gate();
     tools.answer("10.0.0.11", "etcd members", members("10.0.0.11", 3));
     await through.before("solcp03");
-    await assert.rejects(through.after("solcp03"), /etcd on solcp03 is not a healthy voting member/);
+    await assert.rejects(through.after("solcp03"), /solcp03 is still an etcd learner/);
     tools.answer("10.0.0.12", "etcd status", etcdStatus("10.0.0.12").replace("false", "true "));
     tools.answer("10.0.0.11", "etcd members", members("10.0.0.11", 2));
     await assert.rejects(gate().before("solcp01"), /solcp02 is still an etcd learner/);

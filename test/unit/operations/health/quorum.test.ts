@@ -14,6 +14,10 @@ function membersOf(words) {
 
 const first = "; to add and remove control plane nodes first, restore the previous settings of all others and run `up`";
 
+const learner = (name) =>
+  `${name} is still an etcd learner (Talos only promotes a learner in its first ten minutes, and never after a reboot, ` +
+  `so if ${name} stays one, run \`npx orrery replace <stack> ${name}\`)`;
+
 describe("whether etcd keeps its quorum", () => {
   // biome-ignore format: one situation in each row
   const reboots = [
@@ -29,12 +33,14 @@ describe("whether etcd keeps its quorum", () => {
     ["a node that is being removed is already off", "cp1", "cp1 cp2 old:down",
       `etcd has 3 members and needs 2; without cp1 only 1 would be healthy (not healthy: old)${first}`],
     ["the third member is still a learner", "cp1", "cp1 cp2 cp3:learner",
-      `etcd has 2 members and needs 2; without cp1 only 1 would be healthy${first}`],
+      `etcd has 2 members and needs 2; without cp1 only 1 would be healthy; ${learner("cp3")}`],
+    ["a learner reboots, which would end its promotion", "cp3.example.net", "cp1 cp2 cp3:learner", learner("cp3")],
+    ["one of three members reboots while a fourth joins", "cp1", "cp1 cp2 cp3 cp4:learner", undefined],
     ["a new node takes the place of one that is off, and is still a learner", "cp1", "cp1 cp2 old:down cp3:learner",
-      `etcd has 3 members and needs 2; without cp1 only 1 would be healthy (not healthy: old)${first}`],
+      `etcd has 3 members and needs 2; without cp1 only 1 would be healthy (not healthy: old); ${learner("cp3")}`],
     ["the only member reboots", "cp1", "cp1", undefined],
     ["the only voting member reboots while two others join", "cp1", "cp1 cp2:learner :learner",
-      "cp2 is still an etcd learner; id2 is still an etcd learner"],
+      `${learner("cp2")}; id2 is still an etcd learner`],
     ["a worker reboots while those join", "wk1", "cp1 cp2:learner", undefined],
     ["a worker reboots in a cluster with two members", "wk1", "cp1 cp2", undefined],
   ];
@@ -44,13 +50,16 @@ describe("whether etcd keeps its quorum", () => {
     ["one of two members gets settings while the other is down", "cp1", "cp1 cp2:down",
       "etcd has 2 members and needs 2; without cp1 only 0 would be healthy (not healthy: cp2)"],
     ["one of two members gets settings while a third joins", "cp1", "cp1 cp2 cp3:learner",
-      `etcd has 2 members and needs 2; without cp1 only 1 would be healthy${first}`],
+      `etcd has 2 members and needs 2; without cp1 only 1 would be healthy; ${learner("cp3")}`],
+    ["a learner gets settings", "cp3", "cp1 cp2 cp3:learner", undefined],
   ];
   for (const rows of [reboots, settings]) {
     for (const [situation, node, words, reason = ""] of rows) {
       it(`${reason ? "not if" : "if"} ${situation}`, () => {
         const members = membersOf(words);
-        const planned = members.flatMap(({ name, healthy }) => (name === "old" ? [] : { node: { name }, healthy }));
+        const planned = members.flatMap(({ name, healthy }) =>
+          name === "old" || !name ? [] : { node: { name }, healthy },
+        );
         const reasons = reasonsAgainstAbsence({ planned, members }, { node, interrupts: rows === reboots });
         assert.equal(reasons.join("; "), reason);
       });
@@ -63,7 +72,7 @@ describe("whether etcd keeps its quorum", () => {
       { node: { name: "cp2" }, healthy: false },
     ];
     const etcd = { planned, members: membersOf("former cp2:learner") };
-    assert.deepEqual(reasonsAgainstAbsence(etcd, { node: "cp1", interrupts: true }), ["cp2 is still an etcd learner"]);
+    assert.deepEqual(reasonsAgainstAbsence(etcd, { node: "cp1", interrupts: true }), [learner("cp2")]);
   });
 
   it("not if a healthy node lists no member", () => {

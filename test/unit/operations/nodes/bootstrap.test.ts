@@ -60,7 +60,9 @@ describe("bootstrap", () => {
     await assert.rejects(bootstrap(request, "talosconfig-secret"), {
       message:
         "cluster sol is bootstrapped, but not all control plane nodes are voting etcd members after 15 seconds: " +
-        "solcp02 is still a learner; solcp03 has not joined yet; check `talosctl logs etcd` on them, then run `up` again",
+        "solcp02 is still a learner; solcp03 has not joined yet; Talos only promotes a learner in its first ten minutes, " +
+        "and never after a reboot, so if solcp02 stays one, erase its EPHEMERAL partition with " +
+        "`talosctl -n 10.0.0.12 -e 10.0.0.12 reset --graceful=false --reboot --system-labels-to-wipe EPHEMERAL`, then run `up` again",
     });
   });
 

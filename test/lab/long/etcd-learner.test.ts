@@ -1,0 +1,59 @@
+import assert from "node:assert/strict";
+import { run } from "../../../machines/tools/run-tool.ts";
+import { projectFolder } from "../../../setup/places.js";
+import { TestSite } from "../support/site.ts";
+
+describe("a member that stays an etcd learner", () => {
+  let site: TestSite;
+  afterEach(() => site.remove());
+
+  const members = () => Object.values(site.world().parts.talos?.etcd ?? {})[0]?.members ?? [];
+  const voters = () => members().flatMap(({ name, isLearner }) => (isLearner ? [] : name));
+  const failureOf = async (line: string) =>
+    JSON.stringify((await site.run(line, undefined, { previewFirst: false })).stacks.at(-1)?.failure);
+
+  async function replaceAsHinted(text: string): Promise<void> {
+    const [, stack = "", node = ""] = /stays one, run `npx orrery replace (\w+) (\w+)/.exec(text) ?? assert.fail(text);
+    await site.replace(stack, node);
+    assert.equal(voters().length, 3);
+    assert.equal((await site.succeed(`status ${stack}`))[stack]?.health?.state, "healthy");
+  }
+
+  it("stops the first up of VMs, whose hint repairs it", async () => {
+    site = new TestSite();
+    site.edit("luna", (config) =>
+      Object.assign(config, { workers: {}, addons: {}, rollout: { healthTimeoutSeconds: 240 } }),
+    );
+    await site.deploy("shared");
+    site.changeWorld(({ parts }) => Object.assign(parts.talos ?? assert.fail(), { interruptedJoins: ["vm/102012"] }));
+    const failure = await failureOf("up luna --only");
+    assert.match(failure, /lunacp02 is still a learner/);
+    const [, command = ""] = /partition with `.*?talosctl ([^`]+)`/.exec(failure) ?? assert.fail(failure);
+    const exec = ["cli/main.ts", "exec", "--lab", "--folder", site.folder, "--stack", "luna", "talosctl"];
+    const { code, stderr } = await run(process.execPath, [...exec, ...command.split(" ")], { cwd: projectFolder });
+    assert.equal(code, 0, stderr);
+    await site.succeed("up luna --only");
+    assert.equal(voters().length, 3);
+  });
+
+  it("makes bare metal unhealthy, and both status and up name the repair", async () => {
+    site = TestSite.onBareMetal();
+    site.edit("home", (config) => {
+      const metal = ["one", "two", "three"].map((name, index) => ({
+        ...{ name, role: "controlplane", suffix: 11 + index, macAddress: `02:00:00:00:00:1${index}` },
+        ...{ maintenanceAddress: `10.0.60.11${index}`, installDisk: "/dev/sda", releaseExtensions: false },
+      }));
+      Object.assign(config, { metal, addons: {}, rollout: { healthTimeoutSeconds: 240 } });
+    });
+    await site.succeed("up home");
+    site.changeWorld(({ parts }) => {
+      const [etcd] = Object.values(parts.talos?.etcd ?? {});
+      Object.assign(etcd?.members.find(({ name }) => name === "three") ?? assert.fail(), { isLearner: true });
+    });
+
+    const { health, warnings = [] } = (await site.succeed("status home")).home ?? {};
+    assert.deepEqual(health?.problems, ["three is an etcd learner, which does not vote"]);
+    assert.match(await failureOf("up home --only"), /three is still a learner.*replace home three/);
+    await replaceAsHinted(warnings.join("\n"));
+  });
+});
