@@ -2,6 +2,7 @@
  * Ceph's own pool `.mgr` keeps the size that it was created with. Rook publishes no pool sizes, only the code of the
  * health warning about a single copy.
  */
+import { needsRealCluster } from "../config/command-name.ts";
 import { valueAt } from "../config/schema-tree.ts";
 import type { AddonView, ClusterView, Finding } from "./addon.ts";
 
@@ -11,13 +12,13 @@ export async function managerPoolCheck({ list, kubectl }: ClusterView, { namespa
   if (size === 1 || !valueAt(cluster, ["status", "ceph", "details", "POOL_NO_REDUNDANCY"])) return [];
   const pools = await list("cephblockpools.ceph.rook.io", { namespace });
   if (pools.some((pool) => valueAt(pool, ["spec", "replicated", "size"]) === 1)) return [];
-  const ceph = `${kubectl} rook-ceph ceph`;
+  const ceph = (words: string): string => needsRealCluster(`${kubectl} rook-ceph ceph ${words}`);
   return [
     {
       kind: "replicas",
       subject: "Ceph's pools",
       reason: `a pool has a single copy, and new ones get ${size}`,
-      next: () => `if \`${ceph} health detail\` lists .mgr, run \`${ceph} osd pool set .mgr size ${size}\``,
+      next: () => `if \`${ceph("health detail")}\` lists .mgr, run \`${ceph(`osd pool set .mgr size ${size}`)}\``,
     },
   ];
 }

@@ -99,7 +99,7 @@ async function openParts(world: World, { folder, site, kubeconfig }: LabOptions,
   for (const url of site.repositories) repositories.create(url, site.repositoryContent);
   const proxmox = openProxmox(dataCenter, site, talos.power);
   const factory = keepSchematics(world, folder);
-  const tools = openLabTools(world, talos);
+  const tools = openLabTools(world, talos, proxmox.vms);
   const [transit, charts, rest, buckets] = await Promise.all([
     openTransit(folder),
     openChartRepositories(world, site.releases),

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import { z } from "zod";
+import { needsRealCluster } from "../../config/command-name.ts";
 import { problemIf } from "../../config/problems.ts";
 import type { ClusterFacts } from "../../model/facts.ts";
 import { appsKustomization } from "../../model/git-objects.ts";
@@ -75,7 +76,7 @@ export default defineAddon({
   // Source: fluxcd.io/blog/2026/06/flux-v2.9.0.
   stepWarning: (from, to) =>
     inRange(from, "<2.19") && inRange(to, ">=2.19")
-      ? "Flux 2.9 removes the APIs v1beta2 for images and notifications; if the cluster has ever used them, first run `flux migrate` for it and for your repository"
+      ? `Flux 2.9 removes the APIs v1beta2 for images and notifications; if the cluster has ever used them, first run \`${needsRealCluster("flux migrate")}\` for it and for your repository`
       : undefined,
   namespace: { name: namespace, podSecurity: "restricted" },
   namespaceReason: "Orrery creates its objects there",

@@ -7,7 +7,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { cli } from "../../config/command-name.ts";
+import { cli, needsRealCluster } from "../../config/command-name.ts";
 import { compareVersions } from "../../config/compatibility.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf } from "../../model/facts.ts";
@@ -72,7 +72,7 @@ export async function updateOwnDefinitions(
   if (own) await applyDefinitions(name, own, kubeconfig);
   return [...byReason].flatMap(([reason, kept]) => {
     const names = kept.map(({ metadata }) => metadata.name).join(", ");
-    const hint = `if ${version} needs newer ones, apply them from the folder crds of ${chart} with \`${cli("kubectl")} apply --server-side --force-conflicts\``;
+    const hint = `if ${version} needs newer ones, apply them from the folder crds of ${chart} with \`${needsRealCluster(`${cli("kubectl")} apply --server-side --force-conflicts`)}\``;
     return reason ? `add-on ${name}: the CRDs ${names} are not updated, because ${reason}; ${hint}` : [];
   });
 }

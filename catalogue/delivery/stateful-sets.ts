@@ -1,5 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
-import { cli } from "../../config/command-name.ts";
+import { cli, needsRealCluster } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { readClaims, readStatefulSet, statefulSetNames } from "../../operations/addons/volumes.ts";
 import type { ClaimObject } from "../../operations/clients/objects.ts";
@@ -105,7 +105,7 @@ export function quorumHook(name: string, kubeconfig: pulumi.Output<string>): pul
     const purpose = `cannot read the number of servers of add-on ${addon.name}`;
     const set = await readStatefulSet(config, purpose, namespace, addon.name);
     if (!set || (set.spec?.replicas ?? servers) <= wanted) return undefined;
-    return `cannot change ${value} of add-on ${addon.name} from ${servers} to ${wanted}: the remaining servers would wait for the votes of the others; ${pauseStep(newInputs)}remove each of the others with \`${removal}\`, run \`${cli("kubectl")} scale statefulset ${addon.name} --namespace ${namespace} --replicas=${wanted}\`, then run \`up\` again`;
+    return `cannot change ${value} of add-on ${addon.name} from ${servers} to ${wanted}: the remaining servers would wait for the votes of the others; ${pauseStep(newInputs)}remove each of the others with \`${needsRealCluster(removal)}\`, run \`${cli("kubectl")} scale statefulset ${addon.name} --namespace ${namespace} --replicas=${wanted}\`, then run \`up\` again`;
   };
   return refusalHook("addon-quorum", name, problemOf, "preflight");
 }

@@ -6,7 +6,7 @@ import { scriptVariables } from "../lab/enter-lab.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 
 /** Programs that never start Pulumi. */
-const clients = ["kubectl", "talosctl", "helm"];
+const clients = ["kubectl", "talosctl", "helm", "qm"];
 
 /**
  * Prepares the lab for a program that can deploy any stack with the Automation API, and returns its variables.

@@ -3,7 +3,7 @@ import { commandName } from "../../config/command-name.ts";
 import { UsageError } from "./arguments.ts";
 
 /** Programs that are known not to have the options of `exec`. A user's own script can have them. */
-const tools = ["argocd", "cilium", "clusterctl", "flux", "helm", "k9s", "kubectl", "pulumi", "talosctl"];
+const tools = ["argocd", "cilium", "clusterctl", "flux", "helm", "k9s", "kubectl", "pulumi", "qm", "talosctl"];
 
 const options = ["--lab", "--folder <path>", "--stack <name>"];
 

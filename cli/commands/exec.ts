@@ -12,6 +12,7 @@ import { selectionVariables } from "../../model/selection.ts";
 import { compileCacheFolder } from "../../setup/places.js";
 import { requiredVersions } from "../../setup/talosctl.js";
 import { sharedStack } from "../../stacks/names.ts";
+import { labProgram } from "../access/lab-programs.ts";
 import { keepingSettings, labArguments, type PulumiCall } from "../access/lab-pulumi.ts";
 import { dependsOnState, operationOf, runProgramVariables } from "../access/pulumi-operation.ts";
 import { reviewVariables } from "../access/pulumi-review.ts";
@@ -44,6 +45,7 @@ runs in that folder.`,
   examples: [
     ["List the pods of the cluster luna", "exec --stack luna kubectl get pods -A"],
     ["List its nodes in the lab", "exec --stack luna --lab kubectl get nodes"],
+    ["Power off a VM in the lab", "exec --lab qm stop 102021"],
     ["Show the etcd service on a control plane node", "exec --stack luna talosctl -n 192.168.1.11 service etcd"],
     ["Show the outputs of its stack", "exec --stack luna pulumi stack output"],
   ],
@@ -63,6 +65,7 @@ runs in that folder.`,
   check: ({ names }) => refuseMisplacedOptions(names),
   async run({ names: [program = "", ...args], options }) {
     const { stack, lab } = options;
+    const file = lab ? labProgram(program, args) : program;
     const project = projectFolder(options);
     const known = [sharedStack, ...clusterStacksIn(project)];
     const isPulumi = program === "pulumi";
@@ -95,7 +98,7 @@ runs in that folder.`,
         PATH,
       };
       const run = (more: NodeJS.ProcessEnv = {}): Promise<number> =>
-        runInForeground(program, words, cwd, { ...env, ...more });
+        runInForeground(file, words, cwd, { ...env, ...more });
       return isPulumi ? withTemporaryFolder(run) : run();
     };
     const call = pulumiCall(args, stack ?? (process.env.PULUMI_OPTION_STACK || process.env.PULUMI_STACK || undefined));

@@ -1,4 +1,5 @@
 /** Runs the checks that need the API of Proxmox VE. None of them changes anything. */
+import { needsRealCluster } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
 import { hasStatus } from "../../model/request-error.ts";
 import type { Guest } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
@@ -19,8 +20,8 @@ import { checkVmIds, readGuests } from "./vm-ids.ts";
 
 const dataCenterChecks = ["privileges", "hosts", "storages", "bridges", "VM IDs"];
 
-const checkToken =
-  "check the name and the secret of the token; `pveum user token list <user>` shows whether it has expired";
+const checkToken = (): string =>
+  `check the name and the secret of the token; \`${needsRealCluster("pveum user token list <user>")}\` shows whether it has expired`;
 /** By the messages of Node.js. */
 const hints: [pattern: RegExp, fix: string, step?: Step][] = [
   [
@@ -49,7 +50,7 @@ export async function checkDataCenter(
   } catch (reason) {
     const message = messageOf(reason);
     const [, fix = reachEndpoint, step = "tokens"] = hints.find(([pattern]) => pattern.test(message)) ?? [];
-    return { results: withoutApi([inStep(step, error(message, hasStatus(reason, 401) ? checkToken : fix))]) };
+    return { results: withoutApi([inStep(step, error(message, hasStatus(reason, 401) ? checkToken() : fix))]) };
   }
   const [{ version }, hosts, guests] = found;
   const [major = 0, minor = 0] = version.split(".").map(Number);

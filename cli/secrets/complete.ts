@@ -1,5 +1,5 @@
 /** Sets the secrets that a stack lacks. */
-import { cliWithoutStack } from "../../config/command-name.ts";
+import { cliWithoutStack, needsRealCluster } from "../../config/command-name.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
 import { shellWord } from "../../model/shell-word.ts";
@@ -87,7 +87,7 @@ async function obstacleOf(
   // `exec --stack` needs the state, which can be lost.
   const copy = (read?: string) =>
     read
-      ? `with the kubeconfig of ${store.stack}, run ${cliWithoutStack("kubectl")} --kubeconfig <file> ${read} | ${setCommand}`
+      ? `with the kubeconfig of ${store.stack}, run ${needsRealCluster(`${cliWithoutStack("kubectl")} --kubeconfig <file> ${read} | ${setCommand}`)}`
       : setCommand;
   try {
     for (const secret of secrets) {

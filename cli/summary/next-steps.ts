@@ -1,5 +1,5 @@
 import { isAbsolute, relative } from "node:path";
-import { cli, orrery } from "../../config/command-name.ts";
+import { cli, needsRealCluster, orrery } from "../../config/command-name.ts";
 import { isRefused } from "../../stacks/summary/findings-text.ts";
 import type { RunOutcome, StackOutcome } from "./outcome.ts";
 
@@ -28,7 +28,11 @@ export function nextSteps(outcome: RunOutcome, brief: readonly StackOutcome[]): 
   const pods = `${cli("kubectl", first.stack)} get pods -A`;
   if (outcome.lab) return [change, pods, ...(outcome.verb === "status" ? [] : [orrery("status")])];
   // The talosconfig names no nodes.
-  return [pods, `${cli("talosctl", first.stack)} -n ${first.summary.nodes[0]?.addresses[0]} dashboard`, change];
+  return [
+    pods,
+    needsRealCluster(`${cli("talosctl", first.stack)} -n ${first.summary.nodes[0]?.addresses[0]} dashboard`),
+    change,
+  ];
 }
 
 export function shortPath(path: string, folder: string): string {

@@ -1,19 +1,15 @@
 import { randomBytes } from "node:crypto";
 import { delimiter } from "node:path";
 import { fileURLToPath } from "node:url";
-import { z } from "zod";
 import { changedKeys, isRecord, type Properties, unknown } from "../protocol/properties.ts";
 import type { CallContext, LabProvider, ResourceType } from "../protocol/provider.ts";
-import { checkInputs, failuresOf, unsupported } from "../schema/check-inputs.ts";
+import { checkInputs, unsupported } from "../schema/check-inputs.ts";
 import { dial } from "../vyos/tool.ts";
 import type { World } from "../world/world.ts";
 import { type CommandRunner, commandRunner } from "./runner.ts";
 
-/** Inputs of the real provider that the program does not use. */
-const others = ["archivePaths", "assetPaths", "dir", "interpreter"];
-
-/** The lab does not add the previous output to the environment. */
-const withoutPrevious = z.looseObject({ addPreviousOutputInEnv: z.literal(false) });
+/** Inputs of the real provider that the lab does not simulate. */
+const others = ["archivePaths", "assetPaths"];
 
 /** First folder on the PATH of simulated routers. */
 const routerTools = fileURLToPath(new URL("../vyos/bin", import.meta.url));
@@ -45,12 +41,17 @@ function localCommand(world: World, token: string, run: CommandRunner["run"]): R
   async function outputOf(verb: string, command: unknown, inputs: Properties, olds: Properties, context: CallContext) {
     if (typeof command !== "string") return { stdout: olds.stdout ?? "", stderr: olds.stderr ?? "" };
     world.record(`command.${verb}`, nameOf(context));
-    return run(command, inputs, context.timeoutSeconds);
+    const previous = inputs.addPreviousOutputInEnv === false ? {} : olds;
+    const environment = {
+      ...inputs.environment,
+      ...(previous.stdout && { PULUMI_COMMAND_STDOUT: previous.stdout }),
+      ...(previous.stderr && { PULUMI_COMMAND_STDERR: previous.stderr }),
+    };
+    return run(command, { ...inputs, environment }, context.timeoutSeconds);
   }
   return {
     check(inputs) {
-      const failures = [...checkInputs(token, inputs), ...failuresOf(withoutPrevious, inputs)];
-      return { inputs, failures: [...failures, ...unsupported(inputs, others)] };
+      return { inputs, failures: [...checkInputs(token, inputs), ...unsupported(inputs, others)] };
     },
     diff(_id, oldInputs, _oldOutputs, news) {
       const changed = changedKeys(oldInputs, news);

@@ -12,12 +12,14 @@ export function commandRunner(env: NodeJS.ProcessEnv) {
   return {
     /**
      * Runs a command, and returns its output without the trailing line break.
-     * @param inputs of the resource: environment, stdin
+     * @param inputs of the resource: environment, stdin, dir, interpreter
      * @param timeoutSeconds 0 for none
      * @throws Error with the provider's message if the command fails
      */
     run(command: string, inputs: Properties, timeoutSeconds: number): Promise<{ stdout: string; stderr: string }> {
-      const child = spawn("/bin/sh", ["-c", command], {
+      const [program, ...args] = inputs.interpreter?.length > 0 ? inputs.interpreter : ["/bin/sh", "-c"];
+      const child = spawn(program, [...args, command], {
+        cwd: inputs.dir,
         env: { ...env, ...inputs.environment },
         timeout: timeoutSeconds > 0 ? timeoutSeconds * 1000 : undefined,
         killSignal: "SIGKILL",

@@ -27,6 +27,7 @@ import { runRook } from "./rook.ts";
 import { publishRootCa } from "./root-ca.ts";
 import { newCluster } from "./state.ts";
 import { runStatefulSets } from "./stateful-sets.ts";
+import { runUserPods } from "./user-pods.ts";
 import { provisionVolumes } from "./volumes.ts";
 import { eventsOf, withPodCounts } from "./workload-status.ts";
 import { networkRuns, refreshWorkloads } from "./workloads.ts";
@@ -105,6 +106,7 @@ export class Clusters {
     issueClusterCa(api);
     installApplications(api);
     provisionVolumes(api, running, this.diskHost);
+    runUserPods(api, running);
     runDatabases(api);
     runLonghorn(api, running);
     runRook(api, withStoredTaints(api, running));

@@ -10,6 +10,8 @@ export interface FlagSet {
   short: Record<string, string>;
 }
 
+const otherFlags = "a flag that the lab doesn't simulate needs a real cluster";
+
 export interface Parsed {
   words: string[];
   values: Record<string, string[]>;
@@ -20,7 +22,29 @@ export interface Parsed {
  * Parses arguments like the flag library of talosctl and kubectl: flags and words in any order.
  * @throws ToolFailure if a flag is unknown
  */
-export function parseFlags(args: string[], { short, ...names }: FlagSet): Parsed {
+export function parseFlags(args: string[], flags: FlagSet): Parsed {
+  const { tokens, positionals, values, switches } = tokenize(args, flags);
+  const parsed: Parsed = { words: positionals, values: {}, switches: {} };
+  for (const token of tokens) {
+    if (token.kind !== "option") continue;
+    const { name, rawName, value } = token;
+    if (switches.includes(name)) parsed.switches[name] = value === undefined || value === "true";
+    else if (!values.includes(name)) {
+      throw new ToolFailure(
+        `unknown ${rawName.startsWith("--") ? "flag" : "shorthand flag"}: ${rawName}; ${otherFlags}`,
+      );
+    } else if (value === undefined) throw new ToolFailure(`flag needs an argument: ${rawName}`);
+    else parsed.values[name] = [...(parsed.values[name] ?? []), value];
+  }
+  return parsed;
+}
+
+/** Returns the first word, even if a flag is unknown. */
+export function verbIn(args: string[], flags: FlagSet): string {
+  return tokenize(args, flags).positionals[0] ?? "";
+}
+
+function tokenize(args: string[], { short, ...names }: FlagSet) {
   const values: string[] = names.values.match(/\S+/g) ?? [];
   const switches: string[] = names.switches.match(/\S+/g) ?? [];
   const letters = new Map(Object.entries(short).map(([letter, name]) => [name, { short: letter }]));
@@ -28,17 +52,7 @@ export function parseFlags(args: string[], { short, ...names }: FlagSet): Parsed
   for (const name of values) options[name] = { type: "string", ...letters.get(name) };
   for (const name of switches) options[name] = { type: "boolean", ...letters.get(name) };
   const { tokens, positionals } = parseArgs({ args, options, strict: false, tokens: true });
-  const parsed: Parsed = { words: positionals, values: {}, switches: {} };
-  for (const token of tokens) {
-    if (token.kind !== "option") continue;
-    const { name, rawName, value } = token;
-    if (switches.includes(name)) parsed.switches[name] = value === undefined || value === "true";
-    else if (!values.includes(name)) {
-      throw new ToolFailure(`unknown ${rawName.startsWith("--") ? "flag" : "shorthand flag"}: ${rawName}`);
-    } else if (value === undefined) throw new ToolFailure(`flag needs an argument: ${rawName}`);
-    else parsed.values[name] = [...(parsed.values[name] ?? []), value];
-  }
-  return parsed;
+  return { tokens, positionals, values, switches };
 }
 
 export function lastOf(parsed: Parsed, name: string): string | undefined {

@@ -1,5 +1,6 @@
 import { messageOf } from "../../model/message.ts";
 import { openClusters } from "../open-clusters.ts";
+import { openVirtualMachines } from "../proxmox/vm.ts";
 import { openStore } from "../world/store.ts";
 import { World } from "../world/world.ts";
 import { openLabTools } from "./register.ts";
@@ -18,7 +19,8 @@ export async function callInFolder(folder: string, tool: string, call: ToolCall)
   }
   try {
     const world = new World(store.state, store.changed);
-    return await openLabTools(world, openClusters(world, folder).talos).call(tool, call);
+    const { talos, dataCenter } = openClusters(world, folder);
+    return await openLabTools(world, talos, openVirtualMachines(dataCenter, talos.power)).call(tool, call);
   } finally {
     store.close();
   }

@@ -31,3 +31,13 @@ export class ToolFailure extends Error {
     this.code = code;
   }
 }
+
+/**
+ * Returns the error for a command that only a real cluster has.
+ * @param command such as `kubectl logs`
+ * @param condition follows the command: `of a binary file`
+ */
+export function notSimulated(command: string, condition?: string): ToolFailure {
+  const what = condition ? `"${command}" ${condition}` : `"${command}"`;
+  return new ToolFailure(`error: the lab doesn't simulate ${what}; that needs a real cluster`);
+}

@@ -7,7 +7,7 @@
  * (user agent `pulumi-kubernetes/...`; the API server names the field manager after it).
  */
 
-import { cli, orrery } from "../../config/command-name.ts";
+import { cli, needsRealCluster, orrery } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { failedWith } from "../clients/errors.ts";
@@ -167,7 +167,7 @@ export async function endInterrupted(place: ReleasePlace): Promise<void> {
       const { metadata } = record;
       if (!isInterrupted(record)) {
         throw new Error(
-          `another tool has been working on revision ${metadata.labels.version} since ${metadata.creationTimestamp}; wait until it has finished, or stop it and run: helm rollback ${name} --namespace ${namespace}`,
+          `another tool has been working on revision ${metadata.labels.version} since ${metadata.creationTimestamp}; wait until it has finished, or stop it and run: ${needsRealCluster(`helm rollback ${name} --namespace ${namespace}`)}`,
         );
       }
       const file = await write("failed.json", JSON.stringify(failed(record)));

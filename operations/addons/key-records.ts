@@ -1,5 +1,5 @@
 /** Decides which encryption keys a run records, and whether it can write a key into its Secret. Pure functions. */
-import { cli, upWithRefresh } from "../../config/command-name.ts";
+import { cli, needsRealCluster, upWithRefresh } from "../../config/command-name.ts";
 import { isRecordedKey, type KeyRecord, keyRecordOf } from "../../model/addon-records.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../model/facts.ts";
 import { isSetByOtherTool } from "../../model/field-managers.ts";
@@ -102,7 +102,7 @@ export function keyProblem(change: KeyChange): string | undefined {
   const [setting, subject] = [`orrery:${configKey}`, `the Secret ${placeOf(secret)}`];
   const refusal = `cannot change ${setting}, because it encrypts ${encrypts?.data}`;
   const target = `secret ${name} --namespace ${namespace}`;
-  const copy = `\`${cli("kubectl")} get ${target} --output jsonpath={.data.${fieldOf(secret)}} | base64 --decode | ${cli("pulumi")} config set --secret ${setting}\``;
+  const copy = `\`${needsRealCluster(`${cli("kubectl")} get ${target} --output jsonpath={.data.${fieldOf(secret)}} | base64 --decode | ${cli("pulumi")} config set --secret ${setting}`)}\``;
   if (isDeployed(found)) return `${refusal}; to restore the old value, run ${copy}`;
 
   const up = upWithRefresh({ isRunning: true });

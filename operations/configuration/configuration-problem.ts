@@ -1,4 +1,4 @@
-import { cli, settingsPlace } from "../../config/command-name.ts";
+import { cli, needsRealCluster, settingsPlace } from "../../config/command-name.ts";
 import { stackedVlanProblem } from "../../machines/config/checks/link-selectors.ts";
 import { systemMountProblem } from "../../machines/config/checks/system-mounts.ts";
 import { isEphemeralUnlimited, volumesOnSystemDisk } from "../../machines/config/checks/volumes.ts";
@@ -99,7 +99,7 @@ export function userVolumeProblem(running: string, next: string, address = "<add
   if (missing === undefined) return undefined;
   return (
     `pods would find an empty folder instead of the data in the user volume ${missing}; restore the volume in ${settingsPlace()}, ` +
-    `or, if its data is not needed, first delete its UserVolumeConfig with \`${cli("talosctl")} -n ${address} edit machineconfig\`, ` +
+    `or, if its data is not needed, first delete its UserVolumeConfig with \`${needsRealCluster(`${cli("talosctl")} -n ${address} edit machineconfig`)}\`, ` +
     "and then its partition: docs/volumes.md#move-or-shrink-a-volume"
   );
 }

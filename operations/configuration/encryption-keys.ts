@@ -3,7 +3,7 @@
  * volume. One of them must fit, and then it writes the others.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/pkg/encryption/encryption.go (`Open`, `syncKeys`).
  */
-import { cli } from "../../config/command-name.ts";
+import { cli, needsRealCluster } from "../../config/command-name.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { listAt, type Plain, settingAt } from "../../machines/config/patches/stack-patches.ts";
 
@@ -25,7 +25,7 @@ export function lostKeyProblem(running: string, next: string): string | undefine
   return (
     `no key of ${locked.join(" and ")} stays the same, so the node could not read its disk after the next boot; ` +
     "keep the old key, add the new one in another slot with a patch, and run `up` before you remove the old one; " +
-    `to take back a change of the keys that no reboot has followed, use \`${cli("talosctl")} edit machineconfig --mode no-reboot\` instead`
+    `to take back a change of the keys that no reboot has followed, use \`${needsRealCluster(`${cli("talosctl")} edit machineconfig --mode no-reboot`)}\` instead`
   );
 }
 

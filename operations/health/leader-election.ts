@@ -4,7 +4,7 @@
  * Source: github.com/kubernetes/client-go, tools/leaderelection: a leader exits if it cannot renew its lease, and
  * candidates take a lease that has not changed for its duration. Each process has its own identity, `<host>_<UUID>`.
  */
-import { cli } from "../../config/command-name.ts";
+import { cli, needsRealCluster } from "../../config/command-name.ts";
 import { changedPathsOf } from "../../machines/config/configuration-diff.ts";
 import { pause, type Unmet, waitClosely } from "../../machines/wait.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
@@ -99,7 +99,7 @@ export class Leaders {
     }
     return [
       `the ${what} on ${node} stops when it becomes the leader, see ` +
-        `\`${cli("kubectl")} -n kube-system logs --previous ${component}-${node}\`; if a changed setting is the cause, revert it`,
+        `\`${needsRealCluster(`${cli("kubectl")} -n kube-system logs --previous ${component}-${node}`)}\`; if a changed setting is the cause, revert it`,
     ];
   }
 

@@ -3,7 +3,7 @@
  * shows a node and its pods as before for about a minute after its kubelet has stopped. Therefore each part is queried
  * itself, what is left from before a reboot does not count, and the result must last.
  */
-import { cli, orrery } from "../../config/command-name.ts";
+import { cli, needsRealCluster, orrery } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { pause, type Unmet } from "../../machines/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
@@ -162,7 +162,7 @@ function runsWith(pod: MirrorPod, annotations: Record<string, string>, stale: Be
 function restartReason({ name, address }: NodeAddress, what: string): string {
   const [component] = Object.entries(components).find(([, description]) => description === what) ?? [];
   const logs = component
-    ? `${cli("kubectl")} -n kube-system logs --previous ${component}-${name}`
+    ? needsRealCluster(`${cli("kubectl")} -n kube-system logs --previous ${component}-${name}`)
     : `${cli("talosctl")} -n ${address} logs kubelet`;
   return `the ${what} on ${name} has restarted, see \`${logs}\``;
 }
@@ -197,5 +197,7 @@ export function staticPodReasons(node: string, pods: MirrorPod[]): string[] {
 }
 
 function causeOf(pod: MirrorPod | undefined): string {
-  return pod?.problem ? ` (${pod.problem}), see \`${cli("kubectl")} -n kube-system logs ${pod.name}\`` : "";
+  return pod?.problem
+    ? ` (${pod.problem}), see \`${needsRealCluster(`${cli("kubectl")} -n kube-system logs ${pod.name}`)}\``
+    : "";
 }

@@ -1,6 +1,6 @@
 /** Bootstraps the cluster's etcd once, and waits until Kubernetes is available and all control planes vote. */
 
-import { cli } from "../../config/command-name.ts";
+import { cli, needsRealCluster } from "../../config/command-name.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { requireTools } from "../../machines/tools/required-tools.ts";
 import { describeUnmet, tryUntil, waitUntil } from "../../machines/wait.ts";
@@ -120,7 +120,7 @@ export async function waitForKubernetes(
   if (missing.length === 0) return;
   throw new HintedError(
     `cluster ${request.cluster} is bootstrapped, but Kubernetes is not available: ${missing.join("; ")}; ` +
-      `check \`${cli("talosctl")} health\` and \`${cli("talosctl")} services\` on the control plane nodes`,
+      `check \`${needsRealCluster(`${cli("talosctl")} health`)}\` and \`${cli("talosctl")} services\` on the control plane nodes`,
     ", then run `up` again",
   );
 }

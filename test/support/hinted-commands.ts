@@ -22,15 +22,18 @@ export interface SourceCall extends Place {
 /** Values of the expressions that are not the name of a stack, node or host. */
 export type Samples = Record<string, string[]>;
 
+export function sourcesWithHints(): ts.SourceFile[] {
+  return globSync("{catalogue,components,config,model,cli,machines,operations,stacks}/**/*.ts", { cwd: root })
+    .filter((file) => file !== "config/command-name.ts")
+    .map((file) => ts.createSourceFile(file, readFileSync(join(root, file), "utf8"), ts.ScriptTarget.Latest, true));
+}
+
 /** Returns the calls of some functions, and all texts. */
 export function readSources(names: string[], samples: Samples) {
   const calls: SourceCall[] = [];
   const texts: (Place & { text: string })[] = [];
-  for (const file of globSync("{catalogue,components,config,model,cli,machines,operations,stacks}/**/*.ts", {
-    cwd: root,
-  })) {
-    if (file === "config/command-name.ts") continue;
-    const source = ts.createSourceFile(file, readFileSync(join(root, file), "utf8"), ts.ScriptTarget.Latest, true);
+  for (const source of sourcesWithHints()) {
+    const file = source.fileName;
     const placeOf = (node: ts.Node) => ({ file, line: source.getLineAndCharacterOfPosition(node.getStart()).line + 1 });
     const visit = (node: ts.Node): void => {
       if (ts.isStringLiteralLike(node)) texts.push({ ...placeOf(node), text: node.text });
@@ -84,7 +87,7 @@ function valuesOf(node: ts.Expression, samples: Samples): string[] {
   return value ? of(value) : ["luna"];
 }
 
-function constantOf(name: string, scope: ts.Node | undefined): ts.Expression | undefined {
+export function constantOf(name: string, scope: ts.Node | undefined): ts.Expression | undefined {
   if (!scope || (ts.isFunctionLike(scope) && scope.parameters.some((each) => each.name.getText() === name)))
     return undefined;
   const statements = ts.isBlock(scope) || ts.isSourceFile(scope) ? scope.statements.filter(ts.isVariableStatement) : [];
@@ -94,7 +97,7 @@ function constantOf(name: string, scope: ts.Node | undefined): ts.Expression | u
   return found ? found.initializer : constantOf(name, scope.parent);
 }
 
-function combinations(parts: string[][], separator: string): string[] {
+export function combinations(parts: string[][], separator: string): string[] {
   return parts.reduce(
     (starts, part) => starts.flatMap((start) => part.map((next) => [start, next].filter(Boolean).join(separator))),
     [""],

@@ -1,5 +1,5 @@
 /** The everyday commands of Pulumi, Terraform, kubectl and Helm, and what they are in Orrery. */
-import { cli, orrery } from "../../../config/command-name.ts";
+import { cli, needsRealCluster, orrery } from "../../../config/command-name.ts";
 
 /** Names for the same thing, and the answer to them. It is a function, because a hint depends on the command line. */
 type Pointer = [names: readonly string[], answer: (name: string) => string];
@@ -41,9 +41,10 @@ export const commandPointers: readonly Pointer[] = [
   [["force-unlock", "unlock"], () => `once the other run has ended, use ${pulumi("cancel")}`],
   [["stack", "config", "state", "cancel", "about"], (name) => `use ${pulumi(name)}`],
   [["login", "logout", "whoami", "plugin"], (name) => `use ${orrery("exec")} pulumi ${name}`],
+  [["get", "rollout", "wait", "cordon", "uncordon"], (name) => `use ${cli("kubectl", "<cluster>")} ${name}`],
   [
-    ["get", "describe", "logs", "events", "top", "rollout", "port-forward", "wait", "cordon", "uncordon"],
-    (name) => `use ${cli("kubectl", "<cluster>")} ${name}`,
+    ["describe", "logs", "events", "top", "port-forward"],
+    (name) => `use ${needsRealCluster(`${cli("kubectl", "<cluster>")} ${name}`)}`,
   ],
   [
     ["drain"],

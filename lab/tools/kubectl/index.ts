@@ -6,7 +6,7 @@ import type { Clusters } from "../../kubernetes/clusters.ts";
 import { withCustomStatus } from "../../kubernetes/custom-status.ts";
 import { runPsql } from "../../kubernetes/databases.ts";
 import { budgetsOf, violatesBudget, withBudgetStatus } from "../../kubernetes/disruption-budget.ts";
-import { placed } from "../../kubernetes/documents.ts";
+import { documentsIn, placed } from "../../kubernetes/documents.ts";
 import { withKeys } from "../../kubernetes/encryption-keys.ts";
 import { ApiError, notFound } from "../../kubernetes/errors.ts";
 import { runJob } from "../../kubernetes/jobs.ts";
@@ -22,22 +22,34 @@ import { partsOf } from "../../talos/kubeconfig.ts";
 import type { TalosLab } from "../../talos/open.ts";
 import { timestamp } from "../../world/clock.ts";
 import type { World } from "../../world/world.ts";
-import { type FlagSet, lastOf, type Parsed, parseFlags } from "../flags.ts";
+import { type FlagSet, lastOf, type Parsed, parseFlags, verbIn } from "../flags.ts";
 import { goDuration } from "../table.ts";
-import { type Tool, type ToolCall, ToolFailure, type ToolResult } from "../tool.ts";
+import { notSimulated, type Tool, type ToolCall, ToolFailure, type ToolResult } from "../tool.ts";
 import { authorize } from "./authorization.ts";
 import { evictable } from "./drain.ts";
-import { getFile, writeFile } from "./files.ts";
-import { printTable } from "./print.ts";
+import { applyFile, deleteFile, getFile, writeFile } from "./files.ts";
+import { copy, execute } from "./pod-files.ts";
+import { printTable, qualified } from "./print.ts";
 import { rawList } from "./raw-lists.ts";
 import { contextOf, serverOf } from "./server.ts";
 
 const flags: FlagSet = {
   values: `kubeconfig namespace output selector field-selector timeout request-timeout raw filename type patch-file for
-    cascade field-manager server tls-server-name context patch subresource container verbs replicas dry-run validate`,
+    cascade field-manager server tls-server-name context patch subresource container verbs replicas dry-run validate
+    grace-period`,
   switches: `all-namespaces ignore-daemonsets delete-emptydir-data force wait ignore-not-found show-managed-fields
-    overwrite namespaced server-side force-conflicts`,
-  short: { n: "namespace", o: "output", l: "selector", A: "all-namespaces", f: "filename" },
+    overwrite namespaced server-side force-conflicts stdin tty`,
+  short: {
+    n: "namespace",
+    o: "output",
+    l: "selector",
+    A: "all-namespaces",
+    f: "filename",
+    p: "patch",
+    c: "container",
+    i: "stdin",
+    t: "tty",
+  },
 };
 
 const evictionMs = 5_000;
@@ -46,6 +58,7 @@ interface Command {
   world: World;
   parsed: Parsed;
   files: ToolCall["files"];
+  cwd: string;
   kubernetes: Clusters;
   clusterId: string;
   /** Control plane whose API server answers. */
@@ -72,25 +85,24 @@ const verbs: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["apply", apply],
   ["delete", remove],
   ["exec", exec],
+  ["cp", (command, words) => copy(withPods(command), words, command.cwd)],
 ]);
 
 export function kubectlTool(world: World, talos: TalosLab): Tool {
   return async (call) => {
+    const first = verbIn(call.args, flags);
+    const verb = verbs.get(first);
+    if (!verb) throw notSimulated(`kubectl ${first}`.trim());
     const parsed = parseFlags(call.args, flags);
     const [name = "", ...words] = parsed.words;
+    if (lastOf(parsed, "filename") === "-") throw notSimulated(`kubectl ${name} --filename -`);
     const command = reach(world, talos, call, parsed);
-    const verb = verbs.get(name);
-    if (!verb) {
-      throw new ToolFailure(
-        `error: the lab does not support "kubectl ${name}"; use "kubectl get <type> <name> -o yaml"`,
-      );
-    }
     const { etcd, part } = talos.api;
     const cluster = etcd.of(command.clusterId).find((each) => etcd.health(each).quorum);
     const refusal =
       cluster &&
       !lastOf(parsed, "dry-run") &&
-      !["get", "api-resources", "api-versions", "wait", "exec"].includes(name) &&
+      !["get", "api-resources", "api-versions", "wait", "exec", "cp"].includes(name) &&
       writeError(part, cluster, name === "delete");
     if (refusal) throw new ToolFailure(`Error from server: ${refusal}`);
     try {
@@ -104,6 +116,7 @@ export function kubectlTool(world: World, talos: TalosLab): Tool {
 
 /** Finds the cluster of the kubeconfig. @throws ToolFailure if its API is not available */
 function reach(world: World, talos: TalosLab, call: ToolCall, parsed: Parsed): Command {
+  const { cwd = "." } = call;
   const home = `${call.env.HOME ?? ""}/.kube/config`;
   const path = lastOf(parsed, "kubeconfig") ?? call.env.KUBECONFIG ?? home;
   const text = call.files[path];
@@ -112,7 +125,7 @@ function reach(world: World, talos: TalosLab, call: ToolCall, parsed: Parsed): C
   const kubernetes = talos.kubernetes();
   const downstream = downstreamFor(world, client.clientCertificate);
   if (kubernetes && downstream && kubernetes.list(downstream, "nodes")?.length) {
-    return { world, parsed, files: call.files, kubernetes, clusterId: downstream, server: "" };
+    return { world, parsed, files: call.files, cwd, kubernetes, clusterId: downstream, server: "" };
   }
   const server = lastOf(parsed, "server");
   const { hostname } = new URL(server ?? host);
@@ -135,6 +148,7 @@ function reach(world: World, talos: TalosLab, call: ToolCall, parsed: Parsed): C
     world,
     parsed,
     files: call.files,
+    cwd,
     kubernetes,
     clusterId,
     server: serverOf(talos, clusterId, host, target),
@@ -201,7 +215,7 @@ async function drain(command: Command, nodes: string[]): Promise<ToolResult> {
 
 /** `api-resources --output name`. All types of the lab have all verbs. */
 function apiResources({ kubernetes, clusterId, parsed }: Command): string {
-  if (lastOf(parsed, "output") !== "name") throw new ToolFailure('error: the lab only supports "--output name"');
+  if (lastOf(parsed, "output") !== "name") throw notSimulated("kubectl api-resources", "without --output name");
   const kinds = kubernetes.api(clusterId).kinds.all();
   const wanted = kinds.filter(({ namespaced }) => namespaced === (parsed.switches.namespaced ?? namespaced));
   return `${[...new Set(wanted.map(qualifiedPlural))].join("\n")}\n`;
@@ -214,7 +228,7 @@ function get(command: Command, words: string[]): ToolResult | string {
   const isList = names.length === 0 && lastOf(command.parsed, "output") === "json";
   if (!types.includes(",") || isList) return getType(command, words);
   if (lastOf(command.parsed, "output") !== undefined) {
-    throw new ToolFailure("error: the lab only supports tables and JSON for several types");
+    throw notSimulated("kubectl get", "of several types in this format");
   }
   const results = types.split(",").map((type) => getType(command, [type, ...names]));
   const tables = results.filter((result) => typeof result === "string" && result !== "");
@@ -234,6 +248,8 @@ function getType(command: Command, words: string[]): ToolResult | string {
     if (page !== undefined) return page;
     throw new ToolFailure("Error from server (NotFound): the server could not find the requested resource");
   }
+  const output = lastOf(parsed, "output") ?? "";
+  if (/^(jsonpath|go-template|custom-columns)/.test(output)) throw notSimulated(`--output ${output.split("=")[0]}`);
   const { type, names } = targetsOf(words);
   const list = (resource: string) => command.kubernetes.list(command.clusterId, resource);
   const api = command.kubernetes.api(command.clusterId);
@@ -249,7 +265,6 @@ function getType(command: Command, words: string[]): ToolResult | string {
   const wanted = parsed.switches["show-managed-fields"]
     ? chosen.map((each) => withManagers(command.kubernetes.api(command.clusterId), each))
     : chosen.map(withoutManagers);
-  const output = lastOf(parsed, "output") ?? "";
   const one = names.length === 1 ? wanted[0] : undefined;
   const whole = one ?? { apiVersion: "v1", items: wanted, kind: "List", metadata: { resourceVersion: "" } };
   if (output === "json") return `${JSON.stringify(whole, null, 4)}\n`;
@@ -309,8 +324,9 @@ function cordon({ kubernetes, clusterId }: Command, node: string, unschedulable:
 }
 
 /** Deletes objects, and optionally waits until their finalizers have finished. */
-async function remove(command: Command, words: string[]): Promise<string> {
+async function remove(command: Command, words: string[]): Promise<ToolResult | string> {
   const { world, kubernetes, clusterId, parsed } = command;
+  if (lastOf(parsed, "filename")) return deleteFile(kubernetes.api(clusterId), command);
   const { type, names } = targetsOf(words);
   const found = selected(command, type);
   if (names.length === 0 && lastOf(parsed, "selector") === undefined) {
@@ -348,7 +364,7 @@ function patchOne(command: Command, type: string, name: string): string {
   const { kubernetes, clusterId, parsed, files } = command;
   const path = lastOf(parsed, "patch-file") ?? "";
   const text = lastOf(parsed, "patch") ?? files[path];
-  if (lastOf(parsed, "type") !== "merge") throw new ToolFailure("error: the lab only supports --type merge");
+  if (lastOf(parsed, "type") !== "merge") throw notSimulated("kubectl patch", "without --type merge");
   if (text === undefined)
     throw new ToolFailure(`error: unable to read patch file: open ${path}: no such file or directory`);
   const object = byName(selected(command, type), type, name);
@@ -367,7 +383,7 @@ function patchOne(command: Command, type: string, name: string): string {
 
 /** `rollout restart <type> <name>` */
 function rollout(command: Command, [action, type = "", name = ""]: string[]): string {
-  if (action !== "restart") throw new ToolFailure('error: the lab only supports "kubectl rollout restart"');
+  if (action !== "restart") throw notSimulated(`kubectl rollout ${action}`);
   const object = byName(selected(command, type), type, name);
   const annotations = { "kubectl.kubernetes.io/restartedAt": timestamp(command.world.clock.nowMs) };
   const fields = { spec: { template: { metadata: { annotations } } } };
@@ -416,12 +432,18 @@ function mark(command: Command, words: string[], part: "labels" | "annotations")
   return text;
 }
 
-/** `create --filename <file>`: creates an object from JSON or YAML. */
-function create({ kubernetes, clusterId, parsed, files }: Command): ToolResult | string {
+/** `create --filename <file>`, for one object, and `create namespace <name>`. */
+function create({ kubernetes, clusterId, parsed, files }: Command, [type, name = ""]: string[]): ToolResult | string {
+  if (type !== undefined) {
+    if (!/^(namespace|ns)$/.test(type) || lastOf(parsed, "dry-run")) throw notSimulated(`kubectl create ${type}`);
+    kubernetes.api(clusterId).create({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
+    return `namespace/${name} created\n`;
+  }
   if (lastOf(parsed, "dry-run")) return writeFile(kubernetes.api(clusterId), { parsed, files }, "create");
   const path = lastOf(parsed, "filename") ?? "";
   const text = files[path];
   if (text === undefined) throw new ToolFailure(`error: the path "${path}" does not exist`);
+  if (documentsIn(text).length > 1) throw notSimulated("kubectl create", "with several objects, unlike apply");
   const api = kubernetes.api(clusterId);
   const object = placed(api, parse(text), lastOf(parsed, "namespace") ?? "default");
   const created = api.create(object);
@@ -432,9 +454,16 @@ function create({ kubernetes, clusterId, parsed, files }: Command): ToolResult |
   return `${qualified(object)}/${object.metadata.name} created\n`;
 }
 
-/** `apply --server-side --filename <file>`, for an object that exists. It removes no field. */
-function apply({ kubernetes, clusterId, parsed, files }: Command): string {
-  const fields = parse(files[lastOf(parsed, "filename") ?? ""] ?? "") as KubernetesObject;
+/** `apply --filename <file>`. With `--server-side`, the object must exist, and loses no field. */
+function apply({ kubernetes, clusterId, parsed, files }: Command): ToolResult | string {
+  if (!parsed.switches["server-side"]) {
+    const result = applyFile(kubernetes.api(clusterId), { parsed, files });
+    kubernetes.refresh(clusterId);
+    return result;
+  }
+  const text = files[lastOf(parsed, "filename") ?? ""] ?? "";
+  if (documentsIn(text).length === 0) throw new ToolFailure("error: no objects passed to apply");
+  const fields = parse(text) as KubernetesObject;
   const { apiVersion, kind, metadata, items } = fields;
   const manager = lastOf(parsed, "field-manager") ?? "kubectl";
   // Only definitions of custom resources come as a list.
@@ -446,16 +475,20 @@ function apply({ kubernetes, clusterId, parsed, files }: Command): string {
       .join("");
   }
   const object = kubernetes.api(clusterId).get(apiVersion, kind, metadata.name, metadata.namespace);
-  if (!object || !parsed.switches["server-side"]) {
-    throw new ToolFailure("error: the lab only applies existing objects, with --server-side");
-  }
+  if (!object) throw notSimulated("kubectl apply --server-side", "for a new object");
   kubernetes.replaceObject(clusterId, merged(object, fields) as KubernetesObject, { manager, fields });
   return `${qualified(object)}/${metadata.name} serverside-applied\n`;
 }
 
-/** `exec <pod> -- psql ...` */
-function exec({ kubernetes, clusterId, parsed }: Command, [pod = "", program, ...args]: string[]): string {
-  if (program !== "psql") throw new ToolFailure('error: the lab only supports "kubectl exec" for psql');
+function withPods({ kubernetes, clusterId, parsed }: Command) {
+  return { pods: kubernetes.list(clusterId, "pods") ?? [], api: kubernetes.api(clusterId), parsed };
+}
+
+/** `exec <pod> -- psql ...`, or a program for files. */
+function exec(command: Command, words: string[]): string {
+  const { kubernetes, clusterId, parsed } = command;
+  const [pod = "", program, ...args] = words;
+  if (program !== "psql") return execute(withPods(command), words);
   const output = runPsql(kubernetes.api(clusterId), lastOf(parsed, "namespace") ?? "default", pod, args.join(" "));
   if (output === undefined) throw notFound("pods", pod);
   return output;
@@ -486,7 +519,7 @@ function selected({ kubernetes, clusterId, parsed }: Command, type: string): Kub
   const node = /^spec\.nodeName=(.+)$/.exec(field ?? "")?.[1];
   const name = /^metadata\.name=(.+)$/.exec(field ?? "")?.[1];
   if (field !== undefined && (node ?? name) === undefined) {
-    throw new ToolFailure("error: the lab only supports the field selectors spec.nodeName and metadata.name");
+    throw notSimulated(`--field-selector ${field}`);
   }
   const pairs = (lastOf(parsed, "selector") ?? "").split(",").filter((pair) => pair !== "");
   return objects.filter(({ metadata, spec }) => {
@@ -506,10 +539,4 @@ function byName(objects: KubernetesObject[], type: string, name: string): Kubern
   const found = objects.find(({ metadata }) => metadata.name === name);
   if (!found) throw notFound(type, name);
   return found;
-}
-
-/** Returns `node` or `deployment.apps`. */
-function qualified(object: KubernetesObject): string {
-  const [group] = object.apiVersion.includes("/") ? object.apiVersion.split("/") : [];
-  return `${object.kind.toLowerCase()}${group ? `.${group}` : ""}`;
 }

@@ -95,3 +95,9 @@ function ageOf(object: KubernetesObject, nowMs: number): string {
   if (seconds < 10_800) return `${Math.floor(seconds / 60)}m`;
   return seconds < 172_800 ? `${Math.floor(seconds / 3600)}h` : `${Math.floor(seconds / 86_400)}d`;
 }
+
+/** Returns `node` or `deployment.apps`. */
+export function qualified(object: KubernetesObject): string {
+  const [group] = object.apiVersion.includes("/") ? object.apiVersion.split("/") : [];
+  return `${object.kind.toLowerCase()}${group ? `.${group}` : ""}`;
+}

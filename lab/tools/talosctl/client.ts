@@ -3,7 +3,7 @@ import type { TalosApi } from "../../talos/api.ts";
 import { TalosError } from "../../talos/errors.ts";
 import type { Machine } from "../../talos/state.ts";
 import { lastOf, listOf, type Parsed } from "../flags.ts";
-import { type ToolCall, ToolFailure } from "../tool.ts";
+import { notSimulated, type ToolCall, ToolFailure } from "../tool.ts";
 import { requireRole } from "./roles.ts";
 
 /** Connection to the node of a command, with the address in the command. */
@@ -34,7 +34,7 @@ export function connect(api: TalosApi, call: ToolCall, parsed: Parsed): Session 
   const endpoints = listed("endpoints");
   const endpoint = endpoints.find((address) => api.machines.at(address)) ?? endpoints[0] ?? "";
   const [node = endpoint, ...others] = listed("nodes");
-  if (others.length > 0) throw new ToolFailure("the lab only supports one node per command");
+  if (others.length > 0) throw notSimulated("talosctl", "for several nodes");
   if (insecure) return { node, machine: api.connectInsecure(node) };
   if (endpoint === "") throw new ToolFailure("error constructing client: failed to determine endpoints");
   const { ca = "", crt = "", key = "" } = context;

@@ -2,7 +2,7 @@ import { sizeText } from "../../../operations/clients/etcd-status.ts";
 import type { TalosApi } from "../../talos/api.ts";
 import { alarmsOf, sizesOf } from "../../talos/etcd-space.ts";
 import { table } from "../table.ts";
-import { ToolFailure } from "../tool.ts";
+import { notSimulated, ToolFailure } from "../tool.ts";
 import { explain, type Session } from "./client.ts";
 import { heldVip } from "./services.ts";
 
@@ -28,7 +28,7 @@ export function etcdCommand(api: TalosApi, session: Session, [verb, argument = "
       api.etcd.remove(api.etcdOf(machine), argument);
       return "";
     default:
-      throw new ToolFailure(`the lab does not support "talosctl etcd ${verb ?? ""}"`);
+      throw notSimulated(`talosctl etcd ${verb ?? ""}`);
   }
 }
 
@@ -71,7 +71,7 @@ function alarm(api: TalosApi, { node, machine }: Session, verb: string): string 
   if (verb === "disarm") {
     delete cluster.alarms;
     api.world.record("etcd.disarm", cluster.clusterName);
-  } else if (verb !== "list") throw new ToolFailure(`the lab does not support "talosctl etcd alarm ${verb}"`);
+  } else if (verb !== "list") throw notSimulated(`talosctl etcd alarm ${verb}`);
   return rows.length > 0 ? table([["NODE", "MEMBER", "ALARM"], ...rows]) : "";
 }
 

@@ -10,13 +10,13 @@ import { timestamp } from "../../world/clock.ts";
 import type { World } from "../../world/world.ts";
 import { type FlagSet, lastOf, type Parsed, parseFlags } from "../flags.ts";
 import { goDuration, table } from "../table.ts";
-import { type Tool, type ToolCall, ToolFailure, type ToolResult } from "../tool.ts";
+import { notSimulated, type Tool, type ToolCall, ToolFailure, type ToolResult } from "../tool.ts";
 import { connect, explain, type Session } from "./client.ts";
 import { listContainers } from "./containers.ts";
 import { etcdCommand } from "./etcd.ts";
 import { kernelLog, serviceLog } from "./kernel-log.ts";
 import { getResources } from "./resources.ts";
-import { etcdServiceOf } from "./services.ts";
+import { etcdServiceOf, listServices } from "./services.ts";
 import { copyDatabase, recover, saveSnapshot } from "./snapshots.ts";
 import { pull, rebootMode, upgrade } from "./upgrade.ts";
 import { upgradeKubernetes } from "./upgrade-k8s.ts";
@@ -42,7 +42,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     /** Connects to the node, and adds the command's context to errors. */
     const session = (what = "") => explain(what, () => connect(api, call, parsed));
     if (parsed.switches["dry-run"] && verb !== "apply-config") {
-      throw new ToolFailure(`the lab does not support "talosctl ${verb} --dry-run"`);
+      throw notSimulated(`talosctl ${verb} --dry-run`);
     }
     switch (verb) {
       case "version":
@@ -50,7 +50,10 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       case "get":
         return getResources(api, session(), words, lastOf(parsed, "output"));
       case "service":
-        return explain("error listing services", () => service(session(), words));
+      case "services":
+        return explain("error listing services", () =>
+          words.length > 0 ? service(session(), words) : listServices(api, session()),
+        );
       case "etcd":
         if (words[0] === "snapshot") return saveSnapshot(api, session("error reading snapshot").machine, words[1]);
         return etcdCommand(api, session(`error getting ${words[0] ?? ""}`), words);
@@ -76,7 +79,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       case "apply-config":
         return applyConfig(call, parsed, session("error applying new configuration"));
       case "kubeconfig": {
-        if (words[0] !== "-") throw new ToolFailure('the lab only supports "talosctl kubeconfig -"');
+        if (words[0] !== "-") throw notSimulated("talosctl kubeconfig", "with a file");
         const { machine } = session("error copying");
         return explain("error copying", () => api.kubeconfig(machine));
       }
@@ -85,7 +88,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
         return restart(verb, parsed, session(`error executing ${verb}`));
       case "shutdown": {
         // Without the flag, Talos cordons and drains the node.
-        if (!parsed.switches.force) throw new ToolFailure("the lab requires the flag --force");
+        if (!parsed.switches.force) throw notSimulated("talosctl shutdown", "without --force");
         const { key } = session("error executing shutdown").machine.hardware;
         talos.power.beginShutdown?.(key, false);
         talos.power.powerOff(key);
@@ -101,7 +104,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       case "upgrade-k8s":
         return upgradeKubernetes(world, talos, parsed, session());
       default:
-        throw new ToolFailure(`the lab does not support "talosctl ${verb}"`);
+        throw notSimulated(`talosctl ${verb}`);
     }
   };
 
@@ -113,7 +116,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
 
   /** Source: github.com/siderolabs/talos, v1.13.9: v1alpha1_time.go (`TimeCheck`). */
   function time({ node, machine }: Session, server: string | undefined): string {
-    if (server === undefined) throw new ToolFailure("the lab requires the flag --check");
+    if (server === undefined) throw notSimulated("talosctl time", "without --check");
     const error = connectionError(api.part, machine, server, 123);
     if (error) throw new TalosError("Unknown", `error querying NTP server "${server}": ${error}`);
     const now = timestamp(world.clock.nowMs);
@@ -132,8 +135,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       hardware.disks = hardware.disks.filter((each) => each !== array);
       return "";
     }
-    if (kind !== "disk" || others.length > 0)
-      throw new ToolFailure('the lab only supports "talosctl wipe disk <disk>" and "talosctl wipe md <path>"');
+    if (kind !== "disk" || others.length > 0) throw notSimulated(["talosctl wipe", kind, name, ...others].join(" "));
     const disk = machine.hardware.disks.find((each) => each.name === name);
     if (!disk) throw new TalosError("NotFound", `blockdevice "${name}" not found`);
     const holder = hardware.disks.find((each) => specOf(each).secondary_disks?.includes(disk.name));
@@ -167,7 +169,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       ]);
     }
     if ((id !== "etcd" && id !== "kubelet") || action) {
-      throw new ToolFailure("the lab only supports the status of the services etcd and kubelet");
+      throw notSimulated(`talosctl service ${id} ${action ?? "status"}`);
     }
     if (!machine.active || (id === "etcd" && machine.active.role !== "controlplane")) {
       throw new ToolFailure(`service "${id}" is not registered on any nodes`);
@@ -213,7 +215,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     };
     const apply = modes[mode];
     if (!apply || (mode !== "auto" && (machine.phase !== "running" || parsed.switches["dry-run"])))
-      throw new ToolFailure("the lab only supports --mode auto");
+      throw notSimulated(`talosctl apply-config --mode ${mode}`, "in this case");
     try {
       const details = await world.clock.hold(apply());
       return { stdout: "", stderr: details && `${details}\n`, code: 0 };
@@ -226,7 +228,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
   /** Reboots a node, or resets it and reboots it into maintenance mode. */
   async function restart(verb: "reboot" | "reset", parsed: Parsed, { machine }: Session): Promise<string> {
     const { graceful = true, reboot = false, wait = true } = parsed.switches;
-    if (verb === "reset" && !reboot && wait) throw new ToolFailure("the lab requires the flag --reboot");
+    if (verb === "reset" && !reboot && wait) throw notSimulated("talosctl reset", "without --reboot");
     const { boots } = machine;
     const labels = parsed.values["system-labels-to-wipe"];
     const keepsState = labels?.includes("STATE") === false;

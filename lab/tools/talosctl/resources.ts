@@ -1,4 +1,4 @@
-import { parse } from "yaml";
+import { parse, stringify } from "yaml";
 import type { TalosApi } from "../../talos/api.ts";
 import { staticPods } from "../../talos/components.ts";
 import { configVersion } from "../../talos/configuration.ts";
@@ -11,7 +11,8 @@ import { timeError, timeServersOf } from "../../talos/uplink.ts";
 import { provision } from "../../talos/user-volumes.ts";
 import { volumeStatuses } from "../../talos/volumes.ts";
 import { timestamp } from "../../world/clock.ts";
-import { ToolFailure } from "../tool.ts";
+import { table } from "../table.ts";
+import { notSimulated, ToolFailure } from "../tool.ts";
 import type { Session } from "./client.ts";
 import { loadedManifests } from "./manifests.ts";
 import { networkOf } from "./network.ts";
@@ -185,17 +186,17 @@ function volumesOf(api: TalosApi, machine: Machine): Record<string, object> {
   return { ...volumeStatuses(api.activeConfiguration(machine) ?? "", systemDiskOf(machine)), ...provision(machine) };
 }
 
-/** `talosctl get`: prints resources as JSON, or the text of a configuration. @throws ToolFailure if the type does not exist */
+/** `talosctl get`: prints resources, or the text of a configuration. @throws ToolFailure if the type does not exist */
 export function getResources(
   api: TalosApi,
   { node, machine }: Session,
   [name = "", id]: string[],
-  output: string | undefined,
+  output = "table",
 ): string {
-  const kind = kinds[name];
+  const kind = kinds[name] ?? kinds[`${name}s`] ?? kinds[`${name}es`] ?? kinds[name.replace(/e?s$/, "")];
   if (!kind) throw new ToolFailure(`resource "${name}" is not registered`);
   const isText = name === "machineconfig" && output === "jsonpath={.spec}";
-  if (output !== "json" && !isText) throw new ToolFailure("the lab only supports --output json");
+  if (!["table", "yaml", "json"].includes(output) && !isText) throw notSimulated(`talosctl get --output ${output}`);
   const { type, namespace, owner } = kind;
   const items = Object.entries(kind.items(api, machine)).filter(([each]) => id === undefined || each === id);
   if (id !== undefined && items.length === 0) {
@@ -204,8 +205,21 @@ export function getResources(
     );
   }
   if (isText) return items.map(([, spec]) => `${spec}\n`).join("");
+  if (output === "table") {
+    // Talos has a few columns for each type. The lab shows all short fields.
+    const rows = items.map(([each, spec]) => ({ node, namespace, type, id: each, ...shortFields(spec) }));
+    const columns = [...new Set(["node", "namespace", "type", "id", ...rows.flatMap(Object.keys)])];
+    const cells = rows.map((row: Record<string, unknown>) => columns.map((column) => String(row[column] ?? "")));
+    return table([columns.map((column) => column.toUpperCase()), ...cells]);
+  }
   const updated = kind.updatedMs && timestamp(kind.updatedMs(machine));
   const common = { created: timestamp(machine.phaseSinceMs), updated, namespace, owner, type };
   const documents = items.map(([each, spec]) => ({ metadata: { ...common, id: each }, node, spec }));
+  if (output === "yaml") return documents.map((document) => stringify(document)).join("---\n");
   return documents.map((document) => `${JSON.stringify(document, null, 4)}\n`).join("");
+}
+
+function shortFields(spec: unknown): Record<string, unknown> {
+  const fields = Object.entries(typeof spec === "object" ? (spec ?? {}) : {});
+  return Object.fromEntries(fields.filter(([key, value]) => key !== "type" && typeof value !== "object"));
 }

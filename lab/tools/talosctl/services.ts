@@ -1,8 +1,10 @@
 import { hostOfEndpoint } from "../../../model/endpoint.ts";
 import type { TalosApi } from "../../talos/api.ts";
 import { waitsForApi } from "../../talos/api-servers.ts";
-import { isSilent } from "../../talos/kubelets.ts";
+import { isSilent, kubeletServiceOf } from "../../talos/kubelets.ts";
 import type { Machine } from "../../talos/state.ts";
+import { goDuration, table } from "../table.ts";
+import type { Session } from "./client.ts";
 
 /**
  * Returns the state of a control plane's etcd: it prepares until it has a cluster, fails its health check as a
@@ -34,6 +36,21 @@ export function etcdServiceOf({ etcd }: TalosApi, machine: Machine) {
   return etcd.health(cluster).quorum
     ? { state: "Running", health: "OK", event: "Health check successful" }
     : { state: "Running", health: "Fail", event: "Health check failed: context deadline exceeded" };
+}
+
+/** `talosctl services`, with the services that the lab has. */
+export function listServices(api: TalosApi, { node, machine }: Session): string {
+  const { nowMs } = api.world.clock;
+  const services = {
+    apid: { state: "Running", health: "OK", event: "Health check successful" },
+    ...(machine.active?.role === "controlplane" && { etcd: etcdServiceOf(api, machine) }),
+    ...(machine.active && { kubelet: kubeletServiceOf(machine, nowMs) }),
+  };
+  const age = `${goDuration(nowMs - machine.phaseSinceMs)} ago`;
+  return table([
+    ["NODE", "SERVICE", "STATE", "HEALTH", "LAST CHANGE", "LAST EVENT"],
+    ...Object.entries(services).map(([id, { state, health, event }]) => [node, id, state, health, age, event]),
+  ]);
 }
 
 /** Returns the resource MachineStatus: the machine's stage, and why it is not ready. */

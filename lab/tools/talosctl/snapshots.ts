@@ -8,7 +8,7 @@ import { pluralOf } from "../../kubernetes/kinds.ts";
 import type { TalosApi } from "../../talos/api.ts";
 import type { KubernetesObject } from "../../talos/interface.ts";
 import type { Machine } from "../../talos/state.ts";
-import { type ToolCall, ToolFailure, type ToolResult } from "../tool.ts";
+import { notSimulated, type ToolCall, ToolFailure, type ToolResult } from "../tool.ts";
 import { explain } from "./client.ts";
 
 const database = "/var/lib/etcd/member/snap/db";
@@ -29,7 +29,7 @@ export function saveSnapshot(api: TalosApi, machine: Machine, path: string | und
 
 /** Copies the database into a folder. It has no checksum. */
 export function copyDatabase(api: TalosApi, machine: Machine, [source, folder = ""]: string[]): ToolResult {
-  if (source !== database) throw new ToolFailure(`the lab only copies ${database}`);
+  if (source !== database) throw notSimulated(`talosctl copy ${source}`);
   if (!machine.etcd) throw new ToolFailure(`error copying: lstat ${database}: no such file or directory`);
   return {
     stdout: "",

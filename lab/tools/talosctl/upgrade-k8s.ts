@@ -6,7 +6,7 @@ import type { TalosLab } from "../../talos/open.ts";
 import type { Machine } from "../../talos/state.ts";
 import type { World } from "../../world/world.ts";
 import { lastOf, type Parsed } from "../flags.ts";
-import { ToolFailure } from "../tool.ts";
+import { notSimulated, ToolFailure } from "../tool.ts";
 import type { Session } from "./client.ts";
 import { loadedManifests } from "./manifests.ts";
 import { heldVip } from "./services.ts";
@@ -40,7 +40,7 @@ export async function upgradeKubernetes(
   const { api } = talos;
   const to = lastOf(parsed, "to")?.replace(/^v/, "");
   const clusterId = first.active?.clusterId ?? "";
-  if (to === undefined) throw new ToolFailure("the lab requires the flag --to");
+  if (to === undefined) throw notSimulated("talosctl upgrade-k8s", "without --to");
   const nodes = talos.kubernetes()?.list(clusterId, "nodes");
   if (!nodes || !talos.clusters.hasApi(clusterId)) {
     throw new ToolFailure("error building kubernetes client: context deadline exceeded");

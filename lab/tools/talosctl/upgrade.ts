@@ -7,7 +7,7 @@ import type { TalosLab } from "../../talos/open.ts";
 import type { Machine } from "../../talos/state.ts";
 import type { World } from "../../world/world.ts";
 import { lastOf, type Parsed } from "../flags.ts";
-import { ToolFailure, type ToolResult } from "../tool.ts";
+import { notSimulated, ToolFailure, type ToolResult } from "../tool.ts";
 import type { Session } from "./client.ts";
 
 /** Virtual time to write the new system. */
@@ -15,8 +15,7 @@ export const writeMs = 15_000;
 
 /** `talosctl image pull`, for installers. */
 export async function pull(world: World, { api }: TalosLab, [verb, image]: string[], { node, machine }: Session) {
-  if (verb !== "pull" || image === undefined)
-    throw new ToolFailure('the lab only supports "talosctl image pull <image>"');
+  if (verb !== "pull" || image === undefined) throw notSimulated("talosctl image", "except for pull");
   try {
     const { storedAs } = await pullImage(world, api.part, machine, image);
     return { stdout: "", stderr: `${node}: pulled image ${storedAs}\n`, code: 0 };
@@ -39,7 +38,7 @@ export async function upgrade(
   { node, machine }: Session,
 ): Promise<ToolResult> {
   const image = lastOf(parsed, "image");
-  if (image === undefined) throw new ToolFailure("the lab requires the flag --image");
+  if (image === undefined) throw notSimulated("talosctl upgrade", "without --image");
   const mode = rebootMode(parsed, "reboot-mode");
   const mark = world.state.records.length;
   const { boots } = machine;

@@ -1,7 +1,7 @@
 /** Determines whether an update of a VM changes its disks, its network or other hardware, as the provider does. */
 
 import { isDeepStrictEqual } from "node:util";
-import { cli, cliWithoutStack, qm, settingsPlace } from "../../../config/command-name.ts";
+import { cli, cliWithoutStack, needsRealCluster, qm, settingsPlace } from "../../../config/command-name.ts";
 import { movedVolumes, storagesOf } from "./vm-volumes.ts";
 
 /** A disk or network device in the inputs or outputs of a VM, as passed to resource hooks. */
@@ -167,7 +167,7 @@ export function driveMoveProblem(
   if (!volume || old?.started === false || next?.rebootAfterUpdate === true) return undefined;
   return (
     `its ${volume} only moves to ${storagesOf(next).get(volume)} while the VM is off, and the VM has no guest agent; for one node at a time, ` +
-    `drain and stop it with \`${cli("talosctl")} -n <address of ${node}> shutdown\`, then run \`${cliWithoutStack("pulumi")} refresh -s ${stack}\` and ` +
+    `drain and stop it with \`${needsRealCluster(`${cli("talosctl")} -n <address of ${node}> shutdown`)}\`, then run \`${cliWithoutStack("pulumi")} refresh -s ${stack}\` and ` +
     `\`${cliWithoutStack("pulumi")} up -s ${stack} --target '**VmLegacy::${node}'\``
   );
 }

@@ -2,7 +2,7 @@
  * Decides whether the provider may change the disks of a VM. It gives an empty interface a new disk, takes over whichever
  * disk is on a planned one, and detaches all others. Pure functions.
  */
-import { needsRealCluster, orrery, qm, settingsPlace } from "../../../config/command-name.ts";
+import { needsRealCluster, orrery, settingsPlace } from "../../../config/command-name.ts";
 import { diskNumber } from "../../../machines/nodes/node-settings.ts";
 import {
   type AttachedDisk,

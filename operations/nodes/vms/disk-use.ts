@@ -1,6 +1,6 @@
 /** Observes the data disks that leave a VM. Talos, Ceph and Longhorn must not use them. */
 
-import { cli, settingsPlace } from "../../../config/command-name.ts";
+import { cli, needsRealCluster, settingsPlace } from "../../../config/command-name.ts";
 import { diskNumber } from "../../../machines/nodes/node-settings.ts";
 import type { VmConfig } from "../../../machines/proxmox/vms/vm-control.ts";
 import type { Deployed } from "../../../model/facts.ts";
@@ -124,7 +124,7 @@ export async function observeDiskUse(
 function volumeStep(volumes: readonly string[], address: string): string {
   if (volumes.includes("EPHEMERAL")) return "first move EPHEMERAL to another disk";
   return volumes.some((id) => id.startsWith("u-"))
-    ? `move its data, remove the volume from ${settingsPlace()}, delete its UserVolumeConfig with \`${cli("talosctl")} -n ${address} edit machineconfig\``
+    ? `move its data, remove the volume from ${settingsPlace()}, delete its UserVolumeConfig with \`${needsRealCluster(`${cli("talosctl")} -n ${address} edit machineconfig`)}\``
     : "keep the disk for one `up` that only removes the volume";
 }
 

@@ -2,7 +2,7 @@
  * Checks a VM in Proxmox VE before it is updated. The update would remove disks and devices that someone else has
  * added, and a lock, a snapshot or a leftover volume can make it fail halfway.
  */
-import { cliWithoutStack, needsRealCluster, orrery, qm, settingsPlace } from "../../../config/command-name.ts";
+import { cliWithoutStack, needsRealCluster, orrery, settingsPlace } from "../../../config/command-name.ts";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { freeingHint, isDriveOf, volumesOn } from "../../../machines/proxmox/leftover-volumes.ts";
 import { removedDisks, shiftProblem } from "../../../machines/proxmox/vms/disk-order.ts";

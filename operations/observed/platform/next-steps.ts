@@ -1,5 +1,5 @@
 /** The next step for a reason. The patterns match the words of Kubernetes, registries and Git, and of no single add-on. */
-import { cli, orrery, stackFileCommand, upWithRefresh } from "../../../config/command-name.ts";
+import { cli, needsRealCluster, orrery, stackFileCommand, upWithRefresh } from "../../../config/command-name.ts";
 import { hasArguments, hintedStack } from "../../../config/hint-context.ts";
 import { typeOf } from "./lists.ts";
 import { isOfEngine } from "./members.ts";
@@ -56,7 +56,7 @@ const hints: [RegExp, string][] = [
 /** Returns the command that shows more about a problem. */
 export function inspectionHint(reason: string, object: ObjectName, { pod, claim }: Evidence = {}): string {
   const place = object.metadata.namespace ? ` --namespace ${object.metadata.namespace}` : "";
-  const command = (words: string): string => `\`${cli("kubectl")} ${words}${place}\``;
+  const command = (words: string): string => `\`${needsRealCluster(`${cli("kubectl")} ${words}${place}`)}\``;
   const crash = pod && crashOf(pod);
   if (crash) return `fix the error in its log: ${command(`logs ${pod.metadata.name} --container ${crash.name}`)}`;
   if (reason.startsWith("Unschedulable")) return "change the pod's selectors or tolerations, or add a node that fits";

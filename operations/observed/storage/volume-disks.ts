@@ -3,7 +3,7 @@
  * a disk as empty. It refuses any other format, and only uses the free space of a GPT.
  * Source: github.com/siderolabs/talos, v1.14.1: controllers/block/internal/volumes/disk.go (`CheckDiskForProvisioning`).
  */
-import { cli } from "../../../config/command-name.ts";
+import { cli, needsRealCluster } from "../../../config/command-name.ts";
 import { documentsOf } from "../../../machines/config/configuration-diff.ts";
 import { podVolumeWwn } from "../../../machines/proxmox/pod-volumes.ts";
 import type { NodeAddress, Talosctl } from "../../clients/talosctl.ts";
@@ -68,7 +68,7 @@ export function otherDiskProblem(
     if (disk && hasFiles && others.length === 0 && selectorMatches(match, disk, false) === false)
       return (
         `its volume ${name} would leave its data on ${describeDisk(disk)} at the next boot; select that disk, or, ` +
-        `if its data is not needed, first change the selector with \`${cli("talosctl")} edit machineconfig\``
+        `if its data is not needed, first change the selector with \`${needsRealCluster(`${cli("talosctl")} edit machineconfig`)}\``
       );
   }
   return undefined;

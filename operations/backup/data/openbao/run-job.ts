@@ -1,4 +1,4 @@
-import { cli, orrery } from "../../../../config/command-name.ts";
+import { cli, needsRealCluster, orrery } from "../../../../config/command-name.ts";
 import { hintedStack } from "../../../../config/hint-context.ts";
 import { jobFailure } from "../../job-result.ts";
 import { createMissing, putObject } from "../objects.ts";
@@ -36,7 +36,7 @@ export async function deleteJob(
 export function loginHint(item: BackupItem, { cluster }: DataContext): string {
   const secret = `secret generic ${tokenSecretName(item)} -n ${item.namespace} --from-file=token=/dev/stdin`;
   return (
-    `as an administrator of OpenBAO, run \`bao token create -ttl=1h -field=token | ${cli("kubectl")} create ${secret}\`, ` +
+    `as an administrator of OpenBAO, run \`${needsRealCluster(`bao token create -ttl=1h -field=token | ${cli("kubectl")} create ${secret}`)}\`, ` +
     `then ${orrery(`backup ${hintedStack(cluster)}`)}`
   );
 }

@@ -54,6 +54,23 @@ describe("the lab's command provider", () => {
     assert.equal((await command.update("id", inputs, olds, update, context)).stdout, "updated");
   });
 
+  it("passes the previous output to update and delete, unless that is disabled", async () => {
+    const update = 'echo "$PULUMI_COMMAND_STDOUT,$PULUMI_COMMAND_STDERR"';
+    const olds = { stdout: "out", stderr: "err" };
+    const outputWith = async (more: object) =>
+      (await command.update("id", {}, olds, { update, ...more }, context)).stdout;
+    assert.equal(await outputWith({}), "out,err");
+    assert.equal(await outputWith({ addPreviousOutputInEnv: false }), ",");
+    await command.delete("id", {}, { ...olds, delete: `${update} >"$FOLDER/last"` }, context);
+    assert.equal(readFileSync(path.join(folder, "last"), "utf8"), "out,err\n");
+  });
+
+  it("runs a command with its interpreter, in its directory", async () => {
+    const create = 'require("node:fs").writeFileSync("made", "here")';
+    await command.create({ create, interpreter: [process.execPath, "-e"], dir: folder }, context);
+    assert.equal(readFileSync(path.join(folder, "made"), "utf8"), "here");
+  });
+
   it("keeps the output if an update has no command", async () => {
     const news = { delete: "true" };
     assert.deepEqual(await command.update("id", {}, { stdout: "kept", stderr: "" }, news, context), {
@@ -99,14 +116,11 @@ describe("the lab's command provider", () => {
     { inputs: { create: unknown }, failures: [] },
     { inputs: { craete: "a" }, failures: [{ property: "craete", reason: 'unknown key (did you mean "create"?)' }] },
     { inputs: { create: 1 }, failures: [{ property: "create", reason: "must be text" }] },
-    { inputs: { dir: "here" }, failures: [{ property: "dir", reason: "the lab does not support it" }] },
-    {
-      inputs: { addPreviousOutputInEnv: true },
-      failures: [{ property: "addPreviousOutputInEnv", reason: "is not valid (expected false)" }],
-    },
+    { inputs: { dir: "here", interpreter: ["bash", "-c"], addPreviousOutputInEnv: true }, failures: [] },
+    { inputs: { assetPaths: ["*"] }, failures: [{ property: "assetPaths", reason: "the lab does not support it" }] },
   ]) {
     it(`checks ${JSON.stringify(inputs)}`, async () => {
-      assert.deepEqual((await command.check({ addPreviousOutputInEnv: false, ...inputs })).failures, failures);
+      assert.deepEqual((await command.check(inputs)).failures, failures);
     });
   }
 

@@ -86,7 +86,10 @@ describe("the lab's docker and crane", () => {
 
   for (const { args, stderr } of [
     { args: ["disk"], stderr: "Error: unknown base profile: disk\n" },
-    { args: ["iso", "--extension", "x"], stderr: "unknown flag: --extension\n" },
+    {
+      args: ["iso", "--extension", "x"],
+      stderr: "unknown flag: --extension; a flag that the lab doesn't simulate needs a real cluster\n",
+    },
     { args: ["iso", "--arch"], stderr: "flag needs an argument: --arch\n" },
   ]) {
     it(`rejects the imager's ${args.join(" ")}`, async () => {

@@ -296,7 +296,7 @@ describe("lab/tools", () => {
       const both = (await kubectl("get", "nodes,pods")).stdout;
       assert.match(both, /^NAME +STATUS +ROLES.*\nnode11 .*\n\nNAME +READY +STATUS.*\nweb /);
       assert.match((await kubectl("get", "nodes,gadgets")).stderr, /doesn't have a resource type "gadgets"/);
-      assert.match((await kubectl("get", "nodes,pods", "-o", "yaml")).stderr, /only supports tables/);
+      assert.match((await kubectl("get", "nodes,pods", "-o", "yaml")).stderr, /of several types in this format/);
     });
 
     it("shows the status of delivery engines' objects", async () => {
@@ -342,7 +342,7 @@ describe("lab/tools", () => {
       assert.equal((await of("spec.nodeName=node12")).stdout, "pod/elsewhere\n");
       assert.equal(
         (await of("status.phase=Running")).stderr,
-        "error: the lab only supports the field selectors spec.nodeName and metadata.name\n",
+        `error: the lab doesn't simulate "--field-selector status.phase=Running"; that needs a real cluster\n`,
       );
     });
 
@@ -376,7 +376,7 @@ describe("lab/tools", () => {
       [["cordon", "missing"], 'Error from server (NotFound): nodes "missing" not found\n'],
       [["delete", "nodes", "missing"], 'Error from server (NotFound): nodes "missing" not found\n'],
       [["get", "gadgets"], 'error: the server doesn\'t have a resource type "gadgets"\n'],
-      [["get", "pods", "--frob"], "unknown flag: --frob\n"],
+      [["get", "pods", "--frob"], "unknown flag: --frob; a flag that the lab doesn't simulate needs a real cluster\n"],
     ] as const) {
       it(`fails like kubectl: ${args.join(" ")}`, async () => {
         await cluster(lab, [11]);
