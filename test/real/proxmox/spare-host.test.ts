@@ -8,6 +8,7 @@ import { EventEmitter } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { firstRelease } from "../../../cli/init/templates.ts";
 import { type RunOrrery, runOrrery } from "../spare-host/commands.ts";
 import { testHost } from "../spare-host/run.ts";
 import { configurationOf } from "./support/configuration.ts";
@@ -15,6 +16,14 @@ import { Nodes } from "./support/nodes.ts";
 import { openSimulation } from "./support/simulation.ts";
 import { target } from "./support/suite.ts";
 import { guestsOf } from "./support/target.ts";
+
+/** Simulated nodes run any patch. */
+const allPatches = async (version: string) =>
+  Array.from({ length: 50 }, (_, patch) => version.replace(/\d+$/, `${patch}`));
+const published = {
+  talos: () => allPatches(firstRelease.talos),
+  kubernetes: () => allPatches(firstRelease.kubernetes),
+};
 
 (process.env.ORRERY_PROXMOX_SPARE && target.admin ? describe : describe.skip)("the test on a spare host", () => {
   async function configuration() {
@@ -52,7 +61,7 @@ import { guestsOf } from "./support/target.ts";
       {
         env: { ...process.env, PROXMOX_VE_API_TOKEN: target.admin.token },
         withDialog: (work) => work({ tell: print }),
-        ...{ print, signals, runOrrery: withNodes },
+        ...{ print, signals, runOrrery: withNodes, published },
       },
     );
     const text = readFileSync(report, "utf8");

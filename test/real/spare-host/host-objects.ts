@@ -18,6 +18,14 @@ interface Own {
   remove(): Promise<unknown>;
 }
 
+interface OwnVm extends Own {
+  vmId: number;
+  /** Path in the API. */
+  path: string;
+  config: Record<string, string>;
+  isRunning: boolean;
+}
+
 export interface Cleanup {
   removed: string[];
   /** Objects that are left, and lists that could not be read. */
@@ -40,7 +48,7 @@ export class HostObjects {
   }
 
   /** Returns the VMs that have both a planned ID and the test's cluster in their description. */
-  async vms(api = this.connect()): Promise<(Own & { vmId: number; isRunning: boolean })[]> {
+  async vms(api = this.connect()): Promise<OwnVm[]> {
     const found = [];
     for (const { vmid: vmId, node, type } of await guestsOf(api)) {
       const planned = this.record.vms.find((vm) => vm.vmId === vmId);
@@ -55,7 +63,7 @@ export class HostObjects {
         if (isRunning) await api.run("POST", `${path}/status/stop`);
         await api.run("DELETE", path, undefined, taskSeconds);
       };
-      found.push({ name: `VM ${vmId}`, vmId, isRunning, remove });
+      found.push({ name: `VM ${vmId}`, vmId, path, config, isRunning, remove });
     }
     return found;
   }
@@ -66,8 +74,9 @@ export class HostObjects {
     const found = [];
     for (const { vmId, host, storage } of this.record.vms) {
       if (guests.some(({ vmid }) => vmid === vmId)) continue;
-      for (const volume of await volumesOf(api, host, storage, `content=images&vmid=${vmId}`)) {
-        found.push({ ...volume, isProven: this.seenVolumes.has(volume.id) });
+      for (const each of [storage, this.record.moveTo ?? []].flat()) {
+        const volumes = await volumesOf(api, host, each, `content=images&vmid=${vmId}`);
+        found.push(...volumes.map((volume) => ({ ...volume, isProven: this.seenVolumes.has(volume.id) })));
       }
     }
     return found;

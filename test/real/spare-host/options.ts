@@ -24,6 +24,12 @@ const options = {
       return [name, { ...initOptions[name], description }];
     }),
   ) as Record<(typeof asked)[number], { type: "string"; value: string; description: string }>),
+  kubernetes: { type: "string", value: "version", description: "version after the upgrade (default: that of init)" },
+  "move-to": {
+    type: "string",
+    value: "storage",
+    description: "also encrypt the disks, move them to this storage, and power-cycle the VMs",
+  },
   report: { type: "string", value: "file", description: "new file for the report (default: in the clone's .orrery)" },
   "clean-up": { type: "boolean", description: "only remove what a killed test has left" },
   yes: { type: "boolean", short: "y", description: "use the proposed values, and start without asking" },

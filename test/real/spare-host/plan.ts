@@ -1,6 +1,7 @@
 /** Asks the questions of `init`, and says what the test will create. It changes nothing. */
 import { randomBytes } from "node:crypto";
 import { parseDocument } from "yaml";
+import { UsageError } from "../../../cli/command-line/arguments.ts";
 import type { Dialog } from "../../../cli/command-line/dialog.ts";
 import { type Planned, plannedVms } from "../../../cli/doctor/findings.ts";
 import { type Answers, completeAnswers } from "../../../cli/init/answers.ts";
@@ -23,6 +24,8 @@ export interface TestPlan {
   record: TestRecord;
   answers: Answers;
   planned: Planned;
+  /** @default the version that `init` writes */
+  kubernetes?: string;
 }
 
 export async function planTest(
@@ -38,10 +41,25 @@ export async function planTest(
   const given = { ...Object.fromEntries(asked.map((name) => [name, options[name]])), cluster, pool };
   const answers = await completeAnswers(given, ask, proposals(found, pool, probe));
   const files = stackFilesFor(answers, foundLayout(answers, found, [host]));
-  files[sharedFile] = withRelease(files[sharedFile] ?? "", { kernelArguments: [kernelArgument] });
+  const { kubernetes, "move-to": moveTo } = options;
+  const settings = { kernelArguments: [kernelArgument], ...(kubernetes ? { kubernetes } : {}) };
+  files[sharedFile] = withRelease(files[sharedFile] ?? "", settings);
   const planned = plannedSite(files, cluster);
   const record = { id, pid: process.pid, startedMs: Date.now(), endpoint: host.endpoint, ...objectsOf(planned) };
-  return { record, answers, planned };
+  if (moveTo !== undefined) requireOtherStorage(moveTo, record, found);
+  return { record: { ...record, moveTo }, answers, planned, kubernetes };
+}
+
+function requireOtherStorage(name: string, { vms }: TestRecord, found: Survey): void {
+  for (const { host, storage } of vms) {
+    const others = (found.hosts.find((each) => each.name === host)?.storages ?? [])
+      .filter((each) => each.content.includes("images") && each.name !== storage)
+      .map((each) => each.name);
+    if (others.includes(name)) continue;
+    throw new UsageError(
+      `--move-to must be a storage for disks on ${host} other than ${storage}, got ${name}; it has ${others.join(", ") || "none"}`,
+    );
+  }
 }
 
 /** Returns the only release of a new site. */
@@ -56,6 +74,13 @@ export function withRelease(text: string, settings: object): string {
     document.setIn(["config", "orrery:shared", "releases", "stable", key], value);
   }
   document.setIn(["config", "orrery:shared", "retiredImages"], "remove");
+  return document.toString({ lineWidth: 0 });
+}
+
+/** Returns the text of a cluster's stack file with disks that only open in a VM with the same UUID. */
+export function withEncryption(text: string): string {
+  const document = parseDocument(text);
+  document.setIn(["config", "orrery:cluster", "machine", "diskEncryption"], "nodeID");
   return document.toString({ lineWidth: 0 });
 }
 
@@ -108,6 +133,7 @@ export function describePlan({ record, answers, planned }: TestPlan, env: NodeJS
     ...(answers.dhcp === "unknown"
       ? ["Make sure that your DHCP server does not give these addresses to other machines."]
       : []),
+    ...(record.moveTo ? [`Their disks are encrypted, and then moved to ${record.moveTo}.`] : []),
     `Its temporary site is in ${folderOf(record.id, env)}.`,
     "",
   ];

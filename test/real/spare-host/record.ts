@@ -15,6 +15,8 @@ const schema = z.object({
   startedMs: z.number(),
   endpoint: z.string(),
   vms: z.array(z.object({ name: z.string(), vmId: z.number(), host: z.string(), storage: z.string() })),
+  /** Storage to which the test moves the disks. */
+  moveTo: z.string().optional(),
   /** ID of the schematic, which the names of the boot images contain. */
   schematic: z.string().regex(/^[0-9a-f]{64}$/),
   imageStorages: z.array(z.object({ host: z.string(), storage: z.string() })),

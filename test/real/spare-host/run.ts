@@ -7,6 +7,7 @@ import { exitCodes } from "../../../cli/command-line/command.ts";
 import { agrees, type Dialog } from "../../../cli/command-line/dialog.ts";
 import type { Session } from "../../../cli/init/connect.ts";
 import { type IsAnswering, isAnswering } from "../../../cli/init/free-addresses.ts";
+import { VersionSources } from "../../../cli/outdated/sources.ts";
 import { messageOf } from "../../../model/message.ts";
 import { shellWord } from "../../../model/shell-word.ts";
 import { projectFolder } from "../../../setup/places.js";
@@ -17,7 +18,8 @@ import { command, type Options } from "./options.ts";
 import { describePlan, planTest, type TestPlan } from "./plan.ts";
 import { backendsOf, folderOf, leftRecords, removeFiles, type TestRecord, writeRecord } from "./record.ts";
 import { Report, type StepResult } from "./report.ts";
-import { Steps, stepNames } from "./steps.ts";
+import { Steps, stepsOf } from "./steps.ts";
+import type { PublishedVersions } from "./versions.ts";
 
 export interface Surroundings {
   env: NodeJS.ProcessEnv;
@@ -27,6 +29,8 @@ export interface Surroundings {
   runOrrery: RunOrrery;
   /** @default opens a connection to the address */
   probe?: IsAnswering;
+  /** @default asks the Image Factory and the registry */
+  published?: PublishedVersions;
 }
 
 /** @returns the exit code */
@@ -70,7 +74,7 @@ export async function testHost(options: Options, around: Surroundings): Promise<
   try {
     const { session, plan } = confirmed;
     const file = options.report ?? join(projectFolder, ".orrery", `host-test-${plan.record.id}.txt`);
-    const report = new Report(file, [...stepNames, "cleanup"]);
+    const report = new Report(file, [...stepsOf(plan), "cleanup"]);
     await runSteps(plan, session, report, stopped.signal, around);
     const { isPassed } = report;
     print(`\n${report.table()}\n\nThe test has ${isPassed ? "passed" : "not passed"}. Its report is ${file}\n`);
@@ -84,7 +88,7 @@ export async function testHost(options: Options, around: Surroundings): Promise<
 
 async function runSteps(plan: TestPlan, session: Session, report: Report, signal: AbortSignal, around: Surroundings) {
   const { record } = plan;
-  const { env, print, runOrrery } = around;
+  const { env, print, runOrrery, published = new VersionSources() } = around;
   report.secrets.push(...secretsInEnvironment(env), ...secretsOf(session));
   report.facts["Proxmox VE"] = (await session.get<{ version: string }>("/version")).version;
   // Fails before anything is created if the report cannot be written.
@@ -117,8 +121,8 @@ async function runSteps(plan: TestPlan, session: Session, report: Report, signal
     writeRecord(record, env);
     const folder = folderOf(record.id, env);
     const site = { site: join(folder, "site"), env: isolatedEnvironment(folder, env) };
-    const steps = new Steps({ ...plan, ...site, session, objects, report, signal, runOrrery, log });
-    for (const name of stepNames) {
+    const steps = new Steps({ ...plan, ...site, session, objects, report, signal, runOrrery, published, log });
+    for (const name of stepsOf(plan)) {
       if (signal.aborted) break;
       const isPassed = await perform(name, () => {
         report.save();

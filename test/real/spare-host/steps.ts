@@ -2,27 +2,30 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { ownNeeds } from "../../../cli/doctor/privileges.ts";
+import { creationNeeds, ownNeeds } from "../../../cli/doctor/privileges.ts";
 import type { Session } from "../../../cli/init/connect.ts";
 import { saveToken } from "../../../cli/project/saved-access.ts";
 import type { RunOutcome } from "../../../cli/summary/outcome.ts";
 import { createToken } from "../../../cli/tokens/create.ts";
 import { newest } from "../../../cli/tokens/script.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import type { Versions } from "../../../model/facts.ts";
+import { readStackFiles, stackFileName } from "../../../config/load.ts";
 import { shellWord } from "../../../model/shell-word.ts";
 import { projectFolder } from "../../../setup/places.js";
 import { planCluster } from "../../../stacks/plan/plan.ts";
 import type { Invocation, RunOrrery } from "./commands.ts";
 import type { HostObjects } from "./host-objects.ts";
 import { freshApi } from "./login.ts";
-import { objectsOf, releaseOf, sharedFile, type TestPlan, withRelease } from "./plan.ts";
+import { objectsOf, releaseOf, sharedFile, type TestPlan, withEncryption, withRelease } from "./plan.ts";
 import { namesOf } from "./record.ts";
 import type { Report } from "./report.ts";
+import { chooseUpgrade, type NodeVersions, type PublishedVersions, textOf, type Upgrade } from "./versions.ts";
 
-export const stepNames = ["install", "init", "doctor", "up", "upgrade", "destroy"] as const;
+const stepNames = ["install", "init", "doctor", "up", "upgrade", "move", "destroy"] as const;
+const moveSeconds = 3600;
 
-type Release = Pick<Versions, "talos" | "kubernetes">;
+export function stepsOf({ record }: TestPlan) {
+  return stepNames.filter((name) => name !== "move" || record.moveTo);
+}
 
 interface Context extends TestPlan, Pick<Invocation, "env" | "signal"> {
   site: string;
@@ -30,14 +33,15 @@ interface Context extends TestPlan, Pick<Invocation, "env" | "signal"> {
   objects: HostObjects;
   report: Report;
   runOrrery: RunOrrery;
+  published: PublishedVersions;
   log(text: string): void;
 }
 
 export class Steps implements Record<(typeof stepNames)[number], () => Promise<void>> {
   private readonly context: Context;
   private readonly names: ReturnType<typeof namesOf>;
-  /** Versions that `init` has written, which the upgrade installs. */
-  private target: Release = { talos: "", kubernetes: "" };
+  /** Set by the step `init`. */
+  private versions!: Upgrade;
 
   constructor(context: Context) {
     this.context = context;
@@ -50,10 +54,11 @@ export class Steps implements Record<(typeof stepNames)[number], () => Promise<v
   }
 
   async init(): Promise<void> {
-    const { session, planned, answers, record, site, report, env } = this.context;
+    const { session, planned, answers, record, site, report, env, published } = this.context;
     const { project, pool, cluster, kernelArgument } = this.names;
+    const forMove = record.moveTo ? creationNeeds(planned, newest, "/vms", [record.moveTo]) : [];
     // `init --create-token` would extend the user and the roles of a site that exists.
-    const token = await createToken(freshApi(session), ownNeeds(planned, newest), pool, this.names);
+    const token = await createToken(freshApi(session), [...ownNeeds(planned, newest), ...forMove], pool, this.names);
     report.secrets.push(token.replace(/.*=/, ""));
     const trust = session.insecure ? ["--insecure"] : session.authority ? ["--fingerprint", session.fingerprint] : [];
     const options = { name: project, endpoint: session.endpoint, backend: "local", ...answers };
@@ -61,9 +66,13 @@ export class Steps implements Record<(typeof stepNames)[number], () => Promise<v
     await this.orrery(["init", "--yes", ...trust, ...args], { env: { ...env, PROXMOX_VE_API_TOKEN: token } });
     saveToken(site, "PROXMOX_VE_API_TOKEN", token);
 
-    const { talos, kubernetes } = releaseOf(readStackFiles(site));
-    this.target = { talos, kubernetes };
-    this.editRelease({ ...previousPatches(this.target), kernelArguments: [kernelArgument] });
+    // `init` writes the newest patches that it finds.
+    const release = releaseOf(readStackFiles(site));
+    const { kubernetes = release.kubernetes } = this.context;
+    this.versions = await chooseUpgrade({ ...release, kubernetes }, published);
+    this.editRelease({ ...this.versions.from, kernelArguments: [kernelArgument] });
+    const clusterFile = join(site, stackFileName(cluster));
+    if (record.moveTo) writeFileSync(clusterFile, withEncryption(readFileSync(clusterFile, "utf8")));
     // The cleanup only finds what the record has.
     const files = readStackFiles(site);
     const written = objectsOf({ files, plans: { [cluster]: planCluster(cluster, files) } });
@@ -78,14 +87,30 @@ export class Steps implements Record<(typeof stepNames)[number], () => Promise<v
 
   async up(): Promise<void> {
     await this.orrery(["up", "--yes"]);
-    await this.requireRunning(previousPatches(this.target));
+    await this.requireRunning(this.versions.from);
   }
 
   async upgrade(): Promise<void> {
-    this.editRelease(this.target);
+    this.editRelease(this.versions.to);
     await this.orrery(["preview"]);
     await this.orrery(["up", "--yes"]);
-    await this.requireRunning(this.target);
+    await this.requireRunning(this.versions.to);
+  }
+
+  /** Does what "Move Storage" does in Proxmox VE. The key of the disks is the VM's UUID, so a node only comes back if that stays. */
+  async move(): Promise<void> {
+    const { objects, session, record, log } = this.context;
+    const { moveTo: storage = "" } = record;
+    for (const { name, path } of await objects.vms()) {
+      await freshApi(session).run("POST", `${path}/move_disk`, { disk: "scsi0", storage, delete: "1" }, moveSeconds);
+      log(`Moved the disk of ${name} to ${storage}.\n`);
+    }
+    await this.orrery(["up", "--refresh", "--yes"]);
+    await this.orrery(["reboot", this.names.cluster, ...record.vms.map(({ name }) => name), "--power-cycle", "--yes"]);
+    await this.requireRunning(this.versions.to);
+    for (const { name, config } of await objects.vms()) {
+      if (!config.scsi0?.startsWith(`${storage}:`)) throw new Error(`the disk of ${name} is no longer on ${storage}`);
+    }
   }
 
   async destroy(): Promise<void> {
@@ -104,7 +129,7 @@ export class Steps implements Record<(typeof stepNames)[number], () => Promise<v
     report.bundle = readFileSync(file, "utf8");
   }
 
-  private async requireRunning(wanted: Release): Promise<void> {
+  private async requireRunning(wanted: NodeVersions): Promise<void> {
     const { objects, record, log } = this.context;
     const running = (await objects.vms()).filter(({ isRunning }) => isRunning).map(({ vmId }) => vmId);
     const { cluster } = this.names;
@@ -122,7 +147,7 @@ export class Steps implements Record<(typeof stepNames)[number], () => Promise<v
     log(`All VMs run, and their nodes are ready with ${textOf(wanted)}.\n`);
   }
 
-  private editRelease(settings: Release & { kernelArguments?: string[] }): void {
+  private editRelease(settings: NodeVersions & { kernelArguments?: string[] }): void {
     const file = join(this.context.site, sharedFile);
     writeFileSync(file, withRelease(readFileSync(file, "utf8"), settings));
     this.context.log(`Set ${textOf(settings)} in ${sharedFile}.\n`);
@@ -142,16 +167,4 @@ export class Steps implements Record<(typeof stepNames)[number], () => Promise<v
     if (code !== 0) throw new Error(`orrery ${args[0]} has failed with the exit code ${code}`);
     return stdout;
   }
-}
-
-/** Returns the versions from which the test upgrades. A version without an earlier patch stays. */
-function previousPatches({ talos, kubernetes }: Release): Release {
-  const previous = (version: string) => version.replace(/\d+$/, (patch) => String(Math.max(0, Number(patch) - 1)));
-  const result = { talos: previous(talos), kubernetes: previous(kubernetes) };
-  if (result.talos !== talos || result.kubernetes !== kubernetes) return result;
-  throw new Error(`cannot test an upgrade, because ${textOf(result)} have no earlier patches`);
-}
-
-function textOf({ talos = "unknown", kubernetes = "unknown" }: Partial<Release>): string {
-  return `Talos ${talos} and Kubernetes ${kubernetes.replace(/^v/, "")}`;
 }

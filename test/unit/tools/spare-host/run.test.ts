@@ -9,12 +9,13 @@ import { commandTable } from "../../../../cli/dispatch/command-table.ts";
 import { parseCall } from "../../../../cli/dispatch/parser.ts";
 import { interview } from "../../../../cli/init/interview.ts";
 import type { InitOptions } from "../../../../cli/init/options.ts";
+import { firstRelease } from "../../../../cli/init/templates.ts";
 import { savedTokens } from "../../../../cli/project/saved-access.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import { planCluster } from "../../../../stacks/plan/plan.ts";
 import type { Invocation } from "../../../real/spare-host/commands.ts";
 import { type Options, parseOptions } from "../../../real/spare-host/options.ts";
-import { objectsOf } from "../../../real/spare-host/plan.ts";
+import { objectsOf, withRelease } from "../../../real/spare-host/plan.ts";
 import { testHost } from "../../../real/spare-host/run.ts";
 import { fingerprint } from "../../cli/init/fake-host.ts";
 import { password, spareHost, tokenSecret } from "./spare-host.ts";
@@ -28,6 +29,11 @@ const userVariables = {
   ORRERY_IMAGE_MIRROR: "https://mirror.example.net",
 };
 const probe = async () => false;
+const laterPatch = firstRelease.talos.replace(/\d+$/, "99");
+const published = {
+  talos: async () => [firstRelease.talos.replace(/\d+$/, "0"), firstRelease.talos, laterPatch],
+  kubernetes: async () => ["1.34.0", "1.34.3", firstRelease.kubernetes],
+};
 
 describe("the test on a spare host", () => {
   let host: Awaited<ReturnType<typeof spareHost>>;
@@ -103,7 +109,7 @@ describe("the test on a spare host", () => {
       {
         env: { HOME: home, ...userVariables, ...login },
         withDialog: (work) => work({ tell: print, ask: answers && ask }),
-        ...{ print, signals, probe },
+        ...{ print, signals, probe, published },
         async runOrrery(invocation) {
           const [name, ...words] = invocation.args;
           assert.ok(parseCall(name, await commandTable.get(name).load(), words));
@@ -133,6 +139,58 @@ describe("the test on a spare host", () => {
     // The IDs from 102 to 105 are in a VM, a disk, a permission and a backup job.
     assert.match(screen, /^ {2}VM 106011 at 192\.0\.2\.11 on pve: 2 cores, 4096 MiB, 32 GiB on local-lvm$/m);
     assert.equal(new Set(report().match(/ready with Talos .*/g)).size, 2);
+    assertNothingLeft();
+  });
+
+  it("upgrades from the previous published patch to the version of --kubernetes", async () => {
+    assert.equal(await run({ yes: true, kubernetes: "1.34.3" }), 0, screen);
+    assert.deepEqual(report().match(/(?<=ready with .* Kubernetes ).*/g), ["1.34.0.", "1.34.3."]);
+  });
+
+  it("upgrades to a newer patch that init has found", async () => {
+    after = (command, { cwd }) => {
+      const file = join(cwd, "Pulumi.shared.yaml");
+      if (command === "second init")
+        writeFileSync(file, withRelease(readFileSync(file, "utf8"), { talos: laterPatch }));
+    };
+    assert.equal(await run(), 0, screen);
+    assert.deepEqual(report().match(/(?<=ready with Talos )\S+/g), [firstRelease.talos, laterPatch]);
+  });
+
+  it("creates nothing if an option names a version or a storage that it cannot use", async () => {
+    await assert.rejects(run({ yes: true, kubernetes: "newest" }), /releases\.stable\.kubernetes/);
+    for (const storage of ["local", "local-lvm", ""]) {
+      await assert.rejects(run({ yes: true, "move-to": storage }), {
+        message: `--move-to must be a storage for disks on pve other than local-lvm, got ${storage}; it has nas`,
+      });
+    }
+    assert.deepEqual([host.state, files(), commands], [original, [], []]);
+  });
+
+  it("moves encrypted disks, and power-cycles their VMs", async () => {
+    let atReboot: unknown[];
+    after = (command, { cwd, args }) => {
+      if (command !== "reboot") return;
+      const { diskEncryption } = readStackFiles(cwd).clusters[args[1]].machine;
+      const isGranted = host.state.acl.some(({ path }) => path === "/storage/nas");
+      atReboot = [diskEncryption, host.state.vms[106011].scsi0, isGranted, args.includes("--power-cycle")];
+    };
+    assert.equal(await run({ yes: true, "move-to": "nas" }), 0, screen);
+    assert.deepEqual(atReboot, ["nodeID", "nas:vm-106011-disk-0", true, true]);
+    assert.match(report(), /^\$ npx orrery up --refresh --yes$/m);
+    assertNothingLeft();
+  });
+
+  it("fails if a moved disk does not stay, and removes moved disks that outlive their VMs", async () => {
+    host.losesDisks = true;
+    after = (command) => {
+      if (command !== "reboot") return;
+      const { vms, volumes } = host.state;
+      volumes[volumes.indexOf(vms[106011].scsi0)] = vms[106011].scsi0 = "local-lvm:vm-106011-disk-1";
+    };
+    assert.equal(await run({ yes: true, "move-to": "nas" }), 1);
+    assert.match(report(), /^error: the disk of VM 106011 is no longer on nas$/m);
+    assert.match(report(), /^removed nas:vm-106021-disk-0 on pve$/m);
     assertNothingLeft();
   });
 

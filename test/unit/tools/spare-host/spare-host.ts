@@ -78,6 +78,13 @@ export async function spareHost() {
     "GET /nodes/pve/qemu/*/config": (_, id) => state.vms[id],
     "GET /nodes/pve/qemu/*/status/current": (_, id) => state.vms[id],
     "POST /nodes/pve/qemu/*/status/stop": (_, id) => Object.assign(state.vms[id], { status: "stopped" }) && task,
+    "POST /nodes/pve/qemu/*/move_disk": ({ disk, storage, delete: deletes }, id) => {
+      const source = state.vms[id][disk];
+      state.vms[id][disk] = source.replace(/^[^:]+/, storage);
+      state.volumes.push(state.vms[id][disk]);
+      remove(state.volumes, (each) => each === source && deletes === "1");
+      return task;
+    },
     "DELETE /nodes/pve/qemu/*": (_, id) => {
       if (state.vms[id].status === "running") throw new Error(`VM ${id} is running - destroy failed`);
       if (!host.losesDisks) remove(state.volumes, (each) => each === state.vms[id].scsi0);
