@@ -36,7 +36,7 @@ export default defineAddon({
   description: "certificates from the cluster's own CA, ACME, Vault or OpenBAO",
   tested: "pods",
   sources: [
-    "https://github.com/cert-manager/cert-manager, v1.19.6 and v1.21.1: deploy/charts/cert-manager/values.yaml",
+    "https://github.com/cert-manager/cert-manager, v1.19.6 and v1.21.4: deploy/charts/cert-manager/values.yaml",
     "https://cert-manager.io/docs/releases/: Kubernetes versions",
     "https://cert-manager.io/docs/configuration/: ClusterIssuer of type selfSigned, ca and acme",
     "https://github.com/cert-manager/cert-manager, v1.19.6: pkg/apis/certmanager/v1/types_issuer.go: VaultIssuer",
@@ -44,7 +44,7 @@ export default defineAddon({
   chart: {
     repository: "https://charts.jetstack.io",
     name: "cert-manager",
-    version: chartVersionFor("kubernetes", { "1.31": "v1.19.6", "1.33": "v1.21.2" }),
+    version: chartVersionFor("kubernetes", { "1.31": "v1.19.6", "1.33": "v1.21.4" }),
   },
   kubernetes: {
     "1.18": { from: "1.29", to: "1.33" },

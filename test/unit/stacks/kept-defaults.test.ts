@@ -60,7 +60,7 @@ describe("the defaults of a cluster", () => {
   });
 
   it("are not called a typo if a newer Orrery has written them", () => {
-    site.release({ defaults: "v1.40" });
+    site.release({ defaults: "v2.40" });
     assert.throws(() => istio("a"), /it needs a newer Orrery/);
   });
 

@@ -164,3 +164,5 @@ home:
       namespace: cert-manager
       keys:
         api-token: "{value}"
+sol with v2.0:
+  chart/version: v1.21.4
