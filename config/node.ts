@@ -346,7 +346,7 @@ export const metalNode = machineSettings.extend({
   dhcp: z.boolean().optional(),
   /** Addresses, at most one per address family. @default derived from the suffix */
   addresses: nodeAddresses.optional(),
-  /** Address in maintenance mode, if it differs from the final one. Also used to replace the machine. */
+  /** Address in maintenance mode, if it differs from the final one. Also used to find or replace the machine. */
   maintenanceAddress: ipAddress.optional(),
   /** Stack whose add-on `tinkerbell` boots the empty machine over the network, also after a reset. After you change `macAddress`, deploy that stack too. @default you boot it from its image */
   netboot: z.string().optional(),

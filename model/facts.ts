@@ -277,6 +277,8 @@ export interface DeployedNode {
   macAddress?: string;
   /** Address to which its last configuration was sent. @default its own */
   configuredAt?: string;
+  /** Address of bare metal in maintenance mode, since the last `up` that has started. @default its own */
+  maintenanceAddress?: string;
   /** MAC address of a machine that Tinkerbell boots, since the last `up` that has started. */
   netbootMac?: string;
   /** Host name with a domain, since the last `up` that has started. @default none */

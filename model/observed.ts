@@ -21,6 +21,8 @@ export interface ObservedNode extends DeployedNode {
   isReset?: true;
   /** Whether it runs at `nextAddress`, although the state still has the old one. @default false */
   hasMoved?: true;
+  /** Its `maintenanceAddress`, if it runs there with its configuration. @default it does not */
+  foundAt?: string;
 }
 
 /** After Proxmox VE was asked for its hosts and VMs. */
@@ -34,6 +36,8 @@ export interface Observed extends Deployed {
 /** After bare-metal machines were also asked where they run. */
 export interface Located extends Observed {
   isLocated: true;
+  /** Nodes that have left their `maintenanceAddress`, although the state has no finished installation. @default none */
+  arrived?: ReadonlySet<string>;
 }
 
 /** A release with the versions that the nodes report. */
@@ -49,7 +53,7 @@ export interface Confirmed extends Located {
 }
 
 /** For code that also runs without observations, such as the plans of commands. */
-export interface MaybeObserved extends Deployed, Partial<Omit<Observed, keyof Deployed>> {
+export interface MaybeObserved extends Deployed, Partial<Omit<Located, keyof Deployed>> {
   nodes: ReadonlyMap<string, ObservedNode>;
   release?: RunningRelease;
 }

@@ -9,6 +9,7 @@ type NodeRecord = Pick<
   | "image"
   | "number"
   | "netbootMac"
+  | "maintenanceAddress"
   | "hostName"
   | "dnsDomain"
   | "allowsDefaultTime"
@@ -29,11 +30,12 @@ export function nodeRecords(
   forms?: ReadonlyMap<string, AppliedConfiguration["record"]>,
 ): Record<string, NodeRecord> {
   const timeOf = (name: string) => (keepsTimeServer(deployed.nodes.get(name)) ? {} : { allowsDefaultTime: true });
-  const before = [...deployed.nodes].map(([name, { image, number, hostName, dnsDomain, patchForm }]) => [
+  const before = [...deployed.nodes].map(([name, { image, number, hostName, dnsDomain, patchForm, ...node }]) => [
     name,
     {
       image,
       number,
+      ...(node.maintenanceAddress ? { maintenanceAddress: node.maintenanceAddress } : {}),
       ...(hostName ? { hostName } : {}),
       ...(dnsDomain ? { dnsDomain } : {}),
       ...(patchForm ? { patchForm } : {}),
@@ -67,6 +69,7 @@ export function nodeRecords(
       image,
       number: { clusterId, suffix },
       ...((deployed.nodes.get(name)?.address ?? address) === address ? {} : { nextAddress: address }),
+      ...(metal && metal.maintenanceAddress !== address ? { maintenanceAddress: metal.maintenanceAddress } : {}),
       ...(metal?.netboot ? { netbootMac: macAddress } : {}),
       ...(hostName ? { hostName } : {}),
       ...(dnsDomain ? { dnsDomain } : {}),

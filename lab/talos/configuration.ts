@@ -32,6 +32,7 @@ export function factsOf(text: string, fallbackName: string, keep: (certificate: 
     ...((machine.network?.interfaces ?? []).flatMap(withVlans).some(({ dhcp }: Yaml) => dhcp === true)
       ? { usesDhcp: true }
       : {}),
+    ...portOf(machine, documents),
     uplink: {
       gateways: [...(machine.network?.interfaces ?? []).flatMap(withVlans), ...documents]
         .flatMap((link) => link.routes ?? [])
@@ -86,6 +87,15 @@ function pairsIn(flag: unknown): Record<string, string> | undefined {
   if (!flag) return undefined;
   const entries = String(flag).split(",");
   return Object.fromEntries(entries.map((entry) => /^([^=:]*)[=:]?(.*)$/.exec(entry)?.slice(1) ?? []));
+}
+
+/** Returns the MAC address that selects the first link with addresses. Documents for links disable the default DHCP. */
+function portOf(machine: Yaml, documents: Yaml[]): Pick<ConfigurationFacts, "port"> {
+  const link = machine.network?.interfaces?.find((each: Yaml) => withVlans(each).some(({ addresses }) => addresses));
+  const macAddress = link?.deviceSelector?.hardwareAddr?.toLowerCase();
+  if (!macAddress || macAddress.includes("*")) return {};
+  const hasDocuments = documents.some(({ kind }) => /^((Dummy)?Link|Bond|Bridge|VLAN|DHCPv[46])Config$/.test(kind));
+  return { port: { macAddress, fallsBackToDhcp: !hasDocuments } };
 }
 
 function withVlans(link: Yaml): Yaml[] {

@@ -3,6 +3,7 @@ import { shortName } from "../../model/node-names.ts";
 import { contains, parseRange } from "../../model/ranges.ts";
 import type { World } from "../world/world.ts";
 import { TalosError } from "./errors.ts";
+import { isWithoutPort } from "./ports.ts";
 import type { ConfigurationFacts, EtcdCluster, EtcdMember, Machine, TalosPart } from "./state.ts";
 
 /** Time for a control plane to join an existing cluster. */
@@ -69,7 +70,8 @@ export function openEtcd(world: World, part: TalosPart) {
    * Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/controllers/network/operator/vip.go.
    */
   function vipOf(cluster: EtcdCluster): string | undefined {
-    const candidates = health(cluster).quorum ? runningVoters(cluster).map(({ machine }) => machine) : [];
+    const voters = health(cluster).quorum ? runningVoters(cluster).map(({ machine }) => machine) : [];
+    const candidates = voters.filter((key) => !isWithoutPort(part.machines[key]));
     return candidates.find((key) => key === cluster.vip) ?? candidates[0];
   }
 
@@ -292,7 +294,8 @@ export type Etcd = ReturnType<typeof openEtcd>;
 
 /** Returns the address that etcd advertises: the first one inside the configured ranges. */
 function advertisedAddress(facts: ConfigurationFacts, machine: Machine): string {
-  const addresses = facts.addresses.length > 0 ? facts.addresses : machine.hardware.addresses;
+  const addresses =
+    facts.addresses.length > 0 && !isWithoutPort(machine) ? facts.addresses : machine.hardware.addresses;
   const inside = (address: string) =>
     facts.etcdSubnets.some((range) => contains(parseRange(range), parseRange(address)));
   return addresses.find(inside) ?? addresses[0] ?? "";

@@ -10,6 +10,7 @@ import type { Etcd } from "./etcd.ts";
 import { eraseVolume } from "./files.ts";
 import { isSigned } from "./installers.ts";
 import type { MachineHardware } from "./interface.ts";
+import { isWithoutPort } from "./ports.ts";
 import type { ConfigurationFacts, EtcdCluster, Installation, Machine, MachinePhase, TalosPart } from "./state.ts";
 import { registryError, timeError } from "./uplink.ts";
 import { dropPartition, growVolumes, provision } from "./user-volumes.ts";
@@ -411,6 +412,7 @@ export function configurationOf({ phase, active, persisted }: Machine): Configur
 /** Returns the current addresses of a machine, without prefix lengths. */
 export function addressesOf(machine: Machine): string[] {
   const facts = configurationOf(machine);
+  if (isWithoutPort(machine)) return facts?.port?.fallsBackToDhcp ? machine.hardware.addresses : [];
   const configured = ["installing", "running"].includes(machine.phase) ? (facts?.addresses ?? []) : [];
   const leased = facts?.usesDhcp ? machine.hardware.addresses.filter((address) => !address.includes(":")) : [];
   return configured.length > 0 ? [...new Set([...configured, ...leased])] : machine.hardware.addresses;

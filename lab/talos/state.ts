@@ -19,6 +19,8 @@ export interface ConfigurationFacts
   addresses: string[];
   /** Whether the machine keeps the IPv4 address that it had in maintenance mode. @default false */
   usesDhcp?: boolean;
+  /** The port that gets the addresses, and what happens on bare metal without it. @default any port gets them */
+  port?: { macAddress: string; fallsBackToDhcp: boolean };
   /** The servers that it names. `timeServers` is empty if the time is not synchronized. @default those of Talos */
   uplink?: { gateways: string[]; nameServers?: string[]; timeServers?: string[]; bootTimeout?: string };
   /** Ranges from which etcd advertises addresses; empty for all. */

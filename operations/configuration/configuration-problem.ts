@@ -155,12 +155,14 @@ interface Link {
  * @param running configuration; empty for a new machine
  */
 export async function linkProblem(
-  { address, nextAddress = address, leasedAddress, maintenanceAddress = address }: GateNode,
+  { address, nextAddress = address, leasedAddress, maintenanceAddress }: GateNode,
   running: string,
   next: string,
   talosctl: Pick<Talosctl, "links">,
 ): Promise<string | undefined> {
-  const [before, after] = [linkWith(address, running), linkWith(nextAddress, next)];
+  // The running configuration of a node at its `maintenanceAddress` selects no port.
+  const isDisplaced = nextAddress !== address && maintenanceAddress === address;
+  const [before, after] = [isDisplaced ? undefined : linkWith(address, running), linkWith(nextAddress, next)];
   const wanted = selectedBy(after);
   const isNew = after?.bond ?? after?.bridge ?? documentsOf(next).find(({ name }) => name === wanted);
   if (wanted === undefined || isNew) return undefined;
@@ -168,7 +170,11 @@ export async function linkProblem(
   const known = portsIn(running, before).map(({ port }) => port);
   const added = portsIn(next, after).filter(({ port }) => !isSame || !known.includes(port));
   if (isSame && added.length === 0) return undefined;
-  const links = await talosctl.links({ name: "", address: running ? address : maintenanceAddress, leasedAddress });
+  const links = await talosctl.links({
+    name: "",
+    address: running ? address : (maintenanceAddress ?? address),
+    leasedAddress,
+  });
   const own = links.filter((link) => link.includes(wanted)).flat();
   const taken = added.find(({ port }) => own.includes(port));
   if (taken) {

@@ -8,7 +8,7 @@ import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
 import { type Progress, reporting } from "../clients/progress.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
-import { findWaiting, hasMacOf, otherMachineProblem } from "../observed/find-machine.ts";
+import { findMachine, findWaiting, hasMacOf, otherMachineProblem, otherNodeProblem } from "../observed/find-machine.ts";
 import { type Inspection, inspectMachine } from "../observed/hardware-requirements.ts";
 import { answerOf } from "../observed/liveness/talos-probe.ts";
 import { linkProblem } from "./configuration-problem.ts";
@@ -30,8 +30,9 @@ export async function previewInstallation(
   const inspect = async ({ talosctl }: Tools): Promise<Inspection | undefined> => {
     // After the installation, another machine can wait at `maintenanceAddress`.
     if (isRecorded && node.maintenanceAddress && !(await findWaiting(node, { talosctl }))) return {};
-    const at = await waitingAt(node, talosctl);
-    if (!at) return {};
+    const { at, isEmpty } = await recipientOf(node, talosctl);
+    // The preview of a renaming reports the node that has the address.
+    if (!isEmpty) return at.address === node.address ? {} : { problem: await occupiedProblem(node, at, talosctl) };
     // The disk of a kept node is in its configuration, which a preview may not know.
     const problem = await identityProblem(node, at, talosctl);
     return problem ? { problem } : node.isKept ? undefined : inspectMachine(node, at, talosctl);
@@ -54,29 +55,39 @@ export async function previewInstallation(
 
 /**
  * Waits for the machine to which the provider sends a configuration. The provider would install it without a check.
- * @throws Error unless it can be installed, or already has a configuration of the cluster
+ * @param endpoint to which the provider sends it
+ * @throws Error unless that machine can be installed, or already is this node
  */
 export async function requireInstallable(
   node: GateNode,
+  endpoint: string,
   configuration: string,
   talosctl: Talosctl,
   progress?: Progress,
 ): Promise<void> {
-  let at: NodeAddress | undefined;
+  let found: (Recipient & { occupied?: string }) | undefined;
   const poll = async (): Promise<Unmet[]> => {
     try {
-      at = await waitingAt(node, talosctl);
+      const { at, isEmpty } = await recipientOf(node, talosctl);
+      found = { at, isEmpty, occupied: isEmpty ? undefined : await occupiedProblem(node, at, talosctl) };
       return [];
     } catch (error) {
       return [{ text: messageOf(error), phase: `${node.name} does not answer yet` }];
     }
   };
   const [silence] = await tryUntil(reporting("waiting for a new machine", progress, poll), bootSeconds);
-  if (silence) {
+  if (!found) {
     const hint = "boot it from the Talos image, check `maintenanceAddress`, then run `up` again";
     throw new Error(notInstalled(node, `its machine does not wait in maintenance mode (${silence}); ${hint}`));
   }
-  if (!at) return;
+  const { at, isEmpty, occupied } = found;
+  if (occupied) throw new Error(notInstalled(node, occupied));
+  // The program has chosen the endpoint before the machine has appeared.
+  if (at.address !== endpoint && at.address !== node.leasedAddress)
+    throw new Error(
+      `${node.name} now answers at ${at.address} instead of ${endpoint}; run \`up\` again to continue there`,
+    );
+  if (!isEmpty) return;
   const problem = (await linkProblem(node, "", configuration, talosctl)) ?? (await identityProblem(node, at, talosctl));
   if (problem) throw new Error(notInstalled(node, problem));
   await requireFit(node, at, configuration, talosctl);
@@ -106,12 +117,33 @@ async function requireFit(node: GateNode, at: NodeAddress, configuration: string
   if (problem) throw new Error(notInstalled(node, problem));
 }
 
-/** Returns undefined if the machine has a configuration of the cluster. @throws Error if it does not answer */
-async function waitingAt(node: GateNode, talosctl: Talosctl): Promise<NodeAddress | undefined> {
-  const at = { name: node.name, address: node.maintenanceAddress ?? node.leasedAddress ?? node.address };
-  const answer = await answerOf(at, talosctl);
+interface Recipient {
+  at: NodeAddress;
+  /** False if it has a configuration of the cluster. */
+  isEmpty: boolean;
+}
+
+/**
+ * Returns the machine that gets the first configuration in the state. It can already run at the node's address, if an
+ * earlier configuration has arrived but its answer was lost.
+ * @throws Error if none answers
+ */
+async function recipientOf(node: GateNode, talosctl: Talosctl): Promise<Recipient> {
+  const { name, address } = node;
+  const at = { name, address: node.maintenanceAddress ?? node.leasedAddress ?? address };
+  const [answer, own] = await Promise.all([
+    answerOf(at, talosctl),
+    at.address === address ? undefined : findMachine({ name, address }, { talosctl }),
+  ]);
+  if (own && own.status.stage !== "maintenance") return { at: own.at, isEmpty: false };
   if ("reason" in answer) throw new Error(answer.reason);
-  return answer.kind === "empty" ? at : undefined;
+  return { at, isEmpty: answer.kind === "empty" };
+}
+
+/** Returns why the provider must not send the node's configuration to a machine that already has one. */
+async function occupiedProblem(node: GateNode, at: NodeAddress, talosctl: Talosctl): Promise<string | undefined> {
+  const other = await otherNodeProblem(at, { talosctl });
+  return other && `${other}; ${at.address === node.address ? "choose a free address" : "correct `maintenanceAddress`"}`;
 }
 
 async function identityProblem(node: GateNode, at: NodeAddress, talosctl: Talosctl): Promise<string | undefined> {

@@ -154,12 +154,17 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     }
   }
 
-  /** Runs before a bare-metal machine gets a configuration. @throws Error if it would lose data or its network */
-  async beforeInstall(name: string): Promise<void> {
+  /**
+   * Runs before a bare-metal machine gets its first configuration.
+   * @param endpoint to which the provider sends it. @default its `maintenanceAddress`, or else its address
+   * @throws Error if it would lose data or its network, or is another node
+   */
+  async beforeInstall(name: string, endpoint?: string): Promise<void> {
     const { cluster, machineConfiguration, progress } = this.options;
+    const node = nodeOf(cluster, name);
     const configuration = await machineConfiguration(name);
     await this.tools.use(({ talosctl }) =>
-      requireInstallable(nodeOf(cluster, name), configuration, talosctl, progress),
+      requireInstallable(node, endpoint ?? node.maintenanceAddress ?? node.address, configuration, talosctl, progress),
     );
   }
 

@@ -6,11 +6,11 @@
 
 import { cli } from "../../config/command-name.ts";
 import { requireWithin } from "../../machines/wait.ts";
-import type { Deployed } from "../../model/facts.ts";
 import { shortName } from "../../model/node-names.ts";
+import type { MaybeObserved } from "../../model/observed.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { Operation, type OperationOptions, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
-import { configurationProblem } from "../configuration/configuration-problem.ts";
+import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
 import type { Gate } from "../gate/gate.ts";
 import type { NodeChanges } from "../gate/node-changes.ts";
 import { rebootNode } from "../gate/reboot-node.ts";
@@ -21,14 +21,18 @@ import { secondMachineProblem } from "../observed/find-machine.ts";
 import { answerOf, isFaulty } from "../observed/liveness/talos-probe.ts";
 
 /**
- * Sets the address of each node that has not moved yet to its old one. All operations of a run share these objects, so they
- * reach the node before and after its move.
+ * Sets the address of each node that has not moved yet to the one at which it runs. All operations of a run share these
+ * objects, so they reach the node before and after its move.
  */
-export async function locateNodes(cluster: RunningCluster, { nodes, talosconfig }: Deployed): Promise<RunningCluster> {
+export async function locateNodes(
+  cluster: RunningCluster,
+  { nodes, talosconfig }: MaybeObserved,
+): Promise<RunningCluster> {
   const locate = async (node: GateNode) => {
-    const { address = node.address } = nodes.get(node.name) ?? {};
+    const { foundAt, address: stored = node.address } = nodes.get(node.name) ?? {};
+    const address = foundAt ?? stored;
     if (address === node.address || !talosconfig) return;
-    const isBehind = await runsAt(address, cluster.talos, talosconfig);
+    const isBehind = foundAt !== undefined || (await runsAt(address, cluster.talos, talosconfig));
     if (isBehind) Object.assign(node, { address, nextAddress: node.address });
   };
   await Promise.all(cluster.nodes.map(locate));
@@ -36,7 +40,7 @@ export async function locateNodes(cluster: RunningCluster, { nodes, talosconfig 
 }
 
 interface MoveOptions extends OperationOptions {
-  deployed: Deployed;
+  deployed: MaybeObserved;
   gate: Gate;
   changes: NodeChanges;
   /** Restores absent nodes first. */
@@ -44,12 +48,29 @@ interface MoveOptions extends OperationOptions {
 }
 
 export class AddressMoves extends Operation<MoveOptions> {
-  /** Runs before a node gets another configuration, and does nothing if the state has its planned address. */
+  private displaced?: Promise<void>;
+
+  /**
+   * Moves the nodes at their `maintenanceAddress`, once in a run and before other nodes change, whose gate can wait for
+   * them. Skips those whose configuration would still select no port.
+   */
+  moveDisplaced(): Promise<void> {
+    const { cluster, deployed, machineConfiguration } = this.options;
+    this.displaced ??= this.tools.use(async ({ talosctl }) => {
+      for (const node of cluster.nodes.filter(({ name }) => deployed.nodes.get(name)?.foundAt)) {
+        if (!(await linkProblem(node, "", await machineConfiguration(node.name), talosctl))) await this.move(node.name);
+      }
+    });
+    return this.displaced;
+  }
+
+  /** Runs before a node gets another configuration, and does nothing if it has had its planned address all along. */
   async move(name: string): Promise<void> {
     const { cluster, deployed, gate, changes, healthTimeoutSeconds } = this.options;
     const node = cluster.nodes.find((each) => each.name === name);
     const address = node?.nextAddress ?? node?.address;
-    const before = deployed.nodes.get(name)?.address ?? address;
+    const { foundAt, address: stored = address } = deployed.nodes.get(name) ?? {};
+    const before = foundAt ?? stored;
     if (!node || !address || address === before) return;
     const configuration = await this.options.machineConfiguration(name);
     const move = { configuration, address, progress: this.options.progress };

@@ -134,11 +134,13 @@ export class ConfigurationPreview extends Operation<ConfigurationPreviewOptions>
   private async describeInstallation(node: GateNode): Promise<PlannedChange | undefined> {
     if (!node.maintenanceAddress) return undefined;
     return this.tools.use(async (tools) => {
-      const problem = this.options.cluster.isNew
-        ? await movedProblem(node, tools)
-        : ((await secondMachineProblem(node, tools)) ?? (await unknownMachineProblem(node, tools)));
-      if (problem) return this.refusal("its configuration", problem);
       const found = await findMachine(node, tools);
+      const isInstalled = found !== undefined && !["maintenance", "installing"].includes(found.status.stage);
+      const problem =
+        this.options.cluster.isNew && !isInstalled
+          ? await movedProblem(node, tools)
+          : ((await secondMachineProblem(node, tools)) ?? (await unknownMachineProblem(node, tools)));
+      if (problem) return this.refusal("its configuration", problem);
       return found?.status.stage === "maintenance"
         ? previewInstallation({ ...node, maintenanceAddress: found.at.address }, this.options.cluster)
         : undefined;

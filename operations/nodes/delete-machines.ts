@@ -95,10 +95,10 @@ export async function deleteMachines(machines: Machines): Promise<void> {
 
 async function reset(node: GateNode, { timeoutSeconds, log }: Machines, tools: Tools): Promise<void> {
   const stage = async () => (await findMachine(node, tools))?.status.stage;
-  const first = await stage();
-  if (first !== undefined && first !== "maintenance" && first !== "resetting") {
+  const found = await findMachine(node, tools);
+  if (found && found.status.stage !== "maintenance" && found.status.stage !== "resetting") {
     log(`resetting the machine of ${node.name}`);
-    await tools.talosctl.reset(node);
+    await tools.talosctl.reset(found.at);
   }
   await requireWithin(timeoutSeconds, async () =>
     (await stage()) === "maintenance" ? [] : [await describeMissing(node, tools)],

@@ -18,6 +18,7 @@ import {
   findWaiting,
   hasMacOf,
   oldMachineProblem,
+  otherNodeProblem,
   unknownMachineProblem,
 } from "../observed/find-machine.ts";
 import { keptProblem, unfitProblem } from "../observed/hardware-requirements.ts";
@@ -50,7 +51,7 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
       if (stage === "installing") return;
       await lock.use(async () => {
         if (stage === "maintenance") return this.refuse(await this.diskProblem(node, found.at, tools));
-        if (stage !== "resetting") await this.reset(node, lock, tools);
+        if (stage !== "resetting") await this.reset({ ...node, address: found.at.address }, lock, tools);
         await this.waitUntilEmpty(node, tools);
       });
     });
@@ -85,7 +86,7 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
 
   private async reset(node: GateNode, lock: ClusterLock, tools: Tools): Promise<void> {
     const { cluster, plan, beforeStep } = this.options;
-    const others = cluster.nodes.filter((each) => each !== node);
+    const others = cluster.nodes.filter(({ name }) => name !== node.name);
     if (controlPlanesOf(others).length === 0 && !cluster.isNew) {
       this.refuse(
         "it is the only control plane; add two more first, or restore a snapshot on an empty machine: docs/recovery.md",
@@ -158,10 +159,9 @@ function eraseHint({ address }: GateNode): string {
   return `erase that disk and all volumes on it with \`${cli("talosctl")} -n ${address} -e ${address} reset --wipe-mode system-disk --reboot --wait=false\``;
 }
 
-async function nameProblem(node: GateNode, { talosctl }: Tools): Promise<string | undefined> {
-  const name = await talosctl.nodeName(node);
-  if (name === node.name) return undefined;
-  return `the machine at ${node.address} is the node ${name}; give that node its own address first`;
+async function nameProblem(node: GateNode, tools: Tools): Promise<string | undefined> {
+  const other = await otherNodeProblem(node, tools);
+  return other && `${other}; give that node its own address first`;
 }
 
 /** Returns why another machine cannot take the place of the running one, which keeps all its disks. */

@@ -233,11 +233,12 @@ export class NodeHooks {
 
   /** Runs what the hook of a node's configuration would run up to the upgrade, in the same order. */
   private upgradeBefore(name: string): Promise<void> {
-    return this.step(async ({ created, configurations: { changes, newEndpoint, repairFirst } }) => {
+    return this.step(async ({ created, configurations: { changes, moves, newEndpoint, repairFirst } }) => {
       // With `--continue-on-error`, the engine only skips resources that have a stored dependency on the failed one.
       if (this.hasFailed) throw new Error("the upgrade has not begun, because the change of a node has failed");
       if (created.configurations.has(name)) return changes.beforeJoin();
       await this.beforeChanges();
+      await moves.moveDisplaced();
       await repairFirst.run(name);
       await newEndpoint?.before(name);
       const { deployed, facts } = this.args;
@@ -336,6 +337,7 @@ export class NodeHooks {
     const before = resourceHook(`${name}-gate`, ({ name: node, newInputs }) =>
       this.step(async ({ configurations: { changes, moves, newEndpoint, repairFirst, firstBoots } }) => {
         await this.beforeChanges();
+        await moves.moveDisplaced();
         await repairFirst.run(node);
         await newEndpoint?.before(node);
         await moves.move(node);
@@ -343,10 +345,10 @@ export class NodeHooks {
         firstBoots.exempt(node);
       }),
     );
-    const join = resourceHook(`${name}-join`, ({ name: node }) =>
+    const join = resourceHook(`${name}-join`, ({ name: node, newInputs }) =>
       this.step(async ({ configurations: { changes, isUpgrade } }) => {
         if (isUpgrade) await changes.beforeJoin();
-        if (metal.has(node)) await changes.beforeInstall(node);
+        if (metal.has(node)) await changes.beforeInstall(node, newInputs?.endpoint);
       }),
     );
     const renaming = async (node: string) => (await this.operations()).configurations.renaming(node);
@@ -416,9 +418,10 @@ export class NodeHooks {
   }
 
   private async leave({ name: node, oldInputs }: pulumi.ResourceHookArgs): Promise<void> {
-    const { vmId, live, bootAddresses: [first = ""] = [] } = this.args.deployed.nodes.get(node) ?? {};
+    const { vmId, live, foundAt, bootAddresses: [first = ""] = [] } = this.args.deployed.nodes.get(node) ?? {};
     // The inputs are those of a VM if it has waited for its host.
-    const { node: address = first, endpoint } = oldInputs as { node?: string; endpoint?: string };
+    const { node: stored = first, endpoint } = oldInputs as { node?: string; endpoint?: string };
+    const address = foundAt ?? stored;
     // The VM's own hook would refuse too late: the next `up` would create the configuration, which skips the gate.
     if (this.args.isMachineReplaced(node)) throw new Error(replacedMachine(node));
     const { configurations, options } = await this.operations();
@@ -431,7 +434,15 @@ export class NodeHooks {
     }
     // Bare-metal machines would keep running a destroyed cluster, whose credentials are deleted.
     if (endpoint !== undefined) await removal.reset({ name: node, address });
+    await this.resetUnrecorded();
   }
+
+  /** Resets the machines of a destroyed cluster that have no resource, because their first answer was lost. */
+  private readonly resetUnrecorded = once(async () => {
+    const { configurations, options, created } = await this.operations();
+    const nodes = options.cluster.nodes.filter((node) => node.macAddresses && created.configurations.has(node.name));
+    await Promise.all(nodes.map((node) => configurations.removal.resetIfRunning(node)));
+  });
 
   /** Returns what {@link leave} will decide. */
   private async removalVerdict(node: string): Promise<Verdict> {

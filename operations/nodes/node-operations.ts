@@ -6,7 +6,8 @@ import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import type { Canaries } from "../../model/canaries.ts";
 import type { PlannedUpgrade } from "../../model/effects.ts";
-import type { Deployed, UpgradeTimes } from "../../model/facts.ts";
+import type { UpgradeTimes } from "../../model/facts.ts";
+import type { MaybeObserved } from "../../model/observed.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import type { SnapshotOptions } from "../backup/snapshot.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
@@ -46,7 +47,7 @@ import { Arrival } from "./wait-for-install.ts";
 interface NodeOperationsArgs
   extends Pick<MachineContext, "facts" | "config" | "image" | "emptiedNode">,
     Pick<OperationOptions, "log" | "announce" | "progress" | "lock" | "machineConfiguration"> {
-  deployed: Deployed;
+  deployed: MaybeObserved;
   deployedStack: Pick<DeployedStack, "newVms">;
   /** Nodes that get the Talos system of another release. @default none */
   canaries?: Canaries;
@@ -271,9 +272,9 @@ function createCatchUp(
 }
 
 /** Removes the deployed nodes that are no longer planned. */
-async function removeAll({ nodes }: Deployed, removal: Removal): Promise<void> {
-  for (const [name, { address, vmId }] of nodes) {
-    if (address) await removal.leave({ name, address, keepsRunning: vmId === undefined });
+async function removeAll({ nodes }: MaybeObserved, removal: Removal): Promise<void> {
+  for (const [name, { address, foundAt, vmId }] of nodes) {
+    if (address) await removal.leave({ name, address: foundAt ?? address, keepsRunning: vmId === undefined });
   }
 }
 

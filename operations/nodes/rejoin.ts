@@ -47,6 +47,7 @@ import { nodeReasons } from "../health/node-health.ts";
 import { waitingFor } from "../health/wait-causes.ts";
 import { versionsIn, withRunningKubernetes } from "../observed/configured-versions.ts";
 import {
+  describeDisplaced,
   describeMissing,
   findMachine,
   findWaiting,
@@ -272,6 +273,10 @@ export class Rejoin extends Operation<RejoinOptions> {
     if (cluster.isNew || created.configurations.has(name) || isStarted(name) || this.reported.has(name)) return;
     const isMissing = this.isRecordedMetal(node) && !(await findMachine(node, tools));
     if (isMissing) log(await describeMissing(node, tools));
+    if (node.nextAddress && node.address === node.maintenanceAddress) {
+      this.reported.add(name);
+      return log(describeDisplaced({ name, address: node.nextAddress }, node.address));
+    }
     const isBroken = !created.machines.has(name) && nodes.some((seen) => seen.name === name && isDown(seen));
     const text = isBroken && (await describeBroken(node, tools.talosctl));
     if (text) log(text, { reason: "broken-node", nodes: [name], stableText: `${name} is not ready` });

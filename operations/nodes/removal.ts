@@ -8,6 +8,7 @@
 import { settingsPlace } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
 import { allowed, refused, unknown, type Verdict } from "../../model/verdict.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";
@@ -16,6 +17,7 @@ import { uncordonAfter } from "../gate/drain.ts";
 import { Lock } from "../guards/lock.ts";
 import { volumeLoss } from "../guards/volume-loss.ts";
 import { waitForLeaders } from "../health/leader-election.ts";
+import { findMachine, otherNodeProblem } from "../observed/find-machine.ts";
 import { withStoredAccess } from "../observed/liveness/cluster-access.ts";
 import { type Observation, observe } from "../observed/observation.ts";
 import type { VolumeCopies } from "../observed/storage/volume-types.ts";
@@ -150,6 +152,16 @@ export class Removal extends Operation<RemovalOptions> {
   /** Resets a machine of a destroyed cluster. With its configuration, it would keep running. */
   reset(node: NodeAddress): Promise<void> {
     return this.tools.use((tools) => resetMachine(node, this.options, tools));
+  }
+
+  /** Like {@link reset}, for a node that the state does not have. Leaves all other machines alone. */
+  resetIfRunning(node: GateNode): Promise<void> {
+    return this.tools.use(async (tools) => {
+      const found = await findMachine(node, tools);
+      if (!found || found.status.stage === "maintenance") return;
+      if (!(await otherNodeProblem(found.at, tools).catch(messageOf)))
+        await resetMachine(found.at, this.options, tools);
+    });
   }
 
   /** @throws Error if the node cannot lose its disks. Changes nothing. */

@@ -1,6 +1,7 @@
 import { splitOffline } from "../../model/offline.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
+import { displacedTo } from "./find-machine.ts";
 import type { StoredCluster } from "./stored-state.ts";
 
 /**
@@ -22,6 +23,22 @@ export async function locatedCluster(
     },
   );
   return { name, talos, ...splitOffline(await Promise.all(nodes)), talosconfig };
+}
+
+/** Returns the addresses of the nodes that run at their `maintenanceAddress`, by their names. */
+export async function findDisplaced(
+  cluster: RunningCluster,
+  maintenanceAddressOf: (node: string) => string | undefined,
+): Promise<Map<string, string>> {
+  const found = cluster.nodes.map(async (node): Promise<[string, string][]> => {
+    const maintenanceAddress = maintenanceAddressOf(node.name) ?? node.address;
+    if (maintenanceAddress === node.address) return [];
+    const address = await new ClusterTools(cluster)
+      .use((tools) => displacedTo({ ...node, maintenanceAddress }, tools))
+      .catch(() => undefined);
+    return address ? [[node.name, address]] : [];
+  });
+  return new Map((await Promise.all(found)).flat());
 }
 
 /** Returns whether a machine at an address accepts the credentials of the cluster. */

@@ -5,6 +5,7 @@ import { waitUntil } from "../../machines/wait.ts";
 import { requireCredential } from "../../model/credentials.ts";
 import type { Deployed, NodePlan, Versions } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
+import type { MaybeObserved } from "../../model/observed.ts";
 import { splitOffline } from "../../model/offline.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
@@ -17,10 +18,12 @@ const bootSeconds = 120;
 const healthTimeoutMs = 15_000;
 
 /** Returns the cluster in a state, with its configured nodes. One whose role is unknown counts as a control plane. */
-export function clusterInState(deployed: Deployed, name = ""): RunningCluster {
+export function clusterInState(deployed: MaybeObserved, name = ""): RunningCluster {
   const { release, talosconfig } = deployed;
   const configured = storedNodes(deployed).flatMap(({ name: node, address, role = "controlplane", isOffline }) =>
-    address ? { name: node, address, role, ...(isOffline && { isOffline }) } : [],
+    address
+      ? { name: node, address: deployed.nodes.get(node)?.foundAt ?? address, role, ...(isOffline && { isOffline }) }
+      : [],
   );
   return {
     name,

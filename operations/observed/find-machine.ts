@@ -1,6 +1,10 @@
-/** Finds the machine of a node. Without a configuration, bare metal can have another address. */
+/**
+ * Finds the machine of a node. Bare metal can be at its `maintenanceAddress`: without a configuration, or with one that
+ * selects none of its ports, because Talos then falls back to DHCP.
+ * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/network/operator_config.go.
+ */
 
-import { settingsPlace, stackFileCommand } from "../../config/command-name.ts";
+import { stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { RunningCluster, Tools } from "../clients/cluster-tools.ts";
@@ -17,12 +21,50 @@ export interface Machine {
 
 type Asking = Pick<Tools, "talosctl">;
 
-/** Asks a node at its address, or where it waits without a configuration. Returns undefined if it does not answer. */
-export async function findMachine(node: GateNode, tools: Asking): Promise<Machine | undefined> {
+type Sought = Pick<GateNode, "name" | "address" | "leasedAddress" | "maintenanceAddress" | "macAddresses">;
+
+/** Asks a node at its address, and then at its `maintenanceAddress`. Returns undefined if it is at neither. */
+export async function findMachine(node: Sought, tools: Asking): Promise<Machine | undefined> {
   const answer = await answerOf(node, tools.talosctl);
   if ("status" in answer) return { at: node, status: answer.status };
   // The waiting machine would get an address that is in use.
-  return isFaulty(answer) ? undefined : findWaiting(node, tools);
+  if (isFaulty(answer) || node.maintenanceAddress === undefined) return undefined;
+  const found = await machineAt({ name: node.name, address: node.maintenanceAddress }, tools);
+  return found && (await isMachineOf(node, found, tools).catch(() => false)) ? found : undefined;
+}
+
+/**
+ * Identifies the machine at `maintenanceAddress`, which DHCP can have given to any other one. An empty machine needs a
+ * MAC address of the node. A configured one has accepted the cluster's credentials, and needs the node's name.
+ */
+async function isMachineOf(node: Sought, { at, status }: Machine, tools: Asking): Promise<boolean> {
+  const { talosctl } = tools;
+  if (status.stage === "maintenance")
+    return Boolean(node.macAddresses?.length) && hasMacOf(node, await talosctl.links(at));
+  // A node with a second NIC can have both addresses, and has then only missed a request.
+  return !(await otherNodeProblem(at, tools)) && !(await talosctl.addresses(at)).includes(node.address);
+}
+
+/** Returns the `maintenanceAddress` of a node that runs there with its configuration, instead of at its own address. */
+export async function displacedTo(node: Sought, tools: Asking): Promise<string | undefined> {
+  const { name, address, maintenanceAddress = address } = node;
+  if (maintenanceAddress === address) return undefined;
+  const found = await findMachine({ name, address, maintenanceAddress }, tools);
+  return found?.at.address === maintenanceAddress ? maintenanceAddress : undefined;
+}
+
+/** Describes a node that {@link displacedTo} has found. */
+export function describeDisplaced({ name, address }: NodeAddress, foundAt: string): string {
+  return (
+    `${name} runs at ${foundAt} instead of ${address}, as it does after a change of its NIC; ` +
+    "`up` moves it back with its data once `macAddress`, `interface` or `bond` selects the new port"
+  );
+}
+
+/** Returns why the configured machine at an address is not the node. @throws Error if it does not report its name */
+export async function otherNodeProblem(at: NodeAddress, { talosctl }: Asking): Promise<string | undefined> {
+  const name = await talosctl.nodeName(at);
+  return name === at.name ? undefined : `the machine at ${at.address} is the node ${name}`;
 }
 
 /** Returns why an empty machine must not take the place of a node: its old machine can still run. */
@@ -42,11 +84,10 @@ export async function oldMachineProblem(
 /** Returns the machine at `maintenanceAddress`, if it has no configuration and a MAC address of the node. */
 export async function findWaiting(node: GateNode, tools: Asking): Promise<Machine | undefined> {
   const waiting = node.macAddresses?.length ? await anyWaiting(node, tools) : undefined;
-  // Another machine can have got the address since, and an installation would erase its disk.
-  return waiting && hasMacOf(node, await tools.talosctl.links(waiting.at).catch(() => [])) ? waiting : undefined;
+  return waiting && (await isMachineOf(node, waiting, tools).catch(() => false)) ? waiting : undefined;
 }
 
-export function hasMacOf({ macAddresses = [] }: GateNode, links: string[][]): boolean {
+export function hasMacOf({ macAddresses = [] }: Sought, links: string[][]): boolean {
   return macAddresses.some((address) => links.flat().includes(address.toLowerCase()));
 }
 
@@ -95,7 +136,8 @@ export async function describeMissing(node: GateNode, { talosctl }: Asking): Pro
   const second = maintenanceAddress ? `, and does not wait in maintenance mode at ${maintenanceAddress}` : "";
   return (
     `${name} does not answer at ${address}${second}; power it on, or boot an empty machine from the Talos image ` +
-    "and set `macAddress` and `maintenanceAddress` to what its console shows"
+    "and set `macAddress` and `maintenanceAddress` to what its console shows; " +
+    "if it only has a new NIC or mainboard, set these keys and keep its disks"
   );
 }
 
@@ -110,18 +152,17 @@ export async function secondMachineProblem(node: GateNode, tools: Asking): Promi
 }
 
 /**
- * Returns why a configured node with `maintenanceAddress` cannot get another configuration, which the provider would send to
- * that address. Returns undefined if its installation has failed, so that it waits there again.
+ * Returns why a node of an unfinished cluster cannot get a configuration that the provider sends to its
+ * `maintenanceAddress`. Returns undefined if its installation has failed, so that it waits there again.
  */
 export async function movedProblem(node: GateNode, tools: Asking): Promise<string | undefined> {
   const found = await findMachine(node, tools);
   if (found && found.at.address === node.maintenanceAddress) return undefined;
   const stage = found?.status.stage;
-  const remove = `remove its \`maintenanceAddress\` from ${settingsPlace()}`;
   if (stage === "installing") return "it is still installing Talos; wait until that has succeeded or failed";
-  if (stage !== undefined) return `it now has the address ${node.address}; ${remove}`;
+  if (stage !== undefined) return `it has only just appeared at ${node.address}; wait until it has booted`;
   return (
-    `it does not answer at ${node.address}; if it is installed, ${remove}; ` +
+    `it does not answer at ${node.address}; if it is installed, wait until it has booted; ` +
     `if it is in maintenance mode at ${node.maintenanceAddress}, set its \`macAddress\`, by which it is recognized there`
   );
 }

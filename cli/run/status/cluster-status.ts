@@ -20,6 +20,7 @@ import { readDifferences } from "../../summary/differences.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import type { StackRun } from "../stack-run.ts";
 import { reportCopiedVms } from "./copied-vms.ts";
+import { type LocatedCluster, locateCluster } from "./displaced-nodes.ts";
 import { reportDownstreamAddons } from "./downstream-addons.ts";
 import { addDownstreamNodes } from "./downstream-nodes.ts";
 import { reportGit } from "./git-status.ts";
@@ -42,7 +43,8 @@ interface DeployedCluster {
 /** The steps of `status` that ask a deployed cluster, its bucket and its repository. They complete the summary. */
 export async function examineCluster(cluster: DeployedCluster): Promise<void> {
   const { run, clusterState, summary, conditions, isBehind } = cluster;
-  if (!run.isShutDown) await readHealth(cluster);
+  const running = await locateCluster(run, clusterState);
+  if (!run.isShutDown) await readHealth(cluster, running);
   const store = storeOf(run.context.engine.folders, run.stack);
   if (store) await reportSnapshots(cluster, store);
   reportOfflineNodes(cluster);
@@ -52,7 +54,7 @@ export async function examineCluster(cluster: DeployedCluster): Promise<void> {
   await reportStrandedObjects(cluster);
 
   if (!isBehind) await reportDifferences(cluster);
-  if (conditions.length === 0) await reportOtherImages(cluster);
+  if (conditions.length === 0) await reportOtherImages(cluster, running);
   if (conditions.length === 0 && !isBehind) await reportGit(run);
   reportKnownFaults(cluster);
   await reportPausedApplications(run);
@@ -64,8 +66,10 @@ export async function examineCluster(cluster: DeployedCluster): Promise<void> {
 }
 
 /** Reads etcd, the versions of the nodes, the add-ons, and the settings that are not in effect. */
-async function readHealth({ run, clusterState, summary, conditions }: DeployedCluster): Promise<void> {
-  const cluster = await clusterState.running();
+async function readHealth(
+  { run, clusterState, summary, conditions }: DeployedCluster,
+  cluster: LocatedCluster,
+): Promise<void> {
   const expected = cluster.nodes.filter(({ name }) => !plannedAbsence(conditions, name));
   const [etcd, versions, ofTalos] = await Promise.all([
     readEtcdSummary(cluster),
@@ -140,8 +144,10 @@ async function reportDifferences({ run, clusterState, summary }: DeployedCluster
   run.outcome.warnings.push(...(await readDifferences(run.plan.facts, files, nodes)));
 }
 
-async function reportOtherImages({ run, clusterState, summary }: DeployedCluster): Promise<void> {
-  const cluster = await clusterState.running();
+async function reportOtherImages(
+  { run, clusterState, summary }: DeployedCluster,
+  cluster: LocatedCluster,
+): Promise<void> {
   const isReady = readyAmong(summary.nodes);
   const nodes = cluster.nodes.filter(({ name }) => isReady(name));
   run.outcome.warnings.push(...(await otherImages(clusterState.deployed, { ...cluster, nodes }, run.plan?.config)));

@@ -4,7 +4,7 @@ import { staticPods } from "../../talos/components.ts";
 import { configVersion } from "../../talos/configuration.ts";
 import { blockDevices, discoveredVolumes, specOf, systemDiskOf } from "../../talos/disks.ts";
 import { isSigned, schematicOfInstaller } from "../../talos/installers.ts";
-import { addressesOf } from "../../talos/machines.ts";
+import { addressesOf, configurationOf } from "../../talos/machines.ts";
 import { mountStatuses } from "../../talos/mounts.ts";
 import type { Machine } from "../../talos/state.ts";
 import { timeError, timeServersOf } from "../../talos/uplink.ts";
@@ -96,7 +96,10 @@ const kinds: Record<string, Kind> = {
   nodename: {
     type: "Nodenames.kubernetes.talos.dev",
     namespace: "k8s",
-    items: (_api, { active }) => (active ? { nodename: { nodename: active.nodeName } } : {}),
+    items: (_api, machine) => {
+      const nodename = configurationOf(machine)?.nodeName;
+      return nodename ? { nodename: { nodename } } : {};
+    },
   },
   disks: {
     type: "Disks.block.talos.dev",

@@ -62,7 +62,11 @@ export function talosForRealNodes(lab: LabProvider, talos: string): LabProvider 
       ...lab.resources,
       [applyToken]: {
         ...applies,
-        create: async (inputs) => ({ id: "machine_configuration_apply", outputs: await apply(inputs) }),
+        async create(inputs) {
+          const outputs = await apply(inputs);
+          if (process.env.ORRERY_TALOS_LOSE_ANSWERS) throw new Error("the answer was lost");
+          return { id: "machine_configuration_apply", outputs };
+        },
         update: (_id, _oldInputs, _oldOutputs, news) => apply(news),
       },
       [kubeconfigToken]: { ...kubeconfigs, create: fetchKubeconfig },

@@ -1,6 +1,7 @@
 /**
  * The engine starts this program in place of the real Talos provider, and it passes all calls on to that provider. There
- * are two exceptions: schematics go to the lab, and patches are adapted if the nodes are containers.
+ * are three exceptions: schematics go to the lab, patches are adapted if the nodes are containers, and the answers to first
+ * configurations are dropped with `ORRERY_TALOS_LOSE_ANSWERS`.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -45,9 +46,13 @@ const server = new grpc.Server(unlimited);
 for (const [name, { path, requestDeserialize, requestStream, responseStream }] of Object.entries(service)) {
   if (requestStream || responseStream) continue;
   const passOn: grpc.handleUnaryCall<Buffer, Buffer> = async (call, answer) => {
-    const target = requestDeserialize(call.request).getUrn?.().includes("/schematic:Schematic::") ? lab : real;
+    const urn: string = requestDeserialize(call.request).getUrn?.() ?? "";
+    const target = urn.includes("/schematic:Schematic::") ? lab : real;
+    const isLost = name === "create" && urn.includes(":ConfigurationApply::") && process.env.ORRERY_TALOS_LOSE_ANSWERS;
     const request = name === "invoke" ? await withAdaptedPatches(call.request) : call.request;
-    const passed = target.makeUnaryRequest(path, same, same, request, answer);
+    const passed = target.makeUnaryRequest(path, same, same, request, (error, reply) =>
+      answer(error ?? (isLost ? new Error("the answer was lost") : null), reply),
+    );
     call.on("cancelled", () => passed.cancel());
   };
   server.register(path, passOn, same, same, "unary");

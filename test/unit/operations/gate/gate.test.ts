@@ -588,11 +588,11 @@ describe("gate for changes to running nodes", () => {
     ]);
   });
 
-  it("asks for a new address of installed bare metal first", async () => {
+  it("sends nothing to the `maintenanceAddress` of bare metal that has left it", async () => {
     const moved = nodes.map((node) => (node.name === "solwk01" ? { ...node, maintenanceAddress: "10.9.9.9" } : node));
     await assert.rejects(
       gate({ cluster: { ...cluster, nodes: moved } }).before("solwk01"),
-      /remove its `maintenanceAddress` from the stack file/,
+      /it has only just appeared at 10.0.0.21; wait until it has booted, then run `up` again/,
     );
     assert.deepEqual(tools.calls(/apply-config|kubectl/), []);
   });
@@ -623,6 +623,7 @@ describe("gate for changes to running nodes", () => {
       const machineConfiguration = async () => JSON.stringify({ machine: { network: { interfaces } } });
       return gate({ cluster: { ...cluster, nodes: metal }, machineConfiguration }).beforeInstall("solwk01");
     };
+    tools.answer("10.0.0.21", "get machinestatus -o json", fails("no route to host"));
     tools.answer(
       "10.9.9.9",
       "get machinestatus -o json --insecure",

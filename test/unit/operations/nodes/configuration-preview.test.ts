@@ -174,10 +174,10 @@ describe("the effect of a changed machine configuration", () => {
   }
 
   it("is a refusal if `up` rejects the node's change", async () => {
-    tools.answer("10.0.0.21", "get machinestatus -o json", JSON.stringify({ spec: { stage: "running" } }));
+    tools.answer("10.0.0.21", "get machinestatus -o json", JSON.stringify({ spec: { stage: "installing" } }));
     assert.equal(
       await preview({ maintenanceAddress: "10.9.9.9" }, next, true).describe("solwk01").then(describeChange),
-      "its configuration, which `up` rejects: it now has the address 10.0.0.21; remove its `maintenanceAddress` from the stack file",
+      "its configuration, which `up` rejects: it is still installing Talos; wait until that has succeeded or failed",
     );
     assert.deepEqual(tools.calls(/apply-config/), []);
   });
