@@ -11,7 +11,7 @@ describe("a destroy of some resources of a cluster in the lab", () => {
     JSON.parse(site.read(".orrery/lab/state/.pulumi/stacks/orrery/luna.json"))
       .checkpoint.latest.resources.map(({ urn }: { urn: string }) => urn)
       // `--continue-on-error` drops components without children from the state.
-      .filter((urn: string) => !/:(Network|TalosImage)::/.test(urn))
+      .filter((urn: string) => !/:(Network|TalosImage|Outputs)::/.test(urn))
       .sort();
   const urnOf = (end: string) => urns().find((urn) => urn.endsWith(end)) ?? assert.fail(`no resource ${end}`);
   const workers = (count: number) =>
