@@ -16,3 +16,9 @@ export class HintedError extends Error {
 export function withoutHint(error: unknown): string {
   return error instanceof HintedError ? error.problem : messageOf(error);
 }
+
+/** Waits for all work, and returns the messages of the failures. */
+export async function failuresOf(work: Promise<unknown>[]): Promise<string[]> {
+  const results = await Promise.allSettled(work);
+  return results.flatMap((result) => (result.status === "rejected" ? messageOf(result.reason) : []));
+}

@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { installerOf } from "../../components/talos-image/image-plan.ts";
 import { stoppedBy } from "../../machines/tools/run-tool.ts";
 import type { NodePlan } from "../../model/facts.ts";
 import { enforceFindings } from "../../model/findings.ts";
@@ -6,7 +7,7 @@ import { splitOffline } from "../../model/offline.ts";
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf } from "../../model/urn.ts";
 import { MetalReplacement } from "../../operations/nodes/metal-replacement.ts";
-import { gateNodesOf } from "../../operations/nodes/running-cluster.ts";
+import { gateNodesOf, withSystems } from "../../operations/nodes/running-cluster.ts";
 import { checkJoiningControlPlanes } from "../../stacks/guards/nodes/joining-control-planes.ts";
 import { machineOf } from "../../stacks/plan/images/variants.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
@@ -48,12 +49,14 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
       await checkJoiningControlPlanes(run.stack, plan, { ...stack.deployed, talosconfig: () => access }, name),
     );
   const isNew = !stack.deployed.isBootstrapped;
+  const { talos, kubernetes } = facts.release;
+  const system = { talos, kubernetes, installer: installerOf(facts.release, node) };
   const replacement = new MetalReplacement({
     ...config.rollout,
     cluster: {
       name: facts.name,
       talos: facts.release.talos,
-      ...splitOffline(gateNodesOf(facts)),
+      ...withSystems(splitOffline(gateNodesOf(facts)), facts, new Map([[name, system]]), isNew),
       isNew,
       talosconfig,
       storedKubeconfig: () => clusterState.kubeconfig(),

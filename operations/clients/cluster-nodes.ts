@@ -1,9 +1,21 @@
 /** The nodes of a running cluster, as all operations see them. */
-import type { NodePlan } from "../../model/facts.ts";
+import type { NodePlan, Versions } from "../../model/facts.ts";
+import type { NodeImage } from "../../model/node-image.ts";
 import type { EtcdAlarm } from "./etcd-status.ts";
 import type { NodeAddress } from "./talosctl.ts";
 
 export type InstallDisk = NonNullable<NodePlan["metal"]>["installDisk"];
+
+/** The system that a node must run after its first configuration. */
+export interface SystemGoal extends Versions {
+  installer: string;
+  /** @default unknown */
+  content?: Pick<NodeImage, "extensions" | "kernelArguments" | "overlay">;
+  /** Talos version whose form the cluster's configurations have. */
+  form: string;
+  /** Whether the cluster gets a new etcd. */
+  isNewCluster: boolean;
+}
 
 export interface GateNode extends NodeAddress {
   role: "controlplane" | "worker";
@@ -23,6 +35,10 @@ export interface GateNode extends NodeAddress {
   isKept?: true;
   /** Keys of its `sysctls` in the stack file. @default none */
   sysctlNames?: string[];
+  /** @default unknown, outside of an `up` or a preview */
+  system?: SystemGoal;
+  /** Set when this run configures a machine whose disk has another system, until the node has the planned one. */
+  keepsOtherSystem?: true;
 }
 
 export interface EtcdHealth {

@@ -39,15 +39,29 @@ export async function writeSystem(talosctl: Talosctl, node: NodeAddress, install
 export async function writeAndReboot(talosctl: Talosctl, node: NodeAddress, installer: string): Promise<string> {
   const timeout = ["--timeout", `${upgradeMinutes}m`];
   const args = ["upgrade", "--image", pullable(installer), "--reboot-mode", "powercycle", ...timeout];
-  // Since 1.13, talosctl drains the node and uncordons it, even if a user has cordoned it.
-  let answer = await talosctl.tryCall(node, [...args, "--drain=false"], limit);
-  if (lacksFlag(answer, "--drain")) answer = await talosctl.tryCall(node, args, limit);
-  if (answer.code !== 0) throw failure("talosctl upgrade --image", node, answer);
+  const answer = await upgradeUndrained(talosctl, node, args);
   // talosctl also reports the end of a sequence as an error.
   const errors = answer.stderr
     .split("\n")
     .filter((line) => /\berror\b/i.test(line) && !/sequence completed$/.test(line));
   return errors.at(-1)?.trim() ?? "";
+}
+
+/**
+ * Like {@link writeAndReboot}, for a node without a working cluster. It does not wait for the reboot, and skips the check
+ * of etcd, which nodes before Talos 1.13 make.
+ */
+export async function writeUnchecked(talosctl: Talosctl, node: NodeAddress, installer: string): Promise<void> {
+  const flags = ["--reboot-mode", "powercycle", "--force", "--wait=false"];
+  await upgradeUndrained(talosctl, node, ["upgrade", "--image", pullable(installer), ...flags]);
+}
+
+/** Since 1.13, talosctl drains the node and uncordons it, even if a user has cordoned it. */
+async function upgradeUndrained(talosctl: Talosctl, node: NodeAddress, args: string[]): Promise<{ stderr: string }> {
+  let answer = await talosctl.tryCall(node, [...args, "--drain=false"], limit);
+  if (lacksFlag(answer, "--drain")) answer = await talosctl.tryCall(node, args, limit);
+  if (answer.code !== 0) throw failure("talosctl upgrade --image", node, answer);
+  return answer;
 }
 
 /** Returns whether `talosctl` is too old for a flag. Its version can differ from the release if it is on the PATH. */

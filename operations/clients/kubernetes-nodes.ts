@@ -18,6 +18,8 @@ export interface KubernetesNode {
   cordonedByTalos?: boolean;
   /** True if a run has begun to upgrade only this node, and has not applied its configuration. @default false */
   isCatchingUp?: boolean;
+  /** True if that is because its machine has joined with the Talos that was on its disk. @default false */
+  isReused?: boolean;
   /** True if an unfinished upgrade has left {@link outdatedTaint} on it. @default false */
   hasOutdatedTaint?: boolean;
   /** Value of {@link ownedMark}. @default it has none */
@@ -74,6 +76,7 @@ const offlineMark = "orrery/offline";
 const volumesMark = "orrery/awaits-volumes";
 const talosMark = "talos.dev/cordoned";
 export const catchUpMark = "orrery/catching-up";
+export const reinstallValue = "reinstall";
 export const outdatedTaint = "orrery/outdated";
 /** Annotation with the taints and labels that this program has set as an administrator. */
 export const ownedMark = "orrery/owned";
@@ -138,6 +141,7 @@ export class KubernetesNodes {
         ...(bootId ? { bootId, pending: Object.fromEntries(pending) } : {}),
         ...(status?.nodeInfo?.osImage ? { versions: reportedVersions(status.nodeInfo) } : {}),
         ...(metadata.annotations?.[catchUpMark] ? { isCatchingUp: true } : {}),
+        ...(metadata.annotations?.[catchUpMark] === reinstallValue ? { isReused: true } : {}),
         ...(spec?.taints?.some(({ key }) => key === outdatedTaint) ? { hasOutdatedTaint: true } : {}),
         ...(metadata.annotations?.[volumesMark] ? { awaitsVolumes: true } : {}),
         ...(metadata.annotations?.[ownedMark] ? { owned: metadata.annotations[ownedMark] } : {}),
@@ -189,8 +193,9 @@ export class KubernetesNodes {
   }
 
   /** Sets {@link KubernetesNode.isCatchingUp}, which lasts through reboots. */
-  async markCatchUp(node: string, isUnfinished: boolean): Promise<void> {
-    await this.run("annotate", "node", node, `${catchUpMark}${isUnfinished ? "=true" : "-"}`, "--overwrite");
+  async markCatchUp(node: string, isUnfinished: boolean, isReused = false): Promise<void> {
+    const value = isUnfinished ? `=${isReused ? reinstallValue : true}` : "-";
+    await this.run("annotate", "node", node, `${catchUpMark}${value}`, "--overwrite");
   }
 
   /** Cordons a node, and marks it so that a later run can detect who did it. */

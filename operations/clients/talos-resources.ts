@@ -84,6 +84,7 @@ export interface TalosSpecs {
   systeminformation: { uuid?: string; manufacturer?: string; productName?: string };
   timeservers: { timeServers?: string[] };
   timestatus: { synced?: boolean };
+  version: { version: string };
   volumestatus: {
     phase?: string;
     errorMessage?: string;

@@ -220,7 +220,7 @@ export class Talosctl {
   }
 
   /** Returns resources of a machine with or without a configuration. */
-  private async listFromAny<Type extends TalosType>(node: NodeAddress, type: Type): Promise<TalosResource<Type>[]> {
+  async listFromAny<Type extends TalosType>(node: NodeAddress, type: Type): Promise<TalosResource<Type>[]> {
     return parseResources(await this.getFromAny(node, type));
   }
 
@@ -237,6 +237,14 @@ export class Talosctl {
   /** Applies the configuration in a file to a machine in maintenance mode. */
   async configure(node: NodeAddress, file: string): Promise<void> {
     await this.call(leased(node), ["apply-config", "--insecure", "--file", file]);
+  }
+
+  /** Returns why a machine in maintenance mode rejects the configuration in a file; undefined if it accepts it. */
+  async rejectionOf(node: NodeAddress, file: string): Promise<string | undefined> {
+    const answer = await this.tryCall(leased(node), ["apply-config", "--insecure", "--dry-run", "--file", file]);
+    if (answer.code === 0) return undefined;
+    if (/InvalidArgument|failed to parse config/.test(answer.stderr)) return reasonOf(answer.stderr);
+    throw failure("talosctl apply-config", node, answer);
   }
 
   /** Returns the name that the machine at an address has in Kubernetes. */

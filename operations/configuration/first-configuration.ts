@@ -1,5 +1,6 @@
 /** Checks a machine before it gets its first configuration, with which Talos installs itself. */
 
+import { minorOf } from "../../config/compatibility.ts";
 import { whileAnswering } from "../../machines/tools/idle-timeout.ts";
 import { tryUntil, type Unmet } from "../../machines/wait.ts";
 import type { PlannedChange } from "../../model/effects.ts";
@@ -10,8 +11,10 @@ import { type Progress, reporting } from "../clients/progress.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { findMachine, findWaiting, hasMacOf, otherMachineProblem, otherNodeProblem } from "../observed/find-machine.ts";
 import { type Inspection, inspectMachine } from "../observed/hardware-requirements.ts";
+import { keptTalosProblem } from "../observed/kept-system.ts";
 import { answerOf } from "../observed/liveness/talos-probe.ts";
 import { linkProblem } from "./configuration-problem.ts";
+import { withReinstallMark } from "./reinstall-mark.ts";
 
 /** Time for a user to power a machine on, and for its boot from the network. */
 const bootSeconds = 600;
@@ -43,8 +46,8 @@ export async function previewInstallation(
       what: "its disk is not known yet; `up` waits for the machine, and only installs on an empty disk",
       impact: "none",
     };
-  const { problem, disk } = found;
-  if (!problem) return disk === undefined ? undefined : { what: disk, impact: "none" };
+  const { problem, disk, kept } = found;
+  if (!problem) return disk === undefined ? undefined : { what: disk, impact: kept ? "reboot" : "none" };
   return {
     what: "its installation",
     impact: "refusal",
@@ -62,9 +65,10 @@ export async function requireInstallable(
   node: GateNode,
   endpoint: string,
   configuration: string,
-  talosctl: Talosctl,
+  tools: Tools,
   progress?: Progress,
 ): Promise<void> {
+  const { talosctl } = tools;
   let found: (Recipient & { occupied?: string }) | undefined;
   const poll = async (): Promise<Unmet[]> => {
     try {
@@ -90,7 +94,7 @@ export async function requireInstallable(
   if (!isEmpty) return;
   const problem = (await linkProblem(node, "", configuration, talosctl)) ?? (await identityProblem(node, at, talosctl));
   if (problem) throw new Error(notInstalled(node, problem));
-  await requireFit(node, at, configuration, talosctl);
+  await requireFit(node, at, configuration, tools);
 }
 
 /**
@@ -101,20 +105,32 @@ export async function install(
   node: GateNode,
   at: NodeAddress,
   configuration: string,
-  { talosctl, write }: Tools,
+  tools: Tools,
   afterCheck?: (at: NodeAddress) => Promise<void>,
 ): Promise<void> {
-  await requireFit(node, at, configuration, talosctl);
+  await requireFit(node, at, configuration, tools);
   await afterCheck?.(at);
-  await talosctl.configure(at, await write(`${node.name}.yaml`, configuration));
+  // The state shows that the nodes of a new cluster are unfinished.
+  const text = node.keepsOtherSystem && !node.system?.isNewCluster ? withReinstallMark(configuration) : configuration;
+  await tools.talosctl.configure(at, await tools.write(`${node.name}.yaml`, text));
 }
 
-async function requireFit(node: GateNode, at: NodeAddress, configuration: string, talosctl: Talosctl): Promise<void> {
+async function requireFit(node: GateNode, at: NodeAddress, configuration: string, tools: Tools): Promise<void> {
+  const { talosctl, write } = tools;
+  let found: Inspection = {};
   const [problem] = await tryUntil(async () => {
-    const found = await inspectMachine(node, at, talosctl, configuration);
+    found = await inspectMachine(node, at, talosctl, configuration);
     return found.problem ? [found.problem] : [];
   }, discoverySeconds);
   if (problem) throw new Error(notInstalled(node, problem));
+  const [{ kept }, { system }] = [found, node];
+  if (!kept || !system) return;
+  if (minorOf(kept.talos) !== minorOf(system.talos)) {
+    const reason = await talosctl.rejectionOf(at, await write(`${node.name}.yaml`, configuration));
+    const obstacle = `it rejects the configuration: ${reason}`;
+    if (reason) throw new Error(notInstalled(node, keptTalosProblem(kept.talos, obstacle, system)));
+  }
+  node.keepsOtherSystem = true;
 }
 
 interface Recipient {

@@ -163,8 +163,8 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     const { cluster, machineConfiguration, progress } = this.options;
     const node = nodeOf(cluster, name);
     const configuration = await machineConfiguration(name);
-    await this.tools.use(({ talosctl }) =>
-      requireInstallable(node, endpoint ?? node.maintenanceAddress ?? node.address, configuration, talosctl, progress),
+    await this.tools.use((tools) =>
+      requireInstallable(node, endpoint ?? node.maintenanceAddress ?? node.address, configuration, tools, progress),
     );
   }
 

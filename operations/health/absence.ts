@@ -12,6 +12,7 @@ import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
 import type { EtcdMember, Talosctl } from "../clients/talosctl.ts";
 import { wipeCommand } from "../etcd/learners.ts";
 import { findMachine } from "../observed/find-machine.ts";
+import type { KeptSystem } from "../observed/kept-system.ts";
 import { waitsForNetwork } from "./health.ts";
 
 /** Timeouts of an `up`, in seconds. */
@@ -41,6 +42,8 @@ export interface Absence {
   problem?: string;
   /** A clause about the disk that will have Talos. @default unknown */
   disk?: string;
+  /** Set if the machine reboots into the planned system after it has joined. @default it does not */
+  kept?: KeptSystem;
 }
 
 /** Resources that this run has created, by node name. */
@@ -164,7 +167,8 @@ const effectsOfRemedy: Record<Remedy, EffectKind[]> = {
 
 /** A refusal is provisional, because `up` still repairs the other nodes, and creates the machines that a restore needs. */
 export function meaningOfAbsence(absence: Absence, cluster: string): Meaning {
-  const [effects, nodes] = [effectsOfRemedy[absence.remedy], [absence.node.name]];
+  const effects: EffectKind[] = absence.kept ? ["drain", "reboot"] : effectsOfRemedy[absence.remedy];
+  const nodes = [absence.node.name];
   if (!absence.problem && !effects.includes("refusal")) return { effects, nodes };
   return { ...meaningOf(refused(describeAbsence(absence, cluster), { isProvisional: true })), nodes };
 }

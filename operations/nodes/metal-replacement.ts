@@ -5,7 +5,6 @@
  */
 
 import { cli } from "../../config/command-name.ts";
-import { minorNumber } from "../../config/compatibility.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import type { NodePlan } from "../../model/facts.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
@@ -23,6 +22,7 @@ import {
 } from "../observed/find-machine.ts";
 import { keptProblem, unfitProblem } from "../observed/hardware-requirements.ts";
 import { otherSystemDisk } from "../observed/install-disk.ts";
+import { keptTalosObstacle } from "../observed/kept-system.ts";
 import { Removal, type RemovalOptions } from "./removal.ts";
 
 interface MetalReplacementOptions extends Omit<RemovalOptions, "lock"> {
@@ -74,12 +74,13 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
     );
   }
 
-  /** Returns why the installed Talos, which a reset keeps, could not be upgraded afterwards. */
+  /** Returns why the installed Talos, which a reset keeps, could not be replaced afterwards. */
   private async versionProblem(node: GateNode, { talosctl }: Tools): Promise<string | undefined> {
     const [running, { talos }] = [await talosctl.version(node), this.options.cluster];
-    if (minorNumber(talos) - minorNumber(running) <= 1) return undefined;
+    const obstacle = node.system && keptTalosObstacle(running, node.role, node.system);
+    if (!obstacle) return undefined;
     return (
-      `a reset keeps Talos ${running} on its system disk, and one upgrade cannot get to ${talos}; ` +
+      `a reset keeps Talos ${running} on its system disk, and ${obstacle}; ` +
       `${eraseHint(node)}, boot the machine from the image of Talos ${talos}, then run \`replace\` again`
     );
   }

@@ -50,7 +50,7 @@ import { addNodeGuards } from "./node-preflight.ts";
 import { Repairs } from "./repairs.ts";
 import { type PlannedRepairs, RolloutEnd } from "./rollout-end.ts";
 import { RolloutLock } from "./rollout-lock.ts";
-import { runningCluster } from "./running-cluster.ts";
+import { runningCluster, withSystems } from "./running-cluster.ts";
 import { UpgradeHooks } from "./upgrade-hooks.ts";
 import { observeDiskUse } from "./vms/disk-use.ts";
 import { withErasureMarks } from "./vms/erasure-hooks.ts";
@@ -126,7 +126,8 @@ export class NodeHooks {
     // `orrery` has announced the whole plan, and only shows the messages of components.
     const announce = hookLog("info");
     const progress = statusLog(component);
-    const cluster = runningCluster(facts, talosconfig);
+    const isNewCluster = !deployed.isBootstrapped && !args.awaitsEtcd;
+    const cluster = withSystems(runningCluster(facts, talosconfig), facts, args.systems.nodes, isNewCluster);
     this.lock = new RolloutLock({ cluster, command: "up", progress });
     this.repairs = new Repairs(component, name, deployed.lastRepair);
     this.upgradeTimes = deployed.upgradeTimes;

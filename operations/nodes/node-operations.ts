@@ -256,19 +256,26 @@ function upgradeOptionsOf(
 }
 
 function createCatchUp(
-  { systems, report }: NodeOperationsArgs,
+  { systems, report, deployed }: NodeOperationsArgs,
   common: CommonUpgradeOptions,
   { options, previews: { isCovered } }: Pick<NodeOperations, "options" | "previews">,
 ): CatchUp {
-  const upgrade = (nodes: GateNode[], { skipsKubernetes }: { skipsKubernetes: boolean }) =>
+  const upgrade = (nodes: GateNode[], scope: Pick<UpgradeOptions, "skipsKubernetes" | "reused">) =>
     new Upgrade({
       ...common,
       isNew: (name) => !nodes.some((node) => node.name === name),
-      skipsKubernetes,
+      ...scope,
       removeNodes: async () => {},
       measured: () => {},
     }).run();
-  return new CatchUp({ ...options, systems, stack: pulumi.getStack(), upgrade, report, isCovered });
+  const isUnfinished = ({ name, address }: GateNode): boolean => {
+    const stored = deployed.nodes.get(name);
+    // Only the outputs of a successful `up` have the role.
+    if (stored?.address !== undefined) return stored.role === undefined;
+    const isRenamed = [...deployed.nodes.values()].some((other) => other.address === address);
+    return !isRenamed && !pulumi.runtime.isDryRun();
+  };
+  return new CatchUp({ ...options, systems, stack: pulumi.getStack(), upgrade, report, isCovered, isUnfinished });
 }
 
 /** Removes the deployed nodes that are no longer planned. */

@@ -472,9 +472,9 @@ export class Rejoin extends Operation<RejoinOptions> {
   }
 }
 
-/** Adds the disk on which bare metal will be installed, or why it will not. */
+/** Adds the disk and the system that a machine will have, or why it will not be installed. */
 async function withDisk(absence: Absence, tools: Tools): Promise<Absence> {
   const { node, remedy } = absence;
-  const found = remedy === "configure" && node.installDisk && (await findMachine(node, tools));
+  const found = remedy === "configure" && (node.installDisk || node.system) && (await findMachine(node, tools));
   return found ? { ...absence, ...(await inspectMachine(node, found.at, tools.talosctl).catch(() => ({}))) } : absence;
 }

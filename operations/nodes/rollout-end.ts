@@ -89,6 +89,7 @@ export class RolloutEnd {
       if (!this.args.isBootstrapping) return {};
       const isNew = this.newlyConfigured(operations);
       await operations.arrival.afterBootstrap(operations.options.cluster.nodes, isNew);
+      await operations.arrival.reinstallWorkers(isNew);
       await operations.metadata.finish();
       await this.emptyDrives(operations);
       return {};
@@ -139,9 +140,10 @@ export class RolloutEnd {
 
   private async catchUp({ catchUp, rejoin }: EndOperations): Promise<void> {
     const behind = await catchUp.find(rejoin.seen);
-    if (behind.length === 0) return;
+    if (behind.length + catchUp.unfinished.length === 0) return;
     await this.args.repairs.requireUpdate();
-    await catchUp.run(behind);
+    if (behind.length > 0) await catchUp.run(behind);
+    catchUp.requireFinished();
   }
 
   private async readmit({ readmission, rejoin }: EndOperations): Promise<void> {

@@ -1,12 +1,14 @@
 /** Turns the plan of a cluster into the plain values that operations work with. */
 
 import type * as pulumi from "@pulumi/pulumi";
+import { formOf } from "../../machines/config/forms/versions.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../model/facts.ts";
 import { onlineNodes, splitOffline } from "../../model/offline.ts";
 import type { AnyNode, RunningCluster } from "../clients/cluster-tools.ts";
 import type { Created } from "../health/absence.ts";
 import { whenKnown } from "../hooks/hooks.ts";
+import type { ExpectedSystem } from "../observed/running-differences.ts";
 
 /** Returns nodes whose machine or configuration is not in the state yet, and those with an emptied or another machine. */
 export function createdIn({ facts, deployed }: Pick<MachineContext, "facts"> & { deployed: Deployed }): Created {
@@ -27,6 +29,21 @@ export function createdIn({ facts, deployed }: Pick<MachineContext, "facts"> & {
 export function runningCluster(facts: MachineContext["facts"], talosconfig: pulumi.Output<string>): RunningCluster {
   const lists = splitOffline(gateNodesOf(facts));
   return { name: facts.name, talos: facts.release.talos, ...lists, talosconfig: () => whenKnown(talosconfig) };
+}
+
+/** Adds the system that each node must run, so that the Talos on a reused machine can be compared with it. */
+export function withSystems<Cluster extends Pick<RunningCluster, "nodes">>(
+  cluster: Cluster,
+  facts: MachineContext["facts"],
+  systems: ReadonlyMap<string, ExpectedSystem>,
+  isNewCluster: boolean,
+): Cluster {
+  const form = facts.configurationVersion ?? formOf(facts.release.talos);
+  const nodes = cluster.nodes.map((node) => {
+    const system = systems.get(node.name);
+    return system ? { ...node, system: { ...system, form, isNewCluster } } : node;
+  });
+  return { ...cluster, nodes };
 }
 
 export function gateNodesOf(facts: MachineContext["facts"]): AnyNode[] {

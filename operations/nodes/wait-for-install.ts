@@ -5,6 +5,7 @@ import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
 import type { Created } from "../health/absence.ts";
 import { findMachine } from "../observed/find-machine.ts";
+import { canBeReused, reinstall } from "../upgrade/reinstall.ts";
 import { notAvailable } from "./bootstrap.ts";
 import { type Awaited, type InstallationOptions, Installations } from "./installations.ts";
 import type { VolumeCordon } from "./volume-cordon.ts";
@@ -18,6 +19,9 @@ interface ArrivalOptions extends InstallationOptions, Pick<OperationOptions, "cl
 }
 
 export class Arrival extends Operation<ArrivalOptions> {
+  /** Whether {@link beforeBootstrap} has seen that no control plane has data, so that no node has a workload. */
+  private isEmpty = false;
+
   /** @throws Error if a control plane is not ready for the bootstrap in time */
   beforeBootstrap(): Promise<void> {
     const { cluster, created } = this.options;
@@ -34,17 +38,29 @@ export class Arrival extends Operation<ArrivalOptions> {
         const states = await Promise.all(controlPlanes.map((node) => etcdState(tools.talosctl, node)));
         // A bootstrap whose run was interrupted needs no answer from the others.
         const exists = states.some(({ state }) => state === "has-cluster");
+        this.isEmpty = states.every(({ state }) => state === "empty");
         return states.flatMap(({ node, state, reason }): Awaited[] =>
           state === "not-ready" ? [exists ? { node } : { node, reason }] : [],
         );
       };
-      const missing = await installations.wait(
-        "waiting for Talos",
-        unready,
-        `${controlPlanes.length} control plane nodes`,
-      );
-      if (missing.length > 0) throw new Error(notAvailable(cluster.name, missing));
+      const requireReady = async (): Promise<void> => {
+        const missing = await installations.wait(
+          "waiting for Talos",
+          unready,
+          `${controlPlanes.length} control plane nodes`,
+        );
+        if (missing.length > 0) throw new Error(notAvailable(cluster.name, missing));
+      };
+      await requireReady();
+      if (this.isEmpty && (await reinstall(controlPlanes, this.options, tools))) await requireReady();
     });
+  }
+
+  /** Gives the workers that have just joined their planned system, if this run has bootstrapped an empty cluster. */
+  async reinstallWorkers(isNew: (node: string) => boolean): Promise<void> {
+    const workers = this.options.cluster.nodes.filter(({ name, role }) => role === "worker" && isNew(name));
+    if (this.isEmpty && workers.some(canBeReused))
+      await this.tools.use((tools) => reinstall(workers, this.options, tools));
   }
 
   /**

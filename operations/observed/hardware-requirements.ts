@@ -11,6 +11,7 @@ import { userVolumeDocument } from "../../machines/config/disk-volumes.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { configuredDisk, isStrayUsbDisk, isWritable, selectedDisks, selects } from "./install-disk.ts";
+import { type KeptSystem, readKeptSystem } from "./kept-system.ts";
 import { wantedVolumesIn } from "./storage/desired-volumes.ts";
 import { describeDisk, listDisks, readDisks, type SeenDisk, wipeHint } from "./storage/disk-contents.ts";
 import { overwriteProblem, usedDiskProblem } from "./storage/volume-disks.ts";
@@ -20,6 +21,8 @@ export interface Inspection {
   problem?: string;
   /** A clause about the disk that will have Talos. @default unknown */
   disk?: string;
+  /** The Talos on its disk, if that is not the planned system. @default none */
+  kept?: KeptSystem;
 }
 
 /**
@@ -35,7 +38,12 @@ export async function inspectMachine(
   configuration = "",
 ): Promise<Inspection> {
   const problem = await bondProblem(node, at, talosctl);
-  return problem ? { problem } : inspectDisk(node, at, talosctl, configuration);
+  const found: Inspection = problem ? { problem } : await inspectDisk(node, at, talosctl, configuration);
+  const kept = found.problem ? undefined : await readKeptSystem(node, at, talosctl);
+  if (!kept?.difference) return found;
+  if (kept.problem) return { problem: kept.problem };
+  const upgrade = `it ${kept.difference}, so \`up\` then installs the planned system`;
+  return { kept, disk: found.disk ? `${found.disk}; ${upgrade}` : upgrade };
 }
 
 export async function unfitProblem(node: GateNode, at: NodeAddress, talosctl: Talosctl): Promise<string | undefined> {

@@ -1,6 +1,7 @@
 /**
  * Upgrades nodes that have fallen behind their cluster, such as a VM that was rolled back to a snapshot. The engine sees
  * no change in them. A rollback can be deliberate, so the user must request the upgrade. Other nodes are only reported.
+ * A machine that has just joined with the Talos that was on its disk needs no request, and can also go back.
  */
 
 import { RunError } from "@pulumi/pulumi";
@@ -15,6 +16,7 @@ import { readEtcdHealth } from "../health/health.ts";
 import { type ExpectedSystem, installerDifference, systemDifference } from "../observed/running-differences.ts";
 import { observeRunning, type RunningSystem } from "../observed/running-system.ts";
 import { applyThroughGate } from "./apply-through-gate.ts";
+import { canBeReused, reusedDifference } from "./reinstall.ts";
 import { isOneUpgrade } from "./upgrade-order.ts";
 
 export interface PlannedSystems {
@@ -33,14 +35,16 @@ interface CatchUpOptions extends OperationOptions {
   systems?: PlannedSystems;
   stack: string;
   /** Upgrades only these nodes. */
-  upgrade: (nodes: GateNode[], options: { skipsKubernetes: boolean }) => Promise<void>;
+  upgrade: (nodes: GateNode[], options: { skipsKubernetes: boolean; reused: string[] }) => Promise<void>;
   report: (message: string) => void;
   /** Returns whether a preview already lists a node in the upgrade of its cluster, or as a new machine. */
   isCovered: (node: string) => boolean;
+  /** Returns whether no `up` has succeeded since a node got its first configuration. @default false */
+  isUnfinished?: (node: GateNode) => boolean;
 }
 
 const keptUntilUpgrade = "to keep that after the next upgrade, set it in the stack files";
-const unfinished = {
+const interrupted = {
   text: `has not finished its upgrade, or you have annotated it with ${catchUpMark}`,
   isBehind: true,
 };
@@ -51,33 +55,52 @@ export class CatchUp extends Operation<CatchUpOptions> {
    * Otherwise `upgrade-k8s` would needlessly overwrite what other tools have changed in those of the bootstrap manifests.
    */
   private upgradesKubernetes = false;
+  /** Nodes that {@link find} has seen with the system that was on their disks. */
+  private readonly reused: string[] = [];
+  /** After {@link find}: why new nodes do not get their planned system, or cannot be checked. */
+  readonly unfinished: string[] = [];
 
   /**
    * Reports the nodes that run another system, and returns those that {@link run} can upgrade.
-   * @param seen nodes that this run has already read from Kubernetes
+   * @param earlier nodes that this run has already read from Kubernetes
    */
-  async find(seen: readonly KubernetesNode[]): Promise<GateNode[]> {
+  async find(earlier: readonly KubernetesNode[]): Promise<GateNode[]> {
     const { cluster, systems, isCovered, log } = this.options;
-    const suspects = cluster.nodes.filter((node) => !isCovered(node.name) && this.isSuspect(node, seen));
+    const { seen, joined } = await this.findJoined(earlier);
+    const suspects = cluster.nodes.filter(
+      (node) => !isCovered(node.name) && (joined.includes(node) || this.isSuspect(node, seen)),
+    );
     if (suspects.length === 0) return [];
     const [answers, etcd] = await this.tools.use(({ talosctl }) =>
       Promise.all([observeRunning(suspects, talosctl), readEtcdHealth(suspects, talosctl)]),
     );
+    const kept = new Map<GateNode, string>();
+    for (const node of suspects.filter((each) => joined.includes(each))) {
+      const answer = answers.get(node.name);
+      const text = answer?.isKnown && (await this.tools.use((tools) => reusedDifference(node, answer.value, tools)));
+      if (text) kept.set(node, text);
+    }
     const found = suspects.flatMap((node) => {
       const [answer, expected] = [answers.get(node.name), systems?.nodes.get(node.name)];
       if (answer?.isKnown === false) {
         const meaning = this.isRequested(node, seen) ? { effects: ["unknown" as const], nodes: [node.name] } : {};
         log(`cannot check which system ${node.name} runs: ${answer.reason}`, meaning);
+        if (joined.includes(node) && seen.some(({ name, ready }) => ready && name === node.name))
+          this.unfinished.push(`cannot check which system ${node.name} runs: ${answer.reason}`);
       }
       if (!answer?.isKnown || !expected) return [];
       const isMarked = seen.some(({ name, isCatchingUp }) => isCatchingUp && name === node.name);
+      const text = kept.get(node);
+      if (text === undefined && !isMarked && !this.isSuspect(node, seen)) return [];
       const difference =
-        systemDifference(answer.value, expected) ??
-        (isMarked ? unfinished : installerDifference(answer.value, expected));
+        text === undefined
+          ? (systemDifference(answer.value, expected) ??
+            (isMarked ? interrupted : installerDifference(answer.value, expected)))
+          : { text, isBehind: true };
       if (!difference) return [];
       const lacksEtcd = etcd.some((each) => each.node === node && !each.healthy);
       const problem = difference.isBehind
-        ? this.problemOf(node, answer.value, expected, lacksEtcd, seen)
+        ? this.problemOf(node, answer.value, expected, { lacksEtcd, isReused: kept.has(node) }, seen)
         : keptUntilUpgrade;
       return [
         { node, text: difference.text, problem, skew: compareVersions(answer.value.kubernetes, expected.kubernetes) },
@@ -91,6 +114,8 @@ export class CatchUp extends Operation<CatchUpOptions> {
         ? `; \`up\` leaves it unchanged: ${reason}`
         : ": `up` upgrades it and applies its configuration again, which can reboot it";
       log(`${node.name} ${text}${effect}`, { effects: reason ? [] : ["drain", "reboot"], nodes: [node.name] });
+      if (kept.has(node) && reason) this.unfinished.push(`${node.name} ${text}: ${reason}`);
+      else if (kept.has(node)) this.reused.push(node.name);
       return reason ? [] : [node];
     });
     const older = found.flatMap(({ node, skew }) => (skew !== 0 && behind.includes(node) ? node : []));
@@ -107,7 +132,7 @@ export class CatchUp extends Operation<CatchUpOptions> {
       await lock.hold();
       // After the upgrade, a kubelet no longer shows that its node has an old configuration.
       await this.mark(nodes, true);
-      await upgrade(nodes, { skipsKubernetes: !this.upgradesKubernetes });
+      await upgrade(nodes, { skipsKubernetes: !this.upgradesKubernetes, reused: this.reused });
       const reason = "applying its configuration again";
       const pending = await Promise.all(
         nodes.map(async (node) => ({ node, reason, configuration: await machineConfiguration(node.name) })),
@@ -119,9 +144,31 @@ export class CatchUp extends Operation<CatchUpOptions> {
     }
   }
 
+  /** @throws RunError if a new node does not run its planned system, so that the next run checks it again */
+  requireFinished(): void {
+    if (this.unfinished.length > 0)
+      throw new RunError(`not all new nodes run their planned system: ${this.unfinished.join("; ")}`);
+  }
+
+  /** Returns the new nodes in Kubernetes whose machines can have kept a system. They can have joined after `earlier`. */
+  private async findJoined(
+    earlier: readonly KubernetesNode[],
+  ): Promise<{ seen: readonly KubernetesNode[]; joined: GateNode[] }> {
+    const { cluster, isUnfinished } = this.options;
+    const isNew = (node: GateNode) => canBeReused(node) && (node.keepsOtherSystem || isUnfinished?.(node));
+    // Without any node, Kubernetes has not answered.
+    const asksAgain = cluster.nodes.some((node) => node.keepsOtherSystem || (earlier.length > 0 && isNew(node)));
+    const seen = asksAgain ? await this.tools.use(async ({ kubectl }) => (await kubectl()).nodes()) : earlier;
+    const listed = cluster.nodes.filter(({ name }) => seen.some((each) => each.name === name));
+    for (const node of listed) {
+      if (seen.some(({ name, isReused }) => isReused && name === node.name)) node.keepsOtherSystem = true;
+    }
+    return { seen, joined: listed.filter(isNew) };
+  }
+
   private mark(nodes: GateNode[], isUnfinished: boolean): Promise<void> {
     return this.tools.use(async ({ kubectl }) => {
-      for (const { name } of nodes) await (await kubectl()).markCatchUp(name, isUnfinished);
+      for (const { name } of nodes) await (await kubectl()).markCatchUp(name, isUnfinished, this.reused.includes(name));
     });
   }
 
@@ -147,7 +194,7 @@ export class CatchUp extends Operation<CatchUpOptions> {
     node: GateNode,
     running: RunningSystem,
     expected: ExpectedSystem,
-    lacksEtcd: boolean,
+    { lacksEtcd, isReused }: { lacksEtcd: boolean; isReused: boolean },
     seen: readonly KubernetesNode[],
   ): string | undefined {
     const { systems, stack } = this.options;
@@ -157,7 +204,7 @@ export class CatchUp extends Operation<CatchUpOptions> {
     const wasOffline = seen.some(({ name, beforeOffline }) => beforeOffline && name === node.name);
     if (!isOneUpgrade(running, expected, wasOffline && node.role === "worker"))
       return `one upgrade cannot get there; upgrade it with talosctl, one minor version at a time, or ${replace}`;
-    if (systems?.obstacle || this.isRequested(node, seen)) return systems?.obstacle;
+    if (systems?.obstacle || isReused || this.isRequested(node, seen)) return systems?.obstacle;
     // Pulumi does not tell a program about a refresh.
     const steps = hasArguments(stack)
       ? `\`${cli("kubectl", stack)} annotate node ${node.name} ${catchUpMark}=true\`, then \`${orrery(`up ${stack}`)}\``

@@ -24,7 +24,8 @@ export interface UpgradeNode {
   running: RunningSystem;
   next: RunningVersions;
   /**
-   * Whether it can get the previous minor version of Talos: a worker, while all configurations are still for that one.
+   * Whether it can get the previous minor version of Talos: a worker, while all configurations are still for that one,
+   * or a reused machine.
    * Source: github.com/siderolabs/talos, v1.14.1: pkg/machinery/compatibility (`MaximumHostDowngradeVersion`).
    */
   canReturn: boolean;
@@ -56,6 +57,8 @@ export interface SurveyOptions extends Pick<OperationOptions, "cluster" | "machi
   canaries?: Canaries;
   /** Whether an earlier run had canaries. @default false */
   hadCanaries?: boolean;
+  /** Nodes that have just joined with the Talos that was on their disks. They can get an older version. @default none */
+  reused?: readonly string[];
   /** @default the content of the next systems is unknown */
   systems?: PlannedSystems;
   isNew: (node: string) => boolean;
@@ -69,7 +72,7 @@ export function existingNodes({ cluster, isNew }: SurveyOptions): GateNode[] {
 
 /** @param timeoutSeconds timeout for a node to respond: an interrupted run can have left it rebooting */
 export async function survey(options: SurveyOptions, tools: Tools, timeoutSeconds: number): Promise<Survey> {
-  const { cluster, release, machineConfiguration, progress, hadCanaries = false } = options;
+  const { cluster, release, machineConfiguration, progress, hadCanaries = false, reused = [] } = options;
   const existing = existingNodes(options);
   const controlPlanes = controlPlanesOf(existing);
   const configuration = controlPlanes[0] ? await machineConfiguration(controlPlanes[0].name) : "";
@@ -98,7 +101,9 @@ export async function survey(options: SurveyOptions, tools: Tools, timeoutSecond
   );
   // Only nodes that answer are queried, and only those from Talos 1.13 on can have a system for their next boot.
   const answering = answers.flatMap(({ node, running, next }) =>
-    running ? [{ node, running, next, canReturn: hadCanaries && node.role === "worker" }] : [],
+    running
+      ? [{ node, running, next, canReturn: reused.includes(node.name) || (hadCanaries && node.role === "worker") }]
+      : [],
   );
   const [holder, listed] = await Promise.all([
     vipHolder(controlPlanesOf(answering.map(({ node }) => node)), endpoint, tools.talosctl),
@@ -106,7 +111,7 @@ export async function survey(options: SurveyOptions, tools: Tools, timeoutSecond
   ]);
   const seen = listed.isKnown ? listed.value : [];
   const nodes = answering.map((each) => ({ ...each, seen: seen.find(({ name }) => name === each.node.name) }));
-  const outdated: UpgradeNode[] = nodes.filter(needsSystem);
+  const outdated: UpgradeNode[] = nodes.filter((each) => reused.includes(each.node.name) || needsSystem(each));
   // Control plane nodes always go alone.
   if (outdated.length > 1 && outdated.some(({ node }) => node.role === "worker")) {
     const installers = outdated.map(({ node, next }) => ({ node, installer: next.installer }));

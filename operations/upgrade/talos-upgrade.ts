@@ -13,7 +13,7 @@
 import { cli } from "../../config/command-name.ts";
 import { minorOf } from "../../config/compatibility.ts";
 import { requireWithin } from "../../machines/wait.ts";
-import { messageOf } from "../../model/message.ts";
+import { failuresOf, messageOf } from "../../model/message.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { pullInstaller, writeAndReboot, writeSystem } from "../clients/installer.ts";
 import { during } from "../clients/progress.ts";
@@ -159,9 +159,4 @@ function notBooting(node: string): string {
     `if the new system does not boot, ${node} does not return to the previous one automatically: ` +
     "see docs/troubleshooting.md#a-node-does-not-boot-after-an-upgrade"
   );
-}
-
-async function failuresOf(work: Promise<unknown>[]): Promise<string[]> {
-  const results = await Promise.allSettled(work);
-  return results.flatMap((result) => (result.status === "rejected" ? messageOf(result.reason) : []));
 }

@@ -4,7 +4,7 @@ import { staticPods } from "../../talos/components.ts";
 import { configVersion } from "../../talos/configuration.ts";
 import { blockDevices, discoveredVolumes, specOf, systemDiskOf } from "../../talos/disks.ts";
 import { isSigned, schematicOfInstaller } from "../../talos/installers.ts";
-import { addressesOf, configurationOf } from "../../talos/machines.ts";
+import { addressesOf, configurationOf, talosVersionOf } from "../../talos/machines.ts";
 import { mountStatuses } from "../../talos/mounts.ts";
 import type { Machine } from "../../talos/state.ts";
 import { timeError, timeServersOf } from "../../talos/uplink.ts";
@@ -144,6 +144,11 @@ const kinds: Record<string, Kind> = {
     namespace: "hardware",
     items: (_api, { hardware: { uuid, productName } }) =>
       uuid || productName ? { systeminformation: { uuid, productName } } : {},
+  },
+  version: {
+    type: "Versions.runtime.talos.dev",
+    namespace: "runtime",
+    items: (_api, machine) => ({ version: { version: talosVersionOf(machine) } }),
   },
   securitystate: {
     type: "SecurityStates.talos.dev",

@@ -59,7 +59,7 @@ export async function upgrade(
       const ended = "upgrade failed with exit code 1";
       throw failure(`${node}: Error: ${refusal}`, `${node}: ${ended}`, `error during upgrade: node ${node}: ${ended}`);
     }
-    const problem = isLegacy && etcdProblem(api, machine);
+    const problem = isLegacy && !parsed.switches.force && etcdProblem(api, machine);
     if (problem) throw new TalosError("Unknown", `error validating etcd for upgrade: ${problem}`);
     await world.clock.sleep(writeMs);
     api.machines.write(machine, installation);
@@ -71,6 +71,7 @@ export async function upgrade(
     return { stdout: "", stderr: `${[...output, `${node}: upgrade completed`].join("\n")}\n`, code: 0 };
   }
   api.machines.reboot(machine, "upgrade", mode);
+  if (parsed.switches.wait === false) return { stdout: "", stderr: "", code: 0 };
   const isDone = () => machine.boots > boots && machine.bootFinished && machine.ready;
   const within = parseDuration(lastOf(parsed, "timeout") ?? "30m") ?? 0;
   if (await world.clock.until(isDone, within)) {
@@ -106,7 +107,8 @@ function versionProblem(from: string, to: string): string | undefined {
 
 function etcdProblem({ etcd }: TalosLab["api"], machine: Machine): string | undefined {
   const cluster = etcd.at(machine);
-  if (machine.active?.role === "worker" || !cluster) return undefined;
+  if (machine.active?.role === "worker") return undefined;
+  if (!cluster) return "failed to create etcd client";
   if (cluster.members.length === 2) {
     return "etcd member count(2) is insufficient to maintain quorum if upgrade commences";
   }

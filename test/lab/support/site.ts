@@ -97,9 +97,9 @@ export class TestSite {
   }
 
   /** Creates a node again. */
-  async replace(stack: string, node: string): Promise<void> {
+  async replace(stack: string, node: string, mishaps: Mishaps = {}): Promise<void> {
     const request = { verb: "replace", stack, node, lab: true, json: false, parallel: 2, folder: this.folder } as const;
-    const outcome = await runReplace(request, { display: () => silent, stop: neverStopped });
+    const outcome = await runReplace(request, { display: () => silent, stop: neverStopped, ...mishaps });
     if (!outcome?.ok)
       throw new Error(JSON.stringify(outcome?.stacks.map(({ failure, skipped }) => failure ?? skipped)));
   }

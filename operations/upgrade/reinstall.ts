@@ -1,0 +1,76 @@
+/**
+ * Gives the reused machines of a new cluster their planned system: control plane nodes before etcd exists, and workers
+ * once their API answers. The gate would wait for the add-ons, which can need the new extensions, and there is no workload
+ * to drain yet. In a running cluster, `catch-up.ts` does this.
+ */
+import { RunError } from "@pulumi/pulumi";
+import { failuresOf, messageOf } from "../../model/message.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
+import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
+import { writeUnchecked } from "../clients/installer.ts";
+import { during } from "../clients/progress.ts";
+import { waitForBoot } from "../gate/reboot-node.ts";
+import { schematicIn, versionsIn } from "../observed/configured-versions.ts";
+import { differenceFrom } from "../observed/kept-system.ts";
+import { type RunningSystem, readRunning } from "../observed/running-system.ts";
+import { readKinds, withFirstAlone } from "./machine-kinds.ts";
+
+type ReinstallOptions = Pick<OperationOptions, "log" | "progress" | "machineConfiguration">;
+
+/** Returns whether a node that is new in its cluster can have another system. Others have run their installer. */
+export function canBeReused({ system, macAddresses, isKept, keepsOtherSystem }: GateNode): boolean {
+  const isComparable = system !== undefined && schematicIn(system.installer) !== undefined;
+  return keepsOtherSystem === true || (isComparable && macAddresses !== undefined && !isKept);
+}
+
+/** Returns how the system of such a node differs from the planned one. A container cannot get another one. */
+export async function reusedDifference(
+  node: GateNode,
+  running: RunningSystem,
+  { talosctl }: Pick<Tools, "talosctl">,
+): Promise<string | undefined> {
+  const { system, keepsOtherSystem } = node;
+  if (!system) return undefined;
+  const unknown = keepsOtherSystem && !schematicIn(system.installer) ? "may run another image" : undefined;
+  const difference = differenceFrom(running, system) ?? unknown;
+  return difference && !(await talosctl.isContainer(node)) ? difference : undefined;
+}
+
+/**
+ * @returns whether a node has rebooted
+ * @throws RunError if a node does not get its system
+ */
+export async function reinstall(nodes: GateNode[], options: ReinstallOptions, tools: Tools): Promise<boolean> {
+  const { talosctl } = tools;
+  const compare = async (node: GateNode) => {
+    const difference = await reusedDifference(node, await readRunning(node, talosctl), tools);
+    return difference && node.system ? [{ node, difference, installer: node.system.installer }] : [];
+  };
+  const due = (await Promise.all(nodes.filter(canBeReused).map(compare))).flat();
+  const kinds = await readKinds(due, talosctl);
+  for (const wave of withFirstAlone([due], ({ node }) => kinds.get(node.name))) {
+    const failures = await failuresOf(
+      wave.map(({ node, difference }) => {
+        options.log(`${node.name} ${difference}: \`up\` installs the planned system, and reboots it`);
+        return reinstallNode(node, options, tools).catch((error: unknown) => {
+          throw new Error(`${node.name} did not get its planned system: ${messageOf(error)}`);
+        });
+      }),
+    );
+    if (failures.length > 0) throw new RunError(`${failures.join("; ")}; fix the cause, then run \`up\` again`);
+  }
+  return due.length > 0;
+}
+
+async function reinstallNode(node: GateNode, options: ReinstallOptions, tools: Tools): Promise<void> {
+  const { talosctl } = tools;
+  // Only the configuration has the digest of an installer that this run has built.
+  const { installer } = versionsIn(await options.machineConfiguration(node.name));
+  const { bootedAt } = await talosctl.machineStatus(node);
+  await during(`installing Talos on ${node.name}`, options.progress, () => writeUnchecked(talosctl, node, installer));
+  const missing = await waitForBoot(node, bootedAt, talosctl, options.progress);
+  if (missing.length > 0) throw new Error(`${missing.join("; ")}; check its console and its boot order`);
+  delete node.keepsOtherSystem;
+  const left = await reusedDifference(node, await readRunning(node, talosctl), tools);
+  if (left) throw new Error(`it still ${left}; check its console and its boot order`);
+}
