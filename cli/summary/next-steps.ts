@@ -23,6 +23,8 @@ export function nextSteps(outcome: RunOutcome, brief: readonly StackOutcome[]): 
   if (!first && clusters[0] && outcome.verb === "status")
     return [`to list a cluster's nodes and add-ons: ${orrery(`status ${clusters[0].stack}`)}`];
   if (first?.summary?.kind !== "cluster") return [];
+  // Each problem has its own next step.
+  if (outcome.verb === "status" && first.health?.problems.length) return [];
   const preview = orrery(["preview", first.stack, ...only].join(" "));
   const change = `change ${first.definedByProgram ? "your program" : `Pulumi.${first.stack}.yaml`}, then: ${preview}`;
   const pods = `${cli("kubectl", first.stack)} get pods -A`;

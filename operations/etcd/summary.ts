@@ -11,6 +11,8 @@ export interface EtcdSummary {
   alarms: string[];
   /** The members that have answered, without learners. `quotaBytes` is absent if the quota is disabled. */
   members: { node: string; isLeader: boolean; sizeBytes: number; usedBytes: number; quotaBytes?: number }[];
+  /** Whether a voting member reports a leader. Otherwise, etcd has no quorum. */
+  hasLeader: boolean;
   /** Nodes whose member is a learner, or its ID if it has no planned node. @default none */
   learners?: string[];
   /** @default etcd needs no attention */
@@ -59,7 +61,13 @@ export function summarizeEtcd(state: EtcdState, listed: EtcdMember[], cluster: s
               : `it has no node, so ${strayLearnerHint(learner, witness)}`,
         }
       : adviceFor(state, cluster);
-  return { alarms, members, ...(learners.length > 0 && { learners }), ...(advice && { advice }) };
+  return {
+    alarms,
+    members,
+    hasLeader: witness !== undefined,
+    ...(learners.length > 0 && { learners }),
+    ...(advice && { advice }),
+  };
 }
 
 /** Returns why etcd is not healthy; empty if it is. @param expected control plane nodes that must have a member */

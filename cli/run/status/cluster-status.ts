@@ -2,6 +2,7 @@ import { settingsPlace } from "../../../config/command-name.ts";
 import { coverageAt } from "../../../operations/backup/data/coverage.ts";
 import { ownJobAccount } from "../../../operations/backup/kept-snapshots.ts";
 import type { Store } from "../../../operations/backup/store.ts";
+import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
 import type { Condition } from "../../../operations/conditions/conditions.ts";
 import { plannedAbsence } from "../../../operations/conditions/conditions.ts";
 import { adviceText } from "../../../operations/etcd/advice.ts";
@@ -19,7 +20,7 @@ import { knownFaults } from "../../cluster-state/vulnerabilities.ts";
 import { readDifferences } from "../../summary/differences.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import type { StackRun } from "../stack-run.ts";
-import { reportCopiedVms } from "./copied-vms.ts";
+import { readStackVms, reportCopiedVms, type StackVms } from "./copied-vms.ts";
 import { type LocatedCluster, locateCluster } from "./displaced-nodes.ts";
 import { reportDownstreamAddons } from "./downstream-addons.ts";
 import { addDownstreamNodes } from "./downstream-nodes.ts";
@@ -27,6 +28,7 @@ import { reportGit } from "./git-status.ts";
 import { reportPausedApplications } from "./paused-applications.ts";
 import { addRemaining } from "./pending-settings.ts";
 import { addDownstreamPlatforms, addPlatform, readyAmong } from "./platform.ts";
+import { readSilentNodes, reportSilentNodes } from "./silent-nodes.ts";
 import { strandedObjects } from "./stranded-objects.ts";
 import { reportTenantIds } from "./tenant-ids.ts";
 
@@ -43,18 +45,21 @@ interface DeployedCluster {
 /** The steps of `status` that ask a deployed cluster, its bucket and its repository. They complete the summary. */
 export async function examineCluster(cluster: DeployedCluster): Promise<void> {
   const { run, clusterState, summary, conditions, isBehind } = cluster;
-  const running = await locateCluster(run, clusterState);
-  if (!run.isShutDown) await readHealth(cluster, running);
+  const [running, vms] = await Promise.all([
+    locateCluster(run, clusterState),
+    readStackVms(run, clusterState.deployed),
+  ]);
+  const silent = run.isShutDown ? [] : await readHealth(cluster, running, vms);
   const store = storeOf(run.context.engine.folders, run.stack);
   if (store) await reportSnapshots(cluster, store);
   reportOfflineNodes(cluster);
-  if (!isBehind) await reportCopiedVms(run, clusterState.deployed);
+  if (!isBehind) await reportCopiedVms(run, clusterState.deployed, vms);
   await reportDataBackups(cluster, store);
   await reportCertificates(cluster);
   await reportStrandedObjects(cluster);
 
   if (!isBehind) await reportDifferences(cluster);
-  if (conditions.length === 0) await reportOtherImages(cluster, running);
+  if (conditions.length === 0) await reportOtherImages(cluster, running, silent);
   if (conditions.length === 0 && !isBehind) await reportGit(run);
   reportKnownFaults(cluster);
   await reportPausedApplications(run);
@@ -65,28 +70,38 @@ export async function examineCluster(cluster: DeployedCluster): Promise<void> {
   await addDownstreamPlatforms(run, clusterState.stack, summary);
 }
 
-/** Reads etcd, the versions of the nodes, the add-ons, and the settings that are not in effect. */
+/**
+ * Reads etcd, the versions of the nodes, the add-ons, and the settings that are not in effect.
+ * @returns the nodes on which Talos does not answer. Further requests to them would only repeat that
+ */
 async function readHealth(
   { run, clusterState, summary, conditions }: DeployedCluster,
   cluster: LocatedCluster,
-): Promise<void> {
+  vms: StackVms,
+): Promise<string[]> {
   const expected = cluster.nodes.filter(({ name }) => !plannedAbsence(conditions, name));
+  const silent = await readSilentNodes(run, { ...cluster, nodes: expected });
+  const names = silent.map(({ node }) => node.name);
+  const answering = { ...cluster, nodes: expected.filter(({ name }) => !names.includes(name)) };
   const [etcd, versions, ofTalos] = await Promise.all([
     readEtcdSummary(cluster),
     readNodeVersions(cluster, isAvailable(summary) ? summary.kubeconfig : undefined),
-    readTalosCauses({ ...cluster, nodes: expected }, readyAmong(summary.nodes)),
+    readTalosCauses(answering, readyAmong(summary.nodes)),
     addPlatform(
       run,
       clusterState.stack,
       clusterState.deployed,
       (run.plan?.config ?? clusterState.settings)?.rollout.healthChecks,
     ),
-    addRemaining(run, { ...cluster, nodes: expected }, clusterState.deployed),
+    // It gets its kubeconfig from a control plane node.
+    controlPlanesOf(answering.nodes).length > 0 && addRemaining(run, answering, clusterState.deployed),
   ]);
   summary.etcd = etcd;
   summary.platform &&= withTalosCauses(summary.platform, ofTalos);
+  reportSilentNodes(run, summary, { silent, probed: expected.map(({ name }) => name), vms });
   for (const node of summary.nodes) node.versions = versions.get(node.name) ?? {};
   if (etcd?.advice) run.outcome.warnings.push(adviceText(etcd.advice));
+  return names;
 }
 
 async function reportSnapshots({ run, summary }: DeployedCluster, store: Store): Promise<void> {
@@ -147,9 +162,10 @@ async function reportDifferences({ run, clusterState, summary }: DeployedCluster
 async function reportOtherImages(
   { run, clusterState, summary }: DeployedCluster,
   cluster: LocatedCluster,
+  silent: string[],
 ): Promise<void> {
   const isReady = readyAmong(summary.nodes);
-  const nodes = cluster.nodes.filter(({ name }) => isReady(name));
+  const nodes = cluster.nodes.filter(({ name }) => isReady(name) && !silent.includes(name));
   run.outcome.warnings.push(...(await otherImages(clusterState.deployed, { ...cluster, nodes }, run.plan?.config)));
 }
 

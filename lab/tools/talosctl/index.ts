@@ -8,7 +8,7 @@ import type { TalosLab } from "../../talos/open.ts";
 import { connectionError } from "../../talos/uplink.ts";
 import { timestamp } from "../../world/clock.ts";
 import type { World } from "../../world/world.ts";
-import { type FlagSet, lastOf, type Parsed, parseFlags } from "../flags.ts";
+import { type FlagSet, lastOf, listOf, type Parsed, parseFlags } from "../flags.ts";
 import { goDuration, table } from "../table.ts";
 import { notSimulated, type Tool, type ToolCall, ToolFailure, type ToolResult } from "../tool.ts";
 import { connect, explain, type Session } from "./client.ts";
@@ -230,7 +230,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     const { graceful = true, reboot = false, wait = true } = parsed.switches;
     if (verb === "reset" && !reboot && wait) throw notSimulated("talosctl reset", "without --reboot");
     const { boots } = machine;
-    const labels = parsed.values["system-labels-to-wipe"];
+    const labels = parsed.values["system-labels-to-wipe"] && listOf(parsed, "system-labels-to-wipe");
     const keepsState = labels?.includes("STATE") === false;
     if (verb === "reboot") api.machines.reboot(machine, "talosctl reboot", rebootMode(parsed, "mode"));
     else explain("error executing reset", () => api.reset(machine, graceful, labels));

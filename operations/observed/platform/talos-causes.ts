@@ -7,7 +7,7 @@ import type { Cause, PlatformHealth } from "./types.ts";
 
 const answerMs = 30_000;
 
-/** Asks a few of the nodes that are not ready, and one that is. `status` already reports nodes that do not answer. */
+/** Asks a few of the nodes that are not ready, and one that is. Another step of `status` reports nodes that do not answer. */
 export async function readTalosCauses(cluster: RunningCluster, isReady: (node: string) => boolean): Promise<Cause[]> {
   const unready = cluster.nodes.filter(({ name }) => !isReady(name));
   const ready = cluster.nodes.findLast(({ name }) => isReady(name));
@@ -28,12 +28,15 @@ export async function readTalosCauses(cluster: RunningCluster, isReady: (node: s
     }));
 }
 
-/** Puts the causes of Talos first. They replace Kubernetes' report that the same nodes are silent. */
+/** Puts the causes of Talos first. They replace Kubernetes' report that the same nodes are silent, and failed requests to them. */
 export function withTalosCauses(platform: PlatformHealth, ofTalos: readonly Cause[]): PlatformHealth {
+  const isUnreachable = ({ state, reason }: Cause): boolean => state === "unknown" && reason.includes("talosctl ");
   const rest = platform.causes.flatMap((cause): Cause[] => {
-    if (!cause.reason.startsWith("NodeStatusUnknown")) return [cause];
+    if (!cause.reason.startsWith("NodeStatusUnknown") && !isUnreachable(cause)) return [cause];
     const nodes = [cause.object, ...(cause.others ?? [])];
-    const [object, ...others] = nodes.filter((node) => !ofTalos.some((each) => each.object === node));
+    const [object, ...others] = nodes.filter(
+      (node) => !ofTalos.some((each) => each.object === node || each.others?.includes(node)),
+    );
     return object ? [{ ...cause, object, others }] : [];
   });
   const causes = [...ofTalos, ...rest];

@@ -5,7 +5,7 @@ import { pause } from "../../../machines/wait.ts";
 import { deployForSuite, realCluster } from "./support/suite.ts";
 import { within } from "./support/wait.ts";
 
-const cluster = await realCluster({ controlPlanes: { count: 2 }, workers: {} });
+const cluster = await realCluster({ controlPlanes: { count: 2, allowEvenCount: true }, workers: {} });
 const names = ["lunacp01", "lunacp02"];
 
 /** Boots a node with a configuration, plus flags for etcd. */

@@ -1,0 +1,26 @@
+/** Finds the nodes on which Talos does not answer as a node of their cluster. */
+import { mapConcurrently } from "../../../model/worker-pool.ts";
+import type { GateNode } from "../../clients/cluster-nodes.ts";
+import { ClusterTools, type RunningCluster } from "../../clients/cluster-tools.ts";
+import { findWaiting } from "../find-machine.ts";
+import { type Answer, answerOf, isFaulty } from "./talos-probe.ts";
+
+const parallelProbes = 32;
+
+export interface SilentNode {
+  node: GateNode;
+  answer: Answer;
+}
+
+/** Probes each node once. Bare metal in maintenance mode is also found at its `maintenanceAddress`. */
+export function findSilentNodes(cluster: RunningCluster): Promise<SilentNode[]> {
+  return new ClusterTools(cluster).use(async (tools) => {
+    const probe = async (node: GateNode): Promise<SilentNode[]> => {
+      const answer = await answerOf(node, tools.talosctl);
+      if (answer.kind === "running") return [];
+      const waiting = "status" in answer || isFaulty(answer) ? undefined : await findWaiting(node, tools);
+      return [{ node, answer: waiting ? { kind: "empty", status: waiting.status } : answer }];
+    };
+    return (await mapConcurrently(cluster.nodes, parallelProbes, probe)).flat();
+  });
+}
