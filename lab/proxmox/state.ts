@@ -82,6 +82,8 @@ export interface VmState {
   running?: { memory?: Properties };
   /** Hardware that it still runs with, as in the configuration file. @default no change is pending */
   applied?: Record<string, string>;
+  /** Addresses of the PCI devices that it got at its last start. @default the first of each mapping */
+  pciDevices?: string[];
   /** The `smbios1` that it still runs with. @default no change is pending */
   appliedSmbios?: string;
   /** Address in the cloud-init image that Cluster API has uploaded. @default none */

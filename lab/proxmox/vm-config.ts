@@ -55,10 +55,10 @@ export function detectedHardware(dataCenter: DataCenter, vm: VmState): MachineHa
   };
 }
 
-function pciIds({ state }: DataCenter, { config, host }: VmState): string[] {
+function pciIds({ state }: DataCenter, { config, host, pciDevices }: VmState): string[] {
   return (config.hostpcis ?? []).flatMap(({ mapping }: Properties) =>
-    (mappingsOn(state, host).pciMappings[mapping]?.maps ?? []).flatMap(({ node, id }: Properties) =>
-      node === host ? String(id) : [],
+    (mappingsOn(state, host).pciMappings[mapping]?.maps ?? []).flatMap(({ node, id, path }: Properties) =>
+      node === host && (pciDevices?.includes(path) ?? true) ? String(id) : [],
     ),
   );
 }

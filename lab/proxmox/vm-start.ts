@@ -8,17 +8,18 @@ import { cloudInitAddresses, macAddresses, runningMemoryMiB } from "./vm-config.
 import { mtuProblem } from "./vm-network.ts";
 
 /**
- * Checks all requirements for starting a VM on its host.
+ * Checks all requirements for starting a VM on its host, and returns the PCI devices that it gets.
  * @throws Error with the message of QEMU or Proxmox
  */
-export function assertCanStart(dataCenter: DataCenter, vm: VmState): void {
+export function assertCanStart(dataCenter: DataCenter, vm: VmState): string[] {
   const { vms } = dataCenter.state;
   const others = Object.values(vms).filter(({ vmId, status }) => vmId !== vm.vmId && status === "running");
   const neighbors = others.filter(({ host }) => host === vm.host);
   assertNetwork(dataCenter, vm);
   assertDrives(dataCenter, vm);
   assertMemory(dataCenter, vm, neighbors);
-  assertDevices(dataCenter, vm, neighbors);
+  for (const { mapping } of vm.config.usbs ?? []) if (mapping) assertUsbDevice(dataCenter, vm.host, mapping);
+  return choosePciDevices(dataCenter, vm, neighbors);
 }
 
 function assertNetwork(dataCenter: DataCenter, vm: VmState): void {
@@ -61,14 +62,27 @@ function assertMemory(dataCenter: DataCenter, vm: VmState, neighbors: VmState[])
   if (cores > host.threads) throw new Error(`MAX ${host.threads} vcpus allowed per VM on this node`);
 }
 
-function assertDevices(dataCenter: DataCenter, vm: VmState, neighbors: VmState[]): void {
-  for (const { mapping } of vm.config.usbs ?? []) if (mapping) assertUsbDevice(dataCenter, vm.host, mapping);
-  const devicesOf = ({ host, config: { hostpcis = [] } }: VmState): string[] =>
-    hostpcis.map(({ mapping }: Properties) => mappedDevice(dataCenter, host, mapping));
-  for (const address of devicesOf(vm)) {
-    const other = neighbors.find((each) => devicesOf(each).includes(address));
-    if (other) throw new Error(`PCI device '${address}' already in use by VMID '${other.vmId}'`);
+/**
+ * Takes the first free device of each mapping. For a mapping with one device, the error names its user.
+ * Source: github.com/proxmox/qemu-server, src/PVE/QemuServer/PCI.pm (`choose_hostpci_devices`, `reserve_pci_usage`).
+ */
+function choosePciDevices(dataCenter: DataCenter, vm: VmState, neighbors: VmState[]): string[] {
+  const isSame = (a: string, b: string) => a === b || a.startsWith(`${b}.`) || b.startsWith(`${a}.`);
+  const heldBy = ({ pciDevices, host, config: { hostpcis = [] } }: VmState): string[] =>
+    pciDevices ?? hostpcis.map(({ mapping }: Properties) => mappedDevices(dataCenter, host, mapping)[0]);
+  const userOf = (address: string) => neighbors.find((each) => heldBy(each).some((held) => isSame(held, address)));
+  const chosen: string[] = [];
+  const isChosen = (address: string) => chosen.some((each) => isSame(each, address));
+  for (const { device, mapping } of vm.config.hostpcis ?? []) {
+    const addresses = mappedDevices(dataCenter, vm.host, mapping);
+    const free = addresses.find((address) => !isChosen(address) && !userOf(address));
+    const [only = ""] = addresses;
+    if (free) chosen.push(free);
+    else if (addresses.length > 1) throw new Error(`could not find a free device for '${device}'`);
+    else if (isChosen(only)) throw new Error(`device '${only}' assigned more than once`);
+    else throw new Error(`PCI device '${only}' already in use by VMID '${userOf(only)?.vmId}'`);
   }
+  return chosen;
 }
 
 /**
@@ -91,18 +105,18 @@ function assertUsbDevice(dataCenter: DataCenter, host: string, name: string): vo
   throw new Error(`USB Mapping invalid (hardware probably changed): ${reason}`);
 }
 
-function mappedDevice(dataCenter: DataCenter, host: string, name: string): string {
+/** Returns the addresses of a host's devices in a mapping. Proxmox VE checks all of them at each start. */
+function mappedDevices(dataCenter: DataCenter, host: string, name: string): string[] {
   const mapping = mappingsOn(dataCenter.state, host).pciMappings[name];
   if (!mapping) throw new Error(`pci '${name}' not found`);
-  const map = mapping.maps?.find(({ node }: Properties) => node === host);
-  if (!map) throw new Error(`PCI device mapping not found for '${name}' on node '${host}'`);
-  const device = dataCenter.state.hosts[host]?.devices[map.path];
-  if (!device)
-    throw new Error(`PCI device mapping invalid (hardware probably changed): pci device '${map.path}' not found`);
-  if (device.id !== map.id) {
-    throw new Error(
-      `PCI device mapping invalid (hardware probably changed): missing expected property 'id': '${map.id}' ne '${device.id}'`,
-    );
-  }
-  return map.path;
+  const maps: Properties[] = (mapping.maps ?? []).filter(({ node }: Properties) => node === host);
+  if (maps.length === 0) throw new Error(`PCI device mapping not found for '${name}' on node '${host}'`);
+  return maps.map(({ path, id }) => {
+    const device = dataCenter.state.hosts[host]?.devices[path];
+    if (device?.id === id) return path;
+    const reason = device
+      ? `missing expected property 'id': '${id}' ne '${device.id}'`
+      : `pci device '${path}' not found`;
+    throw new Error(`PCI device mapping invalid (hardware probably changed): ${reason}`);
+  });
 }

@@ -130,7 +130,8 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     await act(`POST ${path}/{vmid}/status/start`, vmId, "qmstart", (vm) => {
       requestState(state, vmId, "started");
       if (vm.status === "running") throw new Error(`VM ${vmId} already running`);
-      assertCanStart(dataCenter, vm);
+      const pciDevices = assertCanStart(dataCenter, vm);
+      if (pciDevices.length > 0 || vm.pciDevices) vm.pciDevices = pciDevices;
       for (const conflict of addressConflicts(dataCenter, vm)) world.record("vm.conflict", `vm/${vmId}`, conflict);
       vm.status = "running";
       delete vm.applied;

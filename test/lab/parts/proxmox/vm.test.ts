@@ -379,6 +379,26 @@ describe("virtual machines of the lab", () => {
     assert.match(elsewhere.message, /PCI device mapping not found for 'gpu' on node 'pve02'/);
   });
 
+  it("get the first free device of a mapping at each start", async () => {
+    const dataCenter = await dataCenterWithIso();
+    const paths = ["0000:00:02.1", "0000:00:02.2"];
+    for (const path of paths) dataCenter.dataCenter.state.hosts.pve01.devices[path] = { id: "8086:46a6" };
+    await dataCenter.create(tokens.pci, {
+      name: "gpu",
+      maps: paths.map((path) => ({ id: "8086:46a6", node: "pve01", path })),
+    });
+    const hostpcis = [{ device: "hostpci0", mapping: "gpu", pcie: true }];
+    for (const vmId of [102_011, 102_012]) await dataCenter.create(tokens.vm, vmArgs(vmId, { hostpcis }));
+    const third = await partialState(dataCenter.create(tokens.vm, vmArgs(102_013, { hostpcis })));
+    assert.match(third.message, /could not find a free device for 'hostpci0'/);
+    await dataCenter.vms.stop(102_011);
+    await dataCenter.vms.start(102_013);
+    assert.deepEqual(
+      [102_013, 102_012].flatMap((vmId) => dataCenter.dataCenter.state.vms[vmId].pciDevices),
+      paths,
+    );
+  });
+
   it("are stopped immediately with stopOnDestroy, otherwise shut down first", async () => {
     const dataCenter = await dataCenterWithIso();
     const quick = await dataCenter.create(tokens.vm, vmArgs(102_011));
