@@ -1,4 +1,4 @@
-import { ownExtensions, requestedExtensions } from "../machines/nodes/node-extensions.ts";
+import { requestedExtensions } from "../machines/nodes/node-extensions.ts";
 import type { ClusterFacts, Need, NodePlan } from "./addon.ts";
 
 /**
@@ -24,23 +24,5 @@ export function missingExtensions(
         ...(!clusterApi && { nodes: lacking.map(({ name }) => name) }),
       },
     ];
-  });
-}
-
-/**
- * Returns the nodes with GPUs of one vendor: VMs by their `gpu` override, bare-metal machines and VMs with `pciDevices`
- * by the driver among their own extensions.
- * @param mappings PCI mappings of the vendor's GPUs; all mappings if undefined
- */
-export function gpuNodes(
-  { nodes }: Pick<ClusterFacts, "nodes">,
-  mappings: readonly string[] | undefined,
-  drivers: readonly string[],
-): NodePlan[] {
-  const isOfVendor = (mapping: string) => mappings?.includes(mapping) ?? true;
-  return nodes.filter((node) => {
-    if (node.gpu && isOfVendor(node.gpu.mapping)) return true;
-    const canHaveGpu = node.metal !== undefined || node.settings.pciDevices?.some(isOfVendor);
-    return canHaveGpu && ownExtensions(node).some((name) => drivers.includes(name));
   });
 }

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { defineAddon } from "../addon.ts";
-import { gpuNodes, missingExtensions } from "../extensions.ts";
+import { missingExtensions } from "../extensions.ts";
+import { gpuNodes, gpuWarnings } from "../gpu-nodes.ts";
 import { tolerationsOf } from "../placement.ts";
 import { chartVersionOf } from "../versions/chart-version.ts";
 
@@ -22,6 +23,7 @@ const chart = {
 };
 const drivers = ["siderolabs/i915", "siderolabs/xe"];
 const gpuLabel = "intel.feature.node.kubernetes.io/gpu";
+const vendor = { drivers, label: gpuLabel, countsRelease: true };
 
 export default defineAddon({
   description: "makes Intel GPUs of the nodes available to pods",
@@ -48,14 +50,15 @@ export default defineAddon({
         logLevel: 2,
         enableMonitoring: true,
         nodeSelector: { [gpuLabel]: "true" },
-        tolerations: tolerationsOf(gpuNodes(facts, mappings, drivers)),
+        tolerations: tolerationsOf(gpuNodes(facts, mappings, vendor)),
       },
     },
   ],
   needs: (facts, { mappings }) => [
     { capability: "crd:cert-manager.io" },
-    ...missingExtensions(facts, [drivers], gpuNodes(facts, mappings, drivers)),
+    ...missingExtensions(facts, [drivers], gpuNodes(facts, mappings, vendor)),
   ],
+  warnings: (facts, { mappings }, platform) => gpuWarnings(facts, mappings, vendor, platform),
   classes: () => [{ kind: "DeviceResource", name: "gpu.intel.com" }],
   provides: () => ["crd:deviceplugin.intel.com"],
   definitions: {
@@ -67,7 +70,7 @@ export default defineAddon({
   workloads: () => [{ kind: "Deployment", name: "inteldeviceplugins-controller-manager" }],
   // Sets the label that node feature discovery would set.
   machine: (facts, { mappings }) =>
-    gpuNodes(facts, mappings, drivers).map(({ name }) => ({
+    gpuNodes(facts, mappings, vendor).map(({ name }) => ({
       nodes: { name },
       patch: { machine: { nodeLabels: { [gpuLabel]: "true" } } },
       reason: "the node has an Intel GPU",

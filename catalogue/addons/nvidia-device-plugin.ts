@@ -1,13 +1,14 @@
 import { z } from "zod";
 import { defineAddon, type MachineRequirement } from "../addon.ts";
-import { gpuNodes, missingExtensions } from "../extensions.ts";
+import { missingExtensions } from "../extensions.ts";
+import { gpuNodes, gpuWarnings } from "../gpu-nodes.ts";
 import { tolerationsOf } from "../placement.ts";
 
 const settings = z.strictObject({
   /**
    * PCI mappings of NVIDIA GPUs. Nodes whose `gpu` override lists one of them get the plugin. So do bare-metal machines
-   * and VMs with one of them in `pciDevices`, if their extensions include the NVIDIA kernel modules. The plugin tolerates
-   * these nodes' taints. @default all mappings
+   * and VMs with one of them in `pciDevices`, if their `extensions` in the cluster's stack file include the NVIDIA kernel
+   * modules. The plugin tolerates these nodes' taints. @default all mappings
    */
   mappings: z.array(z.string().min(1)).min(1).optional(),
 });
@@ -26,6 +27,8 @@ const drivers = [
   "siderolabs/nonfree-kmod-nvidia-production",
 ];
 const gpuLabel = "nvidia.com/gpu.present";
+// A node that loads the modules without having a GPU never finishes its boot.
+const vendor = { drivers, label: gpuLabel, countsRelease: false };
 
 export default defineAddon({
   description: "makes NVIDIA GPUs of the nodes available to pods",
@@ -49,7 +52,7 @@ export default defineAddon({
     // Tolerations of the chart, and of nodes that are reserved for pods with a GPU.
     tolerations: [
       { key: "nvidia.com/gpu", operator: "Exists", effect: "NoSchedule" },
-      ...tolerationsOf(gpuNodes(facts, mappings, drivers)),
+      ...tolerationsOf(gpuNodes(facts, mappings, vendor)),
     ],
     resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "256Mi" } },
   }),
@@ -57,8 +60,9 @@ export default defineAddon({
     missingExtensions(
       facts,
       [drivers, ["siderolabs/nvidia-container-toolkit-lts", "siderolabs/nvidia-container-toolkit-production"]],
-      gpuNodes(facts, mappings, drivers),
+      gpuNodes(facts, mappings, vendor),
     ),
+  warnings: (facts, { mappings }, platform) => gpuWarnings(facts, mappings, vendor, platform),
   classes: () => [
     { kind: "RuntimeClass", name: runtimeClass.metadata.name },
     { kind: "DeviceResource", name: "nvidia.com" },
@@ -74,7 +78,7 @@ export default defineAddon({
       },
       reason: "pods with an NVIDIA GPU use NVIDIA's container runtime",
     },
-    ...gpuNodes(facts, mappings, drivers).map(
+    ...gpuNodes(facts, mappings, vendor).map(
       ({ name }): MachineRequirement => ({
         nodes: { name },
         patch: {

@@ -30,6 +30,7 @@ import { secretNamespaceProblems } from "./own-secrets.ts";
 import { databaseSecrets, withDatabaseBackups } from "./postgres-backups.ts";
 import { providedNameProblems } from "./provided-names.ts";
 import { unavailableServices } from "./service-urls.ts";
+import { unplacedPods } from "./unplaced-pods.ts";
 import { fixedValueProblems, otherKinds } from "./value-types.ts";
 
 export type { AddonPlan } from "../addon.ts";
@@ -234,7 +235,7 @@ function valuesOfOthers(selected: readonly Selected[], facts: ClusterFacts): Map
 }
 
 function planAddon(
-  { addon, settings, delivery, existingSecrets, keepNamespace, timeoutSeconds }: Selected,
+  { addon, settings, delivery, existingSecrets, keepNamespace, timeoutSeconds, values }: Selected,
   after: string[],
   facts: ClusterFacts,
   content: Content,
@@ -245,6 +246,7 @@ function planAddon(
   const warnings = [
     ...(addon.retired ? [addon.retired] : []),
     ...(addon.warnings?.(facts, settings, platform, content) ?? []),
+    ...unplacedPods(facts, values, [...content.objectsBefore, ...content.objects]),
   ];
   const hazards = inSettings(addon, addon.hazards?.(facts, settings));
   return {

@@ -25,6 +25,7 @@ import { isNode, nodesOf } from "./nodes.ts";
 import { podsOf } from "./pods.ts";
 import { runRook } from "./rook.ts";
 import { publishRootCa } from "./root-ca.ts";
+import { runIntelOperator } from "./scheduling.ts";
 import { newCluster } from "./state.ts";
 import { runStatefulSets } from "./stateful-sets.ts";
 import { runUserPods } from "./user-pods.ts";
@@ -109,6 +110,7 @@ export class Clusters {
     runUserPods(api, running);
     runDatabases(api);
     runLonghorn(api, running);
+    runIntelOperator(api);
     runRook(api, withStoredTaints(api, running));
     if (this.diskHost) attachVolumes(api, this.diskHost);
     runCrossplane(api);

@@ -18,6 +18,7 @@ import { mountedSecrets } from "./mounted-secrets.ts";
 import { levelFor, podSecurityProblem } from "./pod-security.ts";
 import { renderChart } from "./rendered-chart.ts";
 import { applyRookChart } from "./rook.ts";
+import { chartSelector } from "./scheduling.ts";
 import { serverSideApplied } from "./server-side-apply.ts";
 import { immutableProblem } from "./validation.ts";
 import { setUpZitadel } from "./zitadel.ts";
@@ -272,6 +273,7 @@ export function applyChart(
     if (live?.kind === "ConfigMap") live.data = object.data;
   }
   const needsSecrets = expectedSecrets(values);
+  const nodeSelector = chartSelector(chart.name, values);
   const kept = chart.name === "cluster-autoscaler" ? { values } : {};
   for (const { object, key, hostNetwork = false, ...workload } of workloads) {
     api.apply(object);
@@ -283,6 +285,7 @@ export function applyChart(
       needsLevel,
       needsSecrets,
       ...kept,
+      ...(nodeSelector && key === keys[0] && { nodeSelector }),
       readyAtMs,
       ...dnsTraitsOf(workload, values, chart.version),
     };

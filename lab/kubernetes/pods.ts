@@ -5,6 +5,7 @@ import { configVersion } from "../talos/configuration.ts";
 import type { KubernetesObject, RunningNode } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";
 import { condition } from "./fields.ts";
+import { selectedNodes } from "./scheduling.ts";
 import { blockerOf } from "./workloads.ts";
 
 /**
@@ -20,7 +21,9 @@ export function podsOf(api: ClusterApi, running: RunningNode[]): KubernetesObjec
     const blocker = api.runs(key) ? undefined : (blockerOf(api, key, running) ?? "ContainerCreating");
     const created = api.state.objects[key]?.metadata.creationTimestamp;
     const controller = owner === "Deployment" ? "ReplicaSet" : owner;
-    for (const node of owner === "DaemonSet" ? running : running.slice(-1)) {
+    const selected = selectedNodes(api, running, api.state.workloads[key]?.nodeSelector);
+    // A pod that fits no node exists anyway, unless it is of a DaemonSet.
+    for (const node of owner === "DaemonSet" ? selected : [...running, ...selected].slice(-1)) {
       const suffix = owner === "StatefulSet" ? "0" : sha256(`${key}@${node.name}`).slice(0, 5);
       const made = pod(`${name}-${suffix}`, namespace, node.name, blocker, controller, created);
       made.metadata.labels = { ...api.state.objects[key]?.spec?.template?.metadata?.labels, ...podLabels(name) };

@@ -15,6 +15,8 @@ export interface WorkloadState {
   needsLevel: string;
   /** Secrets that its pods mount; without them they do not start. */
   needsSecrets: string[];
+  /** Labels of the nodes that can run its pods. @default all nodes */
+  nodeSelector?: Record<string, unknown>;
   /** Values of its chart, if its simulated controller reads them. @default none */
   values?: Record<string, unknown>;
   /** Whether its pods only become ready once the cluster has DNS. @default false */

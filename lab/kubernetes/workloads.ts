@@ -2,6 +2,7 @@ import type { RunningNode } from "../talos/interface.ts";
 import type { ClusterApi } from "./api.ts";
 import { ownNetworkWorkload } from "./charts.ts";
 import { dnsBlockerOf } from "./cluster-dns.ts";
+import { selectedNodes } from "./scheduling.ts";
 import type { ClusterState, WorkloadState } from "./state.ts";
 
 /** Time for pods to become ready after they can start, including image pulls. */
@@ -72,6 +73,9 @@ export function blockerOf(api: ClusterApi, key: string, running: RunningNode[]):
   const missing = workload.needsSecrets.find((name) => !state.objects[`Secret./${namespace}/${name}`]);
   if (missing) return `MountVolume.SetUp failed for volume: secret "${missing}" not found`;
   if (running.length === 0) return "0/0 nodes are available";
+  if (!key.startsWith("DaemonSet") && selectedNodes(api, running, workload.nodeSelector).length === 0) {
+    return `0/${running.length} nodes are available: ${running.length} node(s) didn't match Pod's node affinity/selector`;
+  }
   if (!workload.hostNetwork && !networkRuns(api)) {
     return `0/${running.length} nodes are available: ${running.length} node(s) had untolerated taint {node.kubernetes.io/not-ready: }`;
   }

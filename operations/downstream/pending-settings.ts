@@ -28,9 +28,9 @@ export async function findDownstreamRemaining(
     const full = `${stack}/${name}`;
     const unread = (error: unknown): Remaining[] => {
       const next = `check the access with \`${toolFor("kubectl", full)} get nodes\``;
-      const subjects = addons.map((addon) => `the add-on ${addon.name}`);
+      const subjects = addons.flatMap(({ name, checks }) => (checks.length > 0 ? `the add-on ${name}` : []));
       const reason = foreignText().line(messageOf(error));
-      return addons.length > 0 ? [{ nodes: [], subjects, kind: "unknown", reason, next }] : [];
+      return subjects.length > 0 ? [{ nodes: [], subjects, kind: "unknown", reason, next }] : [];
     };
     const read = async (): Promise<Remaining[]> => {
       const cluster = await whileAnswering(async () => {

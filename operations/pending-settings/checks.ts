@@ -11,8 +11,9 @@ import type { RunningCluster } from "../clients/cluster-tools.ts";
 import { namingOf } from "../configuration/host-name.ts";
 import { findPendingVms } from "../gate/pending-vms.ts";
 import { datapathFindings } from "./cilium-datapath.ts";
-import type { AddonCheck, AddonView, ClusterView, NodeView, PlannedNode } from "./cluster-view.ts";
+import type { AddonCheck, ClusterView, NodeView, PlannedNode } from "./cluster-view.ts";
 import type { Finding, Remaining } from "./finding.ts";
+import { type AddonWithObjects, idleAddonFindings } from "./idle-addons.ts";
 import { configurationFindings } from "./machine-configuration.ts";
 import { metadataFindings } from "./metadata.ts";
 import { nameServerFindings } from "./name-servers.ts";
@@ -37,7 +38,7 @@ export interface RemainingOptions {
   /** Whether the stack file has `allowNetworkPluginChange`. @default false */
   allowsPluginChange?: boolean;
   /** @default none */
-  addons?: readonly (AddonView & { checks: readonly AddonCheck[] })[];
+  addons?: readonly (AddonWithObjects & { checks: readonly AddonCheck[] })[];
 }
 
 type NodeCheck = (node: NodeView, cluster: ClusterView, options: RemainingOptions) => Finding[] | Promise<Finding[]>;
@@ -60,6 +61,7 @@ export const clusterChecks: readonly ((cluster: ClusterView, options: RemainingO
   (view, { allowsPluginChange }) => networkPluginFindings(view, allowsPluginChange),
   async (view, { allowsPluginChange }) => (allowsPluginChange ? datapathFindings(view) : []),
   strandedFindings,
+  (view, { addons = [] }) => idleAddonFindings(view, addons),
 ];
 
 /** Checks of the VMs on their hosts, which also run while the cluster does not answer. */

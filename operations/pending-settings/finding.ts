@@ -22,6 +22,7 @@ type KnownKind =
   | "volume-affinity"
   | "unused-disk"
   | "osd"
+  | "placement"
   | "unknown";
 
 /** A setting that is deployed, but not in effect. `--json` prints it. */

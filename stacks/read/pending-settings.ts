@@ -4,9 +4,9 @@ import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { findDownstreamRemaining } from "../../operations/downstream/pending-settings.ts";
 import type { RemainingOptions } from "../../operations/pending-settings/checks.ts";
-import type { AddonView } from "../../operations/pending-settings/cluster-view.ts";
 import { findRemaining, isSilent } from "../../operations/pending-settings/find-pending.ts";
 import type { Remaining } from "../../operations/pending-settings/finding.ts";
+import type { AddonWithObjects } from "../../operations/pending-settings/idle-addons.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { expectedPlatform } from "./expected-platform.ts";
 
@@ -20,10 +20,19 @@ export interface RemainingRequest
 
 /** Checks a cluster, its add-ons and its downstream clusters. Never throws. */
 export async function readRemaining({ plan, deployed, ...options }: RemainingRequest): Promise<Remaining[]> {
-  const planned = (addons: readonly AddonPlan[] = []): AddonView[] =>
-    addons.map(({ name, namespace, values }) => ({ name, namespace: namespace.name, ...(!deployed && { values }) }));
+  const planned = (addons: readonly AddonPlan[] = []): AddonWithObjects[] =>
+    addons.map(({ name, namespace, values, objects }) => ({
+      name,
+      namespace: namespace.name,
+      objects,
+      ...(!deployed && { values }),
+    }));
   const addons = deployed
-    ? expectedPlatform(deployed, plan?.addons).addons.map(({ name, namespace = name }) => ({ name, namespace }))
+    ? expectedPlatform(deployed, plan?.addons).addons.map(({ name, namespace = name, objects }) => ({
+        name,
+        namespace,
+        objects,
+      }))
     : planned(plan?.addons);
   const stored = (deployed?.outputs?.().downstream as { clusters?: string[] } | undefined)?.clusters;
   const names = deployed ? stored : plan?.downstream?.clusters.map(({ name }) => name);
@@ -40,9 +49,6 @@ export async function readRemaining({ plan, deployed, ...options }: RemainingReq
   return [...own, ...(await findDownstreamRemaining(options.stack, options.cluster, Object.fromEntries(clusters)))];
 }
 
-function withChecks(addons: readonly AddonView[]): NonNullable<RemainingOptions["addons"]> {
-  return addons.flatMap((addon) => {
-    const checks = entryOf(addon.name)?.remaining;
-    return checks?.length ? { ...addon, checks } : [];
-  });
+function withChecks(addons: readonly AddonWithObjects[]): NonNullable<RemainingOptions["addons"]> {
+  return addons.map((addon) => ({ ...addon, checks: entryOf(addon.name)?.remaining ?? [] }));
 }

@@ -256,6 +256,7 @@ function getType(command: Command, words: string[]): ToolResult | string {
   const found = type
     .split(",")
     .flatMap((each) => selected(command, each))
+    .flatMap((each) => (each.kind === "DaemonSet" ? command.kubernetes.withStatus(command.clusterId, [each]) : each))
     .map((each) => (each.kind === "PodDisruptionBudget" ? withBudgetStatus(each, list) : withCustomStatus(api, each)))
     .map((each) => withKeys(api.state, each));
   const lenient = parsed.switches["ignore-not-found"] ?? false;

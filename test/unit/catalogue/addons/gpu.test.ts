@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import type { ClusterFacts } from "../../../../model/facts.ts";
+import { table } from "../../../support/tables.ts";
 import { configOf, factsOf } from "../facts.ts";
 import { at } from "./planned.ts";
 
@@ -34,13 +35,13 @@ function marked(addon: string, mappings: string[] | undefined, facts: ClusterFac
 const nvidia = ["siderolabs/nvidia-open-gpu-kernel-modules-lts", "siderolabs/nvidia-container-toolkit-lts"];
 
 describe("catalogue: device plugins for GPUs", () => {
-  const table: [string, string[] | undefined, string[], string[]][] = [
+  const rows: [string, string[] | undefined, string[], string[]][] = [
     ["intel-device-plugins", ["igpu"], ["siderolabs/i915"], ["solwk01"]],
     ["intel-device-plugins", undefined, ["siderolabs/xe"], ["solwk01", "solwk02"]],
     ["nvidia-device-plugin", ["rtx"], nvidia, ["solwk02"]],
     ["nvidia-device-plugin", ["other"], [], []],
   ];
-  for (const [addon, mappings, extensions, nodes] of table) {
+  for (const [addon, mappings, extensions, nodes] of rows) {
     it(`${addon}: ${mappings?.join(" and ") ?? "every mapping"} marks ${nodes.join(" and ") || "no node"}`, () => {
       const facts = withGpus(...extensions);
       assert.deepEqual(plan(addon, mappings, facts).problems, []);
@@ -101,6 +102,47 @@ describe("catalogue: device plugins for GPUs", () => {
       assert.deepEqual(plan(addon, undefined, { ...facts, nodes }).problems, []);
       assert.deepEqual(marked(addon, undefined, { ...facts, nodes }), names);
     }
+  });
+
+  describe("with `pciDevices`", () => {
+    /** Passes `igpu` through to two workers. */
+    const passed = (release: string[], first: object = {}): ClusterFacts => {
+      const facts = { ...withGpus(...release), nodes: factsOf("sol").nodes };
+      const settings = { solwk01: { pciDevices: ["igpu"], ...first }, solwk02: { pciDevices: ["igpu"] } };
+      return { ...facts, nodes: facts.nodes.map((node) => ({ ...node, settings: settings[node.name] ?? {} })) };
+    };
+    const [intel, driver] = ["intel-device-plugins", { extensions: ["siderolabs/xe"] }];
+    const label = { labels: { "intel.feature.node.kubernetes.io/gpu": "true" } };
+    const noDriver = /^the plugin runs on no node, because the GPU has no driver on solwk01, solwk02; add /;
+    table("warnings", ([addon, mappings, facts]) => plan(addon, mappings, facts).addon?.warnings ?? [], [
+      [
+        "name the missing driver",
+        [intel, ["igpu"], passed([])],
+        [
+          "the plugin runs on no node, because the GPU has no driver on solwk01, solwk02; add siderolabs/i915 or siderolabs/xe to `extensions` of the pool or the node",
+        ],
+      ],
+      ["name it without `mappings` too", [intel, undefined, passed([])], noDriver],
+      [
+        "name the one node that lacks it",
+        [intel, ["igpu"], passed([], driver)],
+        /^the plugin doesn't run on solwk02, /,
+      ],
+      ["skip a device that can be something else", [intel, undefined, passed([], driver)], []],
+      ["skip a node that the user has labeled", [intel, undefined, passed([], label)], []],
+      ["accept Intel's driver in the release", [intel, ["igpu"], passed(["siderolabs/i915"])], []],
+      ["don't accept NVIDIA's there", ["nvidia-device-plugin", ["igpu"], passed(nvidia)], noDriver],
+      [
+        "name a mapping that no VM has",
+        [intel, ["arc"], passed([])],
+        /no node, because no VM has the mapping arc and /,
+      ],
+      ["report a cluster without GPUs", ["nvidia-device-plugin", undefined, factsOf("sol")], /no VM has a GPU and /],
+    ]);
+
+    it("intel: labels the VMs whose driver comes from the release", () => {
+      assert.deepEqual(marked(intel, ["igpu"], passed(["siderolabs/i915"])), ["solwk01", "solwk02"]);
+    });
   });
 
   it("run on nodes that are reserved for pods with a GPU", () => {
