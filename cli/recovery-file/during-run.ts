@@ -22,7 +22,6 @@ export async function saveDuringRun(project: string, lab: boolean, stack: string
     if (!state) return { obstacle: `the backend ${backendName(engine)} has no stack ${stack}` };
     const staleness = await stalenessOf(engine, stack);
     if (staleness) {
-      // This always fails, at best because the file is unrelated.
       await saveInBucket(engine, { running: stack, staleness }).catch(() => {});
       return { refusal: staleText(stack) };
     }

@@ -10,7 +10,7 @@ import { fileTime } from "../../operations/backup/backup.ts";
 import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import { NotDeployed } from "../backend/missing-stack.ts";
 import { UsageError } from "../command-line/arguments.ts";
-import type { Engine } from "../engine/engine.ts";
+import type { Engine, EngineStack } from "../engine/engine.ts";
 import { seal } from "./archive.ts";
 import { readStates, type States, usedState, versionsOf } from "./backend-states.ts";
 import { collect, lockedStacks } from "./collect.ts";
@@ -18,9 +18,10 @@ import { type Choices, choicesOf, coverageGap, uncoveredStacks } from "./coverag
 import { destinationOf, openRecoveryStore, siteName } from "./destination.ts";
 import { findExposures } from "./exposure.ts";
 import { type Recipients, recipientsOf } from "./recipients.ts";
+import { wasRefused } from "./stale-state.ts";
 import { conflictHint, lastExport, missingHint, recordExport } from "./status.ts";
 import { latestFile } from "./store.ts";
-import { type Conflict, changedStacks, duringRun, versionOf } from "./versions.ts";
+import { type Conflict, changedStacks, duringRun, hasSameResources, versionOf } from "./versions.ts";
 
 /** The states were saved, but the file does not replace the latest one. */
 export class UnrelatedStates extends Error {}
@@ -49,7 +50,7 @@ interface SaveOptions {
   acceptsStates?: boolean;
   /** Stack that plain Pulumi is deploying. @default none */
   running?: string;
-  /** Why the state of that stack is outdated. @default it is not */
+  /** Why the state of that stack is outdated. Only the refusal is then saved. @default it is not */
   staleness?: Conflict;
 }
 
@@ -79,10 +80,17 @@ export async function saveInBucket(
   const [before, readMs] = [{ ...stacks }, {} as Record<string, number>];
   for (const [name, { opened, openedMs }] of engine.changed)
     [before[name], readMs[name]] = [versionOf(await usedState(engine, name, opened)), openedMs];
-  const conflict = acceptsStates ? undefined : (staleness ?? (await store.conflictOrDoubt(files, before, readMs)));
+  if (running && staleness) {
+    stacks[running] = { ...duringRun(states[running] ?? {}), timeMs: Date.now() };
+    await store.addRefusal(files, { stacks, publicKey, conflict: staleness });
+    return undefined;
+  }
+  // The other stacks of a refused `up` can have changed, and a new cluster's keys are then only in this file.
+  const isUnchanged = ([name, { opened }]: [string, EngineStack]) => hasSameResources(opened, states[name] ?? {});
+  if (wasRefused(engine) && [...engine.changed].every(isUnchanged)) return undefined;
+  const conflict = acceptsStates ? undefined : await store.conflictOrDoubt(files, before, readMs);
   const content = await collect(engine, states, running ? [running] : Object.keys(isRequested ? states : readMs));
-  // Even a refused run gives its state a new time, with which it must still count as outdated.
-  if (running) stacks[running] = { ...duringRun(states[running] ?? {}), ...(staleness && { timeMs: Date.now() }) };
+  if (running) stacks[running] = duringRun(states[running] ?? {});
   const locked = await lockedStacks(content);
   // The mark keeps `recover` from choosing the file, and has no effect on later ones.
   const doubt = locked.length > 0 ? { reason: lockedReason(locked), isUnchecked: true as const } : undefined;

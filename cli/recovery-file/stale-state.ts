@@ -9,6 +9,8 @@ import { type Conflict, versionOf } from "./versions.ts";
 /** A command lists the files once, so that it waits only once for a bucket that does not answer. */
 const listings = new WeakMap<Engine, ReturnType<typeof listFiles>>();
 
+const refused = new WeakSet<Engine>();
+
 async function listFiles(engine: Engine) {
   const destination = isRehearsal() ? undefined : destinationOf(engine);
   const store = destination && (await openRecoveryStore(engine, destination));
@@ -38,7 +40,14 @@ export function staleText(stack: string): string {
 
 /** Must run before anything writes the state, which gives it a new time. @throws Error if the state is stale */
 export async function requireLatestState(engine: Engine, stack: string): Promise<void> {
-  if (await stalenessOf(engine, stack)) enforceFindings("state", refusals(staleText(stack)));
+  if (!(await stalenessOf(engine, stack))) return;
+  refused.add(engine);
+  enforceFindings("state", refusals(staleText(stack)));
+}
+
+/** Returns whether a command has refused a stale state. */
+export function wasRefused(engine: Engine): boolean {
+  return refused.has(engine);
 }
 
 export function removalHint(stack: string): string {

@@ -1,6 +1,7 @@
 /**
  * The recovery files of a site in its bucket: `recovery/<site>/<time>-<series>[-unrelated].tar.age`. Each has a summary
- * without secrets, `<name>.json`, with which commands compare the states without the private key.
+ * without secrets, `<name>.json`, with which commands compare the states without the private key. A run that is
+ * refused for its stale state only saves such a summary, as `<time>-refused.json`.
  *
  * A *series* consists of the files with the same deployments of the same stacks. A file only expires others of its series,
  * so the keys of a destroyed cluster stay. An *unrelated* file does not continue the latest one, and never replaces it.
@@ -25,6 +26,8 @@ interface StoredFile {
   timeMs: number;
   series: string;
   isUnrelated: boolean;
+  /** Whether only its summary exists, which records that a run from a stale state was refused. @default false */
+  isRefusal?: true;
 }
 
 export interface Retention {
@@ -34,6 +37,10 @@ export interface Retention {
 
 export function latestFile(files: readonly StoredFile[]): StoredFile | undefined {
   return files.findLast(({ isUnrelated }) => !isUnrelated);
+}
+
+export function withoutRefusals(files: readonly StoredFile[]): StoredFile[] {
+  return files.filter(({ isRefusal }) => !isRefusal);
 }
 
 export class RecoveryStore {
@@ -51,8 +58,11 @@ export class RecoveryStore {
 
   /** Returns the files, oldest first. */
   async list(): Promise<StoredFile[]> {
-    const files = (await this.bucket.list(this.prefix)).flatMap(({ key }) => {
+    const files = (await this.bucket.list(this.prefix)).flatMap(({ key }): StoredFile | [] => {
       const name = key.slice(this.prefix.length);
+      const [, refusal, refusedAt = ""] = /^(([\dT:.-]+Z)-refused)\.json$/.exec(name) ?? [];
+      if (refusal && Date.parse(refusedAt))
+        return { name: refusal, timeMs: Date.parse(refusedAt), series: "", isUnrelated: true, isRefusal: true };
       const [, time = "", series = "", mark] = /^([\dT:.-]+Z)-([0-9a-f]{8})(-unrelated)?\.tar\.age$/.exec(name) ?? [];
       return Date.parse(time) ? { name, timeMs: Date.parse(time), series, isUnrelated: mark !== undefined } : [];
     });
@@ -122,12 +132,15 @@ export class RecoveryStore {
 
   /** Uploads a file, and returns its location. @param files from {@link list} */
   async add(files: StoredFile[], sealed: Uint8Array, summary: Summary): Promise<string> {
-    // The clock of another machine can be ahead.
-    const time = new Date(Math.max(Date.now(), (files.at(-1)?.timeMs ?? 0) + 1)).toISOString();
-    const name = `${time}-${seriesOf(summary)}${summary.conflict ? "-unrelated" : ""}.tar.age`;
+    const name = `${nextTime(files)}-${seriesOf(summary)}${summary.conflict ? "-unrelated" : ""}.tar.age`;
     await this.bucket.write(`${this.prefix}${name}.json`, JSON.stringify(summary));
     await this.bucket.write(this.prefix + name, sealed);
     return this.location + name;
+  }
+
+  /** Records a refused run, because Pulumi gives its stale state a new time, with which it would pass as current. */
+  async addRefusal(files: StoredFile[], summary: Summary): Promise<void> {
+    await this.bucket.write(`${this.prefix}${nextTime(files)}-refused.json`, JSON.stringify(summary));
   }
 
   /** Deletes the old files that an added one replaces. @param files from before that upload */
@@ -139,6 +152,11 @@ export class RecoveryStore {
       for (const key of [name, `${name}.json`]) await this.bucket.delete(this.prefix + key);
     }
   }
+}
+
+/** The clock of another machine can be ahead. */
+function nextTime(files: readonly StoredFile[]): string {
+  return new Date(Math.max(Date.now(), (files.at(-1)?.timeMs ?? 0) + 1)).toISOString();
 }
 
 /** A run gives a stale state a new time, so a state from after that run inherits its conflict. */

@@ -43,6 +43,11 @@ export function versionOf(state: ExportedState): Version {
   };
 }
 
+/** Returns whether two states only differ in their time, as after an `up` without changes. */
+export function hasSameResources(one: ExportedState, other: ExportedState): boolean {
+  return versionOf(withTime(one, 0)).digest === versionOf(withTime(other, 0)).digest;
+}
+
 /** Returns the version of a state whose run has not ended yet. */
 export function duringRun(state: ExportedState): Version {
   return { ...versionOf(state), endsByMs: Date.now() + closingMs };

@@ -2,15 +2,15 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { oneNodeSite } from "../support/common-sites.ts";
 import { keepCheckpoints } from "../support/kill-engine.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { addBucket } from "../support/recovery-site.ts";
-import { TestSite } from "../support/site.ts";
 
 describe("an older copy of a state", function () {
   this.timeout(900_000);
   keepCheckpoints();
-  const site = new TestSite();
+  const site = oneNodeSite();
   const refusal = /the state of stack shared lacks changes that the latest recovery file has/;
   const plainUp = "exec pulumi up --yes --skip-preview -s shared";
   let [key, file, copy] = ["", "", ""];
@@ -20,6 +20,8 @@ describe("an older copy of a state", function () {
     assert.equal(Math.min(code, 1), expected, stdout + stderr);
     return stdout + stderr;
   }
+
+  const unrelatedFiles = () => globSync("**/*-unrelated*", { cwd: join(site.folder, ".orrery/lab/buckets") });
 
   before(async () => {
     key = await addBucket(site);
@@ -46,11 +48,25 @@ describe("an older copy of a state", function () {
   it("stays refused after plain Pulumi has dated it, until the saved state is back", async () => {
     assert.match(await orrery(1, plainUp), refusal);
     assert.match(await orrery(1, plainUp), refusal);
-    assert.match(await orrery(0, `recover --state-only --key ${key}`), /has changed since; .* stack rm shared/);
+    const recovered = await orrery(0, `recover --state-only --key ${key}`);
+    assert.match(recovered, /has changed since; .* stack rm shared/);
+    assert.doesNotMatch(recovered, /newer recovery file/);
+    assert.deepEqual(unrelatedFiles(), []);
     const output = await orrery(1, "up shared --yes");
     const [, removal] = /(pulumi stack rm [^`]*)`, then .*recover --state-only/.exec(output) ?? assert.fail(output);
     await orrery(0, `exec ${removal} --yes`);
     await orrery(0, `recover --state-only --key ${key}`);
     await orrery(0, "up shared --yes --refresh");
+  });
+
+  it("gets no recovery file if the other stacks of the `up` have no changes", async () => {
+    await orrery(0, "backup --accept-states");
+    await orrery(0, "up luna --yes");
+    const own = file.replace("shared.json", "luna.json");
+    const older = readFileSync(own, "utf8");
+    await orrery(0, "up luna --yes --refresh");
+    writeFileSync(own, older);
+    assert.match(await orrery(1, "up luna --yes --refresh"), /the state of stack luna lacks changes/);
+    assert.deepEqual(unrelatedFiles(), []);
   });
 });
