@@ -92,6 +92,15 @@ export function staleDiskProblem(
   return `the size or the volume of ${stale.map((disk) => disk.interface).join(", ")} has changed in Proxmox VE; run \`${refresh}\` first`;
 }
 
+/**
+ * A refresh stores an empty entry for a disk that is missing, and the provider fails on it after it has changed the VM.
+ * The Orrery CLI removes these entries, except those before another disk, which keep that disk at its position.
+ */
+export function emptyEntryProblem({ stack, old }: VmUpdate): string | undefined {
+  if (!Array.isArray(old.disks) || old.disks.length === 0 || old.disks.at(-1)?.interface) return undefined;
+  return `a disk was missing at the last refresh, and the provider cannot update the VM from that state; run \`${orrery(`up ${stack} --refresh`)}\`, which repairs the state, and creates an empty disk if the old one no longer exists`;
+}
+
 export function systemDiskProblem({ next, record }: VmUpdate, config: VmConfig): string | undefined {
   const disk = foreignDisks(config, record.disks, next).find((each) => each.interface === "scsi0");
   return disk && `${describeDisk(disk)} was attached by hand; move it to another interface first`;

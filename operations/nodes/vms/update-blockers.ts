@@ -21,7 +21,13 @@ import {
 } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import { observe } from "../../observed/observation.ts";
 import { foreignCards } from "../../observed/vm-devices.ts";
-import { foreignDiskProblem, missingDiskProblem, staleDiskProblem, systemDiskProblem } from "./disk-blockers.ts";
+import {
+  emptyEntryProblem,
+  foreignDiskProblem,
+  missingDiskProblem,
+  staleDiskProblem,
+  systemDiskProblem,
+} from "./disk-blockers.ts";
 import { changedKinds, foreignDeviceProblem } from "./removed-devices.ts";
 import type { VmUpdate } from "./vm-update.ts";
 
@@ -57,6 +63,7 @@ export async function findObstacle(api: Api, update: VmUpdate): Promise<Rejectio
     ["devices", changedKinds(update).length > 0, async () => foreignDeviceProblem(update, read())],
     ["disks", changes("disks"), async () => missingDiskProblem(update, read())],
     ["disks", changes("disks"), async () => foreignDiskProblem(update, read())],
+    ["disks", true, async () => emptyEntryProblem(update)],
     ["disks", changes("disks"), async () => staleDiskProblem(update, read(), refresh)],
     ["disks", changes("disks"), async () => shiftProblem(old, next, refresh)],
     ["disks", !isImported && removedDisks(old, next).length > 0, snapshots("delete a disk")],

@@ -72,6 +72,20 @@ describe("the interface of a node's data disk", () => {
     assert.ok((await failureOf("up luna --only")).includes(`if unused0 (${volume}) has the data`));
   });
 
+  it("stops plain Pulumi after a refresh has missed its disk, and the hinted command continues", async () => {
+    await asAdministrator(site, (admin) => {
+      admin.detach(worker, "scsi1");
+      delete admin.vm(worker).volumes.unused0;
+    });
+    await site.refresh("luna");
+    const before = volumes();
+    const errors = await withPulumi(site, "luna", (stack, options) => stack.up(options));
+    assert.match(errors.join(), /a disk was missing at the last refresh.* up luna --refresh/);
+    assert.deepEqual(volumes(), before);
+    await site.succeed("up luna --only --refresh", undefined, true);
+    assert.equal(volumes().scsi1.sizeGiB, 100);
+  });
+
   it("gets no empty disk while ours is detached, and that one is not deleted with its node", async () => {
     const { config, volumes: attached } = site.world().parts.proxmox.vms[worker];
     const volume = await asAdministrator(site, (admin) => admin.detach(worker, "scsi1"));

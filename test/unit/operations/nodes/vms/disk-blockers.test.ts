@@ -1,7 +1,18 @@
 import assert from "node:assert/strict";
+import { emptyEntryProblem } from "../../../../../operations/nodes/vms/disk-blockers.ts";
 import { findObstacle } from "../../../../../operations/nodes/vms/update-blockers.ts";
 import { apiWith } from "../../../../support/guards.ts";
+import { table } from "../../../../support/tables.ts";
 import { disk, ours, record, scsi0, volume } from "../../../../support/vm-disks.ts";
+
+const [system, data] = [{ interface: "scsi0" }, { interface: "scsi1" }];
+table("an update after a refresh", (disks) => emptyEntryProblem({ stack: "x", old: { disks } }), [
+  ["that has found all disks", [system, data], undefined],
+  ["that has missed the last disk", [system, {}], /^a disk was missing at the last refresh, .* up x --refresh`/],
+  ["that has missed an earlier disk, whose entry must stay", [{}, data], undefined],
+  ["of a VM without disks", [], undefined],
+  ["of a VM without a list of disks", undefined, undefined],
+]);
 
 describe("an update that enlarges a data disk from 100 to 200 GiB", () => {
   const vm = (data: object) => ({
