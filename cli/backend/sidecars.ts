@@ -1,30 +1,39 @@
-import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { globSync, readFileSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { projectSettings } from "../project/project-settings.ts";
+import { fileBackend } from "./cli.ts";
+import { backendUrl } from "./login.ts";
 
 /**
- * Deletes the incomplete files around a state that a killed engine or a full disk has left. Each makes the CLI fail with
- * the error of a parser, and none has required data. A lock is only incomplete if its process has failed to get it.
- * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy (`Lock`, `loadStackTags`, `getHistory`).
+ * Deletes the incomplete files that a killed engine or a full disk has left around the states of a file backend. Each
+ * makes the CLI fail with the error of a parser, even for other stacks, and none has required data. A lock is only
+ * incomplete if its process has failed to get it.
+ * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy (`Lock`, `checkForLock`, `loadStackTags`, `getHistory`).
+ * @param cwd working directory of the CLI, with the project file
  */
-export function removeTornSidecars(folder: string, project: string, stack: string): string[] {
-  const filesIn = (path: string, isWanted: (name: string) => boolean): string[] => {
-    const place = join(folder, ".pulumi", path);
-    return existsSync(place)
-      ? readdirSync(place)
-          .filter(isWanted)
-          .sort()
-          .map((name) => join(place, name))
-      : [];
-  };
-  const isSidecar = (name: string): boolean =>
-    name.startsWith(stack) && /^\.(json.*\.attrs|pulumi-tags(\.attrs)?)$/.test(name.slice(stack.length));
-  const torn = [
-    ...filesIn(join("stacks", project), isSidecar),
-    ...filesIn(join("locks", "organization", project, stack), (name) => name.endsWith(".json")),
-    ...filesIn(join("history", project, stack), (name) => name.endsWith(".history.json")).slice(-1),
-  ].filter(isTorn);
-  for (const file of torn) rmSync(file, { force: true });
-  return torn;
+export function removeTornSidecars(cwd: string, env: NodeJS.ProcessEnv = process.env): void {
+  try {
+    const backend = fileBackend(backendUrl(cwd, env), cwd);
+    if (!backend) return;
+    const project = String(projectSettings(cwd).name);
+    for (const file of sidecarsIn(join(backend.folder, ".pulumi"), project).filter(isTorn))
+      rmSync(file, { force: true });
+  } catch {
+    // Orrery can still read the states of a read-only backend, and the command reports a broken project file.
+  }
+}
+
+function sidecarsIn(root: string, project: string): string[] {
+  const filesIn = (path: string, pattern: string): string[] =>
+    globSync(pattern, { cwd: join(root, path, project) })
+      .sort()
+      .map((name) => join(root, path, project, name));
+  const histories = Map.groupBy(filesIn("history", "*/*.history.json"), (file) => dirname(file));
+  return [
+    ...filesIn("stacks", "*.{attrs,pulumi-tags}"),
+    ...filesIn(join("locks", "organization"), "*/*.{json,tmp}"),
+    ...[...histories.values()].flatMap((files) => files.slice(-1)),
+  ];
 }
 
 function isTorn(file: string): boolean {

@@ -75,7 +75,7 @@ export class StateFolder {
   /** Returns the names that `pulumi stack ls` lists. */
   names(): string[] | undefined {
     return attempt(() => {
-      const files = readdirSync(this.stacks).filter((name) => !/\.(attrs|bak|pulumi-tags)$/.test(name));
+      const files = readdirSync(this.stacks).filter((name) => !/\.(attrs|bak|pulumi-tags|tmp)$/.test(name));
       const names = files.map((name) => name.replace(/\.json$/, "")).sort();
       // The CLI decides about compressed, empty and damaged states.
       return names.every((name) => this.state(name)) ? names : undefined;

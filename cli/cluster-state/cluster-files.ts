@@ -4,7 +4,7 @@ import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import { openStore, type Store } from "../../operations/backup/store.ts";
 import type { StackOutputs } from "../engine/engine.ts";
-import type { Folders } from "../project/folders.ts";
+import { type Folders, foldersOf } from "../project/folders.ts";
 import type { ExportedState } from "../state/format.ts";
 
 export function clusterFiles(folders: Folders, stack: string): { kubeconfig: KubeconfigPath; talosconfig: string } {
@@ -76,6 +76,6 @@ export function writeStoreFile(folders: Folders, stack: string, access: unknown)
 
 export function storeOf(folders: Folders, stack: string): Store | undefined {
   const file = storeFile(folders, stack);
-  const isLab = folders.root === join(folders.project, ".orrery", "lab");
+  const isLab = folders.root === foldersOf(folders.project, true).root;
   return existsSync(file) ? openStore(JSON.parse(readFileSync(file, "utf8")), isLab) : undefined;
 }

@@ -57,6 +57,8 @@ export interface Command<O extends Options = Options> {
    * @default `lab` with --lab; otherwise all tools, if the user is logged in to a backend
    */
   tools?: "none" | "lab" | "all" | "optional" | "installed";
+  /** Returns whether a call needs no lasting change in `.orrery`, and so works in a read-only or full site. @default false */
+  onlyReads?(call: Call<O>): boolean;
   /**
    * Checks what the options cannot express, before any tool is installed.
    * @throws UsageError

@@ -18,6 +18,7 @@ The exit code is 1 if a check finds an error. Warnings don't affect it.`,
     ["Check what the cluster luna needs", "doctor luna"],
   ],
   options: commonOptions,
+  onlyReads: () => true,
   async run({ names, options: { lab, json, folder } }) {
     // Imported on demand, so that help is shown immediately.
     const [{ examine }, { renderResults }, { print }] = await Promise.all([

@@ -30,6 +30,7 @@ Exit codes
     strict: { type: "boolean", description: "also fail if a cluster is not healthy" },
     format: { type: "string", choices: ["text", "markdown"], description: "format of the result (default: text)" },
   },
+  onlyReads: () => true,
   async run({ names, options: { lab, json, folder, format, strict, "allow-undeployed": allowsUndeployed } }) {
     const { findDrift } = await import("../drift/find-drift.ts");
     const { driftText, unexplained, unhealthy } = await import("../drift/drift-text.ts");

@@ -19,6 +19,7 @@ import { reviewVariables } from "../access/pulumi-review.ts";
 import { screenVariables } from "../access/pulumi-screen.ts";
 import { checkLocalBackend, createLocalStack } from "../backend/local-backend.ts";
 import { hasLogin } from "../backend/login.ts";
+import { removeTornSidecars } from "../backend/sidecars.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
 import { runInForeground } from "../command-line/foreground.ts";
@@ -42,6 +43,8 @@ that init saved. Everything after the program's name is passed to it, and its ex
 runs in that folder.`,
   tools: "all",
   passesOn: true,
+  // Whatever these two change is outside the site, except in the lab.
+  onlyReads: ({ names: [program = ""], options }) => !options.lab && ["kubectl", "talosctl"].includes(program),
   examples: [
     ["List the pods of the cluster luna", "exec --stack luna kubectl get pods -A"],
     ["List its nodes in the lab", "exec --stack luna --lab kubectl get nodes"],
@@ -160,6 +163,7 @@ function pulumiCall(args: string[], selected?: string): PulumiCall {
 /** Checks that the CLI will use the site's own state, and creates a missing stack as `orrery up` does. */
 async function preparePulumi(project: string, cwd: string, args: string[], selected?: string): Promise<void> {
   checkLocalBackend(project);
+  removeTornSidecars(project);
   const { command, stack, folder } = pulumiCall(args, selected);
   if (folder !== undefined && resolve(cwd, folder) !== project) {
     throw new UsageError(

@@ -13,6 +13,7 @@ export default defineCommand({
     ...engineOptions,
   },
   check: checkEngineOptions,
+  onlyReads: ({ options }) => !options.prune,
   async run({ options }) {
     const { runImages } = await import("../run/images/images.ts");
     const request = { ...engineRequest(options), verb: "images", prune: options.prune } as const;

@@ -10,7 +10,7 @@ import { backendNote } from "../backend/missing-stack.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { interruptible } from "../progress/result.ts";
 import { openTerminal, print } from "../progress/terminal.ts";
-import { foldersOf, projectFolder } from "../project/folders.ts";
+import { foldersOf, lastingPath, projectFolder } from "../project/folders.ts";
 
 export default defineCommand({
   names: "[clusters...]",
@@ -27,6 +27,7 @@ cluster uses OIDC. It writes to the files in KUBECONFIG and TALOSCONFIG, which d
     replace: { type: "boolean", description: "replace entries of other clusters with the same name, after a backup" },
     ...commonOptions,
   },
+  onlyReads: ({ options }) => !options.lab,
   async run({ names, options }) {
     const { lab, folder, prefix = "", replace } = options;
     const folders = foldersOf(projectFolder(options), lab);
@@ -37,7 +38,7 @@ cluster uses OIDC. It writes to the files in KUBECONFIG and TALOSCONFIG, which d
         .filter(Boolean)
         .map((path) => resolve(path));
       // `up` and `status` overwrite the files of the project.
-      const own = named.filter((path) => !path.startsWith(folders.root + sep));
+      const own = named.filter((path) => !path.startsWith(lastingPath(folders.root) + sep));
       return own.length > 0 ? own : [join(homedir(), usual, "config")];
     };
     const [named, [talosconfig = ""]] = [filesOf("KUBECONFIG", ".kube"), filesOf("TALOSCONFIG", ".talos")];

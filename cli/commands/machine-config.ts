@@ -25,6 +25,7 @@ last saw from this machine.`,
     ["Print a worker's configuration as JSON", "machine-config luna lunawk01 --json"],
   ],
   options: commonOptions,
+  onlyReads: () => true,
   async run({ names: [stack = "", name = ""], options }) {
     const { plan } = planFromFiles(projectFolder(options), stack);
     const { nodes } = plan.facts;

@@ -29,6 +29,7 @@ export default defineCommand({
     ["Print the commands for a VyOS router", "network luna vyos"],
   ],
   options: commonOptions,
+  onlyReads: () => true,
   async run({ names: [stack = "", part = ""], options }) {
     const { plan, shared } = planFromFiles(projectFolder(options), stack);
     const { facts, config } = plan;

@@ -30,6 +30,7 @@ Exit codes
     },
     ...commonOptions,
   },
+  onlyReads: ({ options }) => !options.update,
   async run({ names, options }) {
     const { report } = await import("../progress/result.ts");
     const { findOutdated } = await import("../outdated/outdated.ts");

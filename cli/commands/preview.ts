@@ -33,6 +33,7 @@ every refusal.`,
     if (call.options.format && call.options.json) throw new UsageError("--format cannot be used with --json");
     checkEngineOptions(call);
   },
+  onlyReads: () => true,
   async run(call) {
     const request = { failOnRefusal: failingRefusals() ?? "certain", ...stackRequest("preview", call) };
     if (call.options.format === "markdown") return (await import("../run/print-review.ts")).printReview(request);

@@ -23,6 +23,7 @@ self-contained and has no secrets in it. If a stack can't be read, the page show
     lab: commonOptions.lab,
     folder: commonOptions.folder,
   },
+  onlyReads: () => true,
   async run({ options: { to, lab, folder } }) {
     const file = pageFile(to);
     const hint =

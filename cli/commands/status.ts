@@ -42,6 +42,7 @@ If the site has a bucket, --strict also fails for a PVC or database without a cu
     checkEngineOptions(call);
   },
   // The function `status` in ../run/status/status.ts lists the steps for each stack.
+  onlyReads: () => true,
   async run(call) {
     const request = stackRequest("status", call);
     const project = projectFolder(request);

@@ -22,6 +22,7 @@ so read the file before you share it.`,
   check({ options: { to } }) {
     if (to !== undefined && existsSync(resolve(to))) throw new UsageError(`--to ${to} exists; name a new file`);
   },
+  onlyReads: ({ options }) => options.to !== undefined,
   async run({ names, options }) {
     const [{ openTerminal }, { interruptible, report }, { collectBundle }] = await Promise.all([
       import("../progress/terminal.ts"),

@@ -5,6 +5,7 @@ import { Engine } from "../engine/engine.ts";
 import { copyStackFiles } from "../engine/work-copy.ts";
 import { enterLab, joinLab, type LabSettings } from "../lab/enter-lab.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
+import { writeObstacle } from "../project/unwritable.ts";
 
 interface EngineOptions extends LabSettings {
   /** The lab builds its data center from them. Real hosts only need them with `pinsFiles`. */
@@ -33,10 +34,14 @@ export async function withEngine<T>(
   const folders = foldersOf(projectFolder(request), request.lab);
   if (request.lab && !files) throw new TypeError("the lab needs the stack files");
   const joined = request.lab && onlyReads ? joinLab(folders) : undefined;
+  const obstacle = joined ? undefined : writeObstacle(folders.work);
+  if (obstacle) throw obstacle;
   if (!joined) copyStackFiles(folders, request.lab, source, skipped);
   const lab = joined ?? (request.lab && files ? await enterLab(folders, files, settings) : undefined);
   const engine = new Engine(folders, { lab, git, files: pinsFiles ? files : undefined });
   try {
+    // `exec --lab` starts programs that read the states without the engine.
+    if (lab) await engine.connect();
     return await work(engine);
   } finally {
     if (engine.changed.size > 0) await (await import("../recovery-file/save.ts")).saveAfterChanges(engine);

@@ -15,6 +15,7 @@ import { printError } from "../command-line/screen-text.ts";
 import { installLabPrograms, usesPlugins } from "../context/install-tools.ts";
 import { prepare } from "../context/prepare.ts";
 import { projectFolder as siteOf } from "../project/folders.ts";
+import { explainedFileError } from "../project/unwritable.ts";
 import { hintFor } from "../summary/failure.ts";
 import { commandTable, internalCommands } from "./command-table.ts";
 import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "./parser.ts";
@@ -43,14 +44,18 @@ export async function dispatch(argv: string[]): Promise<number> {
     // A host can have the name of a cluster.
     const stacks = /cluster|stack/.test(command.names ?? "") ? call.names : [];
     const tools = call.options["without-setup"] ? "installed" : command.tools;
-    await prepare({ ...request, stacks }, tools, usesPlugins(name, call.names));
-    if (request.lab && tools !== "installed") await installLabPrograms(name, request, stacks);
-    return await command.run(call).catch(async (error: unknown) => {
-      if (error instanceof NotDeployed) error.message += await backendNote(siteOf(request), request.lab);
-      throw error;
-    });
+    const run = async (): Promise<number> => {
+      await prepare({ ...request, stacks }, tools, usesPlugins(name, call.names));
+      if (request.lab && tools !== "installed") await installLabPrograms(name, request, stacks);
+      return command.run(call).catch(async (error: unknown) => {
+        if (error instanceof NotDeployed) error.message += await backendNote(siteOf(request), request.lab);
+        throw error;
+      });
+    };
+    if (!command.onlyReads?.(call)) return await run();
+    return await (await import("../context/scratch-copy.ts")).withWritableFolders(request, run);
   } catch (error) {
-    return report(error, entry && name);
+    return report(explainedFileError(error), entry && name);
   }
 }
 

@@ -82,14 +82,15 @@ export class Engine {
   }
 
   /**
-   * Finds the backend once, and returns the additional environment variables of the CLI and its providers.
+   * Finds the backend and repairs its metadata once, and returns the additional environment variables of the CLI and its providers.
    * @throws Error if the backend has two states
    */
   async connect(): Promise<Record<string, string>> {
-    if (this.settings.lab) return this.settings.lab.env;
-    this.resolved ??= resolveBackend(this.folders);
+    const { lab } = this.settings;
+    const found = () => (lab ? Promise.resolve() : resolveBackend(this.folders));
+    this.resolved ??= found().then(() => removeTornSidecars(this.folders.work, { ...process.env, ...lab?.env }));
     await this.resolved;
-    return {};
+    return lab?.env ?? {};
   }
 
   async open(name: string): Promise<EngineStack | undefined> {
@@ -111,12 +112,6 @@ export class Engine {
     if (this.settings.lab) return this.folders.state;
     this.reported ??= this.connect().then(() => backendFolder(this.folders.work));
     return this.reported;
-  }
-
-  /** Deletes the incomplete files of a killed engine or a full disk, with which the CLI cannot read the state of a stack. */
-  async removeTornSidecars(stack: string): Promise<void> {
-    const folder = await this.backendFolder();
-    if (folder) removeTornSidecars(folder, this.project, stack);
   }
 
   /** Returns the states of a file backend that the CLI cannot read. @param stack @default all */

@@ -21,7 +21,7 @@ import { imagesFolder } from "../../machines/tools/checksums.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { isCompiled } from "../../setup/places.js";
 import { engineKeys } from "../backend/shared-salt.ts";
-import type { Folders } from "../project/folders.ts";
+import { type Folders, lastingPath } from "../project/folders.ts";
 import { defaultEntry, entryOf } from "./entry.ts";
 
 /**
@@ -69,7 +69,9 @@ export function copyStackFiles(folders: Folders, lab: boolean, source = folders.
   if (lab) return;
   for (const name of [chartsFolder, imagesFolder]) {
     const [path, target] = [join(folders.work, name), join(folders.project, name)];
-    for (const folder of [dirname(path), target]) mkdirSync(folder, { recursive: true });
+    mkdirSync(dirname(path), { recursive: true });
+    // A command that works on a temporary copy cannot write to the site.
+    if (lastingPath(path) === path) mkdirSync(target, { recursive: true });
     link(path, target);
   }
 }

@@ -92,7 +92,6 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   const { request, files, engine, log } = run;
   const { folders } = engine;
   const { stack: name } = request;
-  for (const each of [sharedStack, name]) await engine.removeTornSidecars(each);
   const [own, shared] = await Promise.all([engine.readState(name), engine.readState(sharedStack)]);
   if (isComplete(own)) throw new UsageError(`stack ${name} already has a state, and import never overwrites one`);
   const isNew = name !== sharedStack && !(name in files.clusters);

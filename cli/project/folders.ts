@@ -1,5 +1,5 @@
 import { existsSync, statSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join, resolve, sep } from "node:path";
 import { useAddonsOf } from "../../catalogue/plan/addon-folder.ts";
 import { orrery } from "../../config/command-name.ts";
 import { siteFolder } from "../../setup/places.js";
@@ -31,8 +31,25 @@ export function projectFolder({ folder = siteFolder() }: { folder?: string }): s
   return resolve(folder);
 }
 
+/** A temporary folder whose `.orrery` replaces that of a site. */
+let scratch: { project: string; copy: string } | undefined;
+
+/** Redirects {@link foldersOf}, and returns a function that ends this. */
+export function useScratchCopy(next: NonNullable<typeof scratch>): () => void {
+  scratch = next;
+  return () => {
+    scratch = undefined;
+  };
+}
+
+/** Returns the path to show for a file in {@link Folders}. A temporary copy no longer exists after the command. */
+export function lastingPath(path: string): string {
+  return scratch && path.startsWith(scratch.copy + sep) ? scratch.project + path.slice(scratch.copy.length) : path;
+}
+
 export function foldersOf(project: string, lab: boolean): Folders {
-  const root = lab ? join(project, ".orrery", "lab") : join(project, ".orrery");
+  const place = scratch?.project === project ? scratch.copy : project;
+  const root = lab ? join(place, ".orrery", "lab") : join(place, ".orrery");
   return {
     project,
     root,

@@ -6,6 +6,7 @@ import { parseEnv } from "node:util";
 import { readText } from "../../config/text-file.ts";
 import { hasCredentials, type Variables } from "../../machines/proxmox/credentials.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
+import { foldersOf } from "./folders.ts";
 
 export const tokensFile = ".orrery/tokens.env";
 /** Written by `recover` for a backend other than the local one. */
@@ -43,7 +44,7 @@ export function useSavedAccess(project: string, env: NodeJS.ProcessEnv = process
   if (existsSync(join(project, passphraseFile)) && !existsSync(env.PULUMI_CONFIG_PASSPHRASE_FILE ?? "")) {
     env.PULUMI_CONFIG_PASSPHRASE_FILE = join(project, passphraseFile);
   }
-  const [own, bundle] = [join(project, authoritiesFile), join(project, ".orrery", "authorities.pem")];
+  const [own, bundle] = [join(project, authoritiesFile), join(foldersOf(project, false).root, "authorities.pem")];
   if (!existsSync(own) || env.SSL_CERT_FILE === bundle) return;
   // The provider has no setting for an authority. Go and Node.js read this variable instead of the system's file.
   const system = [env.SSL_CERT_FILE ?? "", ...systemBundles].filter((file) => existsSync(file)).slice(0, 1);

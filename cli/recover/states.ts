@@ -105,7 +105,6 @@ export async function restoreStack(engine: Engine, name: string, saved: SavedSta
   const { folders, settings } = engine;
   const recovered = join(folders.root, "recovered");
   const copy = join(folders.work, stackFileName(name));
-  await engine.removeTornSidecars(name);
   for (const damage of await engine.damagedStates(name)) clearDamage(damage, saved);
   const found = await engine.readState(name);
   const step = stateStep(saved.state, await usedState(engine, name, found));

@@ -13,7 +13,6 @@ export async function destroy(run: StackRun): Promise<void> {
   const { engine, request, selection } = run.context;
   const { folders } = engine;
   const opening = run.begin("opening");
-  await engine.removeTornSidecars(run.stack);
   const stack = await engine.open(run.stack);
   run.outcome.result = "absent";
   if (!stack) return;

@@ -25,7 +25,7 @@ import type { LineResult } from "../progress/display.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import type { Stop } from "../progress/stop.ts";
 import { findDownstream } from "../project/downstream-names.ts";
-import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
+import { type Folders, foldersOf, lastingPath, projectFolder } from "../project/folders.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { failureOf } from "../summary/failure.ts";
 import { describeChanges, type RunOutcome, type StackOutcome } from "../summary/outcome.ts";
@@ -108,6 +108,11 @@ async function runOutcome(
   results: Pick<RunOutcome, "seconds" | "stacks" | "state">,
 ): Promise<RunOutcome> {
   const { stacks } = results;
+  for (const { summary } of stacks) {
+    if (summary?.kind !== "cluster") continue;
+    summary.kubeconfig = lastingPath(summary.kubeconfig);
+    summary.talosconfig = lastingPath(summary.talosconfig);
+  }
   const isShown = stacks.some(({ result, summary }) => result === "shown" && summary?.kind === "cluster");
   return {
     verb: request.verb,
@@ -118,6 +123,7 @@ async function runOutcome(
       stacks.every(({ result }) => result !== "failed" && result !== "skipped") &&
       !stacks.flatMap(({ verdicts = [] }) => verdicts).some((verdict) => failsPreview(verdict, request.failOnRefusal)),
     ...results,
+    state: results.state && lastingPath(results.state),
     ...(!request.lab && stacks.some(({ result }) => result === "absent") && { backend: await askedBackend(project) }),
     ...(isShown && { recoveryFile: await (await import("../recovery-file/status.ts")).recoveryStatus(engine) }),
   };

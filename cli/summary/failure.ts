@@ -7,6 +7,7 @@ import { labeled } from "../../stacks/summary/labels.ts";
 import { DamagedState, unreadableState } from "../backend/damaged-states.ts";
 import { passphraseHint } from "../backend/local-backend.ts";
 import type { Tracker } from "../progress/tracker.ts";
+import { Unwritable } from "../project/unwritable.ts";
 
 export interface Cause {
   /** Type and name of the resource, as Pulumi shows them. */
@@ -73,7 +74,12 @@ const hints = (): { type?: string; pattern: RegExp; hint: string }[] => [
   unreadableState,
   {
     pattern: /failed to unmarshal stack tags|failed to load checkpoint: .*EOF/,
-    hint: `delete the incomplete metadata of the state (${orrery(`up ${hintedStack()}`)} does that)`,
+    hint: "make sure that the state's folder is writable, so that Orrery can delete its incomplete metadata",
+  },
+  {
+    pattern:
+      /\/\.pulumi\/(stacks|locks|history)\b.*: (read-only file system|no space left on device|permission denied)/,
+    hint: "make sure that the state's folder is writable and has room",
   },
   {
     pattern: /PULUMI_ACCESS_TOKEN must be set|not logged in to a backend/,
@@ -133,7 +139,7 @@ const hints = (): { type?: string; pattern: RegExp; hint: string }[] => [
 
 /** @param error that has ended the command */
 export function hintFor(causes: Cause[], error?: unknown): string | undefined {
-  if (error instanceof DamagedState) return error.hint;
+  if (error instanceof DamagedState || error instanceof Unwritable) return error.hint;
   return hints().find(({ type, pattern }) =>
     causes.some(({ urn = "", message }) => (!type || type === fullTypeOf(urn)) && pattern.test(message)),
   )?.hint;

@@ -22,7 +22,6 @@ import type { StackRun } from "../stack-run.ts";
 export async function readStack(run: StackRun): Promise<EngineStack> {
   const { engine } = run.context;
   run.begin("opening");
-  await engine.removeTornSidecars(run.stack);
   const stack = await engine.openOrCreate(run.stack);
   await run.planWithState(stack);
   return stack;

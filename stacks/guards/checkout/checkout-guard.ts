@@ -24,7 +24,7 @@ export async function guardCheckout(
   { folder, git, recovery, correctsState, importing }: ProgramOptions,
 ): Promise<Checkout | string> {
   const stored = storedCheckout(Object.values(state));
-  const site = folder.replace(workCopy, "");
+  const site = git?.folder ?? folder.replace(workCopy, "");
   const { own, verdicts, warnings } = await compareCheckout(stack, site, stored, {
     isRecovery: Boolean(recovery),
     git,

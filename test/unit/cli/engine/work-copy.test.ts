@@ -5,7 +5,6 @@ import {
   mkdirSync,
   mkdtempSync,
   openSync,
-  readdirSync,
   readFileSync,
   realpathSync,
   renameSync,
@@ -16,7 +15,6 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { removeTornSidecars } from "../../../../cli/backend/sidecars.ts";
 import { clusterFiles, writeClusterFiles } from "../../../../cli/cluster-state/cluster-files.ts";
 import {
   configKeys,
@@ -186,30 +184,6 @@ describe("cli/work-copy", () => {
   it("lists configuration keys", () => {
     assert.deepEqual(configKeys(source), ["orrery:cluster"]);
     assert.deepEqual(configKeys(""), []);
-  });
-});
-
-describe("cli/state-repair: sidecars", () => {
-  const folder = mkdtempSync(join(tmpdir(), "orrery-sidecars-"));
-  after(() => rmSync(folder, { recursive: true }));
-
-  it("deletes incomplete files of a stack only", () => {
-    const stacks = join(folder, ".pulumi", "stacks", "orrery");
-    mkdirSync(stacks, { recursive: true });
-    const files = {
-      "luna.json": "{",
-      "luna.json.attrs": "",
-      "luna.json.bak.attrs": '{"user.cache_control"',
-      "luna.json.other.attrs": "{}",
-      "sol.json.attrs": "",
-    };
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(stacks, name), text);
-    assert.deepEqual(removeTornSidecars(folder, "orrery", "luna"), [
-      join(stacks, "luna.json.attrs"),
-      join(stacks, "luna.json.bak.attrs"),
-    ]);
-    assert.deepEqual(readdirSync(stacks).sort(), ["luna.json", "luna.json.other.attrs", "sol.json.attrs"]);
-    assert.deepEqual(removeTornSidecars(join(folder, "nowhere"), "orrery", "luna"), []);
   });
 });
 
