@@ -39,7 +39,7 @@ export function runIntelOperator(api: ClusterApi): void {
     const isOwned = set.metadata.ownerReferences?.some(({ kind }: KubernetesObject) => kind === "GpuDevicePlugin");
     if (isOwned && !plugins.some((plugin) => nameOf(plugin) === set.metadata.name)) api.deleteObject(set);
   }
-  if (!operator || !api.runs(operator)) return;
+  if (!operator) return;
   for (const plugin of plugins) {
     const { apiVersion, kind, metadata, spec } = plugin;
     const ownerReferences = [{ apiVersion, kind, name: metadata.name, controller: true }];
