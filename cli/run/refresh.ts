@@ -8,8 +8,9 @@ import { urnsOfNodes } from "../../model/offline.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
 import { fullTypeOf, isPartOf } from "../../model/urn.ts";
 import type { EngineStack } from "../engine/engine.ts";
-import { resourcesOf } from "../state/format.ts";
+import { resourcesOf, withResources } from "../state/format.ts";
 import { urnsInOfflineGroups } from "../state-repair/endpoints.ts";
+import { withoutLostDisks } from "../state-repair/vm-disks.ts";
 import type { StackRun } from "./stack-run.ts";
 
 /** Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/provider/provider.go (`Read`). */
@@ -77,6 +78,15 @@ export async function refreshResources(
     if (failures.length === 0 || !isOnlyOptions || run.stopped.aborted) throw error;
     run.tracker.clearFailures();
   }
+  await removeLostDisks(stack);
+}
+
+async function removeLostDisks({ state }: EngineStack): Promise<void> {
+  const refreshed = await state.read();
+  const read = resourcesOf(refreshed);
+  const resources = read.map((each) => withoutLostDisks(each));
+  if (resources.some((each, index) => each !== read[index]))
+    await state.replace(refreshed, withResources(refreshed, resources));
 }
 
 /** Returns the resources that a refresh leaves out: unreadable images, and what is on offline machines. */
