@@ -1,6 +1,6 @@
 /**
- * Pods that users create, alone or through a workload. The lab runs no container, so a Deployment only gets pods if they
- * mount a PVC, which is all that a user can reach in them.
+ * Pods that users create, alone or through a workload. The lab runs no container, so a user can only reach the PVCs of a
+ * pod. A Deployment only gets pods if they mount one, and if it comes from `kubectl apply`.
  * Source: github.com/kubernetes/kubernetes, v1.35.0: pkg/controller/volume/attachdetach (a volume of one node is detached
  * there first), plugin/pkg/admission/defaulttolerationseconds (a pod stays on a dead node for five minutes).
  */
@@ -22,6 +22,8 @@ const evictionMs = 300_000;
 
 /** Marks the pods that {@link runUserPods} runs. */
 const mark = "lab.orrery/runs";
+
+export const lastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 
 /** A PVC in the file system of a container. */
 interface Mount {
@@ -48,9 +50,8 @@ export function mountsClaim(pod: Yaml | undefined): boolean {
 /** Runs the Deployments and single pods that mount a PVC, and deletes the pods of deleted workloads. */
 export function runUserPods(api: ClusterApi, running: RunningNode[]): void {
   for (const deployment of api.all("deployments")) {
-    if (mountsClaim(deployment.spec?.template?.spec) && !api.state.workloads[api.keyFor(deployment)]) {
-      scale(api, deployment);
-    }
+    const { metadata, spec } = deployment;
+    if (metadata.annotations?.[lastApplied] && mountsClaim(spec?.template?.spec)) scale(api, deployment);
   }
   for (const pod of api.all("pods")) {
     const { metadata, spec } = pod;

@@ -7,6 +7,7 @@ import { ApiError, notFound } from "../../kubernetes/errors.ts";
 import { pluralOf } from "../../kubernetes/kinds.ts";
 import { podSecurityProblem } from "../../kubernetes/pod-security.ts";
 import { serverSideApplied } from "../../kubernetes/server-side-apply.ts";
+import { lastApplied } from "../../kubernetes/user-pods.ts";
 import { immutableProblem } from "../../kubernetes/validation.ts";
 import type { KubernetesObject } from "../../talos/interface.ts";
 import { lastOf, type Parsed } from "../flags.ts";
@@ -36,8 +37,6 @@ export function writeFile(api: ClusterApi, call: Call, verb: "create" | "replace
   const { items, ...result } = forEach(api, call, (object) => write(api, call, object, verb));
   return { ...result, stdout: items.map(printed).join("") };
 }
-
-const lastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 
 /** Client-side apply. It deletes the fields that only the previous one has set, and a list counts as one field. */
 export function applyFile(api: ClusterApi, call: Call): ToolResult {

@@ -227,7 +227,7 @@ function get(command: Command, words: string[]): ToolResult | string {
   const [types = "", ...names] = words;
   const isList = names.length === 0 && lastOf(command.parsed, "output") === "json";
   if (!types.includes(",") || isList) return getType(command, words);
-  if (lastOf(command.parsed, "output") !== undefined) {
+  if ((lastOf(command.parsed, "output") ?? "wide") !== "wide") {
     throw notSimulated("kubectl get", "of several types in this format");
   }
   const results = types.split(",").map((type) => getType(command, [type, ...names]));
