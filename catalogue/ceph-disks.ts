@@ -4,8 +4,10 @@
  * Source: github.com/rook/rook, v1.20.6: pkg/operator/ceph/cluster (watcher.go, predicate.go, osd/create.go, osd/spec.go),
  * pkg/daemon/ceph/osd/daemon.go (`getAvailableDevices`).
  */
+import { hasKernelName, namesCanChange } from "../model/disk-names.ts";
 import type { CephCluster } from "../operations/clients/custom-objects.ts";
 import type { NodeObject, WorkloadObject } from "../operations/clients/objects.ts";
+import { stablePath } from "../operations/observed/stable-selectors.ts";
 import type { SeenDisk } from "../operations/observed/storage/disk-contents.ts";
 import { cephTolerations } from "../operations/observed/storage/volume-ceph.ts";
 import type { AddonView, ClusterView, Finding } from "./addon.ts";
@@ -65,7 +67,13 @@ export async function cephDiskCheck(view: ClusterView, { namespace }: AddonView)
       isListed: selection !== undefined,
       isEncrypted: storage.config?.encryptedDevice === "true",
     };
-    return [...missingOsds(seen, search), ...outdatedOsds(seen)].map((each) => ({ ...each, node: name }));
+    const byName = selection !== undefined && usesKernelNames(selection);
+    const findings = [
+      ...missingOsds(seen, search),
+      ...outdatedOsds(seen, byName),
+      ...(byName ? unstableNames(seen) : []),
+    ];
+    return findings.map((each) => ({ ...each, node: name }));
   });
   return (await Promise.all(found)).flat();
 }
@@ -97,8 +105,25 @@ function missingOsds({ count, selected, perDisk, isSearching }: NodeDisks, searc
   return [{ kind: "osd", reason: `${reason}, because \`osdsPerDevice: ${perDisk}\` only applies to new disks`, next }];
 }
 
-/** Rook labels an OSD as encrypted as soon as the cluster is, so only its disk tells. */
-function outdatedOsds({ count, all, selected, perDisk, isListed, isEncrypted }: NodeDisks): Finding[] {
+function usesKernelNames({ devices = [], devicePathFilter }: Selection): boolean {
+  if (devices.length === 0) return hasKernelName(devicePathFilter);
+  return devices.some(({ name = "" }) => hasKernelName(name.includes("/") ? name : `/dev/${name}`));
+}
+
+/** An OSD finds its disk by its ID, so a swap of names only changes the disks that Rook takes next. */
+function unstableNames({ count, all, selected }: NodeDisks): Finding[] {
+  const used = all.filter((disk) => isLocal(disk) && (hasFormat(disk, "bluestore") || hasFormat(disk, "lvm2-pv")));
+  const disks = count > 0 && used.length > 0 ? used : selected;
+  const paths = disks.flatMap((disk) => stablePath(disk)?.concat(` (now ${disk.dev_path})`) ?? []);
+  const next = paths.length > 0 ? `select the right ones of ${paths.join(", ")}` : "use links in /dev/disk/by-id";
+  return [{ kind: "disk-name", reason: `Ceph selects its disks by name, and ${namesCanChange}`, next: () => next }];
+}
+
+/**
+ * Rook labels an OSD as encrypted as soon as the cluster is, so only its disk tells.
+ * @param byName whether the selection has the kernel's names, so that a swap looks like a deselected disk
+ */
+function outdatedOsds({ count, all, selected, perDisk, isListed, isEncrypted }: NodeDisks, byName: boolean): Finding[] {
   const plain = all.filter((disk) => isLocal(disk) && hasFormat(disk, "bluestore"));
   const finding = (disks: SeenDisk[], what: string, step: string): Finding[] => {
     const reason = `the OSD on ${disks.map(({ dev_path }) => dev_path).join(", ")} ${what}`;
@@ -108,7 +133,7 @@ function outdatedOsds({ count, all, selected, perDisk, isListed, isEncrypted }: 
   const logical = isEncrypted || perDisk > 1 ? all.filter((disk) => isLocal(disk) && hasFormat(disk, "lvm2-pv")) : [];
   const dropped = [...plain, ...logical].filter((disk) => !selected.includes(disk));
   // A purged OSD leaves its label on the disk.
-  const hasSurplus = count > kept.length + (selected.length - kept.length) * perDisk;
+  const hasSurplus = !byName && count > kept.length + (selected.length - kept.length) * perDisk;
   // Talos can still list the deselected disk as empty, so then only the numbers tell.
   const hasEmpty = all.some((disk) => isLocal(disk) && disk.contents?.length === 0 && !selected.includes(disk));
   const isUnseen = hasSurplus && dropped.length === 0 && hasEmpty && (selected.length > 0 || !isListed);

@@ -49,7 +49,7 @@ const userVolume = z
     diskMatch: z
       .string()
       .min(1)
-      .regex(/^(?!\/dev\/)/, "an expression such as disk.dev_path == '/dev/sdb'"),
+      .regex(/^(?!\/dev\/)/, "an expression such as disk.serial == 'S64DNX0R'"),
     /** Minimum size, in GiB. */
     minSizeGiB: z.number().min(1),
     /** Maximum size, in GiB. @default the disk's */
@@ -350,9 +350,9 @@ export const metalNode = machineSettings.extend({
   maintenanceAddress: ipAddress.optional(),
   /** Stack whose add-on `tinkerbell` boots the empty machine over the network, also after a reset. After you change `macAddress`, deploy that stack too. @default you boot it from its image */
   netboot: z.string().optional(),
-  /** Disk to install to: a device path or a selector. */
+  /** Disk to install to: a selector, or a link in `/dev/disk/by-id`. Names in `/dev` can change between boots. */
   installDisk: z.union([
-    z.string().regex(/^\/dev\//, 'a device path such as "/dev/nvme0n1"'),
+    z.string().regex(/^\/dev\//, 'a device path such as "/dev/disk/by-id/nvme-eui.0025388b"'),
     z
       .strictObject({
         /** Model, with wildcards. */

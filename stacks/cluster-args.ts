@@ -60,7 +60,7 @@ export interface ClusterArgs extends Settings {
    * @default none
    * @example
    * ```ts
-   * { metal: [{ role: "worker", suffix: 31, installDisk: "/dev/nvme0n1" }] }
+   * { metal: [{ role: "worker", suffix: 31, installDisk: { serial: "S64DNX0R" } }] }
    * ```
    */
   metal?: Settings["metal"];

@@ -17,9 +17,9 @@ config:
     controlPlanes: { count: 0 }
     workers: {}
     metal:
-      - { role: controlplane, suffix: 11, installDisk: /dev/nvme0n1 }
-      - { role: controlplane, suffix: 12, installDisk: /dev/nvme0n1 }
-      - { role: controlplane, suffix: 13, installDisk: /dev/nvme0n1 }
+      - { role: controlplane, suffix: 11, installDisk: { serial: S64DNX11 } }
+      - { role: controlplane, suffix: 12, installDisk: { serial: S64DNX12 } }
+      - { role: controlplane, suffix: 13, installDisk: { serial: S64DNX13 } }
 
     # Zitadel assigns the three client IDs in this file after the first `up`: step 11 of docs/platform.md.
     machine:

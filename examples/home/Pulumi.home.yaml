@@ -25,18 +25,18 @@ config:
     workers: {}
     metal:
       # Control planes have suffixes from 11 to 20, regardless of their addresses.
-      - { name: k8s-1, role: controlplane, suffix: 11, addresses: [10.0.60.21], installDisk: /dev/nvme1n1, releaseExtensions: false, extensions: &intel [siderolabs/i915, siderolabs/intel-ucode, siderolabs/mei] }
-      - { name: k8s-3, role: controlplane, suffix: 12, addresses: [10.0.60.23], installDisk: /dev/nvme1n1, releaseExtensions: false, extensions: *intel }
-      - { name: k8s-5, role: controlplane, suffix: 13, addresses: [10.0.60.25], installDisk: /dev/nvme1n1, releaseExtensions: false, extensions: *intel }
+      - { name: k8s-1, role: controlplane, suffix: 11, addresses: [10.0.60.21], installDisk: { serial: S64DNX01 }, releaseExtensions: false, extensions: &intel [siderolabs/i915, siderolabs/intel-ucode, siderolabs/mei] }
+      - { name: k8s-3, role: controlplane, suffix: 12, addresses: [10.0.60.23], installDisk: { serial: S64DNX03 }, releaseExtensions: false, extensions: *intel }
+      - { name: k8s-5, role: controlplane, suffix: 13, addresses: [10.0.60.25], installDisk: { serial: S64DNX05 }, releaseExtensions: false, extensions: *intel }
       # The address of a worker is its suffix: 10.0.60.22 is suffix 22.
-      - { name: k8s-2, role: worker, suffix: 22, installDisk: /dev/nvme1n1, releaseExtensions: false, extensions: *intel }
-      - { name: k8s-6, role: worker, suffix: 26, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel }
-      - { name: k8s-7, role: worker, suffix: 27, installDisk: /dev/nvme1n1, releaseExtensions: false, extensions: *intel }
-      - { name: k8s-8, role: worker, suffix: 28, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel }
-      - { name: k8s-9, role: worker, suffix: 29, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel }
+      - { name: k8s-2, role: worker, suffix: 22, installDisk: { serial: S64DNX02 }, releaseExtensions: false, extensions: *intel }
+      - { name: k8s-6, role: worker, suffix: 26, installDisk: { serial: S64DNX06 }, releaseExtensions: false, extensions: *intel }
+      - { name: k8s-7, role: worker, suffix: 27, installDisk: { serial: S64DNX07 }, releaseExtensions: false, extensions: *intel }
+      - { name: k8s-8, role: worker, suffix: 28, installDisk: { serial: S64DNX08 }, releaseExtensions: false, extensions: *intel }
+      - { name: k8s-9, role: worker, suffix: 29, installDisk: { serial: S64DNX09 }, releaseExtensions: false, extensions: *intel }
       # These two wait for repair: docs/lost-nodes.md.
-      - { name: k8s-4, role: worker, suffix: 24, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel, offline: true }
-      - { name: k8s-10, role: worker, suffix: 30, installDisk: /dev/nvme0n1, releaseExtensions: false, extensions: *intel, offline: true }
+      - { name: k8s-4, role: worker, suffix: 24, installDisk: { serial: S64DNX04 }, releaseExtensions: false, extensions: *intel, offline: true }
+      - { name: k8s-10, role: worker, suffix: 30, installDisk: { serial: S64DNX10 }, releaseExtensions: false, extensions: *intel, offline: true }
 
     machine:
       # The Pi-hole, which runs outside the cluster. Only it resolves the names below home.example.net.
@@ -83,11 +83,11 @@ config:
           disks:
             by: node
             devices:
-              k8s-2: [/dev/sda]
-              k8s-6: [/dev/sda]
-              k8s-7: [/dev/sda]
-              k8s-8: [/dev/sda]
-              k8s-9: [/dev/sda]
+              k8s-2: [/dev/disk/by-id/ata-EXAMPLE_SSD_2]
+              k8s-6: [/dev/disk/by-id/ata-EXAMPLE_SSD_6]
+              k8s-7: [/dev/disk/by-id/ata-EXAMPLE_SSD_7]
+              k8s-8: [/dev/disk/by-id/ata-EXAMPLE_SSD_8]
+              k8s-9: [/dev/disk/by-id/ata-EXAMPLE_SSD_9]
           fileSystem: true
           snapshots: true
       openebs: { namespace: openebs-system }

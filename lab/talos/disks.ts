@@ -29,7 +29,8 @@ export function diskFor(wanted: InstallDisk): LabDisk {
   const usual = { name: "nvme0n1", sizeGiB: 960 };
   if (typeof wanted === "string" && wanted.startsWith("/dev/disk/"))
     return { ...usual, properties: { symlinks: [wanted] } };
-  if (typeof wanted === "string") return { ...usual, name: wanted.replace(/^\/dev\//, "") };
+  if (typeof wanted === "string")
+    return { ...usual, name: wanted.replace(/^\/dev\//, ""), properties: { serial: "LAB1" } };
   const { model, serial, wwid, busPath, type, size = "0" } = wanted;
   const kind = { transport: type === "sd" ? "mmc" : "nvme", rotational: type === "hdd" };
   const properties = { model, serial, wwid, bus_path: busPath, ...kind };
@@ -58,6 +59,15 @@ export function contentsOf(
   if (isData && !busPath && !contents) return table("xfs", "u-data", sizeGiB);
   const partitions = [...(contents?.partitions ?? []), ...created];
   return { format: partitions.length > 0 ? "gpt" : "", ...contents, partitions };
+}
+
+/** Exchanges the names of two disks of bare metal, as a boot can. Their contents stay. */
+export function swapNames(machine: Machine, first: LabDisk, second: LabDisk): void {
+  const system = machine.hardware.disks.find(({ name }) => name === systemDiskOf(machine));
+  const tables = machine.hardware.disks.map((disk) => [disk, machine.partitions?.[keyOf(disk)]] as const);
+  [first.name, second.name] = [second.name, first.name];
+  machine.systemDisk = system?.name;
+  machine.partitions = Object.fromEntries(tables.flatMap(([disk, table]) => (table ? [[keyOf(disk), table]] : [])));
 }
 
 /** Returns whether the disk had any contents. */

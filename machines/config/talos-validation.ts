@@ -61,7 +61,7 @@ function reasonsIn(error = ""): string[] {
   return listed.length > 0 ? listed : [error].filter(Boolean);
 }
 
-const selectorExamples = 'for example !system_disk, disk.size > 100u * GB, or disk.dev_path == "/dev/sdb"';
+const selectorExamples = 'for example !system_disk, disk.size > 100u * GB, or disk.serial == "S64DNX0R"';
 
 function problemOf({ path = "", isDerived }: PlacedPatch, refusal: Refusal, role: Generation["role"]): Problem {
   const message = `Talos rejects it: ${refusal.message}`;

@@ -6,6 +6,7 @@
 
 import { cli } from "../../config/command-name.ts";
 import { waitUntil } from "../../machines/wait.ts";
+import { namesCanChange } from "../../model/disk-names.ts";
 import type { NodePlan } from "../../model/facts.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import { Operation, type Tools } from "../clients/cluster-tools.ts";
@@ -23,6 +24,8 @@ import {
 import { keptProblem, unfitProblem } from "../observed/hardware-requirements.ts";
 import { otherSystemDisk } from "../observed/install-disk.ts";
 import { keptTalosObstacle } from "../observed/kept-system.ts";
+import { stableInstallDisk } from "../observed/stable-selectors.ts";
+import { listDisks, mayBeSwapped, readDisks } from "../observed/storage/disk-contents.ts";
 import { Removal, type RemovalOptions } from "./removal.ts";
 
 interface MetalReplacementOptions extends Omit<RemovalOptions, "lock"> {
@@ -66,12 +69,16 @@ export class MetalReplacement extends Operation<MetalReplacementOptions> {
     const disk =
       !node.isKept && (await otherSystemDisk(waiting ?? node, this.options.plan.metal?.installDisk, talosctl));
     if (!disk) return undefined;
+    const disks = await readDisks(waiting ?? node, talosctl);
+    const system = disks.find(({ dev_path }) => dev_path === disk);
+    const stable = system && stableInstallDisk(system, disks);
+    const stay = `Talos would stay on ${disk}, which \`installDisk\` does not select`;
+    const keep = `to keep it there, set \`installDisk: ${stable ?? disk}\``;
+    if (system && mayBeSwapped(this.options.plan.metal?.installDisk, system, disks))
+      return `${stay}, and ${namesCanChange}; ${keep}; to move it, select another disk:${listDisks(disks)}`;
     // Talos accepts no reset in maintenance mode.
     const erase = waiting ? "take that disk out or erase it" : eraseHint(node);
-    return (
-      `Talos would stay on ${disk}, which \`installDisk\` does not select; to keep it there, set \`installDisk: ${disk}\`; ` +
-      `to move it, ${erase}, boot the machine from the Talos image, then run \`replace\` again`
-    );
+    return `${stay}; ${keep}; to move it, ${erase}, boot the machine from the Talos image, then run \`replace\` again`;
   }
 
   /** Returns why the installed Talos, which a reset keeps, could not be replaced afterwards. */

@@ -8,12 +8,14 @@
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { userVolumeDocument } from "../../machines/config/disk-volumes.ts";
+import { namesCanChange } from "../../model/disk-names.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { configuredDisk, isStrayUsbDisk, isWritable, selectedDisks, selects } from "./install-disk.ts";
 import { type KeptSystem, readKeptSystem } from "./kept-system.ts";
+import { stableInstallDisk } from "./stable-selectors.ts";
 import { wantedVolumesIn } from "./storage/desired-volumes.ts";
-import { describeDisk, listDisks, readDisks, type SeenDisk, wipeHint } from "./storage/disk-contents.ts";
+import { describeDisk, listDisks, mayBeSwapped, readDisks, type SeenDisk, wipeHint } from "./storage/disk-contents.ts";
 import { overwriteProblem, usedDiskProblem } from "./storage/volume-disks.ts";
 
 export interface Inspection {
@@ -85,11 +87,15 @@ async function inspectDisk(
       overwriteProblem(volumes.values(), disks, command) ?? usedDiskProblem(volumes, disks, system, command);
     return problem ? { problem } : { disk };
   };
+  const stableHint = (disk: SeenDisk): string =>
+    installDisk && !isKept && mayBeSwapped(wanted, disk, disks)
+      ? `; its stable selector is \`installDisk: ${stableInstallDisk(disk, disks)}\``
+      : "";
   // After a reset, or on a disk that was written from an image, Talos is installed and erases nothing.
   const system = disks.find(({ hasTalos }) => hasTalos);
   if (system) {
     const other = wanted && !selects(wanted, system) ? ", which `installDisk` does not select" : "";
-    return checkVolumes(system, `Talos stays on ${describeDisk(system)}${other}`);
+    return checkVolumes(system, `Talos stays on ${describeDisk(system)}${other}${stableHint(system)}`);
   }
   if (disks.length === 0 && (await talosctl.isContainer(at))) return {};
   if (!wanted) return { problem: keptProblem(name) };
@@ -101,12 +107,15 @@ async function inspectDisk(
   if (target.contents.length === 0) {
     const alternatives = disks.filter((disk) => disk !== target && isWritable(disk) && !disk.isBootMedium);
     if (!isStrayUsbDisk(wanted, target, alternatives))
-      return checkVolumes(target, `installs Talos on ${describeDisk(target)}${several}`);
+      return checkVolumes(target, `installs Talos on ${describeDisk(target)}${several}${stableHint(target)}`);
     return {
       problem: `the installation would erase ${describeDisk(target)}${several}, a USB disk that \`installDisk\` does not identify and that can hold data which Talos does not recognize; unplug it, or ${otherDiskHint(node, disks)}`,
     };
   }
-  const next = target.isBootMedium ? ", which is a boot medium;" : `; ${wipeHint(target, command)}; otherwise`;
+  const wipe = mayBeSwapped(wanted, target, disks)
+    ? `${namesCanChange}, so`
+    : `${wipeHint(target, command)}; otherwise`;
+  const next = target.isBootMedium ? ", which is a boot medium;" : `; ${wipe}`;
   return {
     problem: `the installation would erase ${describeDisk(target)}${several}${next} ${otherDiskHint(node, disks)}`,
   };

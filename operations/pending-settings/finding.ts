@@ -10,6 +10,7 @@ type KnownKind =
   | "annotations"
   | "volume"
   | "install-disk"
+  | "disk-name"
   | "vm"
   | "name-servers"
   | "host-name"
@@ -58,6 +59,11 @@ export interface Finding extends Pick<Remaining, "kind" | "reason" | "addon"> {
 
 const shownSubjects = 10;
 
+const starts = new Map([
+  ["unknown", "cannot check whether all settings are in effect"],
+  ["disk-name", "unstable disk name"],
+]);
+
 export function grouped(findings: readonly Finding[]): Remaining[] {
   const groups = Map.groupBy(findings, ({ addon, reason, next }) => `${addon} ${reason} ${next([])}`);
   const labelOf = ({ node, subject = "" }: Finding): string => node ?? subject;
@@ -77,7 +83,7 @@ export function grouped(findings: readonly Finding[]): Remaining[] {
 }
 
 export function describeRemaining({ nodes, subjects = [], kind, reason, next, cluster }: Remaining): string {
-  const start = kind === "unknown" ? "cannot check whether all settings are in effect" : "not in effect";
+  const start = starts.get(kind) ?? "not in effect";
   const where = nodes.length > 0 ? `on ${nodes.join(", ")}` : `for ${joinTruncated(subjects, shownSubjects)}`;
   return `${cluster ? `downstream cluster ${cluster}: ` : ""}${start} ${where}: ${reason}; ${next}`;
 }

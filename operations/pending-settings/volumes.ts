@@ -6,6 +6,7 @@
  */
 import { orrery, stackFileCommand } from "../../config/command-name.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
+import { hasKernelName } from "../../model/disk-names.ts";
 import type { Disk } from "../clients/talos-resources.ts";
 import type { NodeAddress, Talosctl, Volume } from "../clients/talosctl.ts";
 import { configuredDisk, selects } from "../observed/install-disk.ts";
@@ -13,6 +14,7 @@ import { foreignText } from "../observed/platform/foreign-text.ts";
 import { limitWithin, type WantedVolume, wantedVolumesIn } from "../observed/storage/desired-volumes.ts";
 import { needsProperties, selectorMatches } from "../observed/storage/disk-selector.ts";
 import { readOtherFailures } from "../observed/storage/volume-mounts.ts";
+import { diskNameFindings, namedDisksIn } from "./disk-names.ts";
 import type { Finding } from "./finding.ts";
 
 /** Smaller differences come from the partition table and the alignment. */
@@ -37,8 +39,11 @@ export async function diskFindings(
   const system = all.find(({ label, index }) => label === "META" && index)?.disk;
   if (system === undefined) return [];
   const wanted = [...wantedVolumesIn(documentsOf(configuration)).values()];
-  const disks =
-    node.hasInstallDisk || wanted.some(({ match }) => needsProperties(match)) ? await talosctl.disks(node) : [];
+  const needsDisks =
+    node.hasInstallDisk ||
+    wanted.some(({ match }) => needsProperties(match)) ||
+    namedDisksIn(documentsOf(configuration)).length > 0;
+  const disks = needsDisks ? await talosctl.disks(node) : [];
   const ofVolumes = wanted.flatMap((volume): Finding | [] => {
     const partition = all.find(({ label, index }) => label === volume.label && index);
     if (!partition) return [];
@@ -49,7 +54,7 @@ export async function diskFindings(
         ? `change the setting to match, or erase the system disk of one node at a time with ${stackFileCommand(`replace ${stack} <node>`, stack)}`
         : `change the setting to match, or create the volume again: ${manual}`;
     const difference: Difference | undefined =
-      selectorMatches(volume.match, disk, isSystem) === false
+      !hasKernelName(volume.match) && selectorMatches(volume.match, disk, isSystem) === false
         ? { reason: `is on ${partition.disk}, which its selector does not match`, next: again }
         : sizeDifference(stack, volume, partition, all, again);
     if (!difference) return [];
@@ -57,7 +62,8 @@ export async function diskFindings(
   });
   const installed = node.hasInstallDisk ? disks.find(({ dev_path }) => dev_path === system) : undefined;
   const failed = await failureFindings(node, wanted, talosctl);
-  return [...installFindings(stack, node.name, configuration, installed), ...ofVolumes, ...failed];
+  const ofNames = diskNameFindings({ ...node, system, disks, volumes: all }, configuration);
+  return [...installFindings(stack, node.name, configuration, installed), ...ofNames, ...ofVolumes, ...failed];
 }
 
 /** A node is ready although its raw or swap volume has failed. */
@@ -69,14 +75,17 @@ async function failureFindings(
   const unmounted = wanted.filter(({ label }) => /^[rs]-/.test(label));
   if (unmounted.length === 0) return [];
   const errors = await readOtherFailures(node, talosctl);
-  return unmounted.flatMap(({ name, label }): Finding | [] => {
+  return unmounted.flatMap(({ name, label, match }): Finding | [] => {
     const error = errors.get(label);
     if (error === undefined) return [];
     return {
       node: node.name,
       kind: "volume",
       reason: `the volume ${name} has failed: ${foreignText().line(error)}`,
-      next: () => "correct its selector or size, or free a disk: docs/volumes.md#a-user-volume-has-failed",
+      next: () =>
+        hasKernelName(match)
+          ? "first replace the disk's name in its selector: docs/volumes.md#select-a-disk"
+          : "correct its selector or size, or free a disk: docs/volumes.md#a-user-volume-has-failed",
     };
   });
 }
@@ -133,7 +142,7 @@ function spaceBehind({ offset, size, index }: Volume, onDisk: readonly Volume[],
 
 function installFindings(stack: string, node: string, configuration: string, installed?: Disk): Finding[] {
   const wanted = installed && configuredDisk(configuration);
-  if (!installed || !wanted || selects(wanted, installed)) return [];
+  if (!installed || !wanted || hasKernelName(wanted) || selects(wanted, installed)) return [];
   return [
     {
       node,

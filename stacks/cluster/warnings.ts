@@ -42,6 +42,7 @@ import {
 } from "../plan/guards/proxmox/vm-id-conflicts.ts";
 import { schedulingWarnings } from "../plan/guards/settings/immutable-settings.ts";
 import { volumeOwnerWarnings } from "../plan/guards/storage/csi-vm-id.ts";
+import { kernelDiskWarnings } from "../plan/guards/storage/kernel-disk-names.ts";
 import { addonWarnings, releaseWarnings } from "../plan/guards/upgrades/version-changes.ts";
 import { networkWarnings } from "../plan/network/warnings.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
@@ -71,6 +72,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...networkWarnings(config, facts.nodes),
     ...ignoredDomainWarnings(config, facts.nodes),
     ...(plan.patchWarnings ?? []),
+    ...kernelDiskWarnings(config, facts.nodes, deployed),
     ...onlyKeptWarnings(plan),
     ...(plan.imageWarnings ?? []),
     ...(plan.nameWarnings ?? []),

@@ -4,9 +4,11 @@
  */
 import { basename } from "node:path";
 import { printable } from "../../../config/printable.ts";
+import { hasKernelName } from "../../../model/disk-names.ts";
 import type { Disk } from "../../clients/talos-resources.ts";
 import type { NodeAddress, Talosctl, Volume } from "../../clients/talosctl.ts";
-import { isWritable, selectedDisks } from "../install-disk.ts";
+import { isWritable } from "../install-disk.ts";
+import { stableInstallDisk } from "../stable-selectors.ts";
 
 export interface SeenDisk extends Disk {
   /** Labels or formats. Undefined if Talos has not read the disk. */
@@ -85,6 +87,15 @@ export function wipeHint(
   return `if ${stick}you do not need its data, run ${steps.join(", then ")} before the machine reboots`;
 }
 
+/**
+ * Returns whether a setting may select a disk only because of its current name. No hint may then offer a wipe, unless
+ * the disk has no other selector.
+ */
+export function mayBeSwapped(setting: unknown, disk: SeenDisk, disks: readonly SeenDisk[]): boolean {
+  const hasOthers = disks.some((each) => each !== disk && isWritable(each) && !each.isBootMedium);
+  return hasKernelName(setting) && hasOthers && stableInstallDisk(disk, disks) !== undefined;
+}
+
 /** Returns a text such as `/dev/sda (Samsung 870, 500 GB, sata, empty)`. */
 export function describeDisk({ dev_path, model, size, transport, contents, hasTalos }: SeenDisk): string {
   const capacity = size < 1e12 ? `${Math.round(size / 1e9)} GB` : `${(size / 1e12).toFixed(1)} TB`;
@@ -97,12 +108,7 @@ export function describeDisk({ dev_path, model, size, transport, contents, hasTa
 export function listDisks(disks: readonly SeenDisk[]): string {
   const candidates = disks.filter((disk) => isWritable(disk) && !disk.isBootMedium);
   const lines = candidates.map((disk) => {
-    const { serial, wwid, model, bus_path: busPath } = disk;
-    const [key, value] =
-      Object.entries({ serial, wwid, model, busPath }).find(
-        ([name, text]) => text && selectedDisks({ [name]: text }, disks).length === 1,
-      ) ?? [];
-    const selector = key ? `{ ${key}: ${printable(JSON.stringify(value))} }` : disk.dev_path;
+    const selector = stableInstallDisk(disk, disks) ?? disk.dev_path;
     return `\n  installDisk: ${selector} # ${describeDisk(disk)}`;
   });
   return lines.join("") || " none";

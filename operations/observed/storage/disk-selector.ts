@@ -9,7 +9,7 @@ import { selects } from "../install-disk.ts";
  */
 export function selectorMatches(match: string, disk: Disk | undefined, isSystem: boolean): boolean | undefined {
   // Parentheses hide their condition, but the other ones can still exclude a disk.
-  const outer = withoutGroups(match);
+  const outer = withoutGroups(match.replace(/!\((["'][^"']*["'] in disk\.symlinks)\)/g, "not $1"));
   if (/\|\||\?/.test(outer)) return undefined;
   const results = outer.split("&&").map((term) => holds(term.trim(), disk, isSystem));
   return results.includes(false) ? false : results.includes(undefined) ? undefined : true;
@@ -32,8 +32,8 @@ function holds(term: string, disk: Disk | undefined, isSystem: boolean): boolean
   if (flag) return Boolean(disk[flag as keyof Disk]) === !not;
   const [, size, unit = ""] = /^disk\.size *([<>]=? *\d+)u(?: *\* *(\w+))?$/.exec(term) ?? [];
   if (size) return selects({ size: `${size}${unit}` }, disk);
-  const [, link] = /^["']([^"']*)["'] in disk\.symlinks$/.exec(term) ?? [];
-  if (link) return selects(link, disk);
+  const [, isAbsent, link] = /^(not )?["']([^"']*)["'] in disk\.symlinks$/.exec(term) ?? [];
+  if (link) return selects(link, disk) === !isAbsent;
   const [, key, operator, value] = /^disk\.(\w+) *([=!]=) *["']([^"']*)["']$/.exec(term) ?? [];
   return key === undefined ? undefined : ((disk[key as keyof Disk] ?? "") === value) === (operator === "==");
 }

@@ -6,10 +6,12 @@
 import { cli, needsRealCluster } from "../../../config/command-name.ts";
 import { documentsOf } from "../../../machines/config/configuration-diff.ts";
 import { podVolumeWwn } from "../../../machines/proxmox/pod-volumes.ts";
+import { hasKernelName, namesCanChange } from "../../../model/disk-names.ts";
 import type { NodeAddress, Talosctl } from "../../clients/talosctl.ts";
 import { isWritable } from "../install-disk.ts";
+import { stableMatch } from "../stable-selectors.ts";
 import { type WantedVolume, wantedVolumesIn } from "./desired-volumes.ts";
-import { describeDisk, readDisks, type SeenDisk, wipeHint } from "./disk-contents.ts";
+import { describeDisk, mayBeSwapped, readDisks, type SeenDisk, wipeHint } from "./disk-contents.ts";
 import { selectorMatches } from "./disk-selector.ts";
 
 const defaultMinBytes = 100 * 2 ** 20;
@@ -64,8 +66,10 @@ export function otherDiskProblem(
     if (!hasNoPartition || !old?.hasNoPartition) continue;
     // If several disks match, the volume has failed.
     const [disk, ...others] = disks.filter((each) => selectorMatches(old.match, each, false));
-    const hasFiles = disk?.volumes.some(({ format, index }) => !index && /^(xfs|ext|btrfs|luks)/.test(format));
-    if (disk && hasFiles && others.length === 0 && selectorMatches(match, disk, false) === false)
+    // After a swap of names, the volume's data is on another disk than the one that has its name.
+    if (hasKernelName(old.match) && disks.some((each) => hasFiles(each) && selectorMatches(match, each, false)))
+      continue;
+    if (disk && hasFiles(disk) && others.length === 0 && selectorMatches(match, disk, false) === false)
       return (
         `its volume ${name} would leave its data on ${describeDisk(disk)} at the next boot; select that disk, or, ` +
         `if its data is not needed, first change the selector with \`${needsRealCluster(`${cli("talosctl")} edit machineconfig`)}\``
@@ -86,15 +90,12 @@ export function overwriteProblem(
       (each) =>
         each.looksEmpty && !each.readonly && each.size > (min || 0) && selectorMatches(match, each, false) !== false,
     );
-    const how =
-      disk && selectorMatches(match, disk, false)
-        ? ""
-        : `, as in \`(<selector>) && disk.dev_path != '${disk?.dev_path}'\``;
-    if (disk)
-      return (
-        `its volume ${name} can overwrite ${describeDisk(disk)}, which Talos treats as empty; ` +
-        `exclude that disk in \`diskMatch\`${how}, or disconnect it; ${wipeHint(disk, command)}`
-      );
+    if (!disk) continue;
+    const danger = `its volume ${name} can overwrite ${describeDisk(disk)}, which Talos treats as empty`;
+    if (mayBeSwapped(match, disk, disks)) return `${danger}; ${stableMatchHint(disks)}`;
+    const exclusion = stableMatch(disk, disks, true) ?? `disk.dev_path != '${disk.dev_path}'`;
+    const how = selectorMatches(match, disk, false) ? "" : `, as in \`(<selector>) && ${exclusion}\``;
+    return `${danger}; exclude that disk in \`diskMatch\`${how}, or disconnect it; ${wipeHint(disk, command)}`;
   }
   return undefined;
 }
@@ -128,10 +129,24 @@ export function usedDiskProblem(
     if (first && matching.every((disk) => freeBytes(disk) < needed))
       return (
         `its volume ${name} has no room on ${matching.map(describeDisk).join(" or ")}; ` +
-        `select another disk in \`diskMatch\`, or free ${first.dev_path}: ${wipeHint(first, command)}`
+        (mayBeSwapped(match, first, disks)
+          ? stableMatchHint(disks)
+          : `select another disk in \`diskMatch\`, or free ${first.dev_path}: ${wipeHint(first, command)}`)
       );
   }
   return undefined;
+}
+
+function stableMatchHint(disks: readonly SeenDisk[]): string {
+  const lines = disks.flatMap((disk) => {
+    const match = isWritable(disk) && !disk.isBootMedium && !disk.hasTalos && stableMatch(disk, disks);
+    return match ? `\n  diskMatch: "!system_disk && ${match}" # ${describeDisk(disk)}` : [];
+  });
+  return `${namesCanChange}, so select one of the machine's disks:${lines.join("")}`;
+}
+
+function hasFiles({ volumes }: SeenDisk): boolean {
+  return volumes.some(({ format, index }) => !index && /^(xfs|ext|btrfs|luks)/.test(format));
 }
 
 function exists(label: string, disks: readonly SeenDisk[]): boolean {

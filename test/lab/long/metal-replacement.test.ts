@@ -127,8 +127,8 @@ describe("the replacement of bare-metal machines", () => {
   });
 
   it("names the steps that move Talos to another disk", async () => {
-    change(11, ({ hardware }) => void hardware.disks.push({ name: "sdb", sizeGiB: 500 }));
-    set("one", { installDisk: "/dev/sdb" });
+    change(11, ({ hardware }) => void hardware.disks.push({ name: "sdb", sizeGiB: 500, properties: { serial: "B" } }));
+    set("one", { installDisk: { serial: "B" } });
     const claimRef = { name: "orders", namespace: "default" };
     const term = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: ["one"] }] };
     const spec = {

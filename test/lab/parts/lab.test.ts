@@ -51,7 +51,7 @@ describe("site of the lab", () => {
     const [machine, ...others] = site.metal;
     assert.deepEqual(others, []);
     assert.equal(machine?.key, "metal/aa:bb:cc:00:00:11");
-    assert.deepEqual(machine?.disks, [{ name: "nvme0n1", sizeGiB: 960 }]);
+    assert.deepEqual(machine?.disks, [{ name: "nvme0n1", sizeGiB: 960, properties: { serial: "LAB1" } }]);
     assert.deepEqual(machine?.addresses, ["10.9.0.50"]);
     assert.equal(machine?.bootImage?.platform, "metal");
     assert.equal(machine?.bootImage?.talosVersion, "v1.11.5");

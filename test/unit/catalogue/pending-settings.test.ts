@@ -304,6 +304,7 @@ describe("the scheduled backup of a volume", () => {
 describe("the disks of Ceph", () => {
   const disk = (name: string, format = "") => ({
     dev_path: `/dev/${name}`,
+    symlinks: [`/dev/disk/by-id/ata-${name.slice(2)}`],
     contents: format ? [format] : [],
     volumes: [{ format }],
   });
@@ -348,11 +349,18 @@ describe("the disks of Ceph", () => {
     ["a deselected disk", 2, [used, disk("sdd", "bluestore")], {}, /OSD on \/dev\/sdd still runs/],
     ["a deselected disk that Talos lists as empty", 2, [used, disk("sdd")], {}, /an OSD still runs on a disk/],
     ["a removed node", 1, [disk("sdb")], { storage: { useAllNodes: false } }, /an OSD still runs on a disk/],
+    ...[{ devicePathFilter: "^/dev/sd[bc]$" }, { devices: [{ name: "sdb" }] }].map((storage) => [
+      `a disk that has lost its name in ${JSON.stringify(storage)}`,
+      1,
+      [disk("sdb", "xfs"), disk("sdd", "bluestore")],
+      { storage },
+      /^(?!.*purge).*names can change between boots; .* \/dev\/disk\/by-id\/ata-d \(now \/dev\/sdd\)$/s,
+    ]),
     ["a purged disk", 1, [used, disk("sdd", "bluestore")], {}, /^$/],
   ];
   for (const [what, count, disks, { storage: more, node, phase }, expected] of table) {
     it(`are judged with ${what}`, async () => {
-      const spec = { storage: { useAllNodes: true, devicePathFilter: "^/dev/sd[bc]$", ...more } };
+      const spec = { storage: { useAllNodes: true, devicePathFilter: "^/dev/disk/by-id/ata-[bc]$", ...more } };
       const objects = {
         "cephclusters.ceph.rook.io": [{ spec, status: { phase } }],
         deployments: Array(count).fill(osd),

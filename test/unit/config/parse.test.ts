@@ -249,7 +249,7 @@ describe("parseCluster", () => {
       value: { metal: [{ role: "workr", suffix: 41, installDisk: "sda" }] },
       says: [
         'metal[0].role: is not valid (found "workr", expected controlplane or worker; did you mean "worker"?)',
-        'metal[0].installDisk: is not valid (found "sda", expected a device path such as "/dev/nvme0n1")',
+        'metal[0].installDisk: is not valid (found "sda", expected a device path such as "/dev/disk/by-id/nvme-eui.0025388b")',
       ],
     },
     {

@@ -46,7 +46,7 @@ const cluster: [value: Record<string, unknown>, says: string][] = [
   [{ nodes: { diskGiB: 40_960 } }, "nodes.diskGiB: is too large (found 40960, expected 1 to 9999)"],
   [
     { nodes: { userVolumes: [{ name: "data", diskMatch: "/dev/sdb", minSizeGiB: 10 }] } },
-    `nodes.userVolumes[0].diskMatch: is not valid (found "/dev/sdb", expected an expression such as disk.dev_path == '/dev/sdb')`,
+    `nodes.userVolumes[0].diskMatch: is not valid (found "/dev/sdb", expected an expression such as disk.serial == 'S64DNX0R')`,
   ],
   [
     { machine: { dnsServers: ["127.0.0.53"] } },

@@ -32,6 +32,16 @@ describe("another selector of a volume on a whole disk", () => {
     );
   });
 
+  it("can follow the data to a disk that has lost its name, but not to an empty one", () => {
+    const volumes = (match: string) =>
+      wantedVolumesIn([
+        { kind: "UserVolumeConfig", name: "bulk", volumeType: "disk", provisioning: { diskSelector: { match } } },
+      ]);
+    const [before, after] = [volumes("disk.dev_path == '/dev/sdb'"), [...volumes("disk.serial == 'c'").values()]];
+    assert.equal(otherDiskProblem(before, after, [disk("b", "xfs"), disk("c", "xfs")]), undefined);
+    assert.match(otherDiskProblem(before, after, [disk("b", "xfs"), disk("c", "")]) ?? "", /would leave its data/);
+  });
+
   it("is accepted for the same disk, a disk that the volume could not use, and a partition", () => {
     assert.equal(problem("disk.dev_path == '/dev/sdb'"), undefined);
     assert.equal(problem("disk.serial == 'c'", "lvm2-pv"), undefined);

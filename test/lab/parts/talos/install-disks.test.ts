@@ -58,8 +58,11 @@ describe("the disk of an installation", () => {
         `  installDisk: { model: "Big" } # ${disk}`,
         '  installDisk: { serial: "S2" } # /dev/sdb (SSD, 258 GB, sata, empty)',
       ].join("\n");
-      assert.equal((await preview())?.refusal?.error, message);
-      await assert.rejects(check(), { message });
+      const big = { installDisk: { model: "Big" } };
+      assert.equal((await preview(big))?.refusal?.error, message);
+      await assert.rejects(check(big), { message });
+      const ofName = "the kernel's disk names can change between boots, so";
+      await assert.rejects(check(), { message: message.replace(/if you do not need.*otherwise/, ofName) });
       await check({ installDisk: { serial: "S2" } });
       await tools().use(({ talosctl }) => talosctl.call(node, ["wipe", "disk", "sda", "--insecure"]));
       await check();

@@ -33,18 +33,18 @@ describe("examples/home", () => {
   const patchesOf = (node: NodePlan) => patchesFor(node, "installer").map((patch) => parse(patch));
 
   it("has ten machines, each with its address and install disk", () => {
-    const disksOf = (node: NodePlan) => patchesOf(node).flatMap(({ machine }) => machine?.install?.disk ?? []);
+    const disksOf = (node: NodePlan) => patchesOf(node).flatMap(({ machine }) => machine?.install?.diskSelector ?? []);
     assert.deepEqual(facts.nodes.map((node) => [node.name, node.role, ...node.addresses, ...disksOf(node)]).sort(), [
-      ["k8s-1", "controlplane", "10.0.60.21", "/dev/nvme1n1"],
-      ["k8s-10", "worker", "10.0.60.30", "/dev/nvme0n1"],
-      ["k8s-2", "worker", "10.0.60.22", "/dev/nvme1n1"],
-      ["k8s-3", "controlplane", "10.0.60.23", "/dev/nvme1n1"],
-      ["k8s-4", "worker", "10.0.60.24", "/dev/nvme0n1"],
-      ["k8s-5", "controlplane", "10.0.60.25", "/dev/nvme1n1"],
-      ["k8s-6", "worker", "10.0.60.26", "/dev/nvme0n1"],
-      ["k8s-7", "worker", "10.0.60.27", "/dev/nvme1n1"],
-      ["k8s-8", "worker", "10.0.60.28", "/dev/nvme0n1"],
-      ["k8s-9", "worker", "10.0.60.29", "/dev/nvme0n1"],
+      ["k8s-1", "controlplane", "10.0.60.21", { serial: "S64DNX01" }],
+      ["k8s-10", "worker", "10.0.60.30", { serial: "S64DNX10" }],
+      ["k8s-2", "worker", "10.0.60.22", { serial: "S64DNX02" }],
+      ["k8s-3", "controlplane", "10.0.60.23", { serial: "S64DNX03" }],
+      ["k8s-4", "worker", "10.0.60.24", { serial: "S64DNX04" }],
+      ["k8s-5", "controlplane", "10.0.60.25", { serial: "S64DNX05" }],
+      ["k8s-6", "worker", "10.0.60.26", { serial: "S64DNX06" }],
+      ["k8s-7", "worker", "10.0.60.27", { serial: "S64DNX07" }],
+      ["k8s-8", "worker", "10.0.60.28", { serial: "S64DNX08" }],
+      ["k8s-9", "worker", "10.0.60.29", { serial: "S64DNX09" }],
     ]);
     assert.deepEqual(
       facts.nodes.filter(({ vm, metal }) => vm || !metal?.installDisk),
@@ -121,7 +121,10 @@ describe("examples/home", () => {
     assert.deepEqual((cephClusterSpec as { storage: unknown }).storage, {
       useAllNodes: false,
       useAllDevices: false,
-      nodes: [2, 6, 7, 8, 9].map((number) => ({ name: `k8s-${number}`, devices: [{ name: "/dev/sda" }] })),
+      nodes: [2, 6, 7, 8, 9].map((number) => ({
+        name: `k8s-${number}`,
+        devices: [{ name: `/dev/disk/by-id/ata-EXAMPLE_SSD_${number}` }],
+      })),
     });
   });
 

@@ -78,19 +78,19 @@ home:
   values/cephClusterSpec/storage/nodes:
     - name: k8s-2
       devices:
-        - name: /dev/sda
+        - name: /dev/disk/by-id/ata-EXAMPLE_SSD_2
     - name: k8s-6
       devices:
-        - name: /dev/sda
+        - name: /dev/disk/by-id/ata-EXAMPLE_SSD_6
     - name: k8s-7
       devices:
-        - name: /dev/sda
+        - name: /dev/disk/by-id/ata-EXAMPLE_SSD_7
     - name: k8s-8
       devices:
-        - name: /dev/sda
+        - name: /dev/disk/by-id/ata-EXAMPLE_SSD_8
     - name: k8s-9
       devices:
-        - name: /dev/sda
+        - name: /dev/disk/by-id/ata-EXAMPLE_SSD_9
   values/cephFileSystems/0:
     name: ceph-filesystem
     spec:

@@ -69,7 +69,8 @@ machine:
 machine:
   install:
     image: registry.example.net/talos/installer:v1.13.9
-    disk: /dev/nvme0n1
+    diskSelector:
+      serial: S64DNX06
 ---
 machine:
   nodeLabels:

@@ -104,7 +104,7 @@ describe("patches that Talos rejects", () => {
     const limited = { ...twice, userVolumes: [volume, { ...volume, name: "logs", maxSizeGiB: 20 }] };
     assert.deepEqual(problems({ workers: { wk: limited } }), []);
     const place = "workers.wk.userVolumes[0]";
-    const examples = '(for example !system_disk, disk.size > 100u * GB, or disk.dev_path == "/dev/sdb")';
+    const examples = '(for example !system_disk, disk.size > 100u * GB, or disk.serial == "S64DNX0R")';
     assert.deepEqual(found({ diskMatch: "disk.size > 100GB" }), [
       `${place}.diskMatch: Talos rejects it: disk selector is invalid: Syntax error: extraneous input 'GB' expecting <EOF> ${examples}`,
     ]);

@@ -91,6 +91,9 @@ describe("the install disk", () => {
   const [vm, kept] = [{ installDisk: undefined }, { isKept: true }];
   const erases =
     /^refused: the installation would erase \/dev\/sda [^;]*; .*talosctl -n 192.0.2.51 wipe disk sda.* --insecure/;
+  const bySerial = { node: { installDisk: { serial: "sda" } } };
+  const isSwapped =
+    /^refused: the installation would erase \/dev\/sda [^;]*; the kernel's disk names can change(?!.*wipe)/s;
   const usb = { contents: { sda: "", sdb: "" }, properties: { sda: { transport: "usb" } } };
   const volume = { name: "bulk", diskMatch: "!system_disk", minSizeGiB: 100 };
   const hidden = { contents: { sda: "", sdb: { format: "", size: 500e9 } }, partitioned: ["/dev/sdb"] };
@@ -130,8 +133,11 @@ describe("the install disk", () => {
       return problem ? `refused: ${problem}` : found;
     },
     [
-      ["one with data is refused", {}, erases],
-      ["the hint uses a leased address", { at: { leasedAddress: "192.0.2.99" } }, /-n 192.0.2.99 wipe/],
+      ["one with data is refused", bySerial, erases],
+      ["the only disk is offered for a wipe by its name", { contents: { sda: "xfs" } }, erases],
+      ["one of several is not", {}, isSwapped],
+      ["unless it has no other selector", { properties: { sda: { serial: undefined } } }, erases],
+      ["the hint uses a leased address", { ...bySerial, at: { leasedAddress: "192.0.2.99" } }, /-n 192.0.2.99 wipe/],
       ["an empty one is used", { node: { installDisk: "/dev/sdb" } }, /^installs Talos on \/dev\/sdb (?!.*matching)/],
       [
         "only the first match counts",
@@ -171,7 +177,7 @@ describe("the install disk", () => {
       [
         "it stays on its disk",
         { contents: { sda: "xfs", sdb: talos } },
-        /^Talos stays on \/dev\/sdb .*, which `installDisk` does not select$/,
+        /^Talos stays on \/dev\/sdb .*, which `installDisk` does not select; its stable selector is `installDisk: { serial: "sdb" }`$/,
       ],
       [
         "a VM with Orrery's selector needs no check",
@@ -179,14 +185,14 @@ describe("the install disk", () => {
         undefined,
       ],
       ["nor does one without a configuration", { node: vm }, undefined],
-      ["one with a path does", { node: vm, install: { disk: "/dev/sda" } }, erases],
+      ["one with a path does", { node: vm, install: { disk: "/dev/sda" } }, isSwapped],
       ["one with another selector does", { node: vm, install: { diskSelector: { serial: "sda" } } }, erases],
       ["one whose disk is missing erases nothing", { node: vm, install: { disk: "/dev/vda" } }, undefined],
       ["bare metal with a bus path is checked", { node: { installDisk: { busPath: "*" } } }, /would erase \/dev\/sda/],
       [
         "an imported node uses its configuration",
         { node: { ...kept, installDisk: "/dev/sdb" }, install: { disk: "/dev/sda" } },
-        erases,
+        isSwapped,
       ],
       ["it is refused without one", { node: kept }, /^refused: a kept node ignores `installDisk`/],
       ["so is an imported VM", { node: { ...vm, ...kept } }, /^refused: a kept node ignores/],
