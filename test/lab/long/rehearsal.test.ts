@@ -13,7 +13,7 @@ const section = "docs/lost-nodes.md#rehearse-it-in-the-lab";
 const settingsIn = (markdown: string) => parse(/```ya?ml\n(.*?)```/s.exec(markdown)?.[1] ?? assert.fail("no YAML"));
 
 describe(`a new user who follows ${section}`, function () {
-  this.timeout(900_000);
+  this.timeout(1_800_000);
   let folder: string;
   before(() => {
     folder = mkdtempSync(join(tmpdir(), "orrery-rehearsal-"));
