@@ -52,8 +52,11 @@ const apiServerHint = "; revert the last change of the API server, or give the n
 const timeError = /(?:time query error|failed looking up ).*"error": "(.*)"/;
 /**
  * Matches failed pulls, except Orrery's own probes and canceled pulls: the bootstrap cancels one by restarting etcd.
+ * A pull that is canceled while containerd stores a part of the image ends with EOF.
  */
-const pullError = new RegExp(`retrying error: (failed to pull (?!.*(?:context canceled|:${probeTag})).*)`);
+const pullError = new RegExp(
+  `retrying error: (failed to pull (?!.*(?:context canceled|commit failed: EOF|:${probeTag})).*)`,
+);
 const ntsError = /^NTS session (refresh )?for /;
 const installerError = /(?:task install \(\d+\/\d+\): failed|failed to run installer): (.*)/;
 

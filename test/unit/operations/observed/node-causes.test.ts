@@ -89,8 +89,14 @@ describe("the causes that Talos reports", () => {
   }
 
   it("ignores a pull that Talos has canceled itself", () => {
-    const line = 'retrying error: failed to pull image "registry.k8s.io/etcd:3.7.1": context canceled';
-    assert.deepEqual(obstaclesIn(log(line), true), []);
+    for (const cause of ["context canceled", `failed commit on ref "manifest-sha256:${digest}": commit failed: EOF`]) {
+      const line = `retrying error: failed to pull image "registry.k8s.io/etcd:3.7.1": ${cause}`;
+      assert.deepEqual(obstaclesIn(log(line), true), []);
+    }
+    assert.match(
+      obstaclesIn(log(pull(`failed to do request: Head "${url}": EOF`)), true).join(),
+      /last pull has failed/,
+    );
   });
 
   it("reports an NTP server only while the node has no time", () => {
