@@ -4,7 +4,10 @@ import type { ResourceTransform } from "./transforms.ts";
 /** Options that could replace or forget parts of a cluster. A run that has one says why it cannot work. */
 export type UnsupportedOption = "retainOnDelete" | "deletedWith" | "replaceWith" | "replacementTrigger" | "id" | "urn";
 
-/** Pulumi's resource options, for one of the four components. To give a cluster a `parent`, use `Cluster`. */
+/**
+ * Pulumi's resource options for one of the four components. `retainOnDelete`, `deletedWith`, `replaceWith`,
+ * `replacementTrigger`, `id` and `urn` are refused. To give a cluster a `parent`, use `Cluster`.
+ */
 export interface ComposedOptions
   extends Omit<pulumi.ComponentResourceOptions, UnsupportedOption | "parent" | "transforms" | "dependsOn"> {
   /**

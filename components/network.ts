@@ -17,9 +17,8 @@ import type { ComposedArgs } from "./stack-plan.ts";
 import { WiredPlan } from "./wiring.ts";
 
 /**
- * Network of a cluster. In mode `sdn`, it creates a VNet with subnets in the shared zone; in the modes `vlan` and
- * `external`, the network already exists. All modes create the security group and the configuration for external
- * routers.
+ * The network of a cluster, with its firewall security group and the configuration for your routers. In `sdn` mode, it
+ * creates a VNet and its subnets. In `vlan` and `external` mode, the network must already exist.
  */
 export class Network extends pulumi.ComponentResource {
   /** Resources that must exist before VMs are created. */
@@ -31,7 +30,7 @@ export class Network extends pulumi.ComponentResource {
   readonly downstreamReady: pulumi.Resource[];
   /** Name of the security group; undefined if the firewall is disabled. */
   readonly securityGroup?: string;
-  /** Configuration for routers that this program does not manage. */
+  /** Configuration for the routers that you manage yourself. */
   readonly routerConfiguration: RouterConfiguration;
   /** Each waits until a security group has its rules, and returns false if it has others. */
   private readonly ruleChecks: (() => Promise<boolean>)[] = [];

@@ -12,23 +12,22 @@ import type { TalosCluster } from "./talos-cluster.ts";
 import { WiredPlan } from "./wiring.ts";
 
 export interface ComposedAddonsArgs extends ComposedArgs {
-  /** The add-ons wait for it, and are installed with its kubeconfig. */
+  /** The cluster in which the add-ons are installed. */
   cluster: TalosCluster;
 }
 
 /**
- * Platform of a cluster: `direct` add-ons are Helm releases, others are objects that Argo CD, Flux or Sveltos installs.
- * Pulumi always manages namespaces, Secrets and additional objects itself, so they do not change when an add-on moves
- * to another delivery. An add-on only waits for its dependencies, so independent ones are applied in parallel.
+ * The add-ons of a cluster. Pulumi installs `direct` add-ons as Helm releases, and hands the others to Argo CD, Flux or
+ * Sveltos. It always manages their namespaces, Secrets and additional objects itself. Add-ons that don't depend on each
+ * other are installed in parallel.
  *
- * When the whole cluster is deleted, its add-ons are only removed from the state (`deletedWith`), so that an unavailable
- * API does not block the destruction. As a result, objects outside the cluster are kept, such as disks of persistent
- * volumes. An add-on that is disabled while the cluster exists is removed.
+ * Disabling an add-on uninstalls it. Destroying the cluster only removes the add-ons from the state, so that an
+ * unreachable API can't block it. Anything outside the cluster then stays, such as the disks of persistent volumes.
  */
 export class PlatformAddons extends pulumi.ComponentResource {
   /**
-   * Kubernetes provider of the cluster, for your own objects. With `dependsOn`, they wait for the add-ons. With
-   * `deletedWith`, you can destroy the cluster while Kubernetes is down.
+   * The cluster's Kubernetes provider, for your own resources. Give them `dependsOn: platform` to wait for the add-ons,
+   * and `deletedWith: cluster` so that you can destroy the cluster while Kubernetes is down.
    * @example
    * ```ts
    * import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
@@ -38,7 +37,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
    * ```
    */
   readonly kubernetes: pulumi.ProviderResource;
-  /** The planned add-ons, in the order of their installation. */
+  /** The add-ons, in installation order. */
   readonly addons: AddonSummary[];
   // It refers to the decrypted state. Pulumi prints all properties of a component that a program returns as an output.
   readonly #resources: AddonResources;
@@ -91,7 +90,7 @@ export class PlatformAddons extends pulumi.ComponentResource {
     return this.kubernetes;
   }
 
-  /** Returns the resources of add-ons, for `dependsOn`; empty for those that the cluster does not have. */
+  /** Returns the resources of the named add-ons, for `dependsOn`. It ignores add-ons that the cluster doesn't have. */
   resourcesOf(...addons: string[]): pulumi.Resource[] {
     return this.#resources.resourcesOf(...addons);
   }

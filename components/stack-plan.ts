@@ -5,36 +5,51 @@ import type { ClusterConfig } from "../config/index.ts";
 import type { ClusterFacts } from "../model/facts.ts";
 import type { NodeSummary } from "./talos-cluster/node-summary.ts";
 
+/** The versions that a cluster gets from its release. */
 export interface ClusterVersions {
   /** Name of the release in the stack `shared`. */
   release: string;
+  /** Talos version, such as `v1.14.1`. */
   talos: string;
+  /** Kubernetes version, such as `1.36.8`. */
   kubernetes: string;
+  /** Version of the Cilium chart. */
   cilium: string;
 }
 
-export type AddonSummary = Pick<AddonPlan, "name" | "version" | "delivery">;
+/** An add-on of a cluster. */
+export interface AddonSummary {
+  /** Its key under `addons` in the stack file. */
+  name: string;
+  /** Chart version; empty if the add-on has no chart. */
+  version: string;
+  /** The tool that applies it; `direct` is Pulumi itself. */
+  delivery: AddonPlan["delivery"];
+}
 
-/** The cluster that this run deploys. Orrery has already compared it with the state and with the running systems. */
+/**
+ * The argument `plan` of `compose`: a read-only description of the cluster that this run deploys. Orrery has already
+ * checked it against the state and the running systems.
+ */
 export interface StackPlan {
   /** Name of the cluster, and of each of its components. */
   readonly name: string;
-  /** From the outputs of the stack `shared`. While staging postpones an upgrade, these are the deployed versions. */
+  /** Versions from the `shared` stack. While an upgrade waits for a staging cluster, these are the deployed versions. */
   readonly versions: Readonly<ClusterVersions>;
-  /** Reference to the stack `shared`, whose outputs `releases` and `images` have the versions and the boot images. */
+  /** Reference to the `shared` stack, whose outputs `releases` and `images` have the versions and the boot images. */
   readonly shared: pulumi.StackReference;
   /** URL of the Kubernetes API. */
   readonly endpoint: string;
   /** Names, roles, hosts and addresses of the nodes. */
   readonly nodes: readonly Readonly<NodeSummary>[];
-  /** The add-ons, in the order of their installation. */
+  /** The add-ons, in installation order. */
   readonly addons: readonly Readonly<AddonSummary>[];
-  /** `orrery:cluster` of `Pulumi.<stack>.yaml`, with the defaults. It is read-only: edit that file to change it. */
+  /** The `orrery:cluster` settings from the stack file, with defaults filled in. Edit that file to change them. */
   readonly settings: Readonly<ClusterConfig>;
 }
 
 export interface ComposedArgs {
-  /** The argument of the function `compose`, unchanged. To write the settings in code, use `Cluster` instead. */
+  /** The plan that `compose` received, unchanged. To write the settings in code, use `Cluster` instead. */
   plan: StackPlan;
 }
 

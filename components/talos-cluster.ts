@@ -19,31 +19,30 @@ import { WiredPlan } from "./wiring.ts";
 export type { NodeSummary };
 
 export interface ComposedClusterArgs extends ComposedArgs {
-  /** The machines boot and install it. */
+  /** The image that the machines boot and install. */
   image: TalosImage;
-  /** The machines wait for it, and get its security group. */
+  /** The network that the machines wait for. They also get its security group. */
   network: Network;
 }
 
 /**
- * A Kubernetes cluster of Talos machines: secrets, virtual machines, machine configurations, bootstrap and credentials.
- * Machine configurations are applied to running nodes one at a time through the gate in `operations`. A removed node
- * first leaves etcd and Kubernetes.
+ * A Kubernetes cluster on Talos: its PKI, VMs, machine configurations and admin credentials. Changes and upgrades roll
+ * out with health checks between the nodes. A node leaves etcd and Kubernetes before its VM is deleted.
  */
 export class TalosCluster extends pulumi.ComponentResource {
-  /** Administrator's kubeconfig; secret. */
+  /** Admin kubeconfig, as a secret. */
   readonly kubeconfig: pulumi.Output<string>;
-  /** Administrator's talosconfig; secret. */
+  /** Admin talosconfig, as a secret. */
   readonly talosconfig: pulumi.Output<string>;
-  /** Password of the snapshots of etcd that `up` saves before an upgrade; secret. */
+  /** Password for the etcd snapshots that `up` saves before an upgrade, as a secret. */
   readonly snapshotPassword: pulumi.Output<string>;
   /** URL of the Kubernetes API. */
   readonly endpoint: string;
   /** Names, roles, hosts and addresses of the nodes. */
   readonly nodes: NodeSummary[];
-  /** Versions of the release, from the stack `shared`. */
+  /** Versions from the `shared` stack. */
   readonly versions: ClusterVersions;
-  /** Exists once etcd and Kubernetes are available. */
+  /** Use it in `dependsOn` to wait for etcd and the Kubernetes API, but not for the add-ons. */
   readonly ready: pulumi.Resource;
   // It refers to the decrypted state. Pulumi prints all properties of a component that a program returns as an output.
   readonly #lifecycle: NodeLifecycle;

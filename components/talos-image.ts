@@ -42,14 +42,13 @@ const downloadSeconds = 3600;
 const publicFactory = "https://factory.talos.dev";
 
 /**
- * Boot ISO and installer of a release, from an Image Factory or built with Talos' imager.
- * The stack `shared` publishes an image once per host, or once per shared storage. A cluster stack uses the published
- * image. If it is missing, the stack fails before it changes anything.
+ * The boot ISO and the installer of a release, from an Image Factory or built with Talos' imager. The `shared` stack
+ * publishes the ISO once per host or shared storage. If it's missing, a cluster's stack fails before it changes anything.
  */
 export class TalosImage extends pulumi.ComponentResource {
-  /** Names and references as plain values, so that a preview shows them. */
+  /** The image's names and references, which are already known in a preview. */
   readonly image: PublishedImage;
-  /** The same values, resolved once the image exists, for outputs of the stack. */
+  /** The same values, as an output that resolves once the image exists. */
   readonly ready: pulumi.Output<PublishedImage>;
   /**
    * Installers of bare-metal machines by node name.

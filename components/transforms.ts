@@ -19,16 +19,21 @@ interface Changes {
   ignoreChanges?: string[];
 }
 
+interface ChangesWithOptions extends Changes {
+  /** Resource options, as in a `pulumi.ResourceTransform`. Only `ignoreChanges` has an effect. */
+  opts?: pulumi.ResourceOptions;
+}
+
 /** Returns inputs of a resource to add or replace and changes to ignore, or undefined to leave it unchanged. */
 export type Transform = (resource: Transformed) => Changes | undefined;
 
 /**
- * A {@link Transform}, or a `pulumi.ResourceTransform`. It must not be async, and `opts` only has `ignoreChanges`,
- * because the other options guard the cluster.
+ * A function that changes a resource, or returns undefined to leave it unchanged. A `pulumi.ResourceTransform` works too.
+ * It must not be async, and the only option that it can change is `ignoreChanges`, because the others guard the cluster.
  */
 export type ResourceTransform = (
   resource: Transformed & Pick<pulumi.ResourceTransformArgs, "custom" | "opts">,
-) => (Changes & { opts?: pulumi.ResourceOptions }) | Promise<pulumi.ResourceTransformResult | undefined> | undefined;
+) => ChangesWithOptions | Promise<pulumi.ResourceTransformResult | undefined> | undefined;
 
 /**
  * Turns a user's transform into a Pulumi transformation.

@@ -13,7 +13,7 @@ import { addLeases, addNat } from "./router-services.ts";
 import { planVyos, type VyosPlan, vyosCommands } from "./router-vyos.ts";
 import { globalSubnet } from "./sdn.ts";
 
-/** Configuration as text for two types of routers. If there is nothing to configure, the text says so. */
+/** Router configuration as text. If there's nothing to configure, the text says so. */
 export interface RouterConfiguration {
   /** Commands for VyOS in configuration mode; for version 1.4, unless the cluster has a router with another version. */
   vyos: string;

@@ -1,12 +1,16 @@
 import type { NodePlan } from "../../model/facts.ts";
 
-/** A node in the outputs of a stack. */
+/** A node of a cluster. */
 export interface NodeSummary {
+  /** Node name, such as `lunawk01`. */
   name: string;
+  /** Talos machine type. */
   role: "controlplane" | "worker";
-  /** Absent for bare metal. */
+  /** Proxmox VE host of its VM; undefined for bare metal. */
   host?: string;
+  /** ID of its VM; undefined for bare metal. */
   vmId?: number;
+  /** IP addresses, without a prefix length. */
   addresses: string[];
 }
 

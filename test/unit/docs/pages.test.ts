@@ -8,6 +8,7 @@ import { probePrefix } from "../../../model/guards.ts";
 import { strictVariable } from "../../../model/preview-variables.ts";
 import { addonsPage } from "../../../tools/docs/addons-page.ts";
 import { alertsPage } from "../../../tools/docs/alerts-page.ts";
+import { apiPage } from "../../../tools/docs/api-page.ts";
 import { configurationPage, configurationSections } from "../../../tools/docs/configuration-page.ts";
 import { withGuardTables } from "../../../tools/docs/guards-page.ts";
 import { stackSchema, stackSchemaFile } from "../../../tools/docs/stack-schema.ts";
@@ -35,6 +36,21 @@ describe("config/stack.schema.json", () => {
   it("is up to date; `npm run docs` writes it", () => {
     assert.ok(readFileSync(join(root, stackSchemaFile), "utf8") === stackSchema(root));
   }).timeout(60_000);
+});
+
+describe("docs/api.md", () => {
+  const written = readFileSync(join(root, "docs/api.md"), "utf8");
+
+  it("matches the public types and their comments", () => {
+    assert.equal(written, apiPage(root), "run `npm run docs` and commit docs/api.md");
+  }).timeout(120_000);
+
+  it("has the public members, without internal, private and inherited ones", () => {
+    const names = written.match(/(?<=^\| `)\w+/gm);
+    for (const name of ["settings", "securityGroup", "kubeconfig", "provider", "resourcesOf", "vmId", "protect"])
+      assert.ok(names.includes(name), name);
+    for (const name of ["lifecycle", "requireRules", "ruleChecks", "urn"]) assert.ok(!names.includes(name), name);
+  });
 });
 
 describe("docs/guards.md", () => {
