@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { addressOf, root } from "./addresses.ts";
 import { indexFile } from "./sidebar.ts";
 
-/** Returns the home page. It quotes the README, whose stack file and preview the tests check in the lab. */
+/** Returns the home page, with links relative to the README. It quotes that file, whose examples the tests run in the lab. */
 export function homePage(): { text: string; [key: string]: unknown } {
   const readme = readFileSync(join(root, "README.md"), "utf8");
   const quote = (pattern: RegExp): string => {
@@ -16,11 +16,16 @@ export function homePage(): { text: string; [key: string]: unknown } {
     { text: "Browse the manual", link: addressOf(indexFile), variant: "minimal" },
   ];
   const text = [
+    quote(/^```sh\nnpm start$.*?^Run them in a clone.*?$/ms),
+    quote(/^!\[.*\(docs\/overview\.svg\)$/m),
     "## See what a change does before you apply it",
+    quote(/^After `npm start`.*?^```text$.*?^```$/ms),
     quote(/^A preview shows .*?^```$.*?^```$/ms),
     "## One file per cluster",
     quote(/^```yaml$.*?^```$/ms),
-    `You can try all of this without hardware in [the lab](${addressOf("README.md")}#try-it-in-the-lab), a simulated data center.`,
+    "## One report for the fleet",
+    quote(/^!\[.*\(docs\/report\.png\)$/m),
+    quote(/^## Limits$.*?(?=^## )/ms),
   ].join("\n\n");
   return {
     title: "Orrery",

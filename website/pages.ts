@@ -25,7 +25,6 @@ export function writePages(): void {
   const [pages, images] = [join(import.meta.dirname, "src/content/docs"), join(import.meta.dirname, "public")];
   for (const folder of [pages, images]) rmSync(folder, { recursive: true, force: true });
   cpSync(join(import.meta.dirname, "src/favicon.svg"), join(images, "favicon.svg"));
-  writePage(join(pages, "index.md"), homePage());
 
   const files = new Set(globSync("docs/**/*.md", { cwd: root }));
   const include: Include = (file) => {
@@ -33,6 +32,8 @@ export function writePages(): void {
     if (!file.startsWith("..") && existsSync(join(root, file))) files.add(file);
     return addressOf(file);
   };
+  const home = homePage();
+  writePage(join(pages, "index.md"), { ...home, text: withAddresses(home.text, "README.md", include) });
   // The loop also visits the files that are added while it runs.
   for (const file of files) {
     if (isImage(file)) cpSync(join(root, file), join(images, file));

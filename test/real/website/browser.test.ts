@@ -63,6 +63,13 @@ describe("the website in Chromium", () => {
     assert.match(await page.locator("main").innerText(), /Orrery is a Pulumi program.*luna: the change is refused/s);
   });
 
+  it("has the first command, the pictures and the limits on its home page", async () => {
+    await page.goto("/");
+    assert.match(await page.locator("main").innerText(), /npm start.*Limits.*Nothing has run on physical machines/s);
+    for (const name of ["overview.svg", "report.png"])
+      await page.locator(`main img[src$="${name}"]`).evaluate((image: HTMLImageElement) => image.decode());
+  });
+
   it("shows the picture of the report in the README, within the width of the text", async () => {
     await page.goto("/overview/");
     const picture = page.locator('main img[src$="report.png"]');
@@ -76,7 +83,7 @@ describe("the website in Chromium", () => {
     assert.deepEqual(parts, ["Get started", "Guides", "Reference", "Development"]);
   });
 
-  for (const name of ["configuration", "add-ons", "commands", "reference"]) {
+  for (const name of ["configuration", "api", "add-ons", "commands", "reference"]) {
     it(`shows all columns of the tables in ${name}.md at 1,300 pixels`, async () => {
       await page.goto(`/${name}/`);
       const tables = page.locator("main table");
