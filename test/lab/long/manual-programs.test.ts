@@ -29,6 +29,7 @@ const places = {
   compose: "docs/pulumi.md: Compose the four components",
   resources: "docs/pulumi.md: Add your own resources",
   options: "docs/pulumi.md: Protect the cluster, or change its resources",
+  reference: "docs/pulumi.md: Read a kubeconfig from another project",
   cluster: "docs/pulumi.md: Use a cluster in your own program",
   test: "docs/pulumi.md: Test your program",
   transform: "docs/site.md: Change any resource",
@@ -101,6 +102,21 @@ describe("the programs in the manual", () => {
         .sort(),
     );
     assert.ok(addonNames.includes("cilium"));
+  });
+
+  it("read the kubeconfig from another project, as a secret", async () => {
+    const project = parseDocument(read("Pulumi.yaml")).get("name");
+    write(
+      "shop/Pulumi.yaml",
+      "name: shop\nruntime: { name: nodejs, options: { typescript: false } }\nmain: index.ts\n",
+    );
+    write("shop/package.json", '{ "type": "module" }');
+    write("shop/index.ts", replaced(printed("reference"), /\/clusters\//, `/${project}/`));
+    const inShop = (line) => `SHOP="$PWD/shop" npx orrery exec --lab sh -c 'cd "$SHOP" && pulumi ${line}'`;
+    const output = await type(inShop('stack init dev --secrets-provider "$ORRERY_LAB_SECRETS_PROVIDER"'), inShop("up"));
+    assert.match(output, /kubeconfig: \[secret\]/);
+    await type(inShop("stack output kubeconfig --show-secrets > kubeconfig"));
+    assert.equal(read("shop/kubeconfig").trim(), read(".orrery/lab/luna/kubeconfig").trim());
   });
 
   it("pass their test with mocks", async () => {

@@ -29,18 +29,21 @@ describe("the commands of the README, in a fresh clone", function () {
     assert.ok(example.includes(quoted), quoted);
   });
 
-  it("deploy luna and a new cluster, find no further changes, and report both as healthy", async () => {
+  it("deploy luna, an edit with the printed preview, and a new cluster, and report both as healthy", async () => {
     const [, text = "", name = ""] = /```yaml\n(# (Pulumi\.\w+\.yaml).+?)```/s.exec(readme) ?? assert.fail();
     writeFileSync(join(clone, name), text);
     const output = await typeCommands(clone, commands);
     checkWarnings("README.md", output);
-    assert.match(
-      output,
-      /luna: \d+ created.*Previewing update \(luna\).*Resources:\s+\d+ unchanged.*luna: no changes/s,
-    );
+    const [, preview] = /```text\n(.+?)```/s.exec(readme) ?? assert.fail();
+    const unwrapped = (text) => text.replace(/\s+/g, " ");
+    assert.ok(unwrapped(output).includes(unwrapped(preview)), output);
+    assert.match(output, /luna: \d+ created.*Previewing update \(luna\).*Updating \(luna\).*3 updated/s);
+    const status = output.slice(output.indexOf("status --strict"), output.indexOf("report --to"));
+    assert.doesNotMatch(status, /lunawk01/);
     assert.match(output, /--strict.*luna: healthy, 6 of 6.*mars: healthy, 6 of 6/s);
     assert.match(readFileSync(join(clone, "report/index.html"), "utf8"), /marswk03/);
-    assert.match(await shell("git status --porcelain -- . ':!node_modules'"), /'\n\?\? Pulumi.mars.yaml\n$/);
+    const changes = await shell("git status --porcelain -- . ':!node_modules'");
+    assert.match(changes, /'\n M Pulumi.luna.yaml\n\?\? Pulumi.mars.yaml\n$/);
   });
 
   it("name --lab if the reader forgets it", async () => {
@@ -51,9 +54,10 @@ describe("the commands of the README, in a fresh clone", function () {
     }
   });
 
-  it("also deploy luna with Pulumi alone, if the reader skips npm start", async () => {
+  it("have the same result with Pulumi alone as with npm start", async () => {
     rmSync(join(clone, ".orrery"), { recursive: true });
-    const output = await shell(...commands.filter((command) => / up /.test(command)));
+    const plainUps = ["shared", "luna"].map((stack) => `npx orrery exec --lab pulumi up -s ${stack}`);
+    const output = await shell(...plainUps, "npm start");
     assert.match(output, /Updating \(luna\).*lunawk03 created.*luna: no changes/s);
   });
 

@@ -57,7 +57,7 @@ describe("a versioned bucket after an attack", () => {
     const attacked = await contentOf("backups");
 
     await send("PUT", "backups-restored");
-    const commands = commandsIn(sectionOf("docs/backups.md#the-bucket-was-attacked")).map((command) =>
+    const commands = commandsIn(sectionOf("docs/recovery.md#the-bucket-was-attacked")).map((command) =>
       command
         .replace("https://s3.example.net", s3.endpoint)
         .replace(/<key ID>|<secret>/g, "test")
