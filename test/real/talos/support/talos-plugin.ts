@@ -46,9 +46,11 @@ const server = new grpc.Server(unlimited);
 for (const [name, { path, requestDeserialize, requestStream, responseStream }] of Object.entries(service)) {
   if (requestStream || responseStream) continue;
   const passOn: grpc.handleUnaryCall<Buffer, Buffer> = async (call, answer) => {
-    const urn: string = requestDeserialize(call.request).getUrn?.() ?? "";
+    const message = requestDeserialize(call.request);
+    const urn: string = message.getUrn?.() ?? "";
     const target = urn.includes("/schematic:Schematic::") ? lab : real;
-    const isLost = name === "create" && urn.includes(":ConfigurationApply::") && process.env.ORRERY_TALOS_LOSE_ANSWERS;
+    const isFirst = name === "create" && urn.includes(":ConfigurationApply::") && !message.getPreview();
+    const isLost = isFirst && process.env.ORRERY_TALOS_LOSE_ANSWERS;
     const request = name === "invoke" ? await withAdaptedPatches(call.request) : call.request;
     const passed = target.makeUnaryRequest(path, same, same, request, (error, reply) =>
       answer(error ?? (isLost ? new Error("the answer was lost") : null), reply),
