@@ -64,7 +64,12 @@ describe("the guards against the wrong hosts and VMs", () => {
     const owned = [{ claim: { name: "xwk01", vmId: 100, urns: ["vm"], wanted }, ownership }];
     return withHooks(() =>
       untilRead("correctsState", { leftovers: {}, destroying: false }, (run) =>
-        checkedPlan("x", { clusters: {} }, { guests: [], owned, deployed: deployedWith(vmOn("a")) }, run),
+        checkedPlan(
+          "x",
+          { shared: { releases: {} }, clusters: {} },
+          { guests: [], owned, deployed: deployedWith(vmOn("a")) },
+          run,
+        ),
       ),
     );
   };

@@ -39,7 +39,10 @@ describe("installDisk", () => {
     const node = { name: "one", role: "worker", address: "10.0.0.21" } as const;
     const problemOf = async (installDisk: InstallDisk) =>
       (await unfitProblem({ ...node, installDisk }, node, talosctl)) ?? "";
-    for (const wanted of [...pairs.slice(0, 7).map(([same]) => same), { size: "> 100GB" }])
+    const byName = await problemOf("/dev/nvme0n1");
+    assert.match(byName, /would erase \/dev\/nvme0n1 .*names can change.*installDisk: \{ serial: "S1" \}/s);
+    assert.doesNotMatch(byName, /wipe/);
+    for (const wanted of [...pairs.slice(1, 7).map(([same]) => same), { size: "> 100GB" }])
       assert.match(await problemOf(wanted), /would erase \/dev\/nvme0n1 .*wipe disk nvme0n1/);
     for (const wanted of ["/dev/sda", { size: "< 200GB" }]) assert.equal(await problemOf(wanted), "");
     assert.match(await problemOf({ serial: "none" }), /selects no writable disk/);
