@@ -1,23 +1,27 @@
-import { globSync, readFileSync, rmSync } from "node:fs";
+import { globSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { projectSettings } from "../project/project-settings.ts";
 import { fileBackend } from "./cli.ts";
 import { backendUrl } from "./login.ts";
 
+/** A running engine creates a file empty, and fills it at once. */
+const writingMs = 10_000;
+
 /**
  * Deletes the incomplete files that a killed engine or a full disk has left around the states of a file backend. Each
  * makes the CLI fail with the error of a parser, even for other stacks, and none has required data. A lock is only
- * incomplete if its process has failed to get it.
- * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy (`Lock`, `checkForLock`, `loadStackTags`, `getHistory`).
+ * incomplete until its process has got it, so a file that another process may still be writing gets time to be completed.
+ * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy (`Lock`, `checkForLock`, `loadStackTags`, `getHistory`);
+ * gocloud.dev, v0.46.0: blob/fileblob (a write fails if its temporary file is gone).
  * @param cwd working directory of the CLI, with the project file
  */
-export function removeTornSidecars(cwd: string, env: NodeJS.ProcessEnv = process.env): void {
+export async function removeTornSidecars(cwd: string, env: NodeJS.ProcessEnv = process.env): Promise<void> {
   try {
     const backend = fileBackend(backendUrl(cwd, env), cwd);
     if (!backend) return;
     const project = String(projectSettings(cwd).name);
-    for (const file of sidecarsIn(join(backend.folder, ".pulumi"), project).filter(isTorn))
-      rmSync(file, { force: true });
+    await Promise.all(sidecarsIn(join(backend.folder, ".pulumi"), project).map(removeIfTorn));
   } catch {
     // Orrery can still read the states of a read-only backend, and the command reports a broken project file.
   }
@@ -34,6 +38,19 @@ function sidecarsIn(root: string, project: string): string[] {
     ...filesIn(join("locks", "organization"), "*/*.{json,tmp}"),
     ...[...histories.values()].flatMap((files) => files.slice(-1)),
   ];
+}
+
+async function removeIfTorn(file: string): Promise<void> {
+  // The clock of a file server can be ahead.
+  const limit = Date.now() + writingMs;
+  while (isTorn(file)) {
+    const written = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+    if (written === undefined) return;
+    // The engine renames all other files into place, or doesn't need them.
+    const isAbandoned = !file.endsWith(".tmp") || Date.now() >= Math.min(written + writingMs, limit);
+    if (isAbandoned) return rmSync(file, { force: true });
+    await setTimeout(50);
+  }
 }
 
 function isTorn(file: string): boolean {

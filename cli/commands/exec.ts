@@ -163,7 +163,7 @@ function pulumiCall(args: string[], selected?: string): PulumiCall {
 /** Checks that the CLI will use the site's own state, and creates a missing stack as `orrery up` does. */
 async function preparePulumi(project: string, cwd: string, args: string[], selected?: string): Promise<void> {
   checkLocalBackend(project);
-  removeTornSidecars(project);
+  await removeTornSidecars(project);
   const { command, stack, folder } = pulumiCall(args, selected);
   if (folder !== undefined && resolve(cwd, folder) !== project) {
     throw new UsageError(

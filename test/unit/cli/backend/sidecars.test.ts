@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -33,21 +33,34 @@ describe("cli/backend: torn sidecars", () => {
     for (const [name, text] of files) {
       mkdirSync(dirname(pathOf(name)), { recursive: true });
       writeFileSync(pathOf(name), text);
+      utimesSync(pathOf(name), 0, 0);
     }
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it("are deleted for all stacks of the project, and no state is", () => {
-    removeTornSidecars(folder, { PULUMI_BACKEND_URL: pathToFileURL(folder).href });
+  it("are deleted for all stacks of the project, and no state is", async () => {
+    await removeTornSidecars(folder, { PULUMI_BACKEND_URL: pathToFileURL(folder).href });
     assert.deepEqual(
       deleted(),
       files.flatMap(([name, , isDeleted]) => (isDeleted ? name : [])),
     );
   });
 
-  it("stay in a folder that is not the backend", () => {
-    removeTornSidecars(folder, { PULUMI_BACKEND_URL: "s3://states" });
-    removeTornSidecars(folder, { PULUMI_BACKEND_URL: pathToFileURL(join(folder, "nowhere")).href });
+  it("don't include the lock that a running engine is writing", async () => {
+    const lock = pathOf("locks/organization/orrery/sol/d.json");
+    mkdirSync(dirname(lock));
+    writeFileSync(`${lock}.18f7.tmp`, "");
+    const removal = removeTornSidecars(folder, { PULUMI_BACKEND_URL: pathToFileURL(folder).href });
+    assert.ok(existsSync(`${lock}.18f7.tmp`));
+    writeFileSync(`${lock}.18f7.tmp`, "{}");
+    renameSync(`${lock}.18f7.tmp`, lock);
+    await removal;
+    assert.ok(existsSync(lock));
+  });
+
+  it("stay in a folder that is not the backend", async () => {
+    await removeTornSidecars(folder, { PULUMI_BACKEND_URL: "s3://states" });
+    await removeTornSidecars(folder, { PULUMI_BACKEND_URL: pathToFileURL(join(folder, "nowhere")).href });
     assert.deepEqual(deleted(), []);
   });
 });
