@@ -1,4 +1,4 @@
-import { orrery } from "../../config/command-name.ts";
+import { orrery, qm } from "../../config/command-name.ts";
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../model/urn.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
@@ -100,7 +100,19 @@ async function emptyNode(run: StackRun, stack: EngineStack, node: string, plan: 
   if (!machine) return;
   await clearLastUp(run, stack);
   await stack.refresh([machine], run.begin(`searching for the VM of ${node}`));
-  if (!resourcesOf(await stack.state.read()).some(({ urn }) => urn === machine)) return;
+  const resources = resourcesOf(await stack.state.read());
+  const vm = resources.find(({ urn }) => urn === machine);
+  if (!vm) return;
+  // A run with a target still creates the Kubernetes provider, and fails without the kubeconfig that it depends on.
+  // Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step_generator.go (`isImplicitlyTargetedResource`).
+  if (!resources.some(({ urn }) => fullTypeOf(urn) === types.kubeconfig)) {
+    const { vmId, nodeName } = vm.outputs ?? {};
+    throw new Error(
+      `cannot replace ${node} yet, because no \`up\` of cluster ${facts.name} has reached Kubernetes; run \`${orrery(`up ${run.stack}`)}\`, and follow its hints. ` +
+        `If the node is broken and its disks hold no data, run \`${qm()} stop ${vmId}\` and \`${qm()} destroy ${vmId}\` on ${nodeName}, ` +
+        `then \`${orrery(`up ${run.stack} --only --refresh`)}\``,
+    );
+  }
   run.touched = true;
   await stack.emptyNode(node, machine, run.begin(`removing ${node} and its system disk`));
 }

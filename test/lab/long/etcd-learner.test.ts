@@ -19,7 +19,8 @@ describe("a member that stays an etcd learner", () => {
     assert.equal((await site.succeed(`status ${stack}`))[stack]?.health?.state, "healthy");
   }
 
-  it("stops the first up of VMs, whose hint repairs it", async () => {
+  /** Returns the failure of the first `up`. */
+  async function stopInBootstrap(): Promise<string> {
     site = new TestSite();
     site.edit("luna", (config) =>
       Object.assign(config, { workers: {}, addons: {}, rollout: { healthTimeoutSeconds: 240 } }),
@@ -28,11 +29,31 @@ describe("a member that stays an etcd learner", () => {
     site.changeWorld(({ parts }) => Object.assign(parts.talos ?? assert.fail(), { interruptedJoins: ["vm/102012"] }));
     const failure = await failureOf("up luna --only");
     assert.match(failure, /lunacp02 is still a learner/);
-    const [, command = ""] = /partition with `.*?talosctl ([^`]+)`/.exec(failure) ?? assert.fail(failure);
-    const exec = ["cli/main.ts", "exec", "--lab", "--folder", site.folder, "--stack", "luna", "talosctl"];
-    const { code, stderr } = await run(process.execPath, [...exec, ...command.split(" ")], { cwd: projectFolder });
+    return failure;
+  }
+
+  async function exec(line: string): Promise<void> {
+    const words = ["cli/main.ts", "exec", "--lab", "--folder", site.folder, ...line.split(" ")];
+    const { code, stderr } = await run(process.execPath, words, { cwd: projectFolder });
     assert.equal(code, 0, stderr);
+  }
+
+  it("stops the first up of VMs, whose hint repairs it", async () => {
+    const failure = await stopInBootstrap();
+    const [, command = ""] = /partition with `.*?(talosctl [^`]+)`/.exec(failure) ?? assert.fail(failure);
+    await exec(`--stack luna ${command}`);
     await site.succeed("up luna --only");
+    assert.equal(voters().length, 3);
+  });
+
+  it("cannot be replaced before the first up has reached Kubernetes, and that hint repairs it too", async () => {
+    await stopInBootstrap();
+    const refusal = await site.replace("luna", "lunacp02").then(() => assert.fail("not refused"), String);
+    assert.match(refusal, /cannot replace lunacp02 yet.* on pve\d+, then `[^`]*up luna --only --refresh/);
+    const commands = refusal.match(/qm \w+ \d+/g) ?? [];
+    assert.deepEqual(commands, ["qm stop 102012", "qm destroy 102012"]);
+    for (const command of commands) await exec(command);
+    await site.succeed("up luna --only --refresh");
     assert.equal(voters().length, 3);
   });
 
