@@ -15,6 +15,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { deleteAbandonedFolders } from "../../machines/tools/abandoned-folders.ts";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { rehearsalFolder } from "../../operations/backup/rehearsal.ts";
 import { siteFolder } from "../../setup/places.js";
@@ -37,6 +38,8 @@ export async function withWritableFolders<T>(
   const obstacle = writeObstacle(root, neededMiB) ?? writeObstacle(work, neededMiB);
   // The usual folder for temporary files is often on the same disk as the site.
   const places = [tmpdir(), process.env.XDG_RUNTIME_DIR ?? "", "/dev/shm"];
+  // A killed command leaves its copy, with the site's credentials, and other commands only clean up the first place.
+  for (const each of places.slice(1)) deleteAbandonedFolders(each);
   const place = obstacle && places.find((each) => existsSync(each) && !writeObstacle(each, neededMiB));
   if (!obstacle || !place) return run();
   process.stderr.write(`note: ${obstacle.message}; using temporary files instead\n`);
