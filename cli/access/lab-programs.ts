@@ -8,6 +8,9 @@ const realOnly = ["bao", "flux", "ha-manager", "pct", "pvecm", "pvesh", "pvesm",
 
 const helmVerbsWithCluster = "delete get history install list ls rollback status test uninstall upgrade".split(" ");
 
+/** These need no cluster, and can be followed by one of the words above: `helm repo list`, `helm template test`. */
+const localHelmVerbs = "create dep dependency help lint package plugin pull repo search show template".split(" ");
+
 /**
  * Returns the file to run. `qm` needs no credentials, so it is never looked up on the PATH.
  * @throws UsageError if the command needs a real cluster
@@ -15,7 +18,8 @@ const helmVerbsWithCluster = "delete get history install list ls rollback status
 export function labProgram(program: string, args: string[]): string {
   const name = basename(program);
   if (name === "qm") return join(projectFolder, "lab", "bin", name);
-  const helmVerb = name === "helm" && args.find((word) => helmVerbsWithCluster.includes(word));
+  const isRemoteHelm = name === "helm" && !localHelmVerbs.includes(args[0] ?? "");
+  const helmVerb = isRemoteHelm && args.find((word) => helmVerbsWithCluster.includes(word));
   if (!helmVerb && !realOnly.includes(name)) return program;
   throw new UsageError(`the lab doesn't simulate "${helmVerb ? `helm ${helmVerb}` : name}"; that needs a real cluster`);
 }
