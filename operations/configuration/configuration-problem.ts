@@ -14,7 +14,7 @@ import { advertisementProblem } from "./advertisement-problem.ts";
 import { lostKeyProblem } from "./encryption-keys.ts";
 import { endpointNameProblem } from "./endpoint-name.ts";
 import { etcdDiskProblem } from "./etcd-disk.ts";
-import { hostNameProblem } from "./host-name.ts";
+import { hostNameProblem, takenAddressProblem } from "./host-name.ts";
 import { rangeProblem } from "./subnet-changes.ts";
 import { growthProblem } from "./volume-growth.ts";
 
@@ -27,6 +27,7 @@ export async function configurationProblem(
   talosctl: Talosctl,
 ): Promise<string | undefined> {
   const own =
+    takenAddressProblem(node, running, nodes) ??
     encryptionProblem(running, next) ??
     lostKeyProblem(running, next) ??
     hostNameProblem(node.name, running, next) ??

@@ -151,6 +151,9 @@ async function recipientOf(node: GateNode, talosctl: Talosctl): Promise<Recipien
     answerOf(at, talosctl),
     at.address === address ? undefined : findMachine({ name, address }, { talosctl }),
   ]);
+  // A node that was removed a moment ago would forget its configuration.
+  if ([own, answer].some((each) => each && "status" in each && each.status.stage === "resetting"))
+    throw new Error("it is still being reset");
   if (own && own.status.stage !== "maintenance") return { at: own.at, isEmpty: false };
   if ("reason" in answer) throw new Error(answer.reason);
   return { at, isEmpty: answer.kind === "empty" };

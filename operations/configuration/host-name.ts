@@ -7,6 +7,7 @@
 import { documentsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { settingAt } from "../../machines/config/patches/stack-patches.ts";
 import { shortName } from "../../model/node-names.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
 
 /** Returns the settings that determine the names of a node, in whichever form they are written. */
 export function namingOf(configuration: string): { hostName?: string; isStable: boolean; hasDomain: boolean } {
@@ -26,6 +27,17 @@ export function namingOf(configuration: string): { hostName?: string; isStable: 
 export function nodeNameIn(configuration: string): string | undefined {
   const { hostName, hasDomain } = namingOf(configuration);
   return hostName && (hasDomain ? hostName : shortName(hostName)).toLowerCase();
+}
+
+/** Returns why the configuration at a node's address is that of another planned node, as DHCP can cause. */
+export function takenAddressProblem(
+  { name, address }: NodeAddress,
+  running: string,
+  nodes: readonly NodeAddress[],
+): string | undefined {
+  const other = nodeNameIn(running);
+  if (other === name || !nodes.some((node) => node.name === other)) return undefined;
+  return `the machine at ${address} is the node ${other}; give that node its own address first`;
 }
 
 /** Rejects a patch that gives a node another name than the stack file has for it. */

@@ -151,7 +151,7 @@ export class Removal extends Operation<RemovalOptions> {
 
   /** Resets a machine of a destroyed cluster. With its configuration, it would keep running. */
   reset(node: NodeAddress): Promise<void> {
-    return this.tools.use((tools) => resetMachine(node, this.options, tools));
+    return this.tools.use((tools) => resetMachine(node, { ...this.options, isDestroyed: true }, tools));
   }
 
   /** Like {@link reset}, for a node that the state does not have. Leaves all other machines alone. */

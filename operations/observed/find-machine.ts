@@ -53,6 +53,23 @@ export async function displacedTo(node: Sought, tools: Asking): Promise<string |
   return found?.at.address === maintenanceAddress ? maintenanceAddress : undefined;
 }
 
+/** Returns whether a node without a finished installation must get its configuration at its own address. */
+export async function hasLeftMaintenance(
+  node: NodeAddress & Pick<GateNode, "role"> & { maintenanceAddress: string; isRecorded: boolean },
+  { talosctl }: Asking,
+): Promise<boolean> {
+  const { name, address, maintenanceAddress, role, isRecorded } = node;
+  const answer = await answerOf({ name, address }, talosctl);
+  if (answer.kind === "running") {
+    const { stage } = answer.status;
+    // A changed configuration must wait for the result of the installation.
+    return stage !== "resetting" && !(isRecorded && stage === "installing");
+  }
+  // A worker only opens its API once the cluster has issued a certificate, which can be after the bootstrap of this run.
+  if (answer.kind !== "closed" || role !== "worker" || isRecorded) return false;
+  return (await answerOf({ name, address: maintenanceAddress }, talosctl)).kind === "silent";
+}
+
 /** Describes a node that {@link displacedTo} has found. */
 export function describeDisplaced({ name, address }: NodeAddress, foundAt: string): string {
   return (
@@ -65,6 +82,20 @@ export function describeDisplaced({ name, address }: NodeAddress, foundAt: strin
 export async function otherNodeProblem(at: NodeAddress, { talosctl }: Asking): Promise<string | undefined> {
   const name = await talosctl.nodeName(at);
   return name === at.name ? undefined : `the machine at ${at.address} is the node ${name}`;
+}
+
+/**
+ * Like {@link otherNodeProblem}, but only for a node that stays in the cluster: DHCP can have given it the address of a
+ * removed one. A patch can give the removed node any other name.
+ */
+export async function stayingNodeProblem(
+  at: NodeAddress,
+  { nodes, offline = [] }: Pick<RunningCluster, "nodes" | "offline">,
+  { talosctl }: Asking,
+): Promise<string | undefined> {
+  const name = await talosctl.nodeName(at);
+  const stays = name !== at.name && [...nodes, ...offline].some((node) => node.name === name);
+  return stays ? `the machine at ${at.address} is the node ${name}` : undefined;
 }
 
 /** Returns why an empty machine must not take the place of a node: its old machine can still run. */

@@ -4,7 +4,7 @@ import type { NodePlan } from "../../model/facts.ts";
 import type { Located, Observed, ObservedNode } from "../../model/observed.ts";
 import { runsAt } from "../../operations/observed/addresses.ts";
 import { withTalosctl } from "../../operations/observed/deployed-nodes.ts";
-import { displacedTo } from "../../operations/observed/find-machine.ts";
+import { displacedTo, hasLeftMaintenance } from "../../operations/observed/find-machine.ts";
 import { answerOf } from "../../operations/observed/liveness/talos-probe.ts";
 import { subnetWith } from "../plan/guards/network/address-changes.ts";
 import { planAddresses } from "../plan/network/addresses.ts";
@@ -44,13 +44,18 @@ export async function withLocatedMachines(deployed: Observed, stack: string, fil
   };
 
   /** The hook of its configuration checks that the machine is this node. */
-  const hasArrived = async ({ name, metal, addresses: [address = ""], isOffline }: NodePlan): Promise<boolean> => {
+  const hasArrived = async ({
+    name,
+    role,
+    metal,
+    addresses: [address = ""],
+    isOffline,
+  }: NodePlan): Promise<boolean> => {
     const isRecorded = deployed.nodes.get(name)?.address !== undefined;
     if (!metal || metal.maintenanceAddress === address || isOffline || (isRecorded && deployed.isBootstrapped))
       return false;
-    const answer = await ask((talosctl) => answerOf({ name, address }, talosctl));
-    // A changed configuration must wait for the result of the installation.
-    return answer?.kind === "running" && !(isRecorded && answer.status.stage === "installing");
+    const node = { name, address, maintenanceAddress: metal.maintenanceAddress, role, isRecorded };
+    return (await ask((talosctl) => hasLeftMaintenance(node, { talosctl }))) ?? false;
   };
 
   const [located, arrivals] = await Promise.all([

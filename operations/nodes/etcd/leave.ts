@@ -9,6 +9,7 @@ import { messageOf } from "../../../model/message.ts";
 import type { OperationOptions } from "../../clients/cluster-tools.ts";
 import type { NodeAddress, Talosctl } from "../../clients/talosctl.ts";
 import { endpointHostIn, vipsIn } from "../../health/vip.ts";
+import { stayingNodeProblem } from "../../observed/find-machine.ts";
 
 /** Time for which a former member keeps its place in the election for the VIP. */
 const leaseSeconds = 60;
@@ -28,7 +29,7 @@ interface MemberRemoval {
 
 /** Removes members one after another. */
 export class MemberRemovals {
-  private readonly options: Pick<OperationOptions, "healthTimeoutSeconds" | "log">;
+  private readonly options: Pick<OperationOptions, "cluster" | "healthTimeoutSeconds" | "log">;
   private lastLeftMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: MemberRemovals["options"]) {
@@ -37,11 +38,15 @@ export class MemberRemovals {
 
   /** Removes a node from etcd, by itself or through the witness if it is not available. */
   async leave({ node, id, isLearner = false, witness, replacement }: MemberRemoval, talosctl: Talosctl): Promise<void> {
-    const { healthTimeoutSeconds, log } = this.options;
+    const { cluster, healthTimeoutSeconds, log } = this.options;
     let mustRemove = isLearner;
     try {
       if (replacement) throw new Error(`its address now belongs to ${replacement}`);
-      if (!isLearner) await talosctl.leaveEtcd(node);
+      if (!isLearner) {
+        const other = await stayingNodeProblem(node, cluster, { talosctl });
+        if (other) throw new Error(other);
+        await talosctl.leaveEtcd(node);
+      }
     } catch (error) {
       log(`${node.name} could not leave etcd, so ${witness.name} removes it: ${messageOf(error)}`);
       mustRemove = true;

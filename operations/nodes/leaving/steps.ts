@@ -8,6 +8,7 @@ import type { KubernetesNodes } from "../../clients/kubernetes-nodes.ts";
 import type { NodeAddress } from "../../clients/talosctl.ts";
 import { uncordonAfter, waitUntilDetached } from "../../gate/drain.ts";
 import { type DrainOptions, evictPods } from "../../gate/evict-pods.ts";
+import { stayingNodeProblem } from "../../observed/find-machine.ts";
 import { observe } from "../../observed/observation.ts";
 
 type Options = DrainOptions & Pick<OperationOptions, "healthTimeoutSeconds" | "requireReady">;
@@ -57,9 +58,20 @@ export async function deleteFromKubernetes(name: string, options: Options, { kub
   );
 }
 
-/** Wipes a machine that is not deleted. A failure is only a warning, because the node has already left. */
-export async function resetMachine(node: NodeAddress, { log }: Options, { talosctl }: Tools): Promise<void> {
-  const reset = await observe(() => talosctl.reset(node));
+/**
+ * Wipes a machine that is not deleted. A failure is only a warning, because the node has already left.
+ * @param options.isDestroyed whether any node of the cluster may be wiped at this address. @default false
+ */
+export async function resetMachine(
+  node: NodeAddress,
+  { cluster, log, isDestroyed }: Options & Pick<OperationOptions, "cluster"> & { isDestroyed?: boolean },
+  { talosctl }: Tools,
+): Promise<void> {
+  const reset = await observe(async () => {
+    const other = isDestroyed ? undefined : await stayingNodeProblem(node, cluster, { talosctl });
+    if (!other) return talosctl.reset(node);
+    log(`${node.name} was removed but not reset: ${other}; erase its own machine, or it joins again at its next boot`);
+  });
   if (reset.isKnown) return;
   const stage = await observe(() => talosctl.stage(node));
   // An interrupted run, or the upgrade in this run, has already reset the machine.

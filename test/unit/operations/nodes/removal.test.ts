@@ -29,6 +29,8 @@ describe("removal of nodes", () => {
       tools.answer(address, "etcd members", members([11, 12, 13]));
       tools.answer(address, "etcd forfeit-leadership", "");
     }
+    named("10.0.0.12", "solcp02");
+    for (const { name, address } of [leavingPlane, leavingWorker]) named(address, name);
     tools.answer("10.0.0.11", "kubeconfig -", "kubeconfig-secret");
     tools.answer("10.0.0.13", "etcd leave", afterwards(members([11, 12])));
     for (const name of ["solcp03", "solwk02"]) {
@@ -63,6 +65,10 @@ describe("removal of nodes", () => {
     ...{ name: "sol", talos: "v1.11.5", nodes: staying, talosconfig: async () => "talosconfig-secret" },
     ...changed,
   });
+
+  function named(address: string, nodename: string): void {
+    tools.answer(address, "get nodename -o json", JSON.stringify({ spec: { nodename } }));
+  }
 
   /** Changes etcd's members for all later requests. */
   function afterwards(table: string): Response {
@@ -317,6 +323,24 @@ describe("removal of nodes", () => {
       "solwk02 was removed but not reset: talosctl reset --graceful=false on solwk02 (10.0.0.22) failed: no route to host; " +
         "it joins again at its next boot unless you run `talosctl -n 10.0.0.22 reset --graceful=false --reboot`",
     ]);
+  });
+
+  it("changes no node that has got the address of the removed one from DHCP", async () => {
+    named("10.0.0.13", "solwk01");
+    tools.answer("10.0.0.13", "get machineconfig v1alpha1 -o json", JSON.stringify({ spec: "machine: {}" }));
+    tools.answer("10.0.0.11", "etcd remove-member id13", afterwards(members([11, 12])));
+    await removal().leave({ ...leavingPlane, keepsRunning: true });
+    assert.deepEqual(tools.calls(/leave|forfeit|remove-member|reset/), ["talosctl 10.0.0.11 etcd remove-member id13"]);
+    assert.match(logged.join(), /solcp03 was removed but not reset: the machine at 10.0.0.13 is the node solwk01/);
+  });
+
+  it("resets a machine that a patch has named, and any node of a destroyed cluster", async () => {
+    tools.answer("10.0.0.22", "get machineconfig v1alpha1 -o json", JSON.stringify({ spec: "machine: {}" }));
+    named("10.0.0.22", "rack-7");
+    await removal().leave({ ...leavingWorker, keepsRunning: true });
+    named("10.0.0.22", "solwk01");
+    await removal().reset(leavingWorker);
+    assert.equal(tools.calls(/22 reset/).length, 2);
   });
 
   it("accepts a bare-metal machine that an earlier run has reset", async () => {
