@@ -229,6 +229,7 @@ export class Gate extends Operation<GateOptions> {
     if (isSilent(nodes)) this.options.log(`${node.name} is not drained, because Kubernetes does not answer`);
     const seen = (nodes ?? (await (await tools.kubectl()).nodes())).find(({ name }) => name === formerName);
     if (!seen) return;
+    if (seen.pending?.system || seen.unconfirmedSystem) update.hasWrittenSystem = true;
     const api = await tools.kubectl();
     update.cordoned = await this.drains.drain(seen, api);
     try {

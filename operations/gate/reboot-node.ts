@@ -41,7 +41,7 @@ export async function rebootNode(
 ): Promise<void> {
   const { bootedAt } = update?.before ?? (await talosctl.machineStatus(node));
   if (configuration) await talosctl.applyAtNextBoot(node, await write(`${node.name}.yaml`, configuration));
-  await talosctl.reboot(node, viaFirmware);
+  await talosctl.reboot(node, viaFirmware || update?.hasWrittenSystem);
   if (address) Object.assign(node, { address, nextAddress: undefined });
   const seconds = Math.max(bootSeconds, healthTimeoutSeconds);
   const missing = await waitForBoot(node, bootedAt, talosctl, progress, seconds);

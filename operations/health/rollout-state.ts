@@ -19,6 +19,8 @@ export interface NodeUpdate {
   reboot: boolean;
   /** Whether the gate reboots the node after its configuration was applied, because Talos does not. @default false */
   owesReboot?: boolean;
+  /** Whether an unfinished upgrade has written a system, which kexec would start unproven. @default false */
+  hasWrittenSystem?: boolean;
   /** Whether it has answered after its reboot. @default nothing has waited for that yet */
   hasBooted?: boolean;
   cordoned: boolean;

@@ -55,6 +55,14 @@ describe("a system that only boots with kexec", () => {
     assert.deepEqual([machine.phase, machine.installed?.talosVersion], ["running", "v1.13.8"]);
   });
 
+  it("is not started with kexec by a reboot, after the user has selected the previous one in the boot menu", async () => {
+    await open("v1.13.8", "v1.13.9");
+    await assert.rejects(rig.upgrade({ to: "v1.13.9" }, { waves }).run());
+    rig.lab.talos.api.machines.selectPrevious(rig.machineOf("node21"));
+    await rig.lab.world.clock.sleep(120_000);
+    await assert.rejects(new Reboot(rig.options).run("node21"), /node21 was rebooted but is not healthy/);
+  });
+
   it("passes `reboot`, and fails `reboot --power-cycle` on bare metal", async () => {
     await open("v1.13.8", "v1.13.8");
     await new Reboot(rig.options).run("node21");
