@@ -3,7 +3,9 @@ import { settingAt } from "../../machines/config/patches/stack-patches.ts";
 import type { TalosType } from "../clients/talos-resources.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { versionsIn } from "../observed/configured-versions.ts";
+import { isWritable } from "../observed/install-disk.ts";
 import { bootsSecurely, type InstalledImage, imageOf, specsOf } from "../observed/running-image.ts";
+import { stablePath } from "../observed/stable-selectors.ts";
 import type { NetworkStatus } from "./node-link.ts";
 
 export interface RunningNode extends NodeAddress {
@@ -21,7 +23,7 @@ export interface NodeDetails extends RunningNode {
   /** Addresses of the node in Kubernetes. */
   internalAddresses: string[];
   network: NetworkStatus;
-  /** Undefined in a container. */
+  /** Its path, which is a stable link if the machine has other disks. Undefined in a container. */
   systemDisk?: string;
 }
 
@@ -59,12 +61,13 @@ export async function readDetails(talosctl: Talosctl, node: RunningNode, interna
     read("routes"),
     read("operatorspecs"),
   ]);
-  const [disk] = await read("systemdisk");
+  const [[disk], disks] = await Promise.all([read("systemdisk"), read("disks")]);
+  const own = disks.filter(isWritable).length > 1 ? disks.find((each) => each.dev_path === disk?.devPath) : undefined;
   return {
     ...node,
     internalAddresses,
     network: { links, addresses, routes, operators },
-    systemDisk: disk?.devPath,
+    systemDisk: (own && stablePath(own)) ?? disk?.devPath,
   } satisfies NodeDetails;
 }
 

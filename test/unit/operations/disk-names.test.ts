@@ -59,6 +59,8 @@ describe("the kernel's names of disks", () => {
       ["not for an installed one", { metal, isDeployed: true }, []],
       ["not for an offline one", { metal, node: { isOffline: true } }, []],
       ["not for a kept one", { metal, node: { isKept: true } }, []],
+      ["not for the disk that an import has found", { kept: [{ machine: { install: { disk: "/dev/sda" } } }] }, []],
+      ["for its other disks", { kept: [{ disks: [{ device: "/dev/sdb" }] }] }, ["kept[0].disks[0].device"]],
       ["for a volume", { nodes: { userVolumes: [{ diskMatch: named("sdb") }] } }, ["nodes.userVolumes[0].diskMatch"]],
       ["for a patch", { machine: { patches: [{ device: "/dev/sdb" }] } }, ["machine.patches[0].device"]],
       ["for Rook's filter", ceph({ deviceFilter: "^sd." }), ["addons.ceph.values.deviceFilter"]],

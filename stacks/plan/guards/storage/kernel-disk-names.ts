@@ -19,6 +19,8 @@ export function kernelDiskWarnings(config: ClusterConfig, nodes: readonly NodePl
     );
   const paths = leavesOf(config).flatMap(({ leaf, path }) => {
     if (path[0] === "metal" && path[2] === "installDisk" && !awaitsInstallation(path[1])) return [];
+    // A node leaves `kept` before it is installed again.
+    if (path[0] === "kept" && path.includes("install")) return [];
     return hasKernelName(isShortName(path) ? `/dev/${String(leaf).replace(/^\^/, "")}` : leaf) ? pathOf(path) : [];
   });
   if (paths.length === 0) return [];
