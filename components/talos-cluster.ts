@@ -72,7 +72,7 @@ export class TalosCluster extends pulumi.ComponentResource {
     const cluster = { ...wired.args, name, parent: this };
 
     // Secrets, and the values that follow from them.
-    const secrets = createSecrets(cluster);
+    const secrets = createSecrets(cluster, () => this.#lifecycle.hooks.resetUnrecorded());
     const talosconfig = renderTalosconfig(cluster, secrets);
     const { configurations, forms } = renderConfigurations(cluster, { ...cluster, secrets });
     const snapshotPassword = snapshotPasswordOf(secrets);

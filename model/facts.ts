@@ -396,6 +396,8 @@ export interface Deployed {
   isBootstrapped?: true;
   /** Whether `recover` has removed the lost cluster from the state, and no `up` has succeeded since. @default false */
   isRebuilt?: true;
+  /** Nodes that the last `up` has planned or removed, and that have no resource. @default none */
+  unrecordedNodes?: readonly string[];
   /** URNs of all resources in the stack's state. */
   urns: readonly string[];
   /**

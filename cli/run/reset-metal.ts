@@ -56,7 +56,7 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
     cluster: {
       name: facts.name,
       talos: facts.release.talos,
-      ...withSystems(splitOffline(gateNodesOf(facts)), facts, new Map([[name, system]]), isNew),
+      ...withSystems(splitOffline(gateNodesOf(facts)), facts, new Map([[name, system]]), { isNewCluster: isNew }),
       isNew,
       talosconfig,
       storedKubeconfig: () => clusterState.kubeconfig(),

@@ -2,12 +2,23 @@
 import * as pulumi from "@pulumi/pulumi";
 import { Secrets } from "@pulumiverse/talos/machine/secrets.js";
 import { formOfNew } from "../../machines/config/forms/versions.ts";
+import { onlineNodes } from "../../model/offline.ts";
 import { revealed } from "../../model/secret-marks.ts";
 import { type IdentitySecrets, passwordOf } from "../../operations/backup/identity.ts";
 import { keepSecrets } from "../../operations/guards/replacement-hooks.ts";
+import { resourceHook } from "../../operations/hooks/hooks.ts";
 import type { ClusterContext } from "./args.ts";
 
-export function createSecrets({ name, parent, facts, config, deployed }: ClusterContext): Secrets {
+/** @param resetUnrecorded runs before a destroy deletes the only credentials for machines that the state does not have */
+export function createSecrets(
+  { name, parent, facts, config, deployed }: ClusterContext,
+  resetUnrecorded: () => Promise<void>,
+): Secrets {
+  // A destroy calls the hooks that the last `up` has stored, so the hook always exists.
+  const reset = resourceHook(`${name}-reset-unrecorded`, resetUnrecorded);
+  const installsMetal = onlineNodes(facts.nodes).some(
+    ({ name, metal, isKept }) => metal && !isKept && !deployed.nodes.has(name),
+  );
   return new Secrets(
     `${name}-secrets`,
     { talosVersion: deployed.firstTalos ?? formOfNew(facts.release.talos) },
@@ -17,7 +28,7 @@ export function createSecrets({ name, parent, facts, config, deployed }: Cluster
       additionalSecretOutputs: ["machineSecrets", "clientConfiguration"],
       // The first version stays, as the form of the configurations. A lower one would replace the secrets.
       ignoreChanges: ["talosVersion"],
-      hooks: { beforeCreate: [keepSecrets(name, deployed)] },
+      hooks: { beforeCreate: [keepSecrets(name, deployed)], ...(installsMetal && { beforeDelete: [reset] }) },
       // Without these secrets, the cluster is permanently inaccessible.
       protect: config.protect,
     },

@@ -15,6 +15,8 @@ export interface SystemGoal extends Versions {
   form: string;
   /** Whether the cluster gets a new etcd. */
   isNewCluster: boolean;
+  /** Whether a running etcd ends up with two members, of which none can reboot. @default false */
+  hasEtcdPair?: boolean;
 }
 
 export interface GateNode extends NodeAddress {

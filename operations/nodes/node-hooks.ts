@@ -127,7 +127,11 @@ export class NodeHooks {
     const announce = hookLog("info");
     const progress = statusLog(component);
     const isNewCluster = !deployed.isBootstrapped && !args.awaitsEtcd;
-    const cluster = withSystems(runningCluster(facts, talosconfig), facts, args.systems.nodes, isNewCluster);
+    // A removed control plane node stays a member until the new ones have their system.
+    const members = [...facts.nodes, ...[...deployed.nodes].map(([node, { role }]) => ({ name: node, role }))];
+    const names = new Set(members.flatMap((node) => (node.role === "controlplane" ? node.name : [])));
+    const situation = { isNewCluster, hasEtcdPair: deployed.isBootstrapped && !args.awaitsEtcd && names.size === 2 };
+    const cluster = withSystems(runningCluster(facts, talosconfig), facts, args.systems.nodes, situation);
     this.lock = new RolloutLock({ cluster, command: "up", progress });
     this.repairs = new Repairs(component, name, deployed.lastRepair);
     this.upgradeTimes = deployed.upgradeTimes;
@@ -439,7 +443,8 @@ export class NodeHooks {
   }
 
   /** Resets the machines of a destroyed cluster that have no resource, because their first answer was lost. */
-  private readonly resetUnrecorded = once(async () => {
+  readonly resetUnrecorded = once(async (): Promise<void> => {
+    if (!this.args.deployedStack.isDestroyed) return;
     const { configurations, options, created } = await this.operations();
     const nodes = options.cluster.nodes.filter((node) => node.macAddresses && created.configurations.has(node.name));
     await Promise.all(nodes.map((node) => configurations.removal.resetIfRunning(node)));

@@ -1,4 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
+import { settingsPlace } from "../../config/command-name.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { ApartRule, haHost, keptApart } from "../../machines/proxmox/ha/anti-affinity.ts";
@@ -100,6 +101,7 @@ export class RolloutEnd {
         nodesOf(this.describeNodes(operations), this.finishVms(operations)),
         nodesOf(this.describeDrives(operations), this.finishMoves(operations), this.removeOldMarks(operations)),
       ]);
+      this.reportForgotten(operations);
       const marked = [...this.describeOffline(operations), ...(await this.removeTaints(operations))];
       marked.push(...(await operations.metadata.describeDue(operations.rejoin.seen)));
       marked.push(...(await this.endVolumeCordons(operations)));
@@ -110,6 +112,7 @@ export class RolloutEnd {
       await this.finishMoves(operations);
       await operations.setAside.run(() => this.args.repairs.requireUpdate());
       await this.repair(operations);
+      this.reportForgotten(operations);
       await operations.newEndpoint?.after();
       await this.removeTaints(operations);
       await this.catchUp(operations);
@@ -136,6 +139,18 @@ export class RolloutEnd {
     const { rejoin, gate } = operations;
     await rejoin.run(this.newlyConfigured(operations));
     await gate.finishReboots(() => this.args.repairs.requireUpdate());
+  }
+
+  /** The engine cannot remove a node whose first configuration has arrived without an answer. */
+  private reportForgotten({ rejoin, options: { log } }: EndOperations): void {
+    const { facts, deployed } = this.args;
+    for (const name of deployed.unrecordedNodes ?? []) {
+      if (facts.nodes.some((node) => node.name === name) || !rejoin.seen.some((node) => node.name === name)) continue;
+      log(
+        `${name} is still in the cluster, but not in the state, so \`up\` cannot remove or reset it; ` +
+          `add it to ${settingsPlace()} again, run \`up\`, and then remove it`,
+      );
+    }
   }
 
   private async catchUp({ catchUp, rejoin }: EndOperations): Promise<void> {

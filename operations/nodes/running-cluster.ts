@@ -5,6 +5,7 @@ import { formOf } from "../../machines/config/forms/versions.ts";
 import type { MachineContext } from "../../machines/infrastructure.ts";
 import type { Deployed, DeployedNode, NodePlan } from "../../model/facts.ts";
 import { onlineNodes, splitOffline } from "../../model/offline.ts";
+import type { SystemGoal } from "../clients/cluster-nodes.ts";
 import type { AnyNode, RunningCluster } from "../clients/cluster-tools.ts";
 import type { Created } from "../health/absence.ts";
 import { whenKnown } from "../hooks/hooks.ts";
@@ -36,12 +37,12 @@ export function withSystems<Cluster extends Pick<RunningCluster, "nodes">>(
   cluster: Cluster,
   facts: MachineContext["facts"],
   systems: ReadonlyMap<string, ExpectedSystem>,
-  isNewCluster: boolean,
+  situation: Pick<SystemGoal, "isNewCluster" | "hasEtcdPair">,
 ): Cluster {
   const form = facts.configurationVersion ?? formOf(facts.release.talos);
   const nodes = cluster.nodes.map((node) => {
     const system = systems.get(node.name);
-    return system ? { ...node, system: { ...system, form, isNewCluster } } : node;
+    return system ? { ...node, system: { ...system, form, ...situation } } : node;
   });
   return { ...cluster, nodes };
 }

@@ -63,8 +63,10 @@ export function differenceFrom(
 export function keptTalosObstacle(
   kept: string,
   role: GateNode["role"],
-  { talos, kubernetes, form, isNewCluster }: Omit<SystemGoal, "installer" | "content">,
+  { talos, kubernetes, form, isNewCluster, hasEtcdPair }: Omit<SystemGoal, "installer" | "content">,
 ): string | undefined {
+  if (hasEtcdPair && role === "controlplane")
+    return "one of two control plane nodes cannot reboot into the planned system";
   const steps = minorNumber(talos) - minorNumber(kept);
   if (steps === 0) return undefined;
   if (Math.abs(steps) > 1) return `one upgrade cannot get to ${talos}`;

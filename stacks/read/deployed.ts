@@ -55,7 +55,9 @@ export function deployedIn(state: State): Deployed {
   const bootstrap = recordedBootstrap(records);
   // Nodes without a configuration do not run a release yet.
   const hasRelease = bootstrap.isBootstrapped ?? [...nodes.values()].some(({ address }) => address !== undefined);
+  const unrecorded = Object.keys(cluster?.nodes ?? {}).filter((name) => !nodes.has(name));
   const optional: Partial<Deployed> = {
+    unrecordedNodes: unrecorded.length > 0 ? unrecorded : undefined,
     ...bootstrap,
     ...recordedRelease(records, hasRelease),
     ...recordedAccess(records),

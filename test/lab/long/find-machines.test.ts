@@ -49,16 +49,25 @@ describe("bare metal that is not where the state says", () => {
     return effects.map(({ kind, subject }) => `${kind} ${subject}`);
   }
 
-  it("finishes a first configuration whose answer was lost, before and after the bootstrap", async () => {
+  it("resets the only machine of a destroyed cluster, whose first answer was lost", async () => {
     site.edit("home", (config) => {
       const metal = [entry("plane", 11)];
       Object.assign(config, { addons: {}, rollout: { healthTimeoutSeconds: 240 }, metal, protect: false });
     });
     await loseAnswer("up home", "plane");
+    assert.ok((await effectsOf(() => site.succeed("destroy home --yes"))).includes("node.reset plane"));
+    await site.pass(120);
+  });
+
+  it("finishes a first configuration whose answer was lost, before and after the bootstrap", async () => {
+    await loseAnswer("up home", "plane");
     assert.deepEqual(addressesOf(machine(11)), [at(11)]);
     assert.deepEqual(await effectsOf(up), []);
     edit((metal) => metal.push(entry("worker", 21)));
     await loseAnswer("up home --only", "worker");
+    edit((metal) => metal.pop());
+    assert.match(String((await up()).home?.warnings), /worker is still in the cluster, but not in the state/);
+    edit((metal) => metal.push(entry("worker", 21)));
     assert.deepEqual(await effectsOf(up), []);
     assert.deepEqual((await site.succeed("preview home --only")).home?.changes, []);
   });

@@ -14,6 +14,13 @@ describe("the Talos that a machine has kept on its disk", () => {
     ["v1.14.1", "worker", {}, undefined],
     ["v1.14.1", "controlplane", {}, "etcd cannot go back to v1.13.9"],
     ["v1.14.1", "controlplane", { isNewCluster: true }, undefined],
+    [
+      "v1.13.2",
+      "controlplane",
+      { hasEtcdPair: true },
+      "one of two control plane nodes cannot reboot into the planned system",
+    ],
+    ["v1.13.2", "worker", { hasEtcdPair: true }, undefined],
     ["v1.13.9", "worker", { talos: "v1.14.1" }, undefined],
     ["v1.13.9", "worker", { talos: "v1.14.1", form: "v1.14" }, "it cannot read a configuration for v1.14.1"],
     ["v1.15.0", "worker", { talos: "v1.14.1", form: "v1.14" }, undefined],
