@@ -67,6 +67,11 @@ export function machineState({ node, answer, vm }: SeenNode, stack: string, areA
   if (answer.kind === "error") {
     const reason = foreignText().line(answer.reason);
     if (!failedWith(answer.reason, "tls")) return { kind: "faulty", reason, next: `check its console${hangs}` };
+    if (!vm && answer.reason.includes("certificate has expired or is not yet valid")) {
+      const next =
+        "compare its clock on its console with yours; a machine without a battery-backed clock has a wrong date until it reaches an NTP server, so check its DNS and `ntpServers`; if both clocks are right, see docs/replace-credentials.md";
+      return { kind: "faulty", reason, next };
+    }
     const next =
       "check its name and its clock on its console; for expired credentials, see docs/replace-credentials.md";
     return { kind: "faulty", reason, next };

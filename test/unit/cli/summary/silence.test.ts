@@ -47,6 +47,7 @@ describe("the machine of a node that does not answer", () => {
     [vms.metal, "silent", /cannot see whether bare metal has power; power it on/],
     [vms.metal, "lost", /maintenance mode, .*`npx orrery up x --only --refresh`/, { kind: "empty", status: {} }],
     [vms.metal, "faulty", /^broken; check its console$/, error("broken")],
+    [vms.metal, "faulty", /battery-backed clock .*`ntpServers`/, error("x509: certificate has expired or is not yet valid")],
     [vms.running, "faulty", /its clock/, error("tls: failed to verify certificate: x509: certificate has expired")],
   ];
   for (const [vm, kind, text, answer = timeout] of rows) {
