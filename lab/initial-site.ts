@@ -12,6 +12,7 @@ import { loadedModules } from "../machines/nodes/node-provisions.ts";
 import { withAccess } from "../machines/proxmox/cluster-api-access.ts";
 import type { NodePlan } from "../model/facts.ts";
 import { mergeAddons } from "../stacks/plan/downstream/addons.ts";
+import { variantOf } from "../stacks/plan/images/variants.ts";
 import { planAddresses } from "../stacks/plan/network/addresses.ts";
 import { type NamedVersions, namedVersions } from "./charts/other-versions.ts";
 import type { HostState, ProxmoxState } from "./proxmox/state.ts";
@@ -169,6 +170,11 @@ function metalOf(stack: string, config: ClusterConfig, shared: SharedConfig): Ma
         disks: [diskFor(metal.installDisk)],
         addresses: [metal.maintenanceAddress],
         devices: metalDevices(config, node),
+        secureBoot:
+          variantOf(
+            release,
+            config.metal.find((each) => each.suffix === suffix),
+          ).secureBoot === true,
         ...(metal.netboot ? {} : { bootImage: { talosVersion: release.talos, schematic, platform: "metal" } }),
       },
     ];

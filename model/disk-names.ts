@@ -15,3 +15,9 @@ export function kernelNamesIn(text: unknown): string[] {
 export function hasKernelName(text: unknown): boolean {
   return kernelNamesIn(text).length > 0;
 }
+
+/** Returns whether a disk can have had a kernel name in another boot. Each driver, such as `sd` or `nvme`, has its own names. */
+export function canTakeName(disk: string, name: unknown): boolean {
+  const driverOf = (path: string): string | undefined => /^\/dev\/(sd|x?vd|nvme|mmcblk)/.exec(path)?.[1];
+  return kernelNamesIn(name).some((each) => driverOf(each) === driverOf(disk));
+}

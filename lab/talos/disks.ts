@@ -17,6 +17,26 @@ export function specOf({ name, sizeGiB, busPath, properties }: LabDisk): Disk {
   return { dev_path: `/dev/${name}`, size: sizeGiB * gibibyte, bus_path: busPath, transport, ...links, ...properties };
 }
 
+/**
+ * Returns the disks with an active volume group. An installed Talos also activates them in maintenance mode.
+ * Source: v1.14.1, controllers/storage/lvm_activation.go (`preconditions`).
+ */
+export function activeGroups({ installed, hardware }: Machine): LabDisk[] {
+  return installed ? hardware.disks.filter(({ volumeGroup }) => volumeGroup) : [];
+}
+
+/** Returns the disks and logical volumes by their IDs. */
+export function diskSpecs(machine: Machine): Record<string, Disk> {
+  const logical = activeGroups(machine).map(({ name, sizeGiB, volumeGroup = "" }, index) => {
+    const symlinks = [`/dev/disk/by-id/dm-name-${volumeGroup.replaceAll("-", "--")}-data`];
+    return [
+      `dm-${index}`,
+      { dev_path: `/dev/dm-${index}`, size: sizeGiB * gibibyte, symlinks, secondary_disks: [name] },
+    ];
+  });
+  return Object.fromEntries([...machine.hardware.disks.map((disk) => [disk.name, specOf(disk)]), ...logical]);
+}
+
 /** Returns the name of the disk that has Talos. */
 export function systemDiskOf({ installed, systemDisk, hardware }: Machine): string | undefined {
   const first = hardware.disks.find(({ isData }) => !isData);
@@ -74,6 +94,7 @@ export function swapNames(machine: Machine, first: LabDisk, second: LabDisk): vo
 export function erase(machine: Machine, disk: LabDisk): boolean {
   const { format } = contentsOf(machine, disk);
   delete disk.contents;
+  delete disk.volumeGroup;
   delete machine.partitions?.[keyOf(disk)];
   if (!disk.busPath) delete disk.isData;
   return format !== "";

@@ -15,7 +15,10 @@ export function schematicOfInstaller(image: string): string | undefined {
   return image.match(factoryInstaller)?.groups?.schematic;
 }
 
-/** In the lab, the firmware of a machine with a signed system enforces Secure Boot. */
+export function enforcesSecureBoot({ secureBoot, hardware, installed }: Machine): boolean {
+  return secureBoot ?? hardware.secureBoot ?? isSigned(installed);
+}
+
 export function isSigned(system?: Installation): boolean {
   return /-secureboot\//.test(system?.image ?? "");
 }

@@ -26,6 +26,8 @@ export interface MachineHardware {
   addresses: string[];
   /** Address that DHCP gives it at its next reboot. @default it keeps its lease */
   reservation?: string;
+  /** Whether its firmware enforces Secure Boot. @default if it has a signed system */
+  secureBoot?: boolean;
   /** Image that it boots if its disk is empty. If undefined, it does not boot. */
   bootImage?: { talosVersion: string; schematic: string; platform: "nocloud" | "metal" };
 }
@@ -42,6 +44,8 @@ export interface LabDisk {
   properties?: object;
   /** Contents from another system: a partition table (`gpt`, `dos`) or a file system. @default nothing */
   contents?: { format: string; label?: string; partitions?: Partition[] };
+  /** The LVM volume group on it, which has one volume. @default none */
+  volumeGroup?: string;
   /** Whether it has the copies of a label of Ceph, which a fast wipe leaves. Talos does not see them. @default false */
   hasCephLabels?: boolean;
 }

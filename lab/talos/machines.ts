@@ -8,7 +8,7 @@ import { contentsOf, erase, keyOf } from "./disks.ts";
 import { parseDuration } from "./duration.ts";
 import type { Etcd } from "./etcd.ts";
 import { eraseVolume } from "./files.ts";
-import { isSigned } from "./installers.ts";
+import { enforcesSecureBoot, isSigned } from "./installers.ts";
 import type { MachineHardware } from "./interface.ts";
 import { isWithoutPort } from "./ports.ts";
 import type { ConfigurationFacts, EtcdCluster, Installation, Machine, MachinePhase, TalosPart } from "./state.ts";
@@ -216,7 +216,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     world.record("node.reboot", nameOf(machine), { ...cluster, reason });
     if (machine.hardware.reservation) machine.hardware.addresses = [machine.hardware.reservation];
     enter(machine, "rebooting", durationsMs.reboot);
-    if (mode !== "powercycle" && !isSigned(machine.installed)) machine.usesKexec = true;
+    if (mode !== "powercycle" && !enforcesSecureBoot(machine)) machine.usesKexec = true;
   }
 
   /**
@@ -287,7 +287,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     const { persisted: facts, hardware } = machine;
     const image = facts?.installImage;
     const disk = facts && installDiskOf(hardware, facts);
-    const canInstall = image && disk;
+    const canInstall = image && disk && !machine.installerFault;
     const canPull = !registryError(part, machine, image ?? "");
     if (canInstall && !canPull && world.clock.nowMs < machine.phaseSinceMs + durationsMs.pull) {
       world.clock.schedule(durationsMs.install, "talos.phase", hardware.key);
@@ -312,7 +312,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
   function finishBoot(machine: Machine): void {
     if (!machine.installed && !machine.hardware.bootImage) return;
     // A firmware with Secure Boot does not start an unsigned system.
-    if (machine.written && isSigned(machine.installed) && !isSigned(machine.written)) return;
+    if (machine.written && enforcesSecureBoot(machine) && !isSigned(machine.written)) return;
     machine.boots += 1;
     machine.installed = machine.written ?? machine.installed;
     delete machine.written;

@@ -150,6 +150,10 @@ export interface Machine {
   fallback?: Installation;
   /** @default none */
   bootFault?: BootFault;
+  /** Error with which every installer fails on it. @default none */
+  installerFault?: string;
+  /** Whether its firmware enforces Secure Boot, whatever the stack file says. @default that of `hardware` */
+  secureBoot?: boolean;
   /** Whether its running reboot skips the firmware. @default false */
   usesKexec?: boolean;
   /** Configuration on the disk, which the next boot uses. */

@@ -25,9 +25,18 @@ export function reasonOf(output: string): string {
   const heading = lines.findIndex((line) => /^\S.*:$/.test(line) && /error|fail|unknown|invalid/i.test(line));
   if (heading >= 0) return oneLine([lines[heading] ?? "", ...lines.slice(heading).filter((line) => /^\* /.test(line))]);
   const last = lines.findLastIndex((line) => /^[^\s|^]/.test(line));
-  // talosctl's own error only contains the exit code of the installer.
-  const cause = lines.slice(0, last).findLast((line) => /^\S+: Error: /.test(line));
-  return oneLine([lines[last] ?? "", cause?.replace(/^\S+: Error: /, "") ?? ""]);
+  return oneLine([lines[last] ?? "", installerError(lines.slice(0, last))]);
+}
+
+/**
+ * talosctl's own error only contains the exit code of the installer. From Talos 1.14 on, the installer's error has no
+ * prefix, and is its last line. Source: v1.14.1, cmd/installer/cmd/installer/root.go.
+ */
+function installerError(lines: readonly string[]): string {
+  const end = lines.findLastIndex((line) => /^\S+: Exit code: [1-9]/.test(line));
+  const last = lines.slice(0, Math.max(end, 0)).findLast((line) => line.trim() !== "");
+  const cause = lines.findLast((line) => /^\S+: Error: /.test(line)) ?? last ?? "";
+  return cause.replace(/^\S+: (Error: )?/, "");
 }
 
 /** Returns whether an error is about the connection, so that a request can succeed later or at another address. */

@@ -31,6 +31,8 @@ export interface GateNode extends NodeAddress {
   installDisk?: InstallDisk;
   /** Of a bare-metal machine, for previews without its configuration. @default none */
   userVolumes?: NodePlan["settings"]["userVolumes"];
+  /** Whether the system of a bare-metal machine is signed for Secure Boot. @default unknown */
+  secureBoot?: boolean;
   /** Names or MAC addresses of the ports of its bond. @default it has none */
   bondLinks?: string[];
   /** Whether a bare-metal machine has its disk and links from the patches in `kept`. @default false */

@@ -46,7 +46,8 @@ export async function previewInstallation(
       what: "its disk is not known yet; `up` waits for the machine, and only installs on an empty disk",
       impact: "none",
     };
-  const { problem, disk, kept } = found;
+  const { disk, kept } = found;
+  const problem = (isRecorded ? undefined : found.misplaced) ?? found.problem;
   if (!problem) return disk === undefined ? undefined : { what: disk, impact: kept ? "reboot" : "none" };
   return {
     what: "its installation",
@@ -94,7 +95,8 @@ export async function requireInstallable(
   if (!isEmpty) return;
   const problem = (await linkProblem(node, "", configuration, talosctl)) ?? (await identityProblem(node, at, talosctl));
   if (problem) throw new Error(notInstalled(node, problem));
-  await requireFit(node, at, configuration, tools);
+  const { misplaced } = await requireFit(node, at, configuration, tools);
+  if (misplaced) throw new Error(notInstalled(node, misplaced));
 }
 
 /**
@@ -115,7 +117,7 @@ export async function install(
   await tools.talosctl.configure(at, await tools.write(`${node.name}.yaml`, text));
 }
 
-async function requireFit(node: GateNode, at: NodeAddress, configuration: string, tools: Tools): Promise<void> {
+async function requireFit(node: GateNode, at: NodeAddress, configuration: string, tools: Tools): Promise<Inspection> {
   const { talosctl, write } = tools;
   let found: Inspection = {};
   const [problem] = await tryUntil(async () => {
@@ -124,13 +126,14 @@ async function requireFit(node: GateNode, at: NodeAddress, configuration: string
   }, discoverySeconds);
   if (problem) throw new Error(notInstalled(node, problem));
   const [{ kept }, { system }] = [found, node];
-  if (!kept || !system) return;
+  if (!kept || !system) return found;
   if (minorOf(kept.talos) !== minorOf(system.talos)) {
     const reason = await talosctl.rejectionOf(at, await write(`${node.name}.yaml`, configuration));
     const obstacle = `it rejects the configuration: ${reason}`;
     if (reason) throw new Error(notInstalled(node, keptTalosProblem(kept.talos, obstacle, system)));
   }
   node.keepsOtherSystem = true;
+  return found;
 }
 
 interface Recipient {

@@ -12,7 +12,7 @@ import type { NodeAddress } from "../clients/talosctl.ts";
 import { install } from "../configuration/first-configuration.ts";
 import { startMs } from "../health/wait-causes.ts";
 import { findMachine, type Machine } from "../observed/find-machine.ts";
-import { describeCause, diagnoseNode, isFault, summarizeCause } from "../observed/node-causes.ts";
+import { describeCause, diagnoseNode, installerCause, isFault, summarizeCause } from "../observed/node-causes.ts";
 import type { FirstBoots } from "./vms/first-boot.ts";
 
 export interface InstallationOptions
@@ -42,6 +42,10 @@ export class Installations {
   private readonly attempts = new Map<string, Attempt>();
   /** Time at which Talos has first reported an unmet condition, by node. */
   private readonly waitingSinceMs = new Map<string, number>();
+  /** Kernel logs of the installations that were started from here, by node. */
+  private readonly logs = new Map<string, string>();
+  /** Aborts at the end of {@link wait}. @default nothing waits */
+  private waiting?: AbortSignal;
   private hasFailed = false;
 
   constructor(options: InstallationOptions, tools: Tools) {
@@ -60,10 +64,12 @@ export class Installations {
       (await Promise.all((await awaited()).map((each) => this.follow(each)))).flat();
     const poll = reporting(goal, this.options.progress, followAll, group);
     let missing: string[] = [];
+    const end = new AbortController();
+    this.waiting = end.signal;
     await waitUntil(async () => {
       missing = await poll();
       return this.hasFailed ? [] : missing;
-    }, this.options.healthTimeoutSeconds);
+    }, this.options.healthTimeoutSeconds).finally(() => end.abort());
     return missing;
   }
 
@@ -77,6 +83,7 @@ export class Installations {
     const isInstalling = found?.status.stage === "installing";
     const isAwaited = isInstalling || (!found && this.attempts.has(node.name));
     if (reason === undefined && !isAwaited) return [];
+    if (isInstalling && attempt.configuredIn !== undefined) this.recordLog(node);
     const causes = found ? await diagnoseNode(node, this.tools.talosctl, { status: found.status }) : [];
     const obstacles = causes.filter(isFault).map(describeCause);
     if (isInstalling) this.attempts.set(node.name, obstacles.length > 0 ? { ...attempt, obstacles } : attempt);
@@ -97,12 +104,27 @@ export class Installations {
     ];
   }
 
+  /** After a failed installer, Talos stops its API and reboots, so a poll would miss the error. */
+  private recordLog(node: GateNode): void {
+    const { logs, waiting: signal } = this;
+    if (!signal || logs.has(node.name)) return;
+    logs.set(node.name, "");
+    const onOutput = (text: string): void => void logs.set(node.name, logs.get(node.name) + text);
+    const options = { signal, onOutput, timeoutSeconds: this.options.healthTimeoutSeconds };
+    this.tools.talosctl.tryCall(node, ["dmesg", "--follow"], options).catch(() => {});
+  }
+
   private async configure(node: GateNode, { at, status }: Machine): Promise<string> {
     const { configuredIn, obstacles } = this.attempts.get(node.name) ?? {};
     if (configuredIn === status.bootedAt) return "it has got its configuration, but is still in maintenance mode";
     if (configuredIn !== undefined) {
       this.hasFailed = true;
-      const cause = obstacles?.join(", and ") ?? "check its install disk, and read the console of the machine";
+      const log = this.logs.get(node.name) ?? "";
+      // The obstacles explain a failed pull better.
+      const logged = /failed: exit code/.test(log) ? installerCause(node, log) : undefined;
+      const cause =
+        (logged ? describeCause(logged) : obstacles?.join(", and ")) ??
+        "check its install disk, and read the console of the machine";
       return `its installation has failed, and it is in maintenance mode again: ${cause}`;
     }
     const configuration = await this.options.machineConfiguration(node.name);

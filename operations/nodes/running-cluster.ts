@@ -49,7 +49,7 @@ export function withSystems<Cluster extends Pick<RunningCluster, "nodes">>(
 
 export function gateNodesOf(facts: MachineContext["facts"]): AnyNode[] {
   return facts.nodes.map(
-    ({ name, role, addresses: [address = "", second], metal, settings, macAddress, isKept, isOffline }) => {
+    ({ name, role, addresses: [address = "", second], metal, image, settings, macAddress, isKept, isOffline }) => {
       const node = {
         name,
         role,
@@ -66,6 +66,7 @@ export function gateNodesOf(facts: MachineContext["facts"]): AnyNode[] {
       const machine = {
         ...node,
         ...(userVolumes && { userVolumes }),
+        ...(image && (image.secureBoot || !image.installer) && { secureBoot: image.secureBoot === true }),
         macAddresses,
         installDisk,
         isKept,

@@ -8,8 +8,8 @@
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { userVolumeDocument } from "../../machines/config/disk-volumes.ts";
-import { namesCanChange } from "../../model/disk-names.ts";
-import type { GateNode } from "../clients/cluster-nodes.ts";
+import { canTakeName, namesCanChange } from "../../model/disk-names.ts";
+import type { GateNode, InstallDisk } from "../clients/cluster-nodes.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { configuredDisk, isStrayUsbDisk, isWritable, selectedDisks, selects } from "./install-disk.ts";
 import { type KeptSystem, readKeptSystem } from "./kept-system.ts";
@@ -23,12 +23,14 @@ export interface Inspection {
   problem?: string;
   /** A clause about the disk that will have Talos. @default unknown */
   disk?: string;
+  /** Why a new node must not start from the disk that has Talos. A deployed one has run there before. @default it can */
+  misplaced?: string;
   /** The Talos on its disk, if that is not the planned system. @default none */
   kept?: KeptSystem;
 }
 
 /**
- * Checks the bond and the install disk of a machine before it gets its configuration.
+ * Checks the bond, the firmware and the install disk of a machine before it gets its configuration.
  * @param at where the machine waits
  * @param configuration that it gets, which names the disk of a VM or a kept node. @default a kept node is refused
  * @throws Error if the machine does not answer, or has not read its disk
@@ -39,13 +41,13 @@ export async function inspectMachine(
   talosctl: Talosctl,
   configuration = "",
 ): Promise<Inspection> {
-  const problem = await bondProblem(node, at, talosctl);
+  const problem = (await bondProblem(node, at, talosctl)) ?? (await firmwareProblem(node, at, talosctl));
   const found: Inspection = problem ? { problem } : await inspectDisk(node, at, talosctl, configuration);
   const kept = found.problem ? undefined : await readKeptSystem(node, at, talosctl);
   if (!kept?.difference) return found;
   if (kept.problem) return { problem: kept.problem };
   const upgrade = `it ${kept.difference}, so \`up\` then installs the planned system`;
-  return { kept, disk: found.disk ? `${found.disk}; ${upgrade}` : upgrade };
+  return { ...found, kept, disk: found.disk ? `${found.disk}; ${upgrade}` : upgrade };
 }
 
 export async function unfitProblem(node: GateNode, at: NodeAddress, talosctl: Talosctl): Promise<string | undefined> {
@@ -62,6 +64,26 @@ async function bondProblem({ bondLinks }: GateNode, at: NodeAddress, talosctl: T
   if (links.flat().some((name) => bondLinks.some((link) => link.toLowerCase() === name.toLowerCase())))
     return undefined;
   return `its machine has no port of \`bond.links\`; available: ${links.map((link) => link.slice(0, 2).join(" ")).join(", ")}`;
+}
+
+/**
+ * Talos installs a signed system without Secure Boot too, and seals its TPM keys to that state, which is in PCR 7.
+ * Source: github.com/siderolabs/talos, v1.14.1: internal/pkg/encryption/keys/tpm2.go, controllers/runtime/security_state.go.
+ */
+async function firmwareProblem({ secureBoot }: GateNode, at: NodeAddress, talosctl: Talosctl) {
+  if (secureBoot === undefined) return undefined;
+  const [state] = await talosctl.listFromAny(at, "securitystate");
+  if (!state) throw new Error("Talos has not reported whether it uses Secure Boot");
+  if ((state.spec.secureBoot === true) === secureBoot) return undefined;
+  if (!secureBoot)
+    return "its firmware enforces Secure Boot, and would not start the unsigned system; set `secureBoot: true`, or turn Secure Boot off";
+  // The key of a surviving volume may only work without Secure Boot. `status` reports the running node instead.
+  const volumes = await talosctl.volumes(at);
+  if (volumes.some(({ format, label }) => format.startsWith("luks") && /^[ur]-/.test(label))) return undefined;
+  return (
+    "its firmware does not enforce Secure Boot, and turning it on later would lock every volume with a key in the TPM; " +
+    "enroll the keys and turn it on (docs/patches.md#secure-boot-and-tpm), or set `secureBoot: false`"
+  );
 }
 
 async function inspectDisk(
@@ -95,7 +117,9 @@ async function inspectDisk(
   const system = disks.find(({ hasTalos }) => hasTalos);
   if (system) {
     const other = wanted && !selects(wanted, system) ? ", which `installDisk` does not select" : "";
-    return checkVolumes(system, `Talos stays on ${describeDisk(system)}${other}${stableHint(system)}`);
+    const found = checkVolumes(system, `Talos stays on ${describeDisk(system)}${other}${stableHint(system)}`);
+    const misplaced = other && installDisk && !isKept && misplacedProblem(installDisk, system, disks);
+    return misplaced ? { ...found, misplaced } : found;
   }
   if (disks.length === 0 && (await talosctl.isContainer(at))) return {};
   if (!wanted) return { problem: keptProblem(name) };
@@ -119,6 +143,17 @@ async function inspectDisk(
   return {
     problem: `the installation would erase ${describeDisk(target)}${several}${next} ${otherDiskHint(node, disks)}`,
   };
+}
+
+/** A disk image on a stick or an SD card is an installed Talos. The stick can also take the name of the intended disk. */
+function misplacedProblem(wanted: InstallDisk, system: SeenDisk, disks: readonly SeenDisk[]): string | undefined {
+  const [target] = selectedDisks(wanted, disks);
+  if (!target || (canTakeName(system.dev_path, wanted) && system.transport !== "usb")) return undefined;
+  return (
+    `Talos is already on ${describeDisk(system)}, and would stay there instead of moving to ${describeDisk(target)}; ` +
+    `to keep it there, set \`installDisk: ${stableInstallDisk(system, disks) ?? system.dev_path}\`; to move it, take that ` +
+    "disk out or erase it, and boot the ISO, or write a board's disk image to the new disk"
+  );
 }
 
 function otherDiskHint({ name, installDisk, isKept }: GateNode, disks: readonly SeenDisk[]): string {

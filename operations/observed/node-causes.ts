@@ -121,14 +121,14 @@ export function causesIn(
   const canPull = status.stage !== "running" || unmet("services") !== undefined;
   const pull = canPull ? lastError(log, pullError, lastingMs.pull) : undefined;
   const time = hasTime ? undefined : lastError(log, timeError);
-  const failure = lastError(log, installerError);
+  const failure = installerCause(node, log);
   const causes: NodeCause[] = [];
   const add = (kind: NodeCause["kind"], problem: string, error: string | undefined, hint: string): void => {
     causes.push({ node: node.name, kind, problem, error: error && readableError(error), hint });
   };
   if (pull) add("pull", "its last pull has failed", pull, adviceFor(pull, "the registry"));
   if (time) causes.push(timeCause(node, "it has no time", time));
-  if (failure && !pull) add("installer", "its installer has failed", failure, "check its install disk");
+  if (failure && !pull) causes.push(failure);
   // Report only the first unmet condition, because each one depends on those before it.
   const [name, verb] = Object.entries(inspections).find(([each]) => unmet(each) !== undefined) ?? [];
   if (causes.length === 0 && name) {
@@ -137,6 +137,17 @@ export function causesIn(
     add("waiting", problem, undefined, `if that lasts, see \`${command} -n ${node.address} ${verb}\`${advice}`);
   }
   return causes;
+}
+
+/** Talos only reports the exit code of its installer, which logs its own error last, and without the tag of Talos. */
+export function installerCause({ name }: NodeAddress, log: string): NodeCause | undefined {
+  const failure = lastError(log, installerError);
+  if (!failure) return undefined;
+  const own = failure.includes("exit code")
+    ? lastError(log, /\buser: +\w+: \[[^\]]+\]: (?!\[talos\])(\S.*)/)
+    : undefined;
+  const error = readableError(own ?? failure);
+  return { node: name, kind: "installer", problem: "its installer has failed", error, hint: "check its install disk" };
 }
 
 /** Commands of `talosctl` that show more about a condition. Kubernetes has the reason for the last one, `nodeReady`. */

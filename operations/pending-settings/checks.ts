@@ -18,6 +18,7 @@ import { configurationFindings } from "./machine-configuration.ts";
 import { metadataFindings } from "./metadata.ts";
 import { nameServerFindings } from "./name-servers.ts";
 import { kubeProxyFindings, networkPluginFindings, podRangeFindings } from "./network-plugin.ts";
+import { secureBootFindings } from "./secure-boot.ts";
 import { strandedFindings } from "./stranded-claims.ts";
 import { diskFindings } from "./volumes.ts";
 
@@ -51,6 +52,7 @@ export const nodeChecks: readonly NodeCheck[] = [
   (node, { stack }, { state, configurationOf }) =>
     state ? configurationFindings(stack, node, state, configurationOf) : [],
   hostNameFindings,
+  secureBootFindings,
   nameServerFindings,
   kubeProxyFindings,
   podRangeFindings,

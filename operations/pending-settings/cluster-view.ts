@@ -36,7 +36,7 @@ export interface NodeView {
   talosctl: Talosctl;
 }
 
-export type PlannedNode = Pick<NodePlan, "name" | "vm" | "metal" | "isKept" | "hostName">;
+export type PlannedNode = Pick<NodePlan, "name" | "vm" | "metal" | "image" | "isKept" | "hostName">;
 
 export interface AddonView {
   name: string;

@@ -5,7 +5,7 @@
 import { leavesOf } from "../../config/leaf-values.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { type Plain, settingAt } from "../../machines/config/patches/stack-patches.ts";
-import { hasKernelName, kernelNamesIn, namesCanChange } from "../../model/disk-names.ts";
+import { canTakeName, kernelNamesIn, namesCanChange } from "../../model/disk-names.ts";
 import type { Disk } from "../clients/talos-resources.ts";
 import type { Volume } from "../clients/talosctl.ts";
 import { configuredDisk, isWritable } from "../observed/install-disk.ts";
@@ -36,7 +36,7 @@ export function diskNameFindings(machine: Machine, configuration: string): Findi
   const findings: Finding[] = [];
 
   const [wanted, installed] = [configuredDisk(configuration), diskAt(system)];
-  if (machine.hasInstallDisk && installed && hasKernelName(wanted) && (hasSeveral || wanted !== system)) {
+  if (machine.hasInstallDisk && installed && canTakeName(system, wanted) && (hasSeveral || wanted !== system)) {
     const selector = stableInstallDisk(installed, disks);
     const now = wanted === system ? "" : `, but Talos is now on ${system}`;
     findings.push(finding(`\`installDisk\` is ${wanted}${now}`, selector && `set \`installDisk: ${selector}\``));

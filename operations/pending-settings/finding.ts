@@ -11,6 +11,7 @@ type KnownKind =
   | "volume"
   | "install-disk"
   | "disk-name"
+  | "secure-boot"
   | "vm"
   | "name-servers"
   | "host-name"

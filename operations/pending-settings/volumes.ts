@@ -6,7 +6,7 @@
  */
 import { orrery, stackFileCommand } from "../../config/command-name.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
-import { hasKernelName } from "../../model/disk-names.ts";
+import { canTakeName, hasKernelName } from "../../model/disk-names.ts";
 import type { Disk } from "../clients/talos-resources.ts";
 import type { NodeAddress, Talosctl, Volume } from "../clients/talosctl.ts";
 import { configuredDisk, selects } from "../observed/install-disk.ts";
@@ -142,7 +142,7 @@ function spaceBehind({ offset, size, index }: Volume, onDisk: readonly Volume[],
 
 function installFindings(stack: string, node: string, configuration: string, installed?: Disk): Finding[] {
   const wanted = installed && configuredDisk(configuration);
-  if (!installed || !wanted || hasKernelName(wanted) || selects(wanted, installed)) return [];
+  if (!installed || !wanted || canTakeName(installed.dev_path, wanted) || selects(wanted, installed)) return [];
   return [
     {
       node,

@@ -1,4 +1,4 @@
-import { contentsOf, erase, specOf } from "../../talos/disks.ts";
+import { activeGroups, contentsOf, diskSpecs, erase, specOf } from "../../talos/disks.ts";
 import { parseDuration } from "../../talos/duration.ts";
 import { TalosError } from "../../talos/errors.ts";
 import { diskWith, eraseVolume } from "../../talos/files.ts";
@@ -25,7 +25,7 @@ const flags: FlagSet = {
   values:
     "talosconfig nodes endpoints output file mode reboot-mode timeout image to wipe-mode system-labels-to-wipe recover-from namespace check tail method",
   switches:
-    "insecure force dry-run wait graceful reboot drain with-docs with-examples no-reboot manifests-no-prune kubernetes",
+    "insecure force dry-run wait graceful reboot drain with-docs with-examples no-reboot manifests-no-prune kubernetes follow",
   short: { n: "nodes", e: "endpoints", o: "output", f: "file", m: "mode", i: "insecure", k: "kubernetes" },
 };
 
@@ -60,7 +60,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       case "list":
         return listFolder(session("error fetching logs"), words[0]);
       case "dmesg":
-        return kernelLog(api, session("error getting dmesg"));
+        return kernelLog(api, session("error getting dmesg"), parsed.switches.follow);
       case "time":
         return explain("error fetching time", () => time(session(), lastOf(parsed, "check")));
       case "logs":
@@ -126,7 +126,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     ]);
   }
 
-  /** Source: github.com/siderolabs/talos, v1.14.1: internal/app/storaged/server.go (`BlockDeviceWipe`) and internal/app/mdd. */
+  /** Source: github.com/siderolabs/talos, v1.14.1: internal/app/storaged/server.go (`BlockDeviceWipe`) and internal/app/{mdd,lvmd}. */
   function wipeDisk({ machine }: Session, [kind, name, ...others]: string[], method = "FAST"): string {
     const { hardware } = machine;
     if (kind === "md") {
@@ -135,11 +135,18 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
       hardware.disks = hardware.disks.filter((each) => each !== array);
       return "";
     }
+    if (kind === "vg") {
+      const members = activeGroups(machine).filter(({ volumeGroup }) => volumeGroup === name);
+      if (members.length === 0) throw new TalosError("NotFound", `volume group "${name}" not found`);
+      for (const member of members) delete member.volumeGroup;
+      return "";
+    }
     if (kind !== "disk" || others.length > 0) throw notSimulated(["talosctl wipe", kind, name, ...others].join(" "));
     const disk = machine.hardware.disks.find((each) => each.name === name);
     if (!disk) throw new TalosError("NotFound", `blockdevice "${name}" not found`);
-    const holder = hardware.disks.find((each) => specOf(each).secondary_disks?.includes(disk.name));
-    if (holder) throw new TalosError("FailedPrecondition", `blockdevice "${name}" is in use by disk "${holder.name}"`);
+    const [holder] =
+      Object.entries(diskSpecs(machine)).find(([, each]) => each.secondary_disks?.includes(disk.name)) ?? [];
+    if (holder) throw new TalosError("FailedPrecondition", `blockdevice "${name}" is in use by disk "${holder}"`);
     const open = (machine.active?.userVolumes ?? []).map(({ label }) => label);
     if (machine.installed) open.push("META");
     const used = contentsOf(machine, disk).partitions.find(({ label = "" }) => open.includes(label));

@@ -4,14 +4,23 @@ import { connectionError, registryError, timeError, timeServersOf } from "../../
 import { timestamp } from "../../world/clock.ts";
 import type { Session } from "./client.ts";
 
-/** `talosctl dmesg`, with only the lines that Talos 1.14.1 logs if it cannot reach its NTP servers or its registry. */
-export function kernelLog({ part, world }: TalosApi, { node, machine }: Session): string {
+/**
+ * `talosctl dmesg`, with only the lines that Talos 1.14.1 logs if it cannot reach its NTP servers or its registry, or if its
+ * installer fails. Talos stops its API right after that failure, so only `--follow` shows it. The lab does not wait.
+ */
+export function kernelLog({ part, world }: TalosApi, { node, machine }: Session, follows = false): string {
   const time = timeError(part, machine);
   const pull = machine.phase === "installing" && registryError(part, machine, machine.persisted?.installImage ?? "");
   const message = time?.startsWith("lookup") ? "failed looking up server, ignored" : "time query error";
   const fields = `"component": "controller-runtime", "controller": "time.SyncController", "server": "${timeServersOf(machine)[0]}"`;
-  return [time && `${message} {${fields}, "error": "${time}"}`, pull && `retrying error: ${pull}`]
-    .flatMap((line) => (line ? `${node}: user: warning: [${timestamp(world.clock.nowMs)}]: [talos] ${line}\n` : []))
+  const fault = follows && machine.phase === "installing" && !pull && machine.installerFault;
+  return [
+    time && `[talos] ${message} {${fields}, "error": "${time}"}`,
+    pull && `[talos] retrying error: ${pull}`,
+    fault,
+    fault && '[talos] task install (1/1): failed: task "upgrade" failed: exit code 7',
+  ]
+    .flatMap((line) => (line ? `${node}: user: warning: [${timestamp(world.clock.nowMs)}]: ${line}\n` : []))
     .join("");
 }
 

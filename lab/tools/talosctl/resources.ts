@@ -2,8 +2,8 @@ import { parse, stringify } from "yaml";
 import type { TalosApi } from "../../talos/api.ts";
 import { staticPods } from "../../talos/components.ts";
 import { configVersion } from "../../talos/configuration.ts";
-import { blockDevices, discoveredVolumes, specOf, systemDiskOf } from "../../talos/disks.ts";
-import { isSigned, schematicOfInstaller } from "../../talos/installers.ts";
+import { blockDevices, discoveredVolumes, diskSpecs, systemDiskOf } from "../../talos/disks.ts";
+import { enforcesSecureBoot, schematicOfInstaller } from "../../talos/installers.ts";
 import { addressesOf, configurationOf, talosVersionOf } from "../../talos/machines.ts";
 import { mountStatuses } from "../../talos/mounts.ts";
 import type { Machine } from "../../talos/state.ts";
@@ -104,7 +104,7 @@ const kinds: Record<string, Kind> = {
   disks: {
     type: "Disks.block.talos.dev",
     namespace: "runtime",
-    items: (_api, { hardware }) => Object.fromEntries(hardware.disks.map((disk) => [disk.name, specOf(disk)])),
+    items: (_api, machine) => diskSpecs(machine),
   },
   systemdisk: {
     type: "SystemDisks.block.talos.dev",
@@ -153,7 +153,7 @@ const kinds: Record<string, Kind> = {
   securitystate: {
     type: "SecurityStates.talos.dev",
     namespace: "runtime",
-    items: (_api, { installed }) => ({ securitystate: { secureBoot: isSigned(installed) } }),
+    items: (_api, machine) => ({ securitystate: { secureBoot: enforcesSecureBoot(machine) } }),
   },
   staticpods: {
     type: "StaticPods.kubernetes.talos.dev",

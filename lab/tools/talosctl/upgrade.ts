@@ -53,11 +53,14 @@ export async function upgrade(
     if (!isLegacy && storedAs !== image) {
       throw new TalosError("Unknown", `installer image "${image}" not found in containerd store`);
     }
-    const refusal = versionProblem(talosVersionOf(machine), installation.talosVersion);
+    const refusal = versionProblem(talosVersionOf(machine), installation.talosVersion) ?? machine.installerFault;
     if (refusal && isLegacy) throw new TalosError("Unknown", refusal);
     if (refusal) {
       const ended = "upgrade failed with exit code 1";
-      throw failure(`${node}: Error: ${refusal}`, `${node}: ${ended}`, `error during upgrade: node ${node}: ${ended}`);
+      // From 1.14 on, the installer prints its error once, without a prefix. Source: cmd/installer/cmd/installer/root.go.
+      const usage = minorNumber(installation.talosVersion) < 14 ? [`Error: ${refusal}`, "Usage:"] : [];
+      const lines = [...usage, refusal, "Exit code: 1", ended].map((line) => `${node}: ${line}`);
+      throw failure(...lines, `error during upgrade: node ${node}: ${ended}`);
     }
     const problem = isLegacy && !parsed.switches.force && etcdProblem(api, machine);
     if (problem) throw new TalosError("Unknown", `error validating etcd for upgrade: ${problem}`);

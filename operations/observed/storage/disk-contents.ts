@@ -22,6 +22,8 @@ export interface SeenDisk extends Disk {
   looksEmpty: boolean;
   /** RAID arrays that use it. Talos 1.14 also assembles them in maintenance mode. */
   arrays: Disk[];
+  /** Active LVM volume groups on it. An installed Talos also activates them in maintenance mode. @default none */
+  volumeGroups?: string[];
 }
 
 /** Their labels are IDs, or names that do not tell what they are. */
@@ -56,8 +58,20 @@ export async function readDisks(at: NodeAddress, talosctl: Talosctl): Promise<Se
         partitioned.includes(disk.dev_path) &&
         own.some(({ format, size, index }) => !format && !index && size === disk.size),
       arrays,
+      ...(own.some(({ format }) => format === "lvm2-pv") && { volumeGroups: volumeGroupsOn(disk, disks) }),
     };
   });
+}
+
+/** The device mapper names a logical volume `<group>-<volume>`, and doubles the hyphens in both parts. */
+function volumeGroupsOn({ dev_path }: Disk, disks: readonly Disk[]): string[] {
+  const groups = disks
+    .filter((each) => each.dev_path.startsWith("/dev/dm-") && each.secondary_disks?.includes(basename(dev_path)))
+    .map(({ symlinks = [] }) => {
+      const [, group] = /(?:\/dm-name-|\/dev\/mapper\/)((?:[\w.+]|--)+)-[\w.+]/.exec(symlinks.join(" ")) ?? [];
+      return group?.replaceAll("--", "-") ?? "<group>";
+    });
+  return [...new Set(groups)];
 }
 
 /** Talos only counts as installed with such a partition: see `metaMatch` in its source. */
@@ -66,17 +80,21 @@ function isMeta({ label, format, size, index }: Volume): boolean {
 }
 
 /**
- * Talos refuses to wipe a member of an assembled RAID. Its usual wipe leaves the copies of Ceph's label at 1, 10, 100 and
- * 1,000 GiB, by which Rook still recognizes the disk.
+ * Talos refuses to wipe a member of an assembled RAID or of an active volume group. Its usual wipe leaves the copies of
+ * Ceph's label at 1, 10, 100 and 1,000 GiB, by which Rook still recognizes the disk.
  * @param command returns a line for `talosctl`
  */
 export function wipeHint(
-  { dev_path, transport, arrays, volumes }: SeenDisk,
+  { dev_path, transport, arrays, volumeGroups = [], volumes }: SeenDisk,
   command: (args: string) => string,
 ): string {
   const wipe = `wipe disk ${basename(dev_path)}`;
   const hasCeph = volumes.some(({ format }) => format === "bluestore");
   const steps = [
+    ...volumeGroups.map(
+      (group) =>
+        `\`${command(`wipe vg ${group}`)}\`, which destroys that volume group on all its disks (before Talos 1.14, erase the disk in another system instead)`,
+    ),
     ...arrays.map(
       (array) =>
         `\`${command(`wipe md ${array.dev_path}`)}\`, which destroys the RAID on ${array.secondary_disks?.join(", ")}`,

@@ -21,6 +21,7 @@ describe("the guards of disks", () => {
 
   testGuard("install-disks", /would erase \/dev\/sda/, async (isHarmful) => {
     replies.set(/machinestatus/, { spec: { stage: "maintenance" } });
+    replies.set(/securitystate/, { spec: {} });
     replies.set(/get disks/, { spec: { dev_path: "/dev/sda", size: 1e12, transport: "sata" } });
     replies.set(/discoveredvolumes/, { spec: { dev_path: "/dev/sda", name: isHarmful ? "xfs" : "" } });
     replies.set(/blockdevices/, "");

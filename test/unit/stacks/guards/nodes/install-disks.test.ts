@@ -129,8 +129,9 @@ describe("the install disk", () => {
       const text =
         install && [configuration(install), ...documents.map((each) => JSON.stringify(each))].join("\n---\n");
       const machine = { name: "box", installDisk: "/dev/sda", ...node };
-      const { problem, disk: found } = await inspectMachine(machine, { address: "192.0.2.51", ...at }, talosctl, text);
-      return problem ? `refused: ${problem}` : found;
+      const seen = await inspectMachine(machine, { address: "192.0.2.51", ...at }, talosctl, text);
+      if (seen.misplaced) return `refused if new: ${seen.misplaced}`;
+      return seen.problem ? `refused: ${seen.problem}` : seen.disk;
     },
     [
       ["one with data is refused", bySerial, erases],
@@ -178,6 +179,22 @@ describe("the install disk", () => {
         "it stays on its disk",
         { contents: { sda: "xfs", sdb: talos } },
         /^Talos stays on \/dev\/sdb .*, which `installDisk` does not select; its stable selector is `installDisk: { serial: "sdb" }`$/,
+      ],
+      [
+        "a new node must not stay on another disk",
+        { ...bySerial, contents: { sda: "", sdb: talos } },
+        /^refused if new/,
+      ],
+      [
+        "nor on a stick",
+        { contents: { sda: "", sdb: talos }, properties: { sdb: { transport: "usb" } } },
+        /^refused if new/,
+      ],
+      ["nor on an SD card", { contents: { sda: "", mmcblk0: talos } }, /^refused if new/],
+      [
+        "unless it is imported",
+        { node: kept, install: { disk: "/dev/sda" }, contents: { sda: "", mmcblk0: talos } },
+        /^Talos stays/,
       ],
       [
         "a VM with Orrery's selector needs no check",
