@@ -24,7 +24,8 @@ export function nextSteps(outcome: RunOutcome, brief: readonly StackOutcome[]): 
     return [`to list a cluster's nodes and add-ons: ${orrery(`status ${clusters[0].stack}`)}`];
   if (first?.summary?.kind !== "cluster") return [];
   // Each problem has its own next step.
-  if (outcome.verb === "status" && first.health?.problems.length) return [];
+  const { problems = [], overall } = first.health ?? {};
+  if (outcome.verb === "status" && (problems.length > 0 || overall === "degraded")) return [];
   const preview = orrery(["preview", first.stack, ...only].join(" "));
   const change = `change ${first.definedByProgram ? "your program" : `Pulumi.${first.stack}.yaml`}, then: ${preview}`;
   const pods = `${cli("kubectl", first.stack)} get pods -A`;
