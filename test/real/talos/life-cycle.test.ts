@@ -1,14 +1,26 @@
-/** The shortest test of `up`, an upgrade and `destroy`. Plain `pulumi` creates and upgrades the cluster. */
+/**
+ * A small cluster from its first `up` to `destroy`, with plain `pulumi` wherever Pulumi does the job.
+ *
+ * `ORRERY_TALOS_PREVIOUS` is the path of an installed checkout of an earlier release, which then creates the cluster.
+ * With `ORRERY_TALOS_SITE`, `--grep` repeats single tests.
+ * @needs ip openssl
+ */
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { killEngines } from "../../../lab/world/kill-engines.ts";
 import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { pause } from "../../../machines/wait.ts";
+import { credentialsIn } from "../../../operations/rotation/certificates.ts";
 import { addProgram } from "../../support/add-program.ts";
+import { type OutsideBucket, startBucketOf } from "./support/bucket.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";
 import { within } from "./support/wait.ts";
 
 const cluster = await realCluster(smallCluster);
 const itWithReboot = cluster.driver.canReboot ? it : it.skip;
+const { ORRERY_TALOS_PREVIOUS: previous } = process.env;
+const itWithPrevious = previous ? it : it.skip;
 const [oldKubernetes, newKubernetes] = cluster.driver.kubernetes;
 const names = ["lunacp01", "lunawk01"];
 const up = "up --yes --stack luna";
@@ -17,6 +29,27 @@ async function succeed(line: string): Promise<string> {
   const { ok, output } = await cluster.dataCenter.pulumi(line);
   assert.ok(ok, `pulumi ${line} has failed`);
   return output;
+}
+
+async function orrery(line: string): Promise<void> {
+  const result = await cluster.dataCenter.command(line);
+  assert.ok(result.ok, `orrery ${line} has failed: ${JSON.stringify(result)}`);
+}
+
+/** Deploys a change of the cluster, which must not reboot the first two nodes. */
+async function deployWithoutReboot(settings: object): Promise<void> {
+  const boots = () => Promise.all(names.map((name) => cluster.bootOf(name)));
+  const before = await boots();
+  cluster.edit((config) => Object.assign(config, settings));
+  await succeed(up);
+  await cluster.assertComplete();
+  assert.deepEqual(await boots(), before);
+}
+
+/** Returns the certificate authorities of Talos and Kubernetes in the stack's outputs. */
+async function authorities(): Promise<string[]> {
+  await cluster.saveCredentials();
+  return ["talosconfig", "kubeconfig"].map((name) => credentialsIn(cluster.site.read(name)).ca);
 }
 
 async function publish(change: Parameters<typeof cluster.editRelease>[0]): Promise<void> {
@@ -69,12 +102,23 @@ async function vms(): Promise<string[]> {
 }
 
 describe("the life cycle of a cluster on real Talos", () => {
+  let bucket: OutsideBucket | undefined;
+  after(() => bucket?.stop());
   deployForSuite(cluster, [], async () => {
-    addProgram(cluster.site.folder);
+    addProgram(cluster.site.folder, previous ? resolve(previous) : undefined);
     for (const stack of ["shared", "luna"]) {
       await succeed(`stack init ${stack}`);
       await succeed(`up --yes --stack ${stack}`);
     }
+  });
+
+  itWithPrevious("is updated from the earlier release without a reboot", async () => {
+    await cluster.assertComplete();
+    const before = await cluster.boots();
+    addProgram(cluster.site.folder);
+    await succeed("up --yes --stack shared");
+    await succeed(up);
+    assert.deepEqual(await cluster.boots(), before);
   });
 
   it("has both nodes after the first up, and no further changes", async () => {
@@ -82,6 +126,28 @@ describe("the life cycle of a cluster on real Talos", () => {
     await assertKubernetes(oldKubernetes);
     await assertNoChanges();
     await cluster.createSecret("before");
+  });
+
+  it("adds a control plane node and a worker", async () => {
+    await deployWithoutReboot({ controlPlanes: { count: 2, allowEvenCount: true }, workers: { wk: { count: 2 } } });
+    assert.deepEqual(await vms(), ["lunacp01", "lunacp02", "lunawk01", "lunawk02"]);
+  });
+
+  it("changes the labels and the kubelet of one node", async () => {
+    const patches = [{ machine: { kubelet: { extraConfig: { maxPods: 200 } } } }];
+    await deployWithoutReboot({ overrides: { lunawk02: { labels: { tier: "big" }, patches } } });
+    await within(120, async () => {
+      const nodes = await cluster.nodes();
+      const observe = (name: string) => [nodes[name].metadata.labels.tier, nodes[name].status.capacity.pods];
+      assert.deepEqual(observe("lunawk02"), ["big", "200"]);
+      assert.deepEqual(observe("lunawk01"), [undefined, "110"]);
+    });
+  });
+
+  it("removes the added nodes from etcd, Kubernetes and Proxmox VE", async () => {
+    await deployWithoutReboot({ ...smallCluster, overrides: undefined });
+    assert.deepEqual(await vms(), names);
+    await succeed("preview --expect-no-changes --stack luna");
   });
 
   itWithReboot(
@@ -118,6 +184,41 @@ describe("the life cycle of a cluster on real Talos", () => {
     assert.deepEqual(await cluster.secrets(), ["before"]);
     await succeed("preview --expect-no-changes --stack luna");
     await assertNoChanges();
+  });
+
+  itWithReboot("rotates both authorities, and Pulumi then has no changes", async () => {
+    const before = await authorities();
+    await orrery("rotate luna --talos --kubernetes --yes");
+    for (const authority of await authorities()) assert.ok(!before.includes(authority));
+    await cluster.assertComplete();
+    assert.deepEqual(await cluster.secrets(), ["before"]);
+    await succeed("preview --expect-no-changes --stack luna");
+  });
+
+  it("sets up backups, and takes one", async () => {
+    bucket = await startBucketOf(cluster.site);
+    await succeed(`config set --secret orrery:backupSecretKey ${cluster.site.read("secret.txt")} --stack shared`);
+    await succeed("up --yes --skip-preview --stack shared");
+    await succeed(up);
+    // No add-on is installed, so only this command takes snapshots.
+    const { error } = await cluster.dataCenter.command("backup luna");
+    assert.match(error, /CronJob \S+ does not exist; this snapshot is saved as s3:/);
+  });
+
+  it("recovers with the same keys and data after the loss of the hosts and the state", async () => {
+    bucket ??= await startBucketOf(cluster.site);
+    const { folder } = cluster.site;
+    const before = await authorities();
+    for (const name of ["state", ".orrery"]) rmSync(join(folder, name), { recursive: true, force: true });
+    await cluster.loseHosts();
+    assert.deepEqual(await vms(), []);
+    cluster.dataCenter.env.ORRERY_BACKUP_SECRET_KEY = cluster.site.read("secret.txt");
+    await orrery(`recover luna --etcd latest --key ${join(folder, "key.txt")} --yes`);
+    assert.deepEqual(await authorities(), before);
+    await cluster.assertComplete();
+    await assertKubernetes(cluster.facts.release.kubernetes);
+    assert.deepEqual(await cluster.secrets(), ["before"]);
+    await succeed("preview --expect-no-changes --stack luna");
   });
 
   it("has no VMs and no running nodes after destroy", async () => {

@@ -11,12 +11,10 @@
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { generateIdentity, identityToRecipient } from "age-encryption";
 import { testTool } from "../../../tools/test-tools.js";
-import { type OutsideBucket, startBucket } from "./support/bucket.ts";
-import { driver } from "./support/driver.ts";
+import { type OutsideBucket, startBucketOf } from "./support/bucket.ts";
 import { serveChart } from "./support/flux-release.ts";
 import { Laptop } from "./support/laptop.ts";
 import { vendorLocalCharts } from "./support/local-charts.ts";
@@ -92,13 +90,7 @@ describe("the worst day on real Talos", () => {
   let stopCharts: () => void;
 
   before(async () => {
-    if (!existsSync(pathOf("key.txt"))) {
-      writeFileSync(pathOf("key.txt"), await generateIdentity());
-      writeFileSync(pathOf("secret.txt"), randomUUID());
-    }
-    bucket = await startBucket(pathOf("bucket"), read("secret.txt"));
-    const backup = { ...bucket.settings, publicKey: await identityToRecipient(read("key.txt")) };
-    cluster.site.edit("shared", (config) => Object.assign(config, { backup }));
+    bucket = await startBucketOf(cluster.site);
     stopCharts = await serveChart("shop", shopChart);
     await cluster.open();
   });
@@ -170,13 +162,10 @@ describe("the worst day on real Talos", () => {
 
   it("clones the site after the loss of the hosts, the node, its disks, the site and the home folder", async () => {
     writeFileSync(pathOf("password.txt"), await shop.password());
-    await cluster.dataCenter.close();
-    await driver("remove", node);
-    rmSync(pathOf("data-center"), { recursive: true, force: true });
+    await cluster.loseHosts();
     for (const name of credentials) renameSync(pathOf(name), pathOf(`old-${name}`));
     laptop.lose();
     writeFileSync(pathOf("keys.json"), JSON.stringify(await bucket.keys()));
-    await cluster.open();
     await laptop.cloneSite();
   });
 

@@ -4,12 +4,15 @@
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { createServer } from "node:tls";
+import { generateIdentity, identityToRecipient } from "age-encryption";
+import type { TestSite } from "../../../lab/support/site.ts";
 import { startWeed } from "../../../support/s3.ts";
 import { privateAuthority } from "./private-authority.ts";
 
@@ -59,6 +62,22 @@ export async function startBucket(folder: string, secretKey: string): Promise<Ou
       await weed.stop("SIGTERM");
     },
   };
+}
+
+/**
+ * Starts a bucket, and sets the site's `backup`. A later run with the same folder finds the same objects and keys: the age
+ * key is in `key.txt`, and the secret of the access key in `secret.txt`.
+ */
+export async function startBucketOf(site: TestSite): Promise<OutsideBucket> {
+  const [key, secret] = [join(site.folder, "key.txt"), join(site.folder, "secret.txt")];
+  if (!existsSync(key)) {
+    writeFileSync(key, await generateIdentity());
+    writeFileSync(secret, randomUUID());
+  }
+  const started = await startBucket(join(site.folder, "bucket"), readFileSync(secret, "utf8"));
+  const backup = { ...started.settings, publicKey: await identityToRecipient(readFileSync(key, "utf8")) };
+  site.edit("shared", (config) => Object.assign(config, { backup }));
+  return started;
 }
 
 /** Node.js does not list a bridge without ports. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { StackOutcome } from "../../../../cli/summary/outcome.ts";
 import { newestDefaults } from "../../../../config/defaults.ts";
@@ -9,7 +9,7 @@ import { run } from "../../../../machines/tools/run-tool.ts";
 import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
 import { TestSite } from "../../../lab/support/site.ts";
 import { type DataCenter, openDataCenter } from "./data-center.ts";
-import type { Description, Extra } from "./driver.ts";
+import { type Description, driver, type Extra } from "./driver.ts";
 import { localCniPatch } from "./local-cni.ts";
 import { within } from "./wait.ts";
 
@@ -57,6 +57,14 @@ export class RealCluster {
 
   async open(): Promise<void> {
     this.dataCenter = await openDataCenter(this.site.folder, this.facts.release.talos, this.extras);
+  }
+
+  /** Deletes all nodes and their disks, and continues with empty hosts. */
+  async loseHosts(): Promise<void> {
+    await this.dataCenter.close();
+    for (const node of this.dataCenter.nodes()) await driver("remove", node);
+    rmSync(join(this.site.folder, "data-center"), { recursive: true, force: true });
+    await this.open();
   }
 
   edit(change: (config: Open) => void): void {
