@@ -24,6 +24,9 @@ import type { Finding } from "./finding.ts";
 const parts = ["taints", "labels"] as const;
 const none = { taints: [], labels: [] };
 
+/** Talos fails until the kubelet has registered the node, and waits up to 90 seconds before it tries again. */
+const firstUpdateMs = 120_000;
+
 export function metadataFindings(stack: string, object: NodeObject, configuration: string): Finding[] {
   const main = mainDocumentOf(configuration);
   const node = object.metadata.name;
@@ -55,6 +58,7 @@ function findingsByHand(stack: string, object: NodeObject, main: unknown, more: 
   // A worker's change is rejected as a whole, so its taints also explain the rest.
   if (added.taints.some((taint) => !more.taints.includes(taint)) && settingAt(main, "machine.type") === "worker")
     return found.slice(0, 1);
+  if (awaitsTalos(object, labels, added)) return [];
   // The values of annotations can be secret.
   const keys = entriesAt(main, "machine.nodeAnnotations").flatMap(([key, value]) =>
     annotations[key] === String(value) ? [] : key,
@@ -68,4 +72,10 @@ function findingsByHand(stack: string, object: NodeObject, main: unknown, more: 
     ...found,
     { node, kind: "annotations", reason: `the node lacks the value of the annotation ${keys.join(", ")}`, next },
   ];
+}
+
+/** Returns whether a node has just registered, and has none of its labels from Talos yet. */
+function awaitsTalos({ metadata }: NodeObject, labels: string[], lacking: Metadata): boolean {
+  const isNew = Math.abs(Date.now() - Date.parse(metadata.creationTimestamp)) < firstUpdateMs;
+  return isNew && labels.length > 0 && labels.every((label) => lacking.labels.includes(label));
 }
