@@ -27,6 +27,8 @@ describe("the resource options of Cluster", () => {
       .resources()
       .filter(({ urn, custom }) => custom && urn.includes("orrery:index"))
       .map(({ urn, id, created, resourceHooks }) => JSON.stringify([withoutCluster(urn), id, created, resourceHooks]))
+      // A VM only gets this hook once its node is deployed.
+      .map((identity) => identity.replace('"luna-new-disks",', ""))
       .sort();
   let first: string[];
 
