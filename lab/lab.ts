@@ -179,7 +179,7 @@ function runWithPauses(clock: Clock, speed: number): () => void {
 function bootMetal(world: World, site: Site, talos: TalosLab): void {
   const seen = world.part("metal", () => []);
   for (const machine of site.metal) {
-    // The firmware of a machine without a configuration is set up as its stack file says.
+    // The firmware of a machine without a configuration matches its stack file.
     const known = talos.api.machines.get(machine.key);
     if (known && !known.persisted) known.hardware.secureBoot = machine.secureBoot;
     if (seen.includes(machine.key)) continue;

@@ -35,7 +35,7 @@ export function explainSilence(situation: Situation): { causes: Cause[]; warning
     .filter((each) => !cutOff.includes(each))
     .map((each) => {
       // `up` cannot add a node to a cluster without etcd.
-      if (quorum && each.kind === "lost") return { ...each, next: "get the quorum of etcd back first" };
+      if (quorum && each.kind === "lost") return { ...each, next: "restore the etcd quorum first" };
       return isCutOff && each.kind === "silent" ? { ...each, next: `${ofAccess}; otherwise, ${each.next}` } : each;
     });
   const groups = [...Map.groupBy(ofNodes, ({ reason, next }) => `${reason} ${next}`).values()];

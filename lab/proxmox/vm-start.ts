@@ -63,7 +63,7 @@ function assertMemory(dataCenter: DataCenter, vm: VmState, neighbors: VmState[])
 }
 
 /**
- * Takes the first free device of each mapping. For a mapping with one device, the error names its user.
+ * Takes the first free device of each mapping. For a mapping with one device, the error includes the VM that uses it.
  * Source: github.com/proxmox/qemu-server, src/PVE/QemuServer/PCI.pm (`choose_hostpci_devices`, `reserve_pci_usage`).
  */
 function choosePciDevices(dataCenter: DataCenter, vm: VmState, neighbors: VmState[]): string[] {

@@ -152,7 +152,7 @@ export interface Machine {
   bootFault?: BootFault;
   /** Error with which every installer fails on it. @default none */
   installerFault?: string;
-  /** Whether its firmware enforces Secure Boot, whatever the stack file says. @default that of `hardware` */
+  /** Whether its firmware enforces Secure Boot, regardless of the stack file. @default that of `hardware` */
   secureBoot?: boolean;
   /** Whether its running reboot skips the firmware. @default false */
   usesKexec?: boolean;

@@ -8,7 +8,7 @@ import { observeEach } from "../observed/running-system.ts";
 
 /**
  * Returns a text for each node, which is the same for those with the same model, boot loader and next installer.
- * A node that does not answer is a kind of its own.
+ * A node that does not answer gets a unique text.
  */
 export async function readKinds(
   nodes: readonly { node: NodeAddress; installer: string }[],
@@ -32,7 +32,7 @@ export async function readKinds(
   );
 }
 
-/** Gives the first node of each kind a wave of its own, right before the rest of its wave. */
+/** Moves the first node of each kind into a separate wave, right before the rest of its wave. */
 export function withFirstAlone<Node>(waves: readonly Node[][], kindOf: (node: Node) => unknown): Node[][] {
   const all = waves.flat();
   const isFirst = (node: Node): boolean => all.find((other) => kindOf(other) === kindOf(node)) === node;

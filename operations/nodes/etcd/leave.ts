@@ -19,7 +19,7 @@ interface MemberRemoval {
   node: NodeAddress;
   /** ID of its member. */
   id: string;
-  /** Talos cannot take a learner out of etcd on its own node: it waits for a healthy member. @default false */
+  /** A learner cannot leave etcd by itself, because Talos waits until the member is healthy. @default false */
   isLearner?: boolean;
   /** A remaining control plane with a healthy member. */
   witness: NodeAddress;

@@ -103,7 +103,7 @@ describe("status without two of three control plane nodes", function () {
     const causes = (await causesOf(site)).slice(0, 3).map(({ object, next }) => `${object}: ${next}`);
     assert.deepEqual(causes, [
       "etcd: restore etcd: follow docs/recovery.md#etcd-has-no-quorum",
-      ...gone.map((name) => `Node ${name}: get the quorum of etcd back first`),
+      ...gone.map((name) => `Node ${name}: restore the etcd quorum first`),
     ]);
   });
 });

@@ -77,7 +77,7 @@ describe("the silent nodes of a cluster", () => {
     ["up up deleted up", leader, /^Node cp3: .*up x --only --refresh/],
     ["up up stopped stopped", leader, /^Node cp3\+1: .*power-on x/],
     ["up up stopped deleted", leader, /^Node cp3: .*`qm start 7`/],
-    ["up deleted deleted up", leaderless, /^etcd: .* needs 2 of 3 control plane nodes, and lacks cp2, cp3; restore etcd: follow docs\/recovery.md#etcd-has-no-quorum\nNode cp2\+1: .*; get the quorum of etcd back first$/],
+    ["up deleted deleted up", leaderless, /^etcd: .* needs 2 of 3 control plane nodes, and lacks cp2, cp3; restore etcd: follow docs\/recovery.md#etcd-has-no-quorum\nNode cp2\+1: .*; restore the etcd quorum first$/],
     ["up deleted stopped up", leaderless, /^etcd: .*lacks cp2, cp3; bring back cp3; if that is impossible, follow docs\/recovery.md#etcd-has-no-quorum\n/],
     ["up off metal up", leaderless, /^etcd: .*lacks cp2, cp3; bring back cp2, cp3;/],
     ["up metal metal up", undefined, /^etcd: .*lacks cp2, cp3;/],
