@@ -1,6 +1,8 @@
 /** Describes the changes of charts for people. The terminal, plain Pulumi and pull requests show the same lines. */
+
 import { printable } from "../config/printable.ts";
 import type { ChartObject, ImageChange, ObjectChange, ReleaseChanges } from "./chart-changes.ts";
+import { counted } from "./counted.ts";
 import { objectLines } from "./field-text.ts";
 import { truncateList } from "./truncate-list.ts";
 
@@ -97,7 +99,8 @@ function isInstallation({ from, objects }: ReleaseChanges): boolean {
 
 function headline(release: ReleaseChanges): string {
   const { from, version, objects, images, regenerated = [] } = release;
-  if (from === undefined) return `new, ${version}, ${count(objects, "object")}, ${count(images, "image")}`;
+  if (from === undefined)
+    return `new, ${version}, ${counted(objects.length, "object")}, ${counted(images.length, "image")}`;
   const versions = from === version ? `stays at ${version}` : `${from} -> ${version}`;
   return objects.length + regenerated.length > 0 ? versions : `${versions}, no object changes`;
 }
@@ -139,7 +142,7 @@ function linesOf(release: ReleaseChanges, withFields: boolean): string[] {
     ...(withFields || definitions.length < 2
       ? changed("update", definitions)
       : section("~ update", [definitionsText(definitions)])),
-    ...section("~ update", relabeled.length > 0 ? [`${count(relabeled, "object")}: only version labels`] : []),
+    ...section("~ update", relabeled.length > 0 ? [`${counted(relabeled.length, "object")}: only version labels`] : []),
     ...section("  hook", hooks.map(title).sort()),
   ];
 }
@@ -156,7 +159,7 @@ function isChangedDefinition({ kind, action, onlyVersionLabels }: ObjectChange):
 
 function definitionsText(definitions: readonly ObjectChange[]): string {
   const plurals = definitions.map(({ name }) => name.replace(/\..*/, ""));
-  return `${count(definitions, "CRD")}: ${limited(plurals, listed).join(", ")}`;
+  return `${counted(definitions.length, "CRD")}: ${limited(plurals, listed).join(", ")}`;
 }
 
 function remarkOn({ action, fields }: ObjectChange, withFields: boolean): string {
@@ -185,10 +188,6 @@ function imageText({ from, to }: ImageChange): string {
 
 function limited(texts: string[], most: number): string[] {
   return truncateList(texts, most, { keep: most - 1 });
-}
-
-function count({ length }: readonly unknown[], noun: string): string {
-  return `${length} ${noun}${length === 1 ? "" : "s"}`;
 }
 
 /** A name in a chart must not add lines or commands for the terminal. */

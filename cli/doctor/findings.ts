@@ -1,4 +1,5 @@
 import { describe, type Problem, type StackFiles } from "../../config/index.ts";
+import { counted } from "../../model/counted.ts";
 import type { NodePlan, VmPlan } from "../../model/facts.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 
@@ -74,7 +75,7 @@ export function renderResults(results: readonly CheckResult[]): string {
   ]);
   const count = (severity: Diagnosis["severity"]) => {
     const { length } = results.flatMap(({ findings }) => findings).filter((each) => each.severity === severity);
-    return `${length} ${severity}${length === 1 ? "" : "s"}`;
+    return counted(length, severity);
   };
   return `${lines.join("\n")}\n\n${count("error")}, ${count("warning")}\n`;
 }

@@ -1,4 +1,5 @@
 import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
+import { counted } from "../../model/counted.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { causeLine } from "../../operations/observed/platform/causes.ts";
 import { backupText } from "../backup/backup-status.ts";
@@ -7,7 +8,7 @@ import { etcdText } from "../summary/etcd-text.ts";
 import { addonDetails, causesOf } from "../summary/platform-text.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
 import { type ClusterView, expiryOf, type FleetView, isControlPlane, levelOf, type NodeView } from "./fleet-view.ts";
-import { badge, type Content, count, gib, type Html, html, idOf, lines, message, span, table } from "./html.ts";
+import { badge, type Content, gib, type Html, html, idOf, lines, message, span, table } from "./html.ts";
 
 const headings = ["Cluster", "Health", "Nodes", "Talos", "Kubernetes", "Soak time", "Pending", "Certificates"];
 const nothing = html`<span class="dim">–</span>`;
@@ -39,14 +40,14 @@ function overview({ name, health, nodes, summary, details }: ClusterView, nowMs:
     talos,
     kubernetes,
     since && span(nowMs - Date.parse(since)),
-    summary && (pending.length > 0 ? badge("info", count(pending.length, "change")) : "None"),
+    summary && (pending.length > 0 ? badge("info", counted(pending.length, "change")) : "None"),
     expiry && (expiry.level === "ok" ? expiry.text : badge(expiry.level, expiry.text)),
   ];
   if (soak?.waiting) cells[3] = [cells[3], html`<small>waits for ${soak.after}</small>`];
   const squares = nodes.map((node) => html`<i class="${levelOf(node)}${isControlPlane(node) && " cp"}"></i>`);
   return html`<span class="name"><b>${name}</b><small>${summary?.purpose ?? details?.planned.purpose}</small></span>
     <span>${badge(health.level, health.text)}${summary && lacksBackup(summary) && html`<small>${badge("warn", "No backup")}</small>`}</span>
-    <span class="squares" role="img" aria-label="${count(nodes.length, "node")}">${squares}</span>
+    <span class="squares" role="img" aria-label="${counted(nodes.length, "node")}">${squares}</span>
     ${cells.map((cell, index) => html`<span><em>${headings[index + 3]} </em>${cell ?? nothing}</span>`)}`;
 }
 
@@ -119,7 +120,7 @@ export function timeOf(ms: number): string {
 function nodeRow(cluster: string, node: NodeView): Html {
   const { name, state, host, vmId, cores, memoryMiB, addresses } = node;
   const place = host ? html`<a href="#${idOf("host", host)}">${host}</a>` : vmId === undefined && "bare metal";
-  const size = cores && memoryMiB ? `${count(cores, "core")}, ${gib(memoryMiB)} GiB` : "";
+  const size = cores && memoryMiB ? `${counted(cores, "core")}, ${gib(memoryMiB)} GiB` : "";
   // Kubernetes reports a node as ready for some time after its machine has stopped.
   const text = node.absence ?? (node.isDown && !factsOfState(state).isDown ? "off" : state);
   return html`<tr id="${idOf("node", cluster, name)}"><th>${name}<td>${badge(levelOf(node), text)}<td>${roleOf(node)}

@@ -1,4 +1,5 @@
 /** Combines the stacks of `status --json` to clusters and hosts. Pure functions. */
+import { counted } from "../../model/counted.ts";
 import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { causeLine, stateOf } from "../../operations/observed/platform/causes.ts";
@@ -8,7 +9,7 @@ import type { GuestStatus, HostStatus } from "../summary/data-center.ts";
 import type { RunOutcome, StackOutcome } from "../summary/outcome.ts";
 import { causesOf, shownCauses } from "../summary/platform-text.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
-import { count, type Level, span } from "./html.ts";
+import { type Level, span } from "./html.ts";
 
 export interface NodeView {
   name: string;
@@ -202,6 +203,6 @@ export function expiryOf(expires: string, nowMs: number): Note {
   const leftMs = Date.parse(expires) - nowMs;
   if (leftMs <= 0) return { level: "bad", text: "expired" };
   const days = leftMs / 86_400_000;
-  const text = `${days > 730 ? count(Math.floor(days / 365), "year") : span(leftMs)} left`;
+  const text = `${days > 730 ? counted(Math.floor(days / 365), "year") : span(leftMs)} left`;
   return { level: days <= 30 ? "bad" : days <= 60 ? "warn" : "ok", text };
 }

@@ -1,7 +1,8 @@
+import { counted } from "../../model/counted.ts";
 import type { HostStatus } from "../summary/data-center.ts";
 import { type FleetView, isControlPlane, isDeployed, type NodeView, waitsForRepair } from "./fleet-view.ts";
 import { type Impact, impactsOf } from "./host-failure.ts";
-import { badge, type Content, count, gib, type Html, html, idOf, lines } from "./html.ts";
+import { badge, type Content, gib, type Html, html, idOf, lines } from "./html.ts";
 
 /** Number of clusters that a host shows without a click. */
 const shownClusters = 5;
@@ -26,10 +27,10 @@ function hostCard(host: HostStatus, view: FleetView): Html {
   const sum = (key: "cores" | "memoryMiB") => [...nodes, ...others].reduce((all, each) => all + (each[key] ?? 0), 0);
   const [memoryMiB, cores] = [sum("memoryMiB"), sum("cores")];
   const memory = `${gib(memoryMiB)}${host.memoryMiB ? ` of ${gib(host.memoryMiB)}` : ""} GiB`;
-  const cpu = `${count(cores, "core")}${host.threads ? ` on ${count(host.threads, "thread")}` : ""}`;
+  const cpu = `${counted(cores, "core")}${host.threads ? ` on ${counted(host.threads, "thread")}` : ""}`;
   const facts = [
-    count(nodes.length, "node"),
-    others.length > 0 && count(others.length, "other guest"),
+    counted(nodes.length, "node"),
+    others.length > 0 && counted(others.length, "other guest"),
     host.usedMemoryMiB && `${gib(host.usedMemoryMiB)} GiB in use`,
     ...host.addresses,
   ];
@@ -64,7 +65,7 @@ function verdict({ name, state }: HostStatus, impacts: Impact[]): Content {
   const lose = ([first, ...rest]: Impact[]) =>
     rest.length > 0 ? `${rest.length + 1} clusters lose` : `${first?.cluster} loses`;
   const quorum = stopped.length > 0 ? `${lose(stopped)} etcd quorum` : "No cluster loses etcd quorum";
-  const workers = `${lost === 0 ? "No worker" : count(lost, "worker")} lost${idle.length > 0 ? `; ${lose(idle)} all` : ""}`;
+  const workers = `${lost === 0 ? "No worker" : counted(lost, "worker")} lost${idle.length > 0 ? `; ${lose(idle)} all` : ""}`;
   return html`<div class="verdict ${stopped.length > 0 ? "bad" : idle.length > 0 ? "warn" : "ok"}">
     <h4>${state === "offline" ? `While ${name} is offline` : `If ${name} fails`}</h4>
     ${lines([badge(stopped.length > 0 ? "bad" : "ok", quorum), badge(idle.length > 0 ? "warn" : lost > 0 ? "info" : "ok", workers)])}
@@ -73,7 +74,7 @@ function verdict({ name, state }: HostStatus, impacts: Impact[]): Content {
 
 function impactRow({ cluster, stack, nodes, etcd, workers, losesQuorum, losesAllWorkers }: Impact): Html {
   const quorum = `${losesQuorum ? "lose" : "keep"} quorum (${etcd.left} of ${etcd.members} left)`;
-  const lost = `lose ${workers.lost} of ${count(workers.all, "worker")}`;
+  const lost = `lose ${workers.lost} of ${counted(workers.all, "worker")}`;
   const effects = [
     nodes.some(isControlPlane) && (losesQuorum ? html`<b class="bad">${quorum}</b>` : quorum),
     workers.lost > 0 && (losesAllWorkers ? html`<b class="warn">${lost}</b>` : lost),

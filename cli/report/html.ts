@@ -1,5 +1,6 @@
 /** HTML in which every interpolated value is text, unless it is HTML itself. */
 import { printable } from "../../config/printable.ts";
+import { counted } from "../../model/counted.ts";
 
 export class Html {
   readonly source: string;
@@ -53,10 +54,6 @@ export function idOf(...names: string[]): string {
   return names.map((name) => name.replace(/[^A-Za-z0-9-]/g, (each) => `_${each.charCodeAt(0)}_`)).join(".");
 }
 
-export function count(number: number, noun: string): string {
-  return `${number} ${noun}${number === 1 ? "" : "s"}`;
-}
-
 export function gib(memoryMiB: number): string {
   const value = memoryMiB / 1024;
   return String(value < 100 ? Math.round(value * 10) / 10 : Math.round(value));
@@ -65,6 +62,6 @@ export function gib(memoryMiB: number): string {
 /** Rounds a time span down: `5 hours`, `12 days`. */
 export function span(ms: number): string {
   const minutes = Math.max(0, Math.floor(ms / 60_000));
-  if (minutes < 120) return count(minutes, "minute");
-  return minutes < 48 * 60 ? count(Math.floor(minutes / 60), "hour") : count(Math.floor(minutes / 1440), "day");
+  if (minutes < 120) return counted(minutes, "minute");
+  return minutes < 48 * 60 ? counted(Math.floor(minutes / 60), "hour") : counted(Math.floor(minutes / 1440), "day");
 }

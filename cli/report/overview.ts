@@ -1,9 +1,10 @@
 /** The top of the page: totals, and what needs attention. */
 
+import { counted } from "../../model/counted.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { expectedNodes, type FleetView, isDeployed, type Note, waitsForRepair } from "./fleet-view.ts";
 import { impactsOf } from "./host-failure.ts";
-import { badge, count, type Html, html, idOf, message } from "./html.ts";
+import { badge, type Html, html, idOf, message } from "./html.ts";
 
 /** Number of findings that are shown without a click. */
 const shownFindings = 5;
@@ -64,7 +65,7 @@ export function findingsOf(view: FleetView): OverviewNote[] {
     if (summary && health.level === "bad" && expectedNodes(nodes).every(({ state }) => state === "unknown")) {
       own.push({ level: "bad", text: "does not answer" });
     } else if (down.length > 0) {
-      own.push({ level: health.level, text: `has ${count(down.length, "node")} down: ${down.join(", ")}` });
+      own.push({ level: health.level, text: `has ${counted(down.length, "node")} down: ${down.join(", ")}` });
     }
     for (const { name, state, machines } of summary?.downstream ?? []) {
       if (!machines || (machines.total > 0 && machines.ready === machines.total)) continue;

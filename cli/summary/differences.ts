@@ -1,6 +1,8 @@
 /** Finds differences between a running cluster and its stack file. */
+
 import { existsSync } from "node:fs";
 import { z } from "zod";
+import { counted } from "../../model/counted.ts";
 import type { ClusterFacts, VmPlan } from "../../model/facts.ts";
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import { queryCluster } from "../../operations/clients/query-cluster.ts";
@@ -64,7 +66,7 @@ function hardwareDifferences(
   const runningMiB = memory?.endsWith("Ki") ? Number.parseInt(memory, 10) / 1024 : undefined;
   const hasMemory = runningMiB === undefined || (runningMiB <= memoryMiB && runningMiB > 0.9 * memoryMiB);
   return [
-    ...(cpu === undefined || Number(cpu) === cores ? [] : [`${cpu} cores instead of ${cores}`]),
+    ...(cpu === undefined || Number(cpu) === cores ? [] : [`${counted(Number(cpu), "core")} instead of ${cores}`]),
     ...(hasMemory ? [] : [`${Math.round(runningMiB)} MiB of memory instead of ${memoryMiB}`]),
   ];
 }

@@ -3,6 +3,7 @@ import { annotateProblems } from "../../config/annotations.ts";
 import { type Location, locationText, pathInSite } from "../../config/locations.ts";
 import { printable } from "../../config/printable.ts";
 import { located, type Problem } from "../../config/problems.ts";
+import { counted } from "../../model/counted.ts";
 import { messageOf } from "../../model/message.ts";
 import { siteFolder } from "../../setup/places.js";
 import { useInHints } from "../context/invocation.ts";
@@ -65,7 +66,7 @@ export function findingText({ file, line = 1, column = 1, message }: ValidationM
 
 /** Findings have the form of a compiler's messages, which editors can read. */
 export function validationText({ files, errors, warnings, skipped }: Validation): string {
-  const count = ({ length }: unknown[], noun: string) => `${length || "no"} ${noun}${length === 1 ? "" : "s"}`;
+  const count = ({ length }: unknown[], noun: string) => (length === 0 ? `no ${noun}s` : counted(length, noun));
   const findings = [
     ...errors.map((finding) => findingText(finding, "error")),
     ...warnings.map((finding) => findingText(finding, "warning")),

@@ -1,6 +1,8 @@
 /** Devices of the hosts that are passed through to VMs with resource mappings. */
+
 import { type ClusterConfig, type SharedConfig, unknownName } from "../../config/index.ts";
 import { type Problem, uniqueByPath } from "../../config/problems.ts";
+import { counted } from "../../model/counted.ts";
 import { type NodeIdentity, overrideKey, settingsLayers, settingsPath } from "./node-settings.ts";
 
 type Proxmox = SharedConfig["proxmox"];
@@ -96,7 +98,7 @@ export function sharedDeviceProblems(placed: readonly Placed[], config: ClusterC
       const names = [...new Set(users.map(({ node }) => node))];
       const used = [...new Set(users.map((each) => `"${each.device.mapping}"`))];
       const who = names.length > 1 ? `${names.join(" and ")} use` : `${names[0]} uses`;
-      const count = `${paths.length} such device${paths.length === 1 ? "" : "s"}`;
+      const count = counted(paths.length, "such device");
       const message =
         used.length > 1
           ? `${who} the ${device.kind} mappings ${used.join(" and ")}, which both contain ${paths.join(" and ")} on ${host}`

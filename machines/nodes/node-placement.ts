@@ -3,6 +3,7 @@
 import { migrationObstacle } from "../../config/host-groups.ts";
 import { type ClusterConfig, type SharedConfig, unknownName } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
+import { counted } from "../../model/counted.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { homeOf } from "../proxmox/vms/vm-holds.ts";
 import { devicesOf, hostsWith, type Placed, unknownMappings } from "./node-devices.ts";
@@ -138,7 +139,7 @@ export function sharedHostProblems(
         path: `overrides.${group.map(({ member }) => overrideKey(member)).at(-1)}.host`,
         value: host,
         message: `${names.join(" and ")} would run on ${host} together, so they would fail together`,
-        allowed: `at most ${most} control plane${most === 1 ? "" : "s"} on each of ${hosts.join(", ")}`,
+        allowed: `at most ${counted(most, "control plane")} on each of ${hosts.join(", ")}`,
         hint: "set the host of one of them in overrides, or use other suffixes",
       };
     },

@@ -19,13 +19,13 @@ describe("differences between a cluster and its stack file", () => {
     const items = [
       node("lunacp01", "v1.12.0", "v1.32.10", cores, memoryMiB - 200),
       node("lunawk01", "v1.11.5", "v1.32.10", 6, worker.memoryMiB / 2),
-      node("lunawk02", "v1.11.5", "v1.32.10", 4, worker.memoryMiB + 200),
+      node("lunawk02", "v1.11.5", "v1.32.10", 1, worker.memoryMiB + 200),
     ];
     const stored = facts.nodes.map(({ name, vm }) => ({ name, size: vm && { ...vm, sockets: 1 } }));
     assert.deepEqual(differences(JSON.stringify({ items }), facts, stored), [
       "lunawk01, lunawk02: Talos v1.11.5, Kubernetes 1.32.10; release stable has Talos v1.12.0, Kubernetes 1.32.10",
       "lunawk01 runs with 4096 MiB of memory instead of 8192: it must be restarted",
-      "lunawk02 runs with 4 cores instead of 6 and 8392 MiB of memory instead of 8192: it must be restarted",
+      "lunawk02 runs with 1 core instead of 6 and 8392 MiB of memory instead of 8192: it must be restarted",
     ]);
   });
 });
