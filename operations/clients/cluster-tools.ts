@@ -57,6 +57,7 @@ export interface OperationOptions extends RecoveryOptions {
 export const withoutLock: OperationOptions["lock"] = { hold: async () => {} };
 
 export interface Tools extends PrivateFolder {
+  cluster: Pick<RunningCluster, "nodes" | "offline">;
   talosctl: Talosctl;
   kubectl: () => Promise<KubernetesNodes>;
 }
@@ -110,7 +111,7 @@ export class ClusterTools {
         });
         return api;
       };
-      return work({ talosctl, write, kubectl });
+      return work({ cluster: this.cluster, talosctl, write, kubectl });
     });
   }
 

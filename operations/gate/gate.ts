@@ -13,6 +13,7 @@ import { Leaders, waitForLeaders } from "../health/leader-election.ts";
 import type { Before } from "../health/node-health.ts";
 import { type GateOptions, type NodeUpdate, RolloutState, type Wait } from "../health/rollout-state.ts";
 import type { ToleranceResult } from "../health/tolerance.ts";
+import { requireOwnMachine } from "../observed/find-machine.ts";
 import { errorBehind, observe } from "../observed/observation.ts";
 import { uncordonAfter } from "./drain.ts";
 import { isHung, isSilent, planEntry } from "./entry-decision.ts";
@@ -79,6 +80,8 @@ export class Gate extends Operation<GateOptions> {
     const before = await observe(() => stateBefore(node, seen, tools));
     if (before.isKnown) update.before = before.value;
     else if (!update.cutsPower) throw errorBehind(before);
+    // Proxmox VE finds a VM without its address.
+    if (!update.cutsPower) await requireOwnMachine(node, tools, update.formerName);
     update.isHung = isHung({ node, update, seen: seen.nodes }, { hasTalosAnswered: before.isKnown });
     this.options.announce?.(`${node.name} ${update.isHung ? "reboots" : "is drained and reboots"}`);
     if (update.isHung) this.options.log(`${node.name} is not drained, because it does not answer`);

@@ -6,6 +6,7 @@ import type { Progress } from "../clients/progress.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import type { NodeUpdate } from "../health/rollout-state.ts";
 import { waitingFor } from "../health/wait-causes.ts";
+import { requireOwnMachine } from "../observed/find-machine.ts";
 import { type Observation, observe } from "../observed/observation.ts";
 
 /** Time for a machine to answer after a reboot, in seconds: `talosctl`'s default. Servers test their hardware. */
@@ -36,9 +37,11 @@ interface RebootChanges {
  */
 export async function rebootNode(
   node: NodeAddress,
-  { talosctl, write }: Tools,
+  tools: Tools,
   { update, configuration, address, healthTimeoutSeconds = 0, viaFirmware, progress }: Permission & RebootChanges,
 ): Promise<void> {
+  const { talosctl, write } = tools;
+  await requireOwnMachine(node, tools, update?.formerName);
   const { bootedAt } = update?.before ?? (await talosctl.machineStatus(node));
   if (configuration) await talosctl.applyAtNextBoot(node, await write(`${node.name}.yaml`, configuration));
   await talosctl.reboot(node, viaFirmware || update?.hasWrittenSystem);

@@ -11,6 +11,7 @@ import { messageOf } from "../../model/message.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { rebootNode } from "../gate/reboot-node.ts";
+import { stayingNodeProblem } from "../observed/find-machine.ts";
 
 export interface RunningWorker extends NodeAddress {
   /** Its boot before the restore; absent if it did not answer. */
@@ -47,8 +48,12 @@ export async function restartWorkers(workers: RunningWorker[], tools: Tools, opt
   const boots = await Promise.all(workers.map((node) => bootOf(node, talosctl)));
   const stale: RunningWorker[] = [];
   for (const [index, node] of workers.entries()) {
-    if (node.bootedAt === undefined || boots[index] === undefined) {
-      log(`${node.name} has not answered; if it has been running since before the restore, reboot it`);
+    const hasAnswered = node.bootedAt !== undefined && boots[index] !== undefined;
+    const other = hasAnswered ? await stayingNodeProblem(node, tools.cluster, tools).catch(messageOf) : undefined;
+    if (!hasAnswered || other) {
+      log(
+        `${node.name} has not answered${other ? ` (${other})` : ""}; if it has been running since before the restore, reboot it`,
+      );
     } else if (node.bootedAt === boots[index]) {
       await talosctl.call(node, ["service", "kubelet", "restart"]).catch((error: unknown) => log(messageOf(error)));
       if (node.hasPods) stale.push(node);

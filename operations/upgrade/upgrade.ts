@@ -17,8 +17,9 @@ import { during, reporting } from "../clients/progress.ts";
 import { findBroken, findWithoutApi } from "../health/broken-nodes.ts";
 import { waitForLeaders } from "../health/leader-election.ts";
 import { ofNodes, withCauses } from "../health/wait-causes.ts";
+import { requireOwnMachine } from "../observed/find-machine.ts";
 import { bootsSecurely } from "../observed/running-image.ts";
-import { observeRunning } from "../observed/running-system.ts";
+import { observeEach, observeRunning } from "../observed/running-system.ts";
 import { supplyManifests } from "./bootstrap-manifests.ts";
 import { kubernetesRepairIn, repairKubernetes, repairsIn, requireSameMinor, withRepairsFirst } from "./broken-first.ts";
 import { supplyExtensionFile } from "./extension-files.ts";
@@ -53,6 +54,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
     const { healthTimeoutSeconds, machineConfiguration, removeNodes, leaving = [], measured } = this.options;
     const found = await survey(this.options, tools, healthTimeoutSeconds);
     requireAllNodes(found);
+    await requireOwnMachines(found, tools);
     const steps = stepsOf(found);
     const broken = await findBroken(existingNodes(this.options), tools).catch(() => undefined);
     const withoutApi = broken ? [] : await findWithoutApi(this.options, tools);
@@ -224,6 +226,13 @@ async function refuseUnsignedSystems({ waves }: Survey, { talosctl }: Tools): Pr
       );
     }
   }
+}
+
+/** The answers of another machine would show a node as upgraded, or as due. */
+async function requireOwnMachines({ nodes }: Survey, tools: Tools): Promise<void> {
+  const all = nodes.map(({ node }) => node);
+  for (const answer of (await observeEach(all, (node) => requireOwnMachine(node, tools))).values())
+    if (!answer.isKnown) throw new Error(answer.reason);
 }
 
 function requireAllNodes({ problems }: Survey): void {

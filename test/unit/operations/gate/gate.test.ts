@@ -40,6 +40,7 @@ describe("gate for changes to running nodes", () => {
     for (const { address, name } of nodes) {
       machine(address, "running", "boot-1");
       dryRun(address, name, "without");
+      tools.answer(address, "get nodename -o json", JSON.stringify({ spec: { nodename: name } }));
       tools.answer(address, "service kubelet", kubeletService(100));
       tools.answer(address, "get machineconfig v1alpha1 -o json", JSON.stringify({ spec: "machine: {}" }));
       tools.answer("cluster", `cordon ${name}`, "");

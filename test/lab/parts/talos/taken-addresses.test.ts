@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import { Reboot } from "../../../../operations/gate/reboot.ts";
+import { rebootNode } from "../../../../operations/gate/reboot-node.ts";
+import { readWorkers, restartWorkers } from "../../../../operations/restore/stale-workers.ts";
+import { reinstall } from "../../../../operations/upgrade/reinstall.ts";
+import { installerOf, openRig, type Rig } from "./operations-rig.ts";
+
+describe("a node whose address another node has got", () => {
+  let rig: Rig;
+  beforeEach(async () => {
+    rig = await openRig("v1.13.8", [11, 21, 22]);
+  });
+  afterEach(() => rig.close());
+
+  const taken = /the machine at fd00:102::21 is the node node22, not node21; give each node its own address/;
+  const changes = () => rig.events("node.cordon", "node.upgrade", "node.reboot");
+  const withWorker = (work) =>
+    new ClusterTools(rig.options.cluster).use((tools) => work(rig.options.cluster.nodes[1], tools));
+
+  function swapAddresses(): void {
+    const [one, other] = ["node21", "node22"].map((name) => rig.machineOf(name).active);
+    [one.addresses, other.addresses] = [other.addresses, one.addresses];
+  }
+
+  it("is neither drained nor rebooted, until it has its address again", async () => {
+    swapAddresses();
+    for (const restarts of [undefined, { vmOf: () => undefined }])
+      await assert.rejects(new Reboot({ ...rig.options, restarts }).run("node21"), taken);
+    await withWorker((node, tools) => assert.rejects(rebootNode(node, tools, { skipsGate: "etcd-is-full" }), taken));
+    assert.deepEqual(changes(), []);
+    swapAddresses();
+    await new Reboot(rig.options).run("node21");
+    assert.deepEqual(rig.events("node.reboot"), ["node.reboot node21"]);
+  });
+
+  it("stops an upgrade before its first change, and the installation on a reused machine", async () => {
+    swapAddresses();
+    await assert.rejects(rig.upgrade({ to: "v1.13.9" }).run(), taken);
+    const system = { talos: "v1.13.9", installer: installerOf("v1.13.9") };
+    await withWorker((node, tools) =>
+      assert.rejects(reinstall([{ ...node, system, macAddresses: [] }], rig.options, tools), taken),
+    );
+    assert.deepEqual(changes(), []);
+  });
+
+  it("gets no system if that happens during an upgrade", async () => {
+    const log = (message: string) => /^saved an etcd snapshot/.test(message) && swapAddresses();
+    await assert.rejects(rig.upgrade({ to: "v1.13.9" }, { log }).run(), taken);
+    assert.deepEqual(rig.events("node.upgrade"), ["node.upgrade node11"]);
+  });
+
+  it("is only reported after a restore", () =>
+    withWorker(async (node, tools) => {
+      swapAddresses();
+      const [worker] = await readWorkers([node], tools.talosctl);
+      await restartWorkers([{ ...worker, hasPods: true }], tools, rig.options);
+      assert.match(rig.logged.join(), /node21 has not answered \(the machine at .* is the node node22\); .* reboot it/);
+      assert.deepEqual(changes(), []);
+    }));
+
+  it("is not rebooted if the name is unknown, but if a patch has set one that no other node has", () =>
+    withWorker(async (node, tools) => {
+      tools.talosctl.nodeName = () => Promise.reject(new Error("timeout"));
+      await assert.rejects(rebootNode(node, tools, { skipsGate: "etcd-is-full" }), /timeout/);
+      assert.deepEqual(changes(), []);
+      tools.talosctl.nodeName = async () => "patched";
+      await rebootNode(node, tools, { skipsGate: "etcd-is-full" });
+      assert.deepEqual(changes(), ["node.reboot node21"]);
+    }));
+});
