@@ -34,20 +34,19 @@ export async function readKeptSystem(
   if (!version) throw new Error("Talos has not reported its version");
   const talos = version.spec.version;
   const image = imageOf(extensions.map(({ spec }) => spec.metadata));
-  // The configuration that named the old installer is gone, and only a schematic identifies an image.
-  const unknown = schematicIn(system.installer) ? undefined : "may run another image";
   const obstacle = keptTalosObstacle(talos, role, system);
   return {
     talos,
-    difference: differenceFrom({ talos, image }, system) ?? unknown,
+    difference: keptDifference({ talos, image }, system, { hasSkippedInstaller: true }),
     problem: obstacle && keptTalosProblem(talos, obstacle, system),
   };
 }
 
-/** Returns how the Talos version or the image differ; undefined if they do not, or if no schematic shows it. */
-export function differenceFrom(
+/** Returns why a new node needs the planned system; undefined if it has that one. */
+export function keptDifference(
   { talos, image }: { talos: string; image: RunningImage },
   system: Pick<SystemGoal, "talos" | "kubernetes" | "installer" | "content">,
+  { hasSkippedInstaller }: { hasSkippedInstaller: boolean },
 ): string | undefined {
   const wanted = schematicIn(system.installer);
   // Talos' own images have no schematic.
@@ -56,7 +55,9 @@ export function differenceFrom(
     ...(talos === system.talos ? [] : [`runs Talos ${talos} instead of ${system.talos}`]),
     ...(isOther ? [imageDifference(image, system)?.text ?? "runs another image"] : []),
   ];
-  return texts.join(", and ") || undefined;
+  if (texts.length > 0) return texts.join(", and ");
+  // The configuration that named the old installer is gone, and only a schematic identifies an image.
+  return hasSkippedInstaller && wanted === undefined ? "may run another image" : undefined;
 }
 
 /** Returns why a node cannot start with the Talos version on its disk, and then get the planned one. */

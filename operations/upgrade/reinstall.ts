@@ -12,7 +12,7 @@ import { during } from "../clients/progress.ts";
 import { waitForBoot } from "../gate/reboot-node.ts";
 import { schematicIn, versionsIn } from "../observed/configured-versions.ts";
 import { requireOwnMachine } from "../observed/find-machine.ts";
-import { differenceFrom } from "../observed/kept-system.ts";
+import { keptDifference } from "../observed/kept-system.ts";
 import { type RunningSystem, readRunning } from "../observed/running-system.ts";
 import { readKinds, withFirstAlone } from "./machine-kinds.ts";
 
@@ -32,8 +32,7 @@ export async function reusedDifference(
 ): Promise<string | undefined> {
   const { system, keepsOtherSystem } = node;
   if (!system) return undefined;
-  const unknown = keepsOtherSystem && !schematicIn(system.installer) ? "may run another image" : undefined;
-  const difference = differenceFrom(running, system) ?? unknown;
+  const difference = keptDifference(running, system, { hasSkippedInstaller: keepsOtherSystem === true });
   return difference && !(await talosctl.isContainer(node)) ? difference : undefined;
 }
 
