@@ -41,6 +41,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     write,
     failBoot,
     selectPrevious,
+    bootFromNetwork,
     wipe,
   };
   world.clock.handle("talos.phase", (key) => advance(part.machines[key] as Machine));
@@ -252,6 +253,12 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     enter(machine, "booting", durationsMs.boot);
   }
 
+  /** Power-cycles a machine that has Talos on its disk into another system. That one uses the disk, and installs nothing. */
+  function bootFromNetwork(machine: Machine, system: Installation): void {
+    machine.netbooted = system;
+    enter(machine, "booting", durationsMs.boot);
+  }
+
   /**
    * Deletes configuration and data, but not the installed Talos, and reboots.
    * @param keepsState keeps the configuration
@@ -362,7 +369,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     if (timeError(part, machine)) machine.waitsForTime = true;
     enter(machine, "running");
     retryTime(machine);
-    world.record("node.running", nodeName, { cluster: clusterName, talos: machine.installed?.talosVersion });
+    world.record("node.running", nodeName, { cluster: clusterName, talos: talosVersionOf(machine) });
     etcd.considerJoins(clusterId);
   }
 
@@ -380,6 +387,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     const { key } = machine.hardware;
     world.clock.cancel("talos.phase", key);
     delete machine.usesKexec;
+    if (phase === "rebooting" || phase === "off") delete machine.netbooted;
     machine.phase = phase;
     machine.phaseSinceMs = world.clock.nowMs;
     if (forMs !== undefined) world.clock.schedule(forMs, "talos.phase", key);
@@ -394,8 +402,13 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
 
 export type Machines = ReturnType<typeof openMachines>;
 
+/** Returns the system that a machine runs; undefined if that is its boot image. */
+export function systemOf({ netbooted, installed }: Machine): Installation | undefined {
+  return netbooted ?? installed;
+}
+
 export function talosVersionOf(machine: Machine): string {
-  return machine.installed?.talosVersion ?? machine.hardware.bootImage?.talosVersion ?? "";
+  return systemOf(machine)?.talosVersion ?? machine.hardware.bootImage?.talosVersion ?? "";
 }
 
 /** Cloud platforms read their network from cloud-init and validate configurations differently. */

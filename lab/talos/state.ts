@@ -128,6 +128,8 @@ export interface Machine {
   hardware: MachineHardware;
   phase: MachinePhase;
   installed?: Installation;
+  /** System from the network, which it runs instead of the installed one until its next reboot. @default none */
+  netbooted?: Installation;
   /** Name of the disk with the installed system. @default the first one without data */
   systemDisk?: string;
   /** Partitions of volumes in their order, by the bus path or name of their disk. @default none */

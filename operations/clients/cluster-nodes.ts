@@ -41,8 +41,8 @@ export interface GateNode extends NodeAddress {
   sysctlNames?: string[];
   /** @default unknown, outside of an `up` or a preview */
   system?: SystemGoal;
-  /** Set when this run configures a machine whose disk has another system, until the node has the planned one. */
-  keepsOtherSystem?: true;
+  /** True if this run configures a machine whose disk can have another system; false once it has written the planned one. */
+  keepsOtherSystem?: boolean;
 }
 
 export interface EtcdHealth {

@@ -56,6 +56,7 @@ export interface RouteStatus {
 export interface TalosSpecs {
   addresses: AddressStatus;
   blockdevices: { type: string; parent?: string };
+  cmdline: { cmdline: string };
   discoveredvolumes: {
     dev_path: string;
     parent_dev_path?: string;

@@ -1,12 +1,14 @@
 /**
  * Compares the Talos on the disk of a machine in maintenance mode with the planned system. A reset keeps Talos, and an
  * installed Talos skips its installer, so the node first starts with its old version, extensions and kernel arguments.
+ * If it has booted from the network, that only shows at its next reboot.
  * Source: github.com/siderolabs/talos, v1.14.1: `Install` in internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer.go.
  */
 import { kubernetesRange, minorNumber } from "../../config/compatibility.ts";
 import { hasDocuments } from "../../machines/config/forms/versions.ts";
 import type { GateNode, SystemGoal } from "../clients/cluster-nodes.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { readBootSource } from "./boot-source.ts";
 import { emptySchematic, schematicIn } from "./configured-versions.ts";
 import { imageDifference } from "./running-differences.ts";
 import { imageOf } from "./running-image.ts";
@@ -22,10 +24,11 @@ export interface KeptSystem {
 
 /** Returns undefined if the machine has no Talos on a disk, or if the node's system is unknown. */
 export async function readKeptSystem(
-  { role, system }: GateNode,
+  node: GateNode,
   at: NodeAddress,
   talosctl: Talosctl,
 ): Promise<KeptSystem | undefined> {
+  const { role, system } = node;
   if (!system || (await talosctl.listFromAny(at, "systemdisk")).length === 0) return undefined;
   const [[version], extensions] = await Promise.all([
     talosctl.listFromAny(at, "version"),
@@ -37,17 +40,27 @@ export async function readKeptSystem(
   const obstacle = keptTalosObstacle(talos, role, system);
   return {
     talos,
-    difference: keptDifference({ talos, image }, system, { hasSkippedInstaller: true }),
+    difference: await keptDifference(node, { talos, image, at, disk: "kept" }, talosctl),
     problem: obstacle && keptTalosProblem(talos, obstacle, system),
   };
 }
 
+/** The system that a machine runs, before or after its first configuration. */
+interface Seen {
+  talos: string;
+  image: RunningImage;
+  at: NodeAddress;
+  /** Whether Talos was already on its disk, or has been written by this run. @default unknown */
+  disk?: "kept" | "written";
+}
+
 /** Returns why a new node needs the planned system; undefined if it has that one. */
-export function keptDifference(
-  { talos, image }: { talos: string; image: RunningImage },
-  system: Pick<SystemGoal, "talos" | "kubernetes" | "installer" | "content">,
-  { hasSkippedInstaller }: { hasSkippedInstaller: boolean },
-): string | undefined {
+export async function keptDifference(
+  { role, system, macAddresses }: GateNode,
+  { talos, image, at, disk }: Seen,
+  talosctl: Talosctl,
+): Promise<string | undefined> {
+  if (!system) return undefined;
   const wanted = schematicIn(system.installer);
   // Talos' own images have no schematic.
   const isOther = wanted !== undefined && wanted !== (image.schematic ?? emptySchematic);
@@ -57,7 +70,14 @@ export function keptDifference(
   ];
   if (texts.length > 0) return texts.join(", and ");
   // The configuration that named the old installer is gone, and only a schematic identifies an image.
-  return hasSkippedInstaller && wanted === undefined ? "may run another image" : undefined;
+  if (disk === "kept" && wanted === undefined) return "may run another image";
+  // A VM boots from its disk first.
+  if (disk === "written" || !macAddresses) return undefined;
+  const source = await readBootSource(at, talosctl);
+  if (source === "elsewhere") return "has not booted from its disk, which can have another system";
+  // One of two members cannot reboot, and a doubt is no reason to refuse it.
+  const canReboot = !(system.hasEtcdPair && role === "controlplane");
+  return source === "unknown" && disk === "kept" && canReboot ? "may have another system on its disk" : undefined;
 }
 
 /** Returns why a node cannot start with the Talos version on its disk, and then get the planned one. */

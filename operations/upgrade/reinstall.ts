@@ -30,9 +30,8 @@ export async function reusedDifference(
   running: RunningSystem,
   { talosctl }: Pick<Tools, "talosctl">,
 ): Promise<string | undefined> {
-  const { system, keepsOtherSystem } = node;
-  if (!system) return undefined;
-  const difference = keptDifference(running, system, { hasSkippedInstaller: keepsOtherSystem === true });
+  const disk = node.keepsOtherSystem === undefined ? undefined : node.keepsOtherSystem ? "kept" : "written";
+  const difference = await keptDifference(node, { ...running, at: node, disk }, talosctl);
   return difference && !(await talosctl.isContainer(node)) ? difference : undefined;
 }
 
@@ -71,7 +70,7 @@ async function reinstallNode(node: GateNode, options: ReinstallOptions, tools: T
   await during(`installing Talos on ${node.name}`, options.progress, () => writeUnchecked(talosctl, node, installer));
   const missing = await waitForBoot(node, bootedAt, talosctl, options.progress);
   if (missing.length > 0) throw new Error(`${missing.join("; ")}; check its console and its boot order`);
-  delete node.keepsOtherSystem;
+  node.keepsOtherSystem = false;
   const left = await reusedDifference(node, await readRunning(node, talosctl), tools);
   if (left) throw new Error(`it still ${left}; check its console and its boot order`);
 }

@@ -4,7 +4,7 @@ import { staticPods } from "../../talos/components.ts";
 import { configVersion } from "../../talos/configuration.ts";
 import { blockDevices, discoveredVolumes, diskSpecs, systemDiskOf } from "../../talos/disks.ts";
 import { enforcesSecureBoot, schematicOfInstaller } from "../../talos/installers.ts";
-import { addressesOf, configurationOf, talosVersionOf } from "../../talos/machines.ts";
+import { addressesOf, configurationOf, systemOf, talosVersionOf } from "../../talos/machines.ts";
 import { mountStatuses } from "../../talos/mounts.ts";
 import type { Machine } from "../../talos/state.ts";
 import { timeError, timeServersOf } from "../../talos/uplink.ts";
@@ -153,7 +153,18 @@ const kinds: Record<string, Kind> = {
   securitystate: {
     type: "SecurityStates.talos.dev",
     namespace: "runtime",
-    items: (_api, machine) => ({ securitystate: { secureBoot: enforcesSecureBoot(machine) } }),
+    items: (_api, machine) => ({
+      securitystate: { secureBoot: enforcesSecureBoot(machine), bootedWithUKI: machine.installed !== undefined },
+    }),
+  },
+  cmdline: {
+    type: "KernelCmdlines.runtime.talos.dev",
+    namespace: "runtime",
+    // With UEFI, iPXE puts the name of the kernel first. A signed image ignores the command line of its loader.
+    items: (_api, machine) => {
+      const name = machine.netbooted && !enforcesSecureBoot(machine) ? "kernel-amd64 " : "";
+      return { cmdline: { cmdline: `${name}talos.platform=${systemOf(machine)?.platform ?? "metal"}` } };
+    },
   },
   staticpods: {
     type: "StaticPods.kubernetes.talos.dev",
@@ -179,7 +190,7 @@ const kinds: Record<string, Kind> = {
     namespace: "runtime",
     // The Image Factory adds an extension with the schematic and its ID. The lab only knows the content of a factory's images.
     items: (api, machine) => {
-      const version = schematicOfInstaller(machine.installed?.image ?? "");
+      const version = schematicOfInstaller(systemOf(machine)?.image ?? "");
       if (version === undefined) return {};
       const extraInfo = api.world.state.parts.talos?.schematics[version];
       const names: string[] = parse(extraInfo ?? "")?.customization?.systemExtensions?.officialExtensions ?? [];

@@ -15,13 +15,15 @@ describe("a machine that has kept an older Talos", () => {
   /** Returns the options of a new run, which knows nothing of earlier ones. */
   function runFor(talos: string, more = {}) {
     const { options } = rig.upgrade({ to: talos, ...more });
-    const nodes = options.cluster.nodes.map((node) => ({ ...node, system: goal(talos) }));
+    const nodes = options.cluster.nodes.map((node) => ({ ...node, macAddresses: [], system: goal(talos) }));
     const cluster = { ...options.cluster, nodes };
     return { options: { ...options, cluster }, nodes, tools: new ClusterTools(cluster) };
   }
 
-  async function configureAgain(talos: string, more = {}): Promise<void> {
+  async function configureAgain(talos: string, more = {}, beforeInstall = () => {}): Promise<void> {
     rig.lab.talos.api.machines.wipe(rig.machineOf("node21"));
+    await rig.lab.world.clock.sleep(60_000);
+    beforeInstall();
     await rig.lab.world.clock.sleep(60_000);
     const { options, nodes, tools } = runFor(talos, more);
     await tools.use(async (each) => install(nodes[1], nodes[1], await options.machineConfiguration("node21"), each));
@@ -54,6 +56,35 @@ describe("a machine that has kept an older Talos", () => {
     const machine = rig.machineOf("node21");
     assert.equal(machine.installed?.talosVersion, "v1.12.5");
     assert.doesNotMatch(rig.lab.talos.api.activeConfiguration(machine), /catching-up/);
+  });
+
+  function bootFromNetwork(name: string, machine = rig.machineOf(name)): void {
+    const system = { talosVersion: "v1.12.5", image: installerOf("v1.12.5"), platform: "metal" };
+    rig.lab.talos.api.machines.bootFromNetwork(machine, system);
+  }
+
+  it("gets the planned system on its disk, if it has booted that one from the network", async () => {
+    rig = await openRig("v1.12.4", [11, 21]);
+    const machine = rig.machineOf("node21");
+    await configureAgain("v1.12.5", {}, () => bootFromNetwork("node21", machine));
+    assert.deepEqual([await up("v1.12.5"), await up("v1.12.5")], [["node21"], []]);
+    assert.equal(machine.installed?.talosVersion, "v1.12.5");
+  });
+
+  it("gets it in a new cluster too, even if another run has configured it", async () => {
+    rig = await openRig("v1.12.4", [11, 12]);
+    bootFromNetwork("node12");
+    await rig.lab.world.clock.sleep(120_000);
+    const { options, nodes, tools } = runFor("v1.12.5");
+    const run = () => tools.use((each) => reinstall([nodes[1]], options, each));
+    assert.deepEqual([await run(), await run()], [true, false]);
+    assert.equal(rig.machineOf("node12").installed?.talosVersion, "v1.12.5");
+  });
+
+  it("needs no reboot if it has booted the planned system from its disk", async () => {
+    rig = await openRig("v1.12.4", [11, 21]);
+    await configureAgain("v1.12.4");
+    assert.deepEqual([await up("v1.12.4"), rig.events("node.upgrade")], [[], []]);
   });
 
   it("is not configured if it rejects a document of the planned version", async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { emptySchematic } from "../../../../operations/observed/configured-versions.ts";
-import { keptTalosObstacle, readKeptSystem } from "../../../../operations/observed/kept-system.ts";
+import { keptDifference, keptTalosObstacle, readKeptSystem } from "../../../../operations/observed/kept-system.ts";
 
 describe("the Talos that a machine has kept on its disk", () => {
   const goal = { talos: "v1.13.9", kubernetes: "1.35.12", form: "v1.13", isNewCluster: false };
@@ -54,6 +54,38 @@ describe("the Talos that a machine has kept on its disk", () => {
       assert.deepEqual(await readKeptSystem(node, node, talosctl), { talos, difference, problem: undefined });
       resources.systemdisk = [];
       assert.equal(await readKeptSystem(node, node, talosctl), undefined);
+    });
+  }
+
+  const [elsewhere, doubt] = [/^has not booted from its disk/, /^may have another system on its disk$/];
+  const args = "talos.platform=metal console=tty0 pti=on";
+  const [uefi, bios, signed] = [{ bootedWithUKI: true }, {}, { bootedWithUKI: true, secureBoot: true }];
+  const pair = { system: { ...goal, installer: factory(one), hasEtcdPair: true } };
+
+  for (const [title, cmdline, security, disk, changes, difference] of [
+    ["systemd-boot", args, uefi, "kept", {}, /^$/],
+    ["GRUB on its disk", `BOOT_IMAGE=/B/vmlinuz ${args}`, bios, "kept", {}, /^$/],
+    ["GRUB on an ISO", `BOOT_IMAGE=/boot/vmlinuz ${args}`, bios, "kept", {}, elsewhere],
+    ["PXELINUX", `${args} BOOT_IMAGE=talos/vmlinuz`, bios, "kept", {}, elsewhere],
+    ["a loader that names the initramfs", `${args} initrd=initramfs.xz`, uefi, "kept", {}, elsewhere],
+    ["iPXE with UEFI", `kernel-amd64 ${args}`, uefi, "kept", {}, elsewhere],
+    ["iPXE, before an interruption", `kernel-amd64 ${args}`, uefi, undefined, {}, elsewhere],
+    ["iPXE, after the disk was written", `kernel-amd64 ${args}`, uefi, "written", {}, /^$/],
+    ["iPXE or kexec with a BIOS", args, bios, "kept", {}, doubt],
+    ["kexec after an installation", args, bios, undefined, {}, /^$/],
+    ["Secure Boot", args, signed, "kept", {}, doubt],
+    ["Secure Boot, as a VM", args, signed, "kept", { macAddresses: undefined }, /^$/],
+    ["Secure Boot, as one of two members", args, signed, "kept", pair, /^$/],
+    ["Secure Boot, as a worker of two members", args, signed, "kept", { ...pair, role: "worker" }, doubt],
+    ["iPXE, as one of two members", `kernel-amd64 ${args}`, uefi, "kept", pair, elsewhere],
+    ["an unreported command line", undefined, uefi, "kept", {}, doubt],
+  ]) {
+    it(`runs the planned system, and has booted with ${title}`, async () => {
+      const resources = { cmdline: cmdline ? [{ cmdline }] : [], securitystate: [security] };
+      const talosctl = { listFromAny: async (_, type) => resources[type].map((spec) => ({ spec })) };
+      const node = { role: "controlplane", macAddresses: [], system: { ...goal, installer: factory(one) }, ...changes };
+      const seen = { talos: goal.talos, image: { schematic: one, extensions: [] }, at: node, disk };
+      assert.match((await keptDifference(node, seen, talosctl)) ?? "", difference);
     });
   }
 });
