@@ -11,13 +11,13 @@ import type { ClusterContext } from "./args.ts";
 
 /** @param resetUnrecorded runs before a destroy deletes the only credentials for machines that the state does not have */
 export function createSecrets(
-  { name, parent, facts, config, deployed }: ClusterContext,
+  { name, parent, facts, config, deployed, deployedStack }: ClusterContext,
   resetUnrecorded: () => Promise<void>,
 ): Secrets {
   // A destroy calls the hooks that the last `up` has stored, so the hook always exists.
   const reset = resourceHook(`${name}-reset-unrecorded`, resetUnrecorded);
   const installsMetal = onlineNodes(facts.nodes).some(
-    ({ name, metal, isKept }) => metal && !isKept && !deployed.nodes.has(name),
+    ({ name, metal, isKept }) => metal && !isKept && !(deployed.nodes.has(name) && deployedStack.hasGuard),
   );
   return new Secrets(
     `${name}-secrets`,

@@ -38,8 +38,9 @@ export class DeployedStack {
   newVms?: NewVms;
   /** Inputs that VMs keep because of devices that were added by hand, by the name of the VM. */
   keptInputs: ReadonlyMap<string, readonly string[]> = new Map();
+  /** False until an `up` has succeeded. */
+  readonly hasGuard: boolean;
   private readonly urns: ReadonlySet<string>;
-  private readonly hasGuard: boolean;
 
   /** @param urns of all resources in the state */
   constructor(urns: readonly string[] = [], isDestroyed = false) {

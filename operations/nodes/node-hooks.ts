@@ -20,6 +20,7 @@ import { once } from "../../model/once.ts";
 import { types } from "../../model/resource-types.ts";
 import { allowed, refused, unknown, type Verdict } from "../../model/verdict.ts";
 import type { StoreAccess } from "../backup/store.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
 import { previewInstallation } from "../configuration/first-configuration.ts";
 import type { PublicValues } from "../configuration/public-values.ts";
@@ -442,12 +443,21 @@ export class NodeHooks {
     await this.resetUnrecorded();
   }
 
-  /** Resets the machines of a destroyed cluster that have no resource, because their first answer was lost. */
+  /**
+   * Resets the machines of a destroyed cluster that have no resource, because their first answer was lost. Without a
+   * deletion guard, only the deletion of the secrets shows a destroy, so the other new machines are reset here too.
+   */
   readonly resetUnrecorded = once(async (): Promise<void> => {
-    if (!this.args.deployedStack.isDestroyed) return;
+    const { deployedStack } = this.args;
+    if (deployedStack.isReplaced()) return;
     const { configurations, options, created } = await this.operations();
-    const nodes = options.cluster.nodes.filter((node) => node.macAddresses && created.configurations.has(node.name));
-    await Promise.all(nodes.map((node) => configurations.removal.resetIfRunning(node)));
+    const { removal } = configurations;
+    const reset = async (node: GateNode): Promise<void> => {
+      if (!deployedStack.isDestroyed && node.isKept) return;
+      if (created.configurations.has(node.name)) await removal.resetIfRunning(node);
+      else if (!deployedStack.isDestroyed) await removal.reset(node);
+    };
+    await Promise.all(options.cluster.nodes.filter((node) => node.macAddresses).map(reset));
   });
 
   /** Returns what {@link leave} will decide. */

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { addressesOf } from "../../../lab/talos/machines.ts";
+import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 
 const mac = (end: number) => `02:00:00:00:00:${end}`;
@@ -56,6 +57,16 @@ describe("bare metal that is not where the state says", () => {
     });
     await loseAnswer("up home", "plane");
     assert.ok((await effectsOf(() => site.succeed("destroy home --yes"))).includes("node.reset plane"));
+    await site.pass(120);
+  });
+
+  it("resets it with plain `pulumi destroy` too, after a first `up` has failed twice", async () => {
+    await loseAnswer("up home", "plane");
+    const faults = [{ provider: "command", operation: "create", kind: "error" as const }];
+    for (const _ of [1, 2]) assert.equal((await site.run("up home --only", undefined, { faults })).ok, false);
+    const destroy = async () =>
+      assert.deepEqual(await withPulumi(site, "home", (stack, all) => stack.destroy({ ...all, runProgram: true })), []);
+    assert.deepEqual(await effectsOf(destroy), ["node.reset plane"]);
     await site.pass(120);
   });
 
