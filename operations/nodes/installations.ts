@@ -94,10 +94,12 @@ export class Installations {
     const isSlow = causes.length > 0 && Date.now() - (this.waitingSinceMs.get(node.name) ?? 0) >= startMs;
     const stage = found?.status.stage ?? "starting";
     const phase = stage === "running" ? "joining the cluster" : stage;
+    // The reasons of a health check already name the node.
+    const named = (text: string): string => (text.startsWith(`${node.name} `) ? text : `${node.name}: ${text}`);
     return [
       {
-        text: `${node.name}: ${[describeUnmet(state), ...causes.map(describeCause)].join(", and ")}`,
-        summary: `${node.name}: ${[summarize(state), ...causes.map(summarizeCause)].join(", and ")}`,
+        text: named([describeUnmet(state), ...causes.map(describeCause)].join(", and ")),
+        summary: named([summarize(state), ...causes.map(summarizeCause)].join(", and ")),
         node: node.name,
         phase: obstacles.length > 0 || isSlow ? undefined : phase,
       },
