@@ -243,7 +243,14 @@ describe("the loss of volumes with a node", () => {
   );
 
   const ceph = ({ mons = "bcd", size = 3, details = {}, spec = {}, pool = "block", ageMinutes = 1 } = {}): Objects => {
-    const lastChecked = new Date(Date.now() - ageMinutes * 60_000).toISOString();
+    const report = {
+      health: "HEALTH_WARN",
+      details,
+      // A test can run many minutes after its file was loaded.
+      get lastChecked() {
+        return new Date(Date.now() - ageMinutes * 60_000).toISOString();
+      },
+    };
     const daemon = (app: string) => (node: string) => ({
       metadata: { labels: { app } },
       spec: { template: { spec: { nodeSelector: { "kubernetes.io/hostname": `host-${node}` } } } },
@@ -251,9 +258,7 @@ describe("the loss of volumes with a node", () => {
     });
     return {
       ...volume({ csi: { driver: "storage.rbd.csi.ceph.com", volumeAttributes: { clusterID: namespace, pool } } }),
-      "cephclusters.ceph.rook.io": [
-        { metadata: { name: "c", namespace }, spec, status: { ceph: { health: "HEALTH_WARN", details, lastChecked } } },
-      ],
+      "cephclusters.ceph.rook.io": [{ metadata: { name: "c", namespace }, spec, status: { ceph: report } }],
       "cephblockpools.ceph.rook.io": [{ metadata: { name: "block", namespace }, spec: { replicated: { size } } }],
       deployments: [...[...mons].map(daemon("rook-ceph-mon")), ...names.map(daemon("rook-ceph-osd"))],
     };
