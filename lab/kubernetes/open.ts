@@ -1,9 +1,9 @@
 import type { Repositories } from "../git/repositories.ts";
 import type { Properties } from "../protocol/properties.ts";
-import type { CallContext, CheckFailure, LabProvider } from "../protocol/provider.ts";
+import type { CallContext, CheckFailure, Child, LabProvider } from "../protocol/provider.ts";
 import { unsupported } from "../schema/check-inputs.ts";
 import { decode } from "../talos/client-credentials.ts";
-import type { ClusterMachines } from "../talos/interface.ts";
+import type { ClusterMachines, KubernetesObject } from "../talos/interface.ts";
 import { partsOf } from "../talos/kubeconfig.ts";
 import type { World } from "../world/world.ts";
 import type { Connection } from "./api.ts";
@@ -62,9 +62,23 @@ export function openKubernetes(world: World, machines: ClusterMachines, reposito
       };
       return { ...anyObject, check };
     },
+    components: { "kubernetes:yaml/v2:ConfigGroup": configGroup },
     functions: {},
   };
   return { provider, clusters };
+}
+
+/** Source: pulumi-kubernetes v4.32.0, provider/pkg/provider/yaml/v2/yaml.go (`register`). */
+function configGroup(name: string, { objs, files, yaml, resourcePrefix = name }: Properties): Child[] {
+  if (files || yaml) throw new Error("the lab's ConfigGroup only supports objs");
+  return (objs as KubernetesObject[]).map((object) => {
+    const { apiVersion, kind, metadata } = object;
+    return {
+      type: `kubernetes:${apiVersion.includes("/") ? "" : "core/"}${apiVersion}:${kind}`,
+      name: `${resourcePrefix}:${metadata.namespace ? `${metadata.namespace}/` : ""}${metadata.name}`,
+      inputs: { ...object },
+    };
+  });
 }
 
 /**

@@ -4,6 +4,7 @@ import { isObject as isRecord } from "../../config/is-object.ts";
 /** Key that marks special values in Pulumi's wire format; see sdk/nodejs/runtime/rpc.ts of pulumi/pulumi. */
 export const signatureKey = "4dabf18193072939515e22adb298388d";
 const secretSignature = "1b47061264138c4ac30d75fd1eb44270";
+const resourceSignature = "5cf8f73096256a8f31e491e813e4eb8e";
 const outputSignature = "d0e6a833031e9bbcd3f4e8bde6ca49a4";
 
 /** Placeholder for values that are unknown until the resource exists. */
@@ -88,6 +89,11 @@ export function withSecretsOf(properties: Properties, marked: Properties): Prope
     else result = wrapSecrets(result, [key]);
   }
   return result;
+}
+
+/** Returns a reference to a custom resource. The program's SDK turns it into an instance of the resource's class. */
+export function referenceTo(urn: string, id: string): unknown {
+  return { [signatureKey]: resourceSignature, urn, id };
 }
 
 /** Marks a value at any level as secret. */

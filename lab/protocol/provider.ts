@@ -78,7 +78,15 @@ export interface LabProvider {
   resources: Record<string, ResourceType>;
   /** Returns resource types that cannot be listed in advance, by token. @default none */
   otherResources?(token: string): ResourceType | undefined;
+  /** Returns the children of a component that the provider constructs, by token. @default none */
+  components?: Record<string, (name: string, inputs: Properties) => Child[]>;
   functions: Record<string, ProviderFunction>;
+}
+
+export interface Child {
+  type: string;
+  name: string;
+  inputs: Properties;
 }
 
 /**

@@ -1,10 +1,11 @@
 import { createRequire } from "node:module";
+import { promisify } from "node:util";
 import * as grpc from "@grpc/grpc-js";
 import { withoutUndefined } from "../../catalogue/merge.ts";
 import { messageOf } from "../../model/message.ts";
 import type { LabCall } from "../world/faults.ts";
 import type { World } from "../world/world.ts";
-import { type Properties, unknown, unwrap, withSecretsOf, wrapSecrets } from "./properties.ts";
+import { type Properties, referenceTo, unknown, unwrap, withSecretsOf, wrapSecrets } from "./properties.ts";
 import {
   type CallContext,
   type CheckFailure,
@@ -17,6 +18,8 @@ const require = createRequire(import.meta.url);
 const messages = require("@pulumi/pulumi/proto/provider_pb.js");
 const services = require("@pulumi/pulumi/proto/provider_grpc_pb.js");
 const plugin = require("@pulumi/pulumi/proto/plugin_pb.js");
+const monitorMessages = require("@pulumi/pulumi/proto/resource_pb.js");
+const { ResourceMonitorClient } = require("@pulumi/pulumi/proto/resource_grpc_pb.js");
 const status = require("@pulumi/pulumi/proto/status_pb.js");
 const { Struct } = require("google-protobuf/google/protobuf/struct_pb.js");
 const { Empty } = require("google-protobuf/google/protobuf/empty_pb.js");
@@ -185,6 +188,7 @@ function handlersOf(provider: LabProvider): Record<string, (request: Message) =>
       await typeOf(request).delete(request.getId(), oldInputs, outputs, contextOf(request));
       return new Empty();
     },
+    construct: (request) => construct(provider, request),
     async invoke(request) {
       const token: string = request.getTok();
       const fn = provider.functions[token];
@@ -198,6 +202,45 @@ function handlersOf(provider: LabProvider): Record<string, (request: Message) =>
       );
     },
   };
+}
+
+/** Registers a component and its children with the engine, and returns the children as the output `resources`. */
+async function construct({ name, components }: LabProvider, request: Message): Promise<Message> {
+  const childrenOf = components?.[request.getType()];
+  if (!childrenOf) throw new Error(`the lab's ${name} provider has no component ${request.getType()}`);
+  const children = childrenOf(request.getName(), read(request.getInputs()).properties);
+  const monitor = new ResourceMonitorClient(request.getMonitorendpoint(), grpc.credentials.createInsecure());
+  const send = (method: string, body: Message): Promise<Message> => promisify(monitor[method].bind(monitor))(body);
+  const register = async (fields: Record<string, unknown>): Promise<Message> => {
+    const accepted = { Acceptsecrets: true, Aliasspecs: true, Supportsresultreporting: true };
+    const body = message(monitorMessages.RegisterResourceRequest, { ...accepted, ...fields });
+    return send("registerResource", body);
+  };
+  try {
+    const component = await register({
+      Type: request.getType(),
+      Name: request.getName(),
+      Parent: request.getParent(),
+      AliasesList: request.getAliasesList(),
+      DependenciesList: request.getDependenciesList(),
+      Deletedwith: request.getDeletedwith(),
+      Hooks: message(monitorMessages.RegisterResourceRequest.ResourceHooksBinding, {
+        BeforeCreateList: request.getResourceHooks()?.getBeforeCreateList() ?? [],
+      }),
+      ...(request.hasProtect() && { Protect: request.getProtect() }),
+      ...(request.hasRetainondelete() && { Retainondelete: request.getRetainondelete() }),
+    });
+    const urn: string = component.getUrn();
+    const common = { Parent: urn, Custom: true, Provider: request.getProvidersMap().get(name) ?? "" };
+    const resources: unknown[] = [];
+    for (const child of children) {
+      const made = await register({ ...common, Type: child.type, Name: child.name, Object: write(child.inputs) });
+      resources.push(referenceTo(made.getUrn(), made.getId()));
+    }
+    return message(messages.ConstructResponse, { Urn: urn, State: write({ resources }) });
+  } finally {
+    monitor.close();
+  }
 }
 
 function tokenOf(urn: string): string {
