@@ -29,6 +29,8 @@ export function refuseDefaultKubernetes(): () => Promise<unknown> {
   };
   pulumi.runtime.registerStackTransformation((args) => {
     const { type, props, opts } = args;
+    // The SDK passes `urn` for a reference to a registered resource, such as an object in the outputs of a chart.
+    if (opts.urn) return undefined;
     if (!isOfFamily(type, "kubernetes") || opts.provider || opts.parent?.getProvider(type)) return undefined;
     // A hook would be too late, because the engine calls the provider first.
     const checked = check(args);
