@@ -1,4 +1,6 @@
-/** Renders a chart with Helm. Neither command changes the cluster. */
+/** Fetches and renders a chart with Helm. No command changes the cluster. */
+import { existsSync, readdirSync, statSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { run } from "../../machines/tools/run-tool.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
@@ -13,6 +15,44 @@ interface HelmRelease {
 
 /** The manifest that Helm has rendered, or its error. The error can contain secrets. */
 export type HelmOutput = { manifest: string; error?: undefined } | { error: string };
+
+/** The inputs of a `helm.v3.Release` that name its chart. */
+export interface ChartReference {
+  chart: string;
+  version?: string;
+  repositoryOpts?: Partial<Record<"repo" | "caFile" | "certFile" | "keyFile", string>>;
+}
+
+/**
+ * Runs `work` with the archive of the chart that the provider would install. Helm gets no password from the inputs,
+ * because it only accepts one as an argument.
+ * Source: pulumi-kubernetes v4.32.0, helm_release.go (`resolveChartName`, `locateChart`).
+ * @param folder of the project, in which the provider runs
+ * @throws Error without Helm's message, which can repeat a token in a URL
+ */
+export async function withArchive<T>(
+  helm: string,
+  { chart, version, repositoryOpts = {} }: ChartReference,
+  folder: string,
+  work: (archive: string) => Promise<T>,
+): Promise<T> {
+  const { repo = "", caFile, certFile, keyFile } = repositoryOpts;
+  const url = URL.canParse(repo) && !chart.startsWith("oci://") ? repo : undefined;
+  const name = repo && !url && !chart.includes("/") ? `${repo}/${chart}` : chart;
+  const path = resolve(folder, name);
+  if (!url && statSync(path, { throwIfNoEntry: false })?.isFile()) return work(path);
+  if ([repo, chart].some((each) => URL.parse(each)?.password)) throw new Error("the URL of its chart has a password");
+  const options = { repo: url, version, "ca-file": caFile, "cert-file": certFile, "key-file": keyFile };
+  const flags = Object.entries(options).flatMap(([flag, value]) => (value ? `--${flag}=${value}` : []));
+  const args = !url && existsSync(join(path, "Chart.yaml")) ? ["package", path] : ["pull", name, ...flags];
+  return withPrivateFolder(async (_, target) => {
+    const what = `helm ${args[0]}`;
+    const { code } = await run(helm, [...args, "--destination", target], { cwd: folder, timeoutSeconds: 120, what });
+    const [file] = readdirSync(target);
+    if (code !== 0 || !file) throw new Error(`\`${what}\` fails for its chart`);
+    return work(join(target, file));
+  });
+}
 
 /** Renders the next revision of an installed release, with the capabilities and the objects of its cluster. */
 export async function renderUpgrade(

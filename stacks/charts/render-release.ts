@@ -70,8 +70,14 @@ interface Rendering {
   again: (values: Values) => Promise<HelmOutput>;
 }
 
+type RenderedRelease = Pick<PlannedRelease, "name" | "namespace" | "kubernetes" | "application" | "neighbors">;
+
 /** @param values with the texts of their secrets */
-export async function renderRelease(release: PlannedRelease, values: Values, target: RenderTarget): Promise<Rendering> {
+export async function renderRelease(
+  release: RenderedRelease,
+  values: Values,
+  target: RenderTarget,
+): Promise<Rendering> {
   const { name, namespace, kubernetes, application } = release;
   const { helm, archive, cluster } = target;
   const templates = templatesIn(readFileSync(archive));
@@ -108,7 +114,7 @@ export async function renderRelease(release: PlannedRelease, values: Values, tar
   };
 }
 
-export function plannedApis({ neighbors }: PlannedRelease): string[] {
+export function plannedApis({ neighbors }: RenderedRelease): string[] {
   return neighbors
     .flatMap(({ name }) => Object.entries(entryOf(name)?.definitions ?? {}))
     .flatMap(([api, kinds]) => [
@@ -122,7 +128,7 @@ export function plannedApis({ neighbors }: PlannedRelease): string[] {
 /** Returns why a rendering error may be gone when `up` installs the chart; undefined if it will occur again. */
 function doubtOf(
   error: string,
-  { name, neighbors, application }: PlannedRelease,
+  { name, neighbors, application }: RenderedRelease,
   templates: Templates,
   { cluster }: RenderTarget,
 ): string | undefined {

@@ -17,18 +17,23 @@ import { refusalOf } from "../../charts/render-release.ts";
 /** @param loss without volumes and instances if the cluster was not asked */
 export function lossFinding(
   release: PlannedRelease,
-  { object, isDeleted, volumes, instances }: Loss,
+  loss: Loss,
   { stack, allowDataLoss }: { stack: string; allowDataLoss: readonly string[] },
 ): Finding {
-  const entry = chartData(release.name, object, release.cluster);
-  const lost = instances.length > 0 ? describeObjects(object.metadata.name, instances) : describeLoss(volumes);
-  const effect = volumes.length + instances.length > 0 ? `: ${lost}` : ", which can have data";
-  const change = `the upgrade of add-on ${keyOf(release)} ${isDeleted ? "deletes" : "scales down"} ${titleOf(object)}${effect}`;
+  const entry = chartData(release.name, loss.object, release.cluster);
+  const change = `the upgrade of add-on ${keyOf(release)} ${effectOf(loss)}`;
   if (allowDataLoss.includes(entry))
     return finding.warning(change, { allowedBy: "allowDataLoss", effects: ["data-loss"] });
-  const keep = keepingStep(release, { object, isDeleted, volumes, instances });
+  const keep = keepingStep(release, loss);
   const hint = `to keep the data, ${keep}revert the change; or permanently delete the data with \`allowDataLoss: [${entry}]\``;
   return finding.refusal(refusalOf(stack, release.path, change, hint));
+}
+
+/** Returns a loss as the end of a sentence: `deletes PersistentVolumeClaim shop/data: 1 claim would lose ...`. */
+export function effectOf({ object, isDeleted, volumes, instances }: Loss): string {
+  const lost = instances.length > 0 ? describeObjects(object.metadata.name, instances) : describeLoss(volumes);
+  const effect = volumes.length + instances.length > 0 ? `: ${lost}` : ", which can have data";
+  return `${isDeleted ? "deletes" : "scales down"} ${titleOf(object)}${effect}`;
 }
 
 /** Refuses an upgrade after which an application would start without its data. */
@@ -45,8 +50,8 @@ export function unusedClaimFinding(
   return finding.refusal(refusalOf(stack, release.path, change, hint));
 }
 
-function keepingStep(
-  { application, cluster }: PlannedRelease,
+export function keepingStep(
+  { application, cluster }: Pick<PlannedRelease, "application" | "cluster">,
   { object, isDeleted, volumes, instances }: Loss,
 ): string {
   if (!isDeleted) return "set its `persistentVolumeClaimRetentionPolicy.whenScaled` to `Retain` in the values, or ";

@@ -404,11 +404,13 @@ export const groups: Group[] = [
       "catalogue/plan/lost-volumes.ts",
       "operations/addons/replaced-release.ts",
       "stacks/guards/storage/own-namespaces.ts",
+      "stacks/guards/charts/own-releases.ts#upgradeProblem,valuesOf",
     ],
     tests: [
       "test/unit/catalogue/plan/deletion-risks.test.ts",
       "test/unit/catalogue/delivery/deletion-tables.test.ts",
       "test/unit/stacks/guards/storage/own-namespaces.test.ts",
+      "test/unit/stacks/guards/charts/own-releases.test.ts",
     ],
   },
   {
@@ -427,7 +429,7 @@ export const groups: Group[] = [
     sources: [
       "operations/charts/losses.ts",
       "operations/charts/unused-claims.ts",
-      "stacks/guards/charts/release-refusals.ts#lossFinding,unusedClaimFinding",
+      "stacks/guards/charts/release-refusals.ts#lossFinding,effectOf,unusedClaimFinding",
     ],
     tests: ["test/unit/operations/charts/loss-tables.test.ts", "test/unit/operations/charts/losses.test.ts"],
   },

@@ -1,0 +1,127 @@
+/** Checks the upgrade of a Helm release in a user's program for the data that it deletes or abandons. */
+import * as pulumi from "@pulumi/pulumi";
+import type { Values } from "../../../catalogue/addon.ts";
+import { claimDeletionSteps } from "../../../catalogue/plan/lost-volumes.ts";
+import { findHelm } from "../../../machines/tools/helm.ts";
+import type { KubernetesObject } from "../../../model/facts.ts";
+import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { readApis } from "../../../operations/charts/cluster-apis.ts";
+import { compareObjects } from "../../../operations/charts/compare.ts";
+import { deployedManifest } from "../../../operations/charts/deployed-manifest.ts";
+import { type ChartReference, withArchive } from "../../../operations/charts/helm.ts";
+import { isKeptBy, keepClaims, type ReleaseOwner } from "../../../operations/charts/kept-claims.ts";
+import { lossesOf } from "../../../operations/charts/losses.ts";
+import { hookEvents, objectsIn } from "../../../operations/charts/manifest.ts";
+import { unusedClaims } from "../../../operations/charts/unused-claims.ts";
+import { refusalHook } from "../../../operations/hooks/guard-hooks.ts";
+import { hookLog } from "../../../operations/hooks/hooks.ts";
+import { knownInputs } from "../../../operations/hooks/plain-inputs.ts";
+import type { State } from "../../../operations/hooks/read-state.ts";
+import { observe } from "../../../operations/observed/observation.ts";
+import { renderRelease } from "../../charts/render-release.ts";
+import { deployedIn } from "../../read/deployed.ts";
+import { effectOf, keepingStep } from "./release-refusals.ts";
+
+/** Inputs after the provider's check, which has resolved the name and the version, and merged `valueYamlFiles`. */
+interface ReleaseInputs extends ChartReference, ReleaseOwner {
+  values?: Values;
+  resetValues?: boolean;
+  reuseValues?: boolean;
+  postrender?: string;
+}
+
+interface Rendered {
+  objects: KubernetesObject[];
+  /** Why the provider may render other objects. @default it renders the same */
+  doubt?: string | undefined;
+}
+
+interface Upgrade {
+  kubeconfig: KubeconfigText;
+  release: ReleaseOwner;
+  /** @throws Error with a reason that contains no secrets */
+  render: () => Promise<Rendered>;
+  warn: (text: string) => void;
+  isPreview: boolean;
+}
+
+/** Creates a `beforeUpdate` hook. @param folder of the project */
+export function upgradeHook(folder: string, state: Promise<State>): pulumi.ResourceHook {
+  const [warn, isPreview] = [hookLog("warn"), pulumi.runtime.isDryRun()];
+  return refusalHook("own-namespace", "own-release-upgrade", async ({ newInputs = {}, oldOutputs = {} }) => {
+    const deployed = deployedIn(await state);
+    const kubeconfig = deployed.kubeconfig?.();
+    if (!kubeconfig) return undefined;
+    const inputs = newInputs as ReleaseInputs;
+    // In a preview, inputs can wait for other resources. `up` then checks them.
+    const isOpen = Object.values(inputs).some(pulumi.Output.isInstance) || pulumi.containsUnknowns(inputs);
+    if (isOpen && isPreview) return undefined;
+    const release = { name: inputs.name, namespace: inputs.namespace };
+    const render = async (): Promise<Rendered> => {
+      if (inputs.postrender) throw new Error("it has a post-renderer");
+      const values = valuesOf(inputs, (await knownInputs({ values: oldOutputs.values })).values as Values | undefined);
+      const { program: helm, reason } = await findHelm();
+      if (helm === undefined) throw new Error(reason);
+      const planned = { ...release, kubernetes: deployed.release?.kubernetes ?? "", neighbors: [] };
+      const cluster = { kubeconfig, apis: () => readApis(kubeconfig) };
+      const { output, doubt } = await withArchive(helm, inputs, folder, (archive) =>
+        renderRelease(planned, values, { helm, archive, cluster, isUpgrade: true }),
+      );
+      // Helm's message can contain secret values.
+      if (output.error !== undefined) throw new Error("Helm cannot render its chart");
+      return { objects: objectsIn(output.manifest), doubt };
+    };
+    return upgradeProblem({ kubeconfig, release, render, warn, isPreview });
+  });
+}
+
+/**
+ * Returns the values of an upgrade. Helm keeps the deployed ones if it gets none.
+ * Source: github.com/helm/helm, v3.20.2: pkg/action/upgrade.go (`reuseValues`).
+ * @throws Error if they include the defaults of the deployed chart
+ */
+export function valuesOf({ values = {}, resetValues, reuseValues }: ReleaseInputs, deployed: Values = {}): Values {
+  if (resetValues) return values;
+  if (reuseValues) throw new Error("it reuses the values of the deployed chart");
+  return Object.keys(values).length > 0 ? values : deployed;
+}
+
+/**
+ * Returns why an upgrade is refused. If the result of the chart is uncertain, it protects the PVCs instead, like those of
+ * an add-on.
+ * @throws Error if the cluster does not answer
+ */
+export async function upgradeProblem(upgrade: Upgrade): Promise<string | undefined> {
+  const { kubeconfig, release, render, warn, isPreview } = upgrade;
+  const previous = (await deployedManifest(kubeconfig, release)) ?? [];
+  const risksOf = async (rendered: KubernetesObject[]) => {
+    const wanted = rendered.filter((object) => hookEvents(object).length === 0);
+    const isKept = (live: KubernetesObject): boolean => isKeptBy(release, live);
+    const { transitions } = await compareObjects(kubeconfig, { ...release, previous, wanted, isKept });
+    // A PVC that the user has deleted stays for as long as a pod uses it.
+    const losses = (await lossesOf(kubeconfig, transitions()))
+      .map((loss) => ({ ...loss, volumes: loss.volumes.filter(({ isTerminating }) => !isTerminating) }))
+      .filter(({ volumes, instances }) => volumes.length + instances.length > 0);
+    return { losses, unused: await unusedClaims(kubeconfig, transitions()) };
+  };
+  // The chart of a release without data is neither downloaded nor rendered.
+  const all = await risksOf([]);
+  if (all.losses.length + all.unused.length === 0) return undefined;
+
+  const rendered = await observe(render);
+  const { losses, unused } = rendered.isKnown ? await risksOf(rendered.value.objects) : { losses: [], unused: [] };
+  const subject = `the upgrade of Helm release ${release.name}`;
+  const refusals = losses.map((loss) => {
+    const last = loss.volumes.length > 0 ? `; or ${claimDeletionSteps}` : "";
+    return `${subject} ${effectOf(loss)}; to keep the data, ${keepingStep({}, loss)}revert the change${last}`;
+  });
+  if (refusals.length > 0) return refusals.join("\n");
+
+  for (const { namespace, name, user } of unused)
+    warn(`after ${subject}, no pod uses the PVC ${namespace}/${name} of ${user.kind} ${user.metadata.name}`);
+  const doubt = rendered.isKnown ? rendered.value.doubt : rendered.reason;
+  if (doubt === undefined) return undefined;
+  warn(`${subject} is not checked: ${doubt}; \`up\` annotates its PVCs, so that Helm does not delete them`);
+  if (!isPreview) await keepClaims(kubeconfig, [release]);
+  return undefined;
+}
