@@ -290,7 +290,7 @@ export const guardGroups = {
       "deletions",
       "deleting an add-on or a namespace with data, or another tool's Helm release",
     ),
-    "own-namespace": warns(atStep, "data", "deleting PVCs with a resource that your program created"),
+    "own-namespace": warns(atStep, "data", "deleting PVCs with a resource or a Helm upgrade in your program"),
     "recreated-namespace": warns(atStep, "deletions", "relabeling a namespace that someone else has recreated"),
     "claim-changes": warns(strict, "other", "changing the size or storage class of an add-on's existing volumes"),
     "addon-quorum": warns(strict, "other", "scaling down an add-on that needs those servers for quorum"),

@@ -61,6 +61,14 @@ export const types = {
   clusterApiCluster: "kubernetes:cluster.x-k8s.io/v1beta2:Cluster",
 } as const;
 
+/** Components whose children the provider creates, so that no transformation of the program sees them. */
+export const remoteComponents: ReadonlySet<string> = new Set([
+  "kubernetes:helm.sh/v4:Chart",
+  "kubernetes:kustomize/v2:Directory",
+  "kubernetes:yaml/v2:ConfigFile",
+  "kubernetes:yaml/v2:ConfigGroup",
+]);
+
 /** Beginnings that several types share. */
 const families = {
   /** The stack itself, providers and references to other stacks. */

@@ -41,7 +41,7 @@ export async function runInSite(
   checkSdk();
   for (const warning of sdkWarnings()) void pulumi.log.warn(warning);
   if (!isMocked()) requireRehearsalBackend(options.folder);
-  if (!isMocked()) guardOwnNamespaces();
+  if (!isMocked()) guardOwnNamespaces(options.folder);
 
   const stack = pulumi.getStack();
   const run = (onRead?: (files: StackFiles) => void): Promise<Outputs> => readAndRun(stack, runStack, options, onRead);

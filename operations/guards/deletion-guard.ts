@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { settingsPlace } from "../../config/command-name.ts";
-import { isOfFamily, types } from "../../model/resource-types.ts";
+import { isOfFamily, remoteComponents, types } from "../../model/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../model/urn.ts";
 import { knownValue } from "../hooks/after-up.ts";
 import { refusalHook } from "../hooks/guard-hooks.ts";
@@ -127,14 +127,15 @@ export class DeletionGuard extends pulumi.ComponentResource {
 export function collectResources(state: readonly string[]): () => Promise<Collected> {
   const keyOf = (urn: string) => `${fullTypeOf(urn)} ${nameOf(urn)}`;
   const keys = new Set(state.map(keyOf));
-  const resources: { resource: pulumi.Resource; key: string }[] = [];
-  // In a preview, a new resource has no ID. Only a hook tells it from a skipped one.
+  const resources: { resource: pulumi.Resource; key: string; isRemote: boolean; parent?: pulumi.Resource }[] = [];
+  // A component has no ID, nor has a new resource in a preview. Only a hook tells it from a skipped one.
   const planned = new Set<string>();
   let note: pulumi.ResourceHook | undefined;
   pulumi.runtime.registerStackTransformation(({ resource, type, name, props, opts }) => {
     const key = `${type} ${name}`;
-    resources.push({ resource, key });
-    if (!pulumi.runtime.isDryRun()) return undefined;
+    const isRemote = remoteComponents.has(type);
+    resources.push({ resource, key, isRemote, parent: opts.parent });
+    if (!pulumi.runtime.isDryRun() && !isRemote) return undefined;
     note ??= resourceHook("is-planned", ({ urn }) => void planned.add(keyOf(urn)), { onDryRun: true });
     const beforeCreate = [...(opts.hooks?.beforeCreate ?? []), note];
     return { props, opts: { ...opts, hooks: { ...opts.hooks, beforeCreate } } };
@@ -144,10 +145,18 @@ export function collectResources(state: readonly string[]): () => Promise<Collec
     const added = await created(all.filter(({ key }) => !keys.has(key)).map(({ resource }) => resource));
     const stored = all.filter(({ key }) => keys.has(key) && !isOfFamily(key, "pulumi"));
     const lacking = await Promise.all(stored.map(({ resource }) => lacksId(resource)));
-    const existing = all.filter(({ key }) => keys.has(key) || planned.has(key)).map(({ resource }) => resource);
+    const existing = all.filter(({ key }) => keys.has(key) || planned.has(key));
+    // A component stands for all its children in the program, including skipped ones.
+    const custom: pulumi.Resource[] = [...existing.map(({ resource }) => resource), ...added].filter(
+      pulumi.CustomResource.isInstance,
+    );
+    // Only its component can stand for a child that a provider creates.
+    const remote = existing.filter(
+      ({ resource, isRemote }) =>
+        isRemote && all.every((each) => each.parent !== resource || custom.includes(each.resource)),
+    );
     return {
-      // A component stands for all its children, including skipped ones.
-      resources: [...existing, ...added].filter(pulumi.CustomResource.isInstance),
+      resources: [...custom, ...remote.map(({ resource }) => resource)],
       hasSkipped: stored.some(({ key }, index) => lacking[index] && !planned.has(key)),
     };
   };

@@ -28,6 +28,8 @@ export function affects({ guard, prefixes }: PassedRefusal, operation: Operation
 class PassedRefusals {
   /** Returns whether a deletion is known to belong to an update. */
   isUpdate = (): boolean => false;
+  /** Returns why the deletion guard would refuse a destroy. */
+  destroyProblem = async (): Promise<string | undefined> => undefined;
   /** Whether the run empties a broken node, which can be the way out of a refusal. */
   isReplacing = false;
   private readonly refusals: PassedRefusal[] = [];

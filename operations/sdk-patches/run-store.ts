@@ -3,6 +3,7 @@
  * callbacks. Pulumi has no public access to them.
  * Delete this file when no other file of this folder imports it.
  */
+import type { ResourceTransform } from "@pulumi/pulumi";
 
 /** Internal data of the SDK for one run of a program, which its types do not include. */
 export interface RunStore {
@@ -11,7 +12,7 @@ export interface RunStore {
   /** Calls that the SDK waits for before a program ends. */
   settings?: { rpcDone: Promise<unknown> };
   /** Functions that the engine can call. */
-  callbacks?: { _callbacks?: Map<string, unknown> };
+  callbacks?: { _callbacks?: Map<string, object>; registerTransform?: (transform: ResourceTransform) => unknown };
 }
 
 const sdk = globalThis as { asyncLocalStorage?: { getStore(): RunStore | undefined }; globalStore?: RunStore };

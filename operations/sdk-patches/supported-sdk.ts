@@ -59,7 +59,10 @@ const ofOtherPatches: { risk: string; code: Record<string, RegExp> }[] = [
   {
     // engine-transforms.ts
     risk: "guards can misjudge resources that your transforms change",
-    code: { "runtime/callbacks.js": /transform failed.*\._callbacks\b/s, "runtime/settings.js": /\.callbacks\b/ },
+    code: {
+      "runtime/callbacks.js": /async registerTransform\(.*transform failed.*\._callbacks\b/s,
+      "runtime/settings.js": /\.callbacks\b/,
+    },
   },
   {
     // engine-channel.ts

@@ -1,5 +1,6 @@
 /** Surrounds the resources of a stack: the preflight comes before the first, and the deletion guard after the last. */
 
+import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
 import type { ApiContext } from "../../components/network/api-resources.ts";
 import { Leftovers } from "../../machines/proxmox/leftovers.ts";
@@ -56,6 +57,7 @@ export async function guardStack(opened: OpenedStack, protection: Protection): P
   deployed.checkout = opened.checkout;
   const passed = passedRefusals();
   passed.isUpdate = () => deployed.isReplaced();
+  passed.destroyProblem = AsyncResource.bind(protection.destroyProblem);
   passed.isReplacing = emptiedNode !== undefined;
   if (protection.isRunning && !pulumi.runtime.isDryRun() && !destroying && !importing && !recovery?.awaitsEtcd) {
     const storedKubeconfig = protection.storedKubeconfig?.();

@@ -3,8 +3,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { belongsTo, describeLoss, partialDeletionHint } from "../../../catalogue/plan/lost-volumes.ts";
 import { cli } from "../../../config/command-name.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
-import { types } from "../../../model/resource-types.ts";
-import { fullTypeOf, nameOf } from "../../../model/urn.ts";
+import { remoteComponents, types } from "../../../model/resource-types.ts";
+import { chainOf, fullTypeOf, stackOf, urnOf } from "../../../model/urn.ts";
 import {
   type Place,
   readNamespaceVolumes,
@@ -12,11 +12,13 @@ import {
   readReleaseVolumes,
 } from "../../../operations/guards/namespace-volumes.ts";
 import { refusalHook } from "../../../operations/hooks/guard-hooks.ts";
-import { whenRegistered, whenSettled } from "../../../operations/hooks/hooks.ts";
+import { whenSettled } from "../../../operations/hooks/hooks.ts";
 import { passedRefusals } from "../../../operations/hooks/passed-refusals.ts";
 import { readOwnState, type State } from "../../../operations/hooks/read-state.ts";
 import type { Volume } from "../../../operations/observed/storage/claimed-volumes.ts";
+import { ownTransform } from "../../../operations/sdk-patches/engine-transforms.ts";
 import { deployedIn } from "../../read/deployed.ts";
+import { upgradeHook } from "../charts/own-releases.ts";
 
 interface Holder {
   noun: string;
@@ -39,9 +41,8 @@ const holders: Record<string, Holder> = {
 
 interface Planned extends Partial<Place> {
   type: string;
-  resource: string;
-  /** The engine deletes a resource before it has registered it only to replace it. */
-  isRegistered?: true;
+  /** Set once it is registered. The engine deletes a resource before that only to replace it. */
+  urn?: string;
 }
 
 /** Returns the part of the inputs or outputs that has the name and the namespace. */
@@ -55,8 +56,11 @@ function canBe(planned: Planned, { name, namespace }: Partial<Place>): boolean {
   return (planned.name ?? name) === name && (planned.namespace ?? namespace) === namespace;
 }
 
-/** Call it in every run, before any resource: the engine needs the hook to delete a resource that is no longer planned. */
-export function guardOwnNamespaces(state: Promise<State> = readOwnState()): void {
+/**
+ * Call it in every run, before any resource: the engine needs the hook to delete a resource that is no longer planned.
+ * @param folder of the project
+ */
+export function guardOwnNamespaces(folder: string, state: Promise<State> = readOwnState()): void {
   const planned: Planned[] = [];
   const run = passedRefusals();
   // The run reports an unreadable state.
@@ -71,7 +75,7 @@ export function guardOwnNamespaces(state: Promise<State> = readOwnState()): void
     const lost = await holder.read(kubeconfig, { name, namespace: namespace || "default", uid });
     if (lost.length === 0) return undefined;
     const isRenamed = planned.some(
-      (each) => each.type === type && each.resource !== nameOf(urn) && each.name === name && canBe(each, place),
+      (each) => each.type === type && (each.urn ?? urn) !== urn && each.name === name && canBe(each, place),
     );
     const hint = isRenamed
       ? `the program still contains it, so remove the old resource from Pulumi's state instead: ${cli("pulumi")} state delete '${urn}'`
@@ -82,33 +86,65 @@ export function guardOwnNamespaces(state: Promise<State> = readOwnState()): void
   const replacement = refusalHook("own-namespace", "own-namespace-replacement", async ({ urn }) =>
     problemOf(urn, (await state)[urn]?.outputs),
   );
-  const deletion = refusalHook("own-namespace", "own-namespace-deletion", async ({ urn, name, oldOutputs }) => {
-    const type = fullTypeOf(urn);
-    // A destroy deletes a resource that the program still has, and can do so before it deletes the deletion guard.
-    const isKept = planned.some(
-      (each) =>
-        each.type === type && each.resource === name && each.isRegistered && canBe(each, placeIn(type, oldOutputs)),
-    );
-    return isKept || !run.isUpdate() ? undefined : problemOf(urn, oldOutputs);
+  const deletion = refusalHook("own-namespace", "own-namespace-deletion", async ({ urn, oldOutputs }) => {
+    if (!run.isUpdate()) return undefined;
+    const isKept = planned.some((each) => each.urn === urn && canBe(each, placeIn(each.type, oldOutputs)));
+    if (!isKept) return problemOf(urn, oldOutputs);
+    // A destroy deletes a resource that the program still has, and can do so although the deletion guard refuses it.
+    const refusal = await run.destroyProblem();
+    // An update also gets here, when it replaces a resource with a generated name.
+    return refusal && (await problemOf(urn, oldOutputs)) && refusal;
   });
-  pulumi.runtime.registerStackTransformation(({ resource, type, name, props, opts }) => {
-    // Orrery's own resources have their guards.
-    if (!holders[type] || opts.retainOnDelete || opts.hooks?.beforeDelete) return undefined;
-    const entry: Planned = { type, resource: name };
+
+  /** Adds a resource to the plan, and returns its hooks. @param urn resolves once the resource is registered */
+  const guard = (type: string, props: pulumi.Inputs, urn: Promise<string>, hooks: pulumi.ResourceHookBinding = {}) => {
+    const entry: Planned = { type };
     planned.push(entry);
     // The engine reports failed inputs and registrations.
     whenSettled(pulumi.output(placeIn(type, props))).then(
       (place) => Object.assign(entry, { name: place?.name, namespace: place?.namespace }),
       () => {},
     );
+    urn.then(
+      (registered) => Object.assign(entry, { urn: registered }),
+      () => {},
+    );
+    const { beforeCreate = [], beforeDelete = [] } = hooks;
+    return { ...hooks, beforeCreate: [replacement, ...beforeCreate], beforeDelete: [deletion, ...beforeDelete] };
+  };
+
+  /**
+   * Returns a transform for the children of a component, which have already inherited `retainOnDelete` there. One for the
+   * whole stack would make the SDK construct each resource in the inputs of others again, outside of the run.
+   * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/source_eval.go (`RegisterResource`).
+   * @param component resolves once it is registered, which is after all of its children
+   */
+  const guardChildren = (component: () => Promise<string>): pulumi.ResourceTransform =>
+    ownTransform(({ type, name, props, opts }) => {
+      // The program can construct further children.
+      const isGuarded = opts.hooks?.beforeDelete?.some((hook) => hook.name === deletion.name);
+      if (!holders[type] || opts.retainOnDelete || isGuarded) return undefined;
+      const urn = component().then((parent) => urnOf(stackOf(parent), [...chainOf(parent), type], name));
+      // The SDK passes an absent option as false. That would overrule the provider, which deletes a PVC to replace it.
+      const deleteBeforeReplace = (opts as pulumi.CustomResourceOptions).deleteBeforeReplace || undefined;
+      return { props, opts: { ...opts, deleteBeforeReplace, hooks: guard(type, props, urn, opts.hooks) } };
+    });
+
+  let upgrade: pulumi.ResourceHook | undefined;
+  pulumi.runtime.registerStackTransformation(({ resource, type, props, opts }) => {
+    // A reference to a registered resource has no inputs.
+    if (opts.urn) return undefined;
     // The resource only has a URN after its constructor.
-    Promise.resolve()
-      .then(() => whenRegistered([resource]))
-      .then(
-        () => Object.assign(entry, { isRegistered: true }),
-        () => {},
-      );
-    const beforeCreate = [replacement, ...(opts.hooks?.beforeCreate ?? [])];
-    return { props, opts: { ...opts, hooks: { ...opts.hooks, beforeCreate, beforeDelete: [deletion] } } };
+    const whenRegistered = (): Promise<string> => Promise.resolve().then(() => whenSettled(resource.urn));
+    if (remoteComponents.has(type))
+      return { props, opts: { ...opts, transforms: [...(opts.transforms ?? []), guardChildren(whenRegistered)] } };
+    // Orrery's own resources have their guards.
+    if (!holders[type] || opts.hooks?.beforeDelete) return undefined;
+    const hooks = opts.retainOnDelete ? { ...opts.hooks } : guard(type, props, whenRegistered(), opts.hooks);
+    if (type === types.helmRelease) {
+      upgrade ??= upgradeHook(folder, state);
+      hooks.beforeUpdate = [upgrade, ...(hooks.beforeUpdate ?? [])];
+    }
+    return { props, opts: { ...opts, hooks } };
   });
 }

@@ -10,9 +10,9 @@ describe("a namespace of the user's own program", () => {
   const settings = { id: 102, release: "stable", network: { mode: "vlan" }, controlPlanes: { count: 1 }, workers: {} };
   /** @param names of the namespaces, by those of their resources */
   const program =
-    (names: Record<string, string>, files: object | null = {}) =>
+    (names: Record<string, string>, files: object | null = {}, protect = false) =>
     () => {
-      const { kubernetes: provider } = new Cluster("luna", settings, { folder: site.work });
+      const { kubernetes: provider } = new Cluster("luna", { ...settings, protect }, { folder: site.work });
       for (const [resource, name] of Object.entries(names))
         new Namespace(resource, { metadata: { name } }, { provider });
       if (!files) return;
@@ -72,6 +72,12 @@ describe("a namespace of the user's own program", () => {
     const lost = /cannot delete PVC files: 1 claim would lose its volume: default\/files; revert/;
     assert.match(await site.pulumi("up", program({ blog: "blog" }, { storageClassName: "fast" })), lost);
     assert.match(await site.pulumi("up", program({ blog: "blog" }, null)), lost);
+  });
+
+  it("is kept by a destroy that is refused, although the deletion guard does not depend on it", async () => {
+    const guarded = program({ blog: "blog" }, {}, true);
+    assert.match(await site.pulumi("destroy", guarded, { continueOnError: true }), /protect/);
+    assert.ok(has("blog"));
   });
 
   it("is kept if it gets another name, but does not stop a destroy", async () => {

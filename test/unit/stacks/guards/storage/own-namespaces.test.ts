@@ -1,8 +1,10 @@
+import assert from "node:assert/strict";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { types } from "../../../../../model/resource-types.ts";
 import { urnOf } from "../../../../../model/urn.ts";
 import { passedRefusals } from "../../../../../operations/hooks/passed-refusals.ts";
+import { hasEngineTransforms } from "../../../../../operations/sdk-patches/engine-transforms.ts";
 import { guardOwnNamespaces } from "../../../../../stacks/guards/storage/own-namespaces.ts";
 import { testGuard, toolReplies, withHooks } from "../../../../support/guards.ts";
 import { table } from "../../../../support/tables.ts";
@@ -28,7 +30,7 @@ describe("the replacement of a namespace in the user's program", () => {
     ]);
     replies.set(/persistentvolumes/, [{ metadata: { name: "a" }, spec: { claimRef }, status: { phase: "Bound" } }]);
     const program = (watch: () => void): void => {
-      guardOwnNamespaces(Promise.resolve(state));
+      guardOwnNamespaces(".", Promise.resolve(state));
       watch();
       new pulumi.CustomResource(type, "shop", { metadata: { name: "store" } });
     };
@@ -44,7 +46,8 @@ describe("the deletion of a namespace in the user's program", () => {
   const replies = toolReplies();
   const { namespace: type } = types;
   const stack = { project: "orrery", stack: "x" };
-  const urn = urnOf(stack, [type], "shop");
+  // Only the mocks count the stack as a parent.
+  const urn = urnOf({ project: "orrery", stack: "shared" }, [types.stack, type], "shop");
   const oldOutputs = { metadata: { name: "shop", uid: "1" } };
   const cluster = {
     [urnOf(stack, [types.talosCluster, types.kubeconfig], "x")]: {
@@ -60,6 +63,7 @@ describe("the deletion of a namespace in the user's program", () => {
     ({
       planned = blog,
       isUpdate = true,
+      refusal = undefined,
       state = cluster,
       outputs = oldOutputs,
       event = "beforeDelete",
@@ -71,8 +75,8 @@ describe("the deletion of a namespace in the user's program", () => {
         { metadata: { name: "data", namespace: "shop" }, status: { phase: "Bound" } },
       ]);
       const program = async (watch: () => void): Promise<void> => {
-        passedRefusals().isUpdate = () => isUpdate;
-        guardOwnNamespaces(Promise.resolve(state));
+        Object.assign(passedRefusals(), { isUpdate: () => isUpdate, destroyProblem: async () => refusal });
+        guardOwnNamespaces(".", Promise.resolve(state));
         watch();
         for (const [resource, name] of Object.entries(planned))
           new pulumi.CustomResource(of, resource, name ? { metadata: { name } } : {}, opts());
@@ -89,6 +93,12 @@ describe("the deletion of a namespace in the user's program", () => {
         /^error: .*the program still contains it/,
       ],
       ["not if the program still has it, as in a destroy", { planned: { shop: "shop" } }, undefined],
+      ["in a destroy that is refused", { planned: { shop: "shop" }, refusal: "protected" }, /^error: protected$/],
+      [
+        "not without data, even if a destroy would be refused",
+        { planned: { shop: undefined }, refusal: "protected", outputs: { metadata: { name: "shop", uid: "2" } } },
+        undefined,
+      ],
       ["not if it has a generated name", { planned: { shop: undefined } }, undefined],
       ["not after the deletion guard is gone", { isUpdate: false }, undefined],
       ["not without a cluster", { state: {} }, undefined],
@@ -136,6 +146,7 @@ describe("the deletion of a PVC, a database or a Helm release in the user's prog
       uid = "1",
       history = [record],
       opts = {},
+      parent = types.stack,
     }) => {
       const valuesOf = (metadata: object) => (type === helmRelease ? metadata : { metadata });
       replies.set(/get \S+ data --namespace shop/, { metadata: { uid } });
@@ -143,7 +154,7 @@ describe("the deletion of a PVC, a database or a Helm release in the user's prog
       replies.set(/persistentvolumeclaims/, [{ metadata: { ...place, ...claim }, status: { phase } }]);
       const program = async (watch: () => void): Promise<void> => {
         passedRefusals().isUpdate = () => true;
-        guardOwnNamespaces(Promise.resolve(state));
+        guardOwnNamespaces(".", Promise.resolve(state));
         watch();
         for (const [resource, each] of Object.entries(planned))
           new pulumi.CustomResource(
@@ -154,7 +165,8 @@ describe("the deletion of a PVC, a database or a Helm release in the user's prog
           );
         if (isRegistered) await pulumi.runtime.waitForRPCs().then(() => nextTurn());
       };
-      const step = { urn: urnOf(stack, [type], "data"), name: "data", oldOutputs: valuesOf({ ...place, uid: "1" }) };
+      const urn = urnOf({ ...stack, stack: "shared" }, [parent, type], "data");
+      const step = { urn, name: "data", oldOutputs: valuesOf({ ...place, uid: "1" }) };
       return withHooks(program, "beforeDelete", step);
     },
     [
@@ -163,6 +175,7 @@ describe("the deletion of a PVC, a database or a Helm release in the user's prog
       ["if it moves to another namespace", { planned: { data: { ...place, namespace: "blog" } } }, lost("PVC")],
       ["if only a namesake stays", { planned: { other: { ...place, namespace: "blog" } } }, lost("PVC")],
       ["with another hint if its resource is renamed", { planned: { other: place } }, /^error: .*still contains it/],
+      ["if it moves to another parent", { planned: { data: place }, parent: "my:index:Shop" }, /still contains it/],
       ["not in a destroy", { planned: { data: place } }, undefined],
       ["not if it is not bound", { phase: "Pending" }, undefined],
       ["not if the user has deleted it", { claim: { deletionTimestamp: "2026-01-01T00:00:00Z" } }, undefined],
@@ -182,4 +195,80 @@ describe("the deletion of a PVC, a database or a Helm release in the user's prog
       ],
     ],
   );
+});
+
+describe("the children of a component that the provider constructs", () => {
+  const replies = toolReplies();
+  const stack = { project: "orrery", stack: "shared" };
+  const state = {
+    [urnOf(stack, [types.talosCluster, types.kubeconfig], "x")]: {
+      type: types.kubeconfig,
+      outputs: { kubeconfigRaw: "text" },
+    },
+  };
+  const chart = "kubernetes:helm.sh/v4:Chart";
+  const metadata = { name: "data", namespace: "shop", uid: "1" };
+
+  /** Passes the result of the transforms for a child to `work`. The mocks never call them for a provider's child. */
+  async function withChild({ component = chart, type = types.volumeClaim, opts = {} }, work) {
+    let result: unknown;
+    await withHooks(async () => {
+      passedRefusals().isUpdate = () => true;
+      guardOwnNamespaces(".", Promise.resolve(state));
+      const transforms = [];
+      pulumi.runtime.registerStackTransformation(({ opts }) => void transforms.push(...(opts.transforms ?? [])));
+      new pulumi.ComponentResource(component, "shop");
+      await pulumi.runtime.waitForRPCs();
+      const child = { type, name: "shop:data", props: { metadata }, opts };
+      const results = await Promise.all(transforms.map((transform) => transform(child)));
+      await nextTurn();
+      result = await work(results.map((each) => each?.opts));
+    });
+    return result;
+  }
+
+  const hooksOf = (all) =>
+    all.map((opts) => opts && [...opts.hooks.beforeCreate, ...opts.hooks.beforeDelete].map(({ name }) => name));
+  const both = ["own-namespace-replacement", "own-namespace-deletion"];
+  table("get the hooks", (child) => withChild(child, hooksOf), [
+    ["in a chart", {}, [both]],
+    ["in a file", { component: "kubernetes:yaml/v2:ConfigFile" }, [both]],
+    ["in a group", { component: "kubernetes:yaml/v2:ConfigGroup" }, [both]],
+    ["in a kustomization", { component: "kubernetes:kustomize/v2:Directory" }, [both]],
+    ["beside their own", { opts: { hooks: { beforeDelete: [{ name: "own" }] } } }, [[...both, "own"]]],
+    ["not if Pulumi retains them", { opts: { retainOnDelete: true } }, [undefined]],
+    ["not for another type", { type: "kubernetes:core/v1:ConfigMap" }, [undefined]],
+    ["not twice", { opts: { hooks: { beforeDelete: [{ name: both[1] }] } } }, [undefined]],
+    ["not in another component", { component: "my:index:Shop" }, []],
+  ]);
+
+  table(
+    "cannot be deleted",
+    ({ parent = chart, name = "shop:data" }) =>
+      withChild({}, ([{ hooks }]) => {
+        replies.set(/get \S+ data --namespace shop/, { metadata });
+        replies.set(/persistentvolumeclaims/, [{ metadata, status: { phase: "Bound" } }]);
+        const urn = urnOf(stack, [types.stack, parent, types.volumeClaim], name);
+        return hooks.beforeDelete[0].callback({ urn, name, oldOutputs: { metadata } });
+      }),
+    [
+      ["if the component is renamed", { name: "store:data" }, /^error: cannot delete PVC data: .*still contains it/],
+      ["if it has another type now", { parent: "kubernetes:yaml/v2:ConfigFile" }, /still contains it/],
+      ["except in a destroy", {}, undefined],
+    ],
+  );
+
+  it("leave the order of a replacement to the provider, unless they set it", async () => {
+    const orderOf = (deleteBeforeReplace) =>
+      withChild({ opts: { deleteBeforeReplace } }, ([opts]) => opts.deleteBeforeReplace);
+    assert.deepEqual([await orderOf(false), await orderOf(true)], [undefined, true]);
+  });
+
+  it("do not make the other guards doubt the inputs of the program", async () => {
+    await withChild({}, () => {
+      assert.equal(hasEngineTransforms(), false);
+      pulumi.runtime.registerResourceTransform(() => undefined);
+      assert.equal(hasEngineTransforms(), true);
+    });
+  });
 });
