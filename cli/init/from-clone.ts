@@ -46,6 +46,10 @@ export async function initFromClone(site: string, given: InitOptions, pack = pac
   const env = { ...process.env, INIT_CWD: process.cwd() };
   const code = await runInForeground(process.execPath, [installedCommand, "init", ...wordsOf(options)], site, env);
   if (code === 0 && isExisting && installation.result !== "same") {
+    const { previous } = installation;
+    if (previous && semver.lt(previous, version)) {
+      print(["", `First read the steps for an update from ${previous}: node_modules/orrery/CHANGELOG.md`]);
+    }
     print(["", "Review the update, then commit package.json, package-lock.json and vendor/:"]);
     print([`  cd ${shellWord(site)}`, `  ${orrery("preview")}`]);
   }

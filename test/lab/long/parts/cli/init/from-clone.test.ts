@@ -152,6 +152,7 @@ describe("init with a folder, in a clone", function () {
     );
     assert.match(output, /scripts of sdks\/own were not run.*ignored {2}--endpoint.*--backend.*Git ignores vendor/s);
     assert.match(output, /new runs: init --yes\n.*cd '.*my clusters'\n {2}npx orrery preview\n$/s);
+    assert.doesNotMatch(output, /CHANGELOG/);
     assert.match(vendor(), /^orrery-1.5.0.tgz orrery-1.6.0-\w{8}.tgz$/);
     assert.match(read("package.json"), /^{\n\t"type".*"3.999.0"/s);
     assert.equal(realpathSync(join(site, "node_modules/own")), join(site, "sdks/own"));
@@ -186,6 +187,7 @@ describe("init with a folder, in a clone", function () {
 
     const output = await init(orrery("1.7.0", "new", { peerDependencies: { [sdk]: `^${pinnedPulumi()}` } }));
     assert.match(output, /^0 Updated Orrery in .* from 1.6.0 to 1.7.0.\n.*which this version of Orrery needs/s);
+    assert.match(output, /steps for an update from 1.6.0: node_modules\/orrery\/CHANGELOG.md\n.*orrery preview\n$/s);
     assert.equal(build(), "new");
     assert.equal(existsSync(join(site, ".orrery-install")), false);
   });
