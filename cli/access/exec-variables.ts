@@ -15,6 +15,8 @@ import { UsageError } from "../command-line/arguments.ts";
 import type { Engine } from "../engine/engine.ts";
 import { type Folders, foldersOf } from "../project/folders.ts";
 
+const outagePage = "docs/state.md#the-backend-is-down";
+
 /** Returns the variables for the files that `up` and `status` write; undefined if one is missing or has expired. */
 export function savedToolAccess(folders: Folders, name: string): NodeJS.ProcessEnv | undefined {
   const files = clusterFiles(folders, name);
@@ -30,7 +32,10 @@ export async function withToolAccess(
   run: (variables: NodeJS.ProcessEnv) => Promise<number>,
 ): Promise<number> {
   if (name === sharedStack) throw new UsageError("shared is not a cluster");
-  const stack = await engine.open(name);
+  const stack = await engine.open(name).catch((error: Error) => {
+    error.message += `\nthis checkout has no valid credentials for ${name}; to connect without the state, see ${outagePage}`;
+    throw error;
+  });
   const clusterState = stack && (await ClusterState.read(stack));
   const credentials = {
     talosconfig: await clusterState?.talosconfig(),

@@ -125,6 +125,14 @@ describe("exec in a site that has deployed nothing", function () {
     });
   });
 
+  it("points to the steps for an outage if it cannot read the credentials from the backend", async () => {
+    const engine = { open: () => Promise.reject(new Error("pulumi stack export failed: 503")) } as never;
+    await assert.rejects(
+      withToolAccess(engine, "luna", "kubectl", async () => 0),
+      /failed: 503\n.* credentials for luna; .* docs\/state.md#the-backend-is-down$/,
+    );
+  });
+
   it("does not touch the files of a running command if the credentials are saved", () => {
     mkdirSync(join(site, ".orrery/luna"));
     const copy = join(site, ".orrery/work/Pulumi.luna.yaml");
