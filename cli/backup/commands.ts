@@ -4,7 +4,7 @@ import { exampleKey, exampleKeyProblem } from "../../catalogue/addons/talos-back
 import { describe } from "../../config/problems.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { Backup } from "../../operations/backup/backup.ts";
-import { erasuresIn } from "../../operations/backup/data/pending-erasures.ts";
+import { erasuresIn } from "../../operations/backup/data/erasures.ts";
 import { countObjects, type DrillResult } from "../../operations/backup/drill.ts";
 import { isRehearsal, noEtcdText } from "../../operations/backup/rehearsal.ts";
 import { decrypt, requireFrom, requireIntact } from "../../operations/backup/snapshot-file.ts";

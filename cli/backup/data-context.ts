@@ -2,6 +2,7 @@
 
 import { valueAt } from "../../config/schema-tree.ts";
 import { withClusterAccess } from "../../operations/backup/data/context.ts";
+import { erasuresIn, markErasures } from "../../operations/backup/data/erasures.ts";
 import {
   backupsIn,
   type DataBackups,
@@ -44,4 +45,9 @@ export async function withDataContext<T>(
   if (kubeconfig === undefined) throw new Error(`the state of cluster ${cluster.name} has no kubeconfig`);
   const messages = { progress: log, warn: (message: string): void => log(`warning: ${message}`) };
   return withClusterAccess(kubeconfig, { ...backups, ...messages, cluster: owner, access, ...passwords }, work);
+}
+
+/** Updates the marks of the PVCs on erased disks, and their record. */
+export function markLostVolumes({ downstream, files }: ClusterCommand, { kubectl, warn }: DataContext): Promise<void> {
+  return markErasures(downstream ? undefined : erasuresIn(files), { withKubectl: (work) => work(kubectl), warn });
 }

@@ -13,7 +13,7 @@ import { type ClusterCommand, withStoredCluster } from "../context/with-cluster.
 import type { Terminal } from "../progress/terminal.ts";
 import { usableFiles } from "../project/usable-files.ts";
 import { backUp } from "./commands.ts";
-import { withDataContext } from "./data-context.ts";
+import { markLostVolumes, withDataContext } from "./data-context.ts";
 import { hasSiteBackup, type SaveRequest, saveRecoveryFile } from "./recovery-file.ts";
 
 interface FullBackup {
@@ -60,7 +60,10 @@ function backUpData(found: ClusterCommand, errors: string[], acceptsData = false
   errors.push(...undeployedItems(found));
   const downstream = found.downstream && { name: found.downstream.cluster };
   const rules = { acceptsData, acceptRisks: settingsOf(found)?.acceptRisks, downstream };
-  return withDataContext(found, (context) => backUpItems(found.cluster, context.items, context, errors, rules));
+  return withDataContext(found, async (context) => {
+    await markLostVolumes(found, context);
+    return backUpItems(found.cluster, context.items, context, errors, rules);
+  });
 }
 
 function settingsOf({ clusterState }: ClusterCommand): ClusterConfig | undefined {

@@ -12,7 +12,7 @@ import { isLostClaim } from "../../operations/observed/storage/lost-claims.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { type ClusterCommand, notDeployed, withStoredCluster } from "../context/with-cluster.ts";
 import type { Terminal } from "../progress/terminal.ts";
-import { withDataContext } from "./data-context.ts";
+import { markLostVolumes, withDataContext } from "./data-context.ts";
 import { choosePoint, shownTime } from "./restore-point.ts";
 
 interface DataRequest extends ProjectRequest {
@@ -49,7 +49,13 @@ export async function restoreData(cluster: string, request: DataRequest, termina
         throw new Error("nothing was restored");
       const lock = new ClusterLock({ cluster: found.cluster, command: "restore", progress: found.log });
       const isLost = (claim: ClaimObject): Promise<boolean> => isLostClaim(claim, found.cluster, context.kubectl);
-      await lock.use(() => rollBack(cluster, item, restored, { ...context, isLost }));
+      await lock.use(async () => {
+        // The mark decides whether the PVC is replaced.
+        await markLostVolumes(found, context);
+        await rollBack(cluster, item, restored, { ...context, isLost });
+        // A restored PVC leaves the record, so that an earlier snapshot of etcd does not bring its mark back.
+        await markLostVolumes(found, context);
+      });
       return { cluster, item, backups, restored };
     });
     if (result) return result;

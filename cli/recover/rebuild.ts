@@ -5,7 +5,7 @@ import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
 import { messageOf } from "../../model/message.ts";
 import { isOfFamily } from "../../model/resource-types.ts";
 import { nameOf } from "../../model/urn.ts";
-import { erasuresIn, forgetErasures } from "../../operations/backup/data/pending-erasures.ts";
+import { erasuresIn, forgetErasures } from "../../operations/backup/data/erasures.ts";
 import { acceptEmptyStart, keepSnapshots } from "../../operations/backup/kept-snapshots.ts";
 import { openStore } from "../../operations/backup/store.ts";
 import { describePause, pauseOf, readClusters } from "../../operations/downstream/pause.ts";
@@ -116,9 +116,10 @@ function begin(
     const { isBootstrapped = false } = deployedOf(withoutLost(stack.opened, loss));
     const store = loss.isEmpty && !isBootstrapped ? openStore(access, request.lab) : undefined;
     if (store) await keepSnapshots(store, undefined, log);
-    if (!isBootstrapped) abandonRestore(restoreRecordIn(join(engine.folders.root, cluster)));
-    // The journal has its own list of the lost disks.
-    forgetErasures(erasuresIn(join(engine.folders.root, cluster)));
+    if (!isBootstrapped) {
+      abandonRestore(restoreRecordIn(join(engine.folders.root, cluster)));
+      forgetErasures(erasuresIn(join(engine.folders.root, cluster)));
+    }
     await correctState(stack, work);
     if (work.dropsKeys) await editSecrets(stack, withoutKeys);
     for (const name of [sharedStack, cluster]) {

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { erasuresIn, forgetErasures } from "../../operations/backup/data/pending-erasures.ts";
+import { erasuresIn, forgetErasures } from "../../operations/backup/data/erasures.ts";
 import { abandonRestore, restoreRecordIn } from "../../operations/restore/restore-record.ts";
 import { removeClusterFiles } from "../cluster-state/cluster-files.ts";
 import { requireCurrent } from "../conditions/checkout.ts";

@@ -1,4 +1,5 @@
 import { AsyncResource } from "node:async_hooks";
+import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { aboutThisStack } from "../../config/hint-context.ts";
@@ -19,6 +20,7 @@ import type { MaybeObserved } from "../../model/observed.ts";
 import { once } from "../../model/once.ts";
 import { types } from "../../model/resource-types.ts";
 import { allowed, refused, unknown, type Verdict } from "../../model/verdict.ts";
+import { erasuresIn } from "../backup/data/erasures.ts";
 import type { StoreAccess } from "../backup/store.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
@@ -111,6 +113,8 @@ export class NodeHooks {
   private readonly stack = pulumi.getStack();
   private readonly reportDeletion = deletionLog();
   private readonly proxmox: ProxmoxApi;
+  /** File that lists the nodes with erased disks. A recovery of etcd keeps its own list. */
+  private readonly erasures?: string;
   private readonly lock: RolloutLock;
   private readonly repairs: Repairs;
   private readonly operations: () => Promise<NodeOperations>;
@@ -123,6 +127,8 @@ export class NodeHooks {
     this.name = name;
     this.args = args;
     this.proxmox = apiOfRun(args.shared.proxmox);
+    // The folder with the cluster's credentials is next to that of the snapshots.
+    if (deployed.isBootstrapped && !args.awaitsEtcd) this.erasures = erasuresIn(join(dirname(snapshots.folder), name));
     const [log, report] = [hookLog("warn", component), hookLog("info", component)];
     // `orrery` has announced the whole plan, and only shows the messages of components.
     const announce = hookLog("info");
@@ -149,6 +155,7 @@ export class NodeHooks {
             return isSavedPlan ? requireKnown(text, `the installer of ${node} does not exist yet`) : whenKnown(text);
           },
           values,
+          erasures: this.erasures,
           reportUpgrade,
           snapshot: {
             folder: snapshots.folder,
@@ -293,16 +300,15 @@ export class NodeHooks {
     if (!this.revert && deployed.isBootstrapped) this.repairs.announce();
   }
 
-  /** A recovery of etcd has no Kubernetes yet, and keeps its own list of the lost disks. */
   private withErasure(hooks: pulumi.ResourceHookBinding): pulumi.ResourceHookBinding {
-    const { facts, deployed, configurations, awaitsEtcd, snapshots } = this.args;
-    if (this.isPreview || awaitsEtcd || !deployed.isBootstrapped) return hooks;
+    const { facts, deployed, configurations } = this.args;
+    if (this.isPreview || !this.erasures) return hooks;
     return withErasureMarks(this.name, hooks, {
       api: this.proxmox,
       deployed,
       talos: facts.release.talos,
       isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),
-      snapshotFolder: snapshots.folder,
+      erasures: this.erasures,
       configurationOf: (node) =>
         requireKnown(configurations.get(node) ?? pulumi.output(""), "its configuration is not known yet"),
     });

@@ -56,6 +56,8 @@ interface NodeOperationsArgs
   proxmox: ProxmoxApi;
   cluster: RunningCluster;
   snapshot: SnapshotOptions;
+  /** File that lists the nodes with erased disks. @default no PVC is marked as lost */
+  erasures?: string;
   values: ConfigurationPreviewOptions["values"];
   /** Logs what the user should see without a warning. */
   report: (message: string) => void;
@@ -196,7 +198,7 @@ function createFirstBoots(
 
 /** Creates the operations for new and absent nodes, which need no gate. */
 function createRepairs(
-  { facts, deployed, image, systems, proxmox: api, beforeRepair }: NodeOperationsArgs,
+  { facts, deployed, image, systems, proxmox: api, beforeRepair, erasures }: NodeOperationsArgs,
   options: OperationOptions,
   created: Created,
   firstBoots: FirstBoots,
@@ -211,7 +213,16 @@ function createRepairs(
     bootImages,
     volumeCordon,
     arrival: new Arrival({ ...options, created, beforeRepair, firstBoots }),
-    rejoin: new Rejoin({ ...options, isStarted, created, beforeRepair, bootImages, volumeCordon, firstBoots }),
+    rejoin: new Rejoin({
+      ...options,
+      isStarted,
+      created,
+      beforeRepair,
+      bootImages,
+      volumeCordon,
+      firstBoots,
+      erasures,
+    }),
     setAside: new SetAside(options),
     readmission: new Readmission({ ...options, systems }),
     metadata: new NodeMetadata({ ...options, planned: facts.nodes, isRefreshed, beforeRepair }),

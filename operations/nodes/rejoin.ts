@@ -13,7 +13,8 @@ import { describeUnmet, requireWithin, tryUntil, waitUntil } from "../../machine
 import { messageOf } from "../../model/message.ts";
 import { shortName } from "../../model/node-names.ts";
 import { failureMessage } from "../../model/reports.ts";
-import { describeUnmarked, markErased } from "../backup/data/mark-erased.ts";
+import { markErasures, noteErasure, recordErasure, through } from "../backup/data/erasures.ts";
+import { describeUnmarked } from "../backup/data/mark-erased.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import {
   ClusterTools,
@@ -79,6 +80,8 @@ interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "
   firstBoots?: Pick<FirstBoots, "requireIfCreated" | "exempt">;
   /** Cordons a node whose user volumes are not ready. */
   volumeCordon: Pick<VolumeCordon, "check">;
+  /** File that lists the nodes with erased disks. @default no PVC is marked as lost */
+  erasures?: string;
 }
 
 const answerSeconds = 30;
@@ -118,6 +121,8 @@ export class Rejoin extends Operation<RejoinOptions> {
       const absent = cluster.nodes.filter(({ name }) => !membership.nodes.some((node) => node.name === name));
       await new Arrival(this.options).afterBootstrap(absent, isInstalling);
       await waitForJoining(this.options, membership.members, isInstalling, tools.talosctl);
+      // A webhook for PVCs can have needed a restored node.
+      await markErasures(this.options.erasures, { withKubectl: through(tools), warn: log });
     });
   }
 
@@ -198,6 +203,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     const { cluster, created, healthTimeoutSeconds, log } = this.options;
     const membership = await this.membership(tools);
     if (!membership) return undefined;
+    await markErasures(this.options.erasures, { withKubectl: through(tools) });
     // After a boot, a kubelet on a slow machine registers its node minutes after Talos is running.
     const registration = cluster.isNew ? 0 : Math.max(2 * answerSeconds, healthTimeoutSeconds / 6);
     const timeouts = { boot: healthTimeoutSeconds, answer: answerSeconds, registration };
@@ -428,21 +434,30 @@ export class Rejoin extends Operation<RejoinOptions> {
   }
 
   /** Marks the PVCs whose data a bare-metal machine no longer has. A hook does that for VMs. */
-  private async markLostVolumes(node: GateNode, at: NodeAddress, configuration: string, tools: Tools): Promise<void> {
-    if (!this.isRecordedMetal(node)) return;
+  private async markLostVolumes(
+    node: GateNode,
+    at: NodeAddress,
+    configuration: string,
+    tools: Tools,
+    hasEtcd = true,
+  ): Promise<void> {
+    const { erasures, log } = this.options;
+    if (!erasures || !this.isRecordedMetal(node)) return;
     try {
       const erasure = erasureOn(await readDisks(at, tools.talosctl), configuration);
-      if (erasure) await markErased(node.name, erasure, (await tools.kubectl()).kubectl);
+      if (!erasure) return;
+      if (hasEtcd) await recordErasure(erasures, node.name, erasure, { withKubectl: through(tools), warn: log });
+      else noteErasure(erasures, node.name, erasure);
     } catch (error) {
-      // A webhook for PVCs can need this node.
-      this.options.log(describeUnmarked(node.name, messageOf(error)));
+      log(describeUnmarked(node.name, messageOf(error)));
     }
   }
 
   private async apply(node: GateNode, tools: Tools): Promise<void> {
     this.options.firstBoots?.exempt(node.name);
     const at = (await findWaiting(node, tools))?.at ?? node;
-    await install(node, at, await this.options.machineConfiguration(node.name), tools);
+    const configuration = await this.options.machineConfiguration(node.name);
+    await install(node, at, configuration, tools, () => this.markLostVolumes(node, at, configuration, tools, false));
   }
 
   /** A control plane that Kubernetes does not know can still be a member of etcd. */

@@ -13,7 +13,7 @@ import { requireWithin, waitUntil } from "../../machines/wait.ts";
 import { messageOf, withoutHint } from "../../model/message.ts";
 import { revokeAfterRestore } from "../access/bindings.ts";
 import { type BackupOptions, fileTime } from "../backup/backup.ts";
-import { forgetErasures, markPending, noteErasure } from "../backup/data/pending-erasures.ts";
+import { markErasures, noteErasure, through } from "../backup/data/erasures.ts";
 import { identityOf } from "../backup/identity.ts";
 import { keepSnapshots, renewJobAccount } from "../backup/kept-snapshots.ts";
 import { keepSnapshot } from "../backup/snapshot.ts";
@@ -31,6 +31,7 @@ import { waitForKubernetes, waitForVoters } from "../nodes/bootstrap.ts";
 import { renewLonghornDisks } from "../nodes/longhorn-disks.ts";
 import { requireOwnMachine } from "../observed/find-machine.ts";
 import { observe } from "../observed/observation.ts";
+import { type Erasure, erasureOf } from "../observed/storage/erased-claims.ts";
 import { readStorageFolders } from "../observed/storage/volume-folders.ts";
 import { SetAside } from "../offline/isolate.ts";
 import { abandonRestore, type Progress, readProgress, writeProgress } from "./restore-record.ts";
@@ -59,6 +60,8 @@ interface ControlPlane extends NodeAddress {
   state: "unconfigured" | "empty" | "has-data";
   /** Label of the partition with its data. */
   partition: "ETCD" | "EPHEMERAL";
+  /** Loss from a wipe of `EPHEMERAL`. */
+  erasure: Erasure;
 }
 
 export class Restore extends Operation<RestoreOptions> {
@@ -107,9 +110,8 @@ export class Restore extends Operation<RestoreOptions> {
         // Until now, there was no API to hold the lock.
         await new ClusterLock({ cluster, command: "restore", progress: log }).use(async () => {
           await revokeAfterRestore((await tools.kubectl()).kubectl, log);
-          const mark = async (): Promise<string[]> => (erasures ? markPending(erasures, cluster.nodes, tools) : []);
           // Overdue backups of the empty volumes start as soon as pods run.
-          await mark();
+          await markErasures(erasures, { withKubectl: through(tools) });
           if (hasJob && !areKept) await renewJobAccount((await tools.kubectl()).kubectl);
           // The snapshot can be older than the cordon.
           await new SetAside(this.options).run();
@@ -122,8 +124,7 @@ export class Restore extends Operation<RestoreOptions> {
           if (configured.length > 1) log("waiting for the other control plane nodes to join etcd");
           await waitForVoters(request, tools.talosctl);
           // A webhook for PVCs can have needed the workers.
-          for (const warning of await mark()) log(`warning: ${warning}`);
-          if (erasures) forgetErasures(erasures);
+          await markErasures(erasures, { withKubectl: through(tools), warn: (text) => log(`warning: ${text}`) });
         });
       } catch (error) {
         const reason = withoutHint(error);
@@ -174,7 +175,13 @@ export class Restore extends Operation<RestoreOptions> {
           const state = await read(node);
           const configuration = state === "has-data" ? await talosctl.machineConfiguration(node) : "";
           const partition = etcdPartition(documentsOf(configuration));
-          found[index] = { name: node.name, address: node.address, state, partition };
+          found[index] = {
+            name: node.name,
+            address: node.address,
+            state,
+            partition,
+            erasure: erasureOf(true, configuration),
+          };
           return [];
         });
         return waitUntil(ask, healthTimeoutSeconds);
@@ -239,7 +246,7 @@ export class Restore extends Operation<RestoreOptions> {
     for (const node of nodes) {
       log(`deleting the old data of ${node.name}`);
       await talosctl.wipe(node, [node.partition]);
-      if (erasures && node.partition === "EPHEMERAL") noteErasure(erasures, node.name, true);
+      if (erasures && node.partition === "EPHEMERAL") noteErasure(erasures, node.name, node.erasure);
     }
     for (const node of nodes) {
       log(`waiting for ${node.name} to boot`);

@@ -2,7 +2,8 @@
 import { join } from "node:path";
 import type { Deployed } from "../../../model/facts.ts";
 import { revealed } from "../../../model/secret-marks.ts";
-import { erasuresIn, forgetErasures } from "../../../operations/backup/data/pending-erasures.ts";
+import { erasuresIn, markErasures } from "../../../operations/backup/data/erasures.ts";
+import { quickRequests } from "../../../operations/clients/query-cluster.ts";
 import { describeWait } from "../../../operations/downstream/control-plane-waits.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { abandonRestore, restoreRecordIn } from "../../../operations/restore/restore-record.ts";
@@ -23,15 +24,24 @@ import { reportTenantIds } from "../status/tenant-ids.ts";
 export async function reportResult(run: StackRun, stack: EngineStack): Promise<void> {
   if (run.isShutDown) return;
   reportAbandonedRestore(run);
+  await markLostVolumes(run);
   await reportCluster(run, stack);
   await reportPausedApplications(run);
   await reportDownstreamClusters(run, stack);
 }
 
-/** Deletes the records for a restore, which do not fit the deployed cluster, and warns of an unfinished one. */
+/** Deletes the record of a restore, which does not fit the deployed cluster, and warns of an unfinished one. */
 export function reportAbandonedRestore({ context, stack, outcome }: StackRun): void {
   outcome.warnings.push(...abandonRestore(restoreRecordIn(join(context.engine.folders.root, stack))));
-  forgetErasures(erasuresIn(join(context.engine.folders.root, stack)));
+}
+
+/** The program does that too, but an `up` without changes skips it. */
+async function markLostVolumes({ context, stack, outcome: { summary, warnings } }: StackRun): Promise<void> {
+  if (summary?.kind !== "cluster") return;
+  await markErasures(erasuresIn(join(context.engine.folders.root, stack)), {
+    withKubectl: (work) => work(quickRequests(summary.kubeconfig)),
+    warn: (text) => void (warnings.includes(text) || warnings.push(text)),
+  });
 }
 
 /** Reports the health of the add-ons, the settings that are not in effect, and the files that Git lacks. */

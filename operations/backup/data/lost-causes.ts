@@ -67,12 +67,19 @@ export function lossOf(item: BackupItem, losses: readonly Loss[]): Cause | undef
 function lossesIn({ lost, unmounted, others, unread: silent }: LostClaims, backups: Backups): Loss[] {
   const losses = lost
     .filter(({ claim }) => !isTemporary(claim))
-    .map(({ claim, nodes, hasLeft, isMarked }): Loss => {
-      const { next: step, restore } = hintFor(claim, others, backups);
+    .map(({ claim, nodes, hasLeft, mark }): Loss => {
+      const { next: step, restore } = hintFor(claim, others, backups, mark?.since);
       // A VM on a host that is down keeps its disks, and so can a bare-metal machine.
       const first = hasLeft ? `unless you can still get the data from the disks, ${step}` : step;
-      const next = isMarked ? `${first}; ${acceptanceOf(claim, restore && backups.cluster)}` : first;
-      const fate = isMarked ? "whose disk was replaced" : "and the files are gone";
+      const accept = acceptanceOf(claim, backups.cluster, restore !== undefined);
+      const [fate, next] = !mark
+        ? ["and the files are gone", first]
+        : mark.certainty === "certain"
+          ? ["whose disk was replaced", `${first}; to keep the volume as it is, ${accept}`]
+          : [
+              "whose VM was created again, so it is empty unless its disk has survived",
+              `check its files first: if they are intact, ${accept}; otherwise, ${first}`,
+            ];
       const reason = `${nodes.length > 1 ? "all its copies were" : "its only copy was"} on ${nodes.join(", ")}, ${hasLeft ? "which the cluster no longer has" : fate}`;
       return { cause: { object: objectOf(claim), reason, next, state: "failed", addons: [] }, restore };
     });
@@ -92,21 +99,25 @@ function lossesIn({ lost, unmounted, others, unread: silent }: LostClaims, backu
   return [...losses, ...[...hidden, ...unknown].map((cause) => ({ cause }))];
 }
 
-/** @param cluster is given if the PVC has backups, whose schedule has ended with the loss */
-function acceptanceOf({ metadata: { name, namespace } }: ClaimObject, cluster: string | undefined): string {
+/** Both commands record the decision, and `backup` also starts the schedule that has ended with the loss. */
+function acceptanceOf({ metadata: { name, namespace } }: ClaimObject, cluster: string, hasBackups: boolean): string {
   const accept = `\`${cli("kubectl")} annotate pvc ${name} --namespace ${namespace} ${erasedAnnotation}-\``;
-  return `to keep the volume as it is, run ${accept}${cluster ? `, and then ${orrery(`backup ${cluster}`)}` : ""}`;
+  return `run ${accept}, and then ${hasBackups ? orrery(`backup ${cluster}`) : orrery(`up ${cluster}`)}`;
 }
 
 function objectOf({ metadata }: ClaimObject): string {
   return `PersistentVolumeClaim ${metadata.namespace}/${metadata.name}`;
 }
 
-/** A restore would take the instances that have survived back in time, so they come first. */
+/**
+ * A restore would take the instances that have survived back in time, so they come first.
+ * @param since time after which the backups of the volume can be empty
+ */
 function hintFor(
   claim: ClaimObject,
   others: ClaimObject[],
   { cluster, items = [] }: Backups,
+  since: string | undefined,
 ): Pick<Cause, "next"> & Pick<Loss, "restore"> {
   const { namespace, name } = claim.metadata;
   const ownerOf = (each: ClaimObject): BackupItem => {
@@ -127,7 +138,8 @@ function hintFor(
     return {
       next: `restore nothing, because another instance of ${owner.name} has a volume: run ${remove}, and delete its pod; see ${guide}`,
     };
-  if (items.includes(owner)) return { next: `run \`${commandToRestore(cluster, owner, "latest")}\``, restore: owner };
+  const at = (owner.kind === "volume" && since) || "latest";
+  if (items.includes(owner)) return { next: `run \`${commandToRestore(cluster, owner, at)}\``, restore: owner };
   return {
     next: `the setting backup does not cover it: run ${remove}, delete its pods, and restore your own backup; see ${guide}`,
   };

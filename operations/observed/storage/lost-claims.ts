@@ -11,7 +11,7 @@ import type { Kubectl } from "../../clients/kubectl.ts";
 import type { ClaimObject } from "../../clients/objects.ts";
 import type { NodeAddress, Talosctl } from "../../clients/talosctl.ts";
 import { type Observation, observe } from "../observation.ts";
-import { isErased } from "./erased-claims.ts";
+import { type Mark, markOf } from "./erased-claims.ts";
 import { readClaimCopies } from "./volume-copies.ts";
 import { listFolder } from "./volume-folders.ts";
 import { readUnmounted } from "./volume-mounts.ts";
@@ -23,8 +23,8 @@ interface LostClaim {
   nodes: string[];
   /** Whether all of them have left the cluster. Their disks can still exist. */
   hasLeft: boolean;
-  /** Whether only its annotation shows the loss, so that a user can accept the volume as it is. @default false */
-  isMarked?: true;
+  /** Its annotation, if only that shows the loss, so that a user can accept the volume as it is. @default none */
+  mark?: Mark;
   /** Whether pods can still mount it, and find it empty. @default false */
   isMountable?: boolean;
 }
@@ -93,9 +93,10 @@ export async function readLostClaims(cluster: RunningCluster, kubectl: Kubectl):
       hasLeft: copies.every(hasLeft),
     }));
   for (const { claim, copies } of located) {
-    if (!isErased(claim) || [...lost, ...unmounted].some((each) => each.claim === claim)) continue;
+    const mark = markOf(claim);
+    if (!mark || [...lost, ...unmounted].some((each) => each.claim === claim)) continue;
     const isMountable = copies.every(({ path }) => path !== undefined);
-    lost.push({ claim, nodes: copies.map(({ node }) => node), hasLeft: false, isMarked: true, isMountable });
+    lost.push({ claim, nodes: copies.map(({ node }) => node), hasLeft: false, mark, isMountable });
   }
   return {
     lost,

@@ -97,7 +97,7 @@ function driverIn(spec: VolumeObject["spec"]): string {
   return spec.csi?.driver ?? builtInSources.find((source) => source in spec) ?? "unknown";
 }
 
-interface ClaimCopies {
+export interface ClaimCopies {
   claims: ClaimObject[];
   /** The PVCs whose volumes are bound to a node or belong to Longhorn. Each has at least one copy. */
   located: { claim: ClaimObject; copies: Copy[] }[];

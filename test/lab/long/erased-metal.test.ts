@@ -28,6 +28,7 @@ describe("a hostPath volume of a dead bare-metal machine", function () {
     const { causes = [] } = stacks.find(({ stack }) => stack === "home").summary.platform;
     return causes.map(({ object, reason, next }) => `${object}: ${reason}; ${next}`).join("\n");
   };
+  let snapshot: string;
   after(() => site.remove());
 
   it("is reported after `replace`, unlike that of another node, until the user accepts it", async () => {
@@ -37,6 +38,7 @@ describe("a hostPath volume of a dead bare-metal machine", function () {
     const addons = { shop: { manifests: ["one", "worker"].flatMap(volumeOn) } };
     site.edit("home", (config) => Object.assign(config, { addons, metal: [one, worker] }));
     await site.succeed("up home");
+    ({ snapshot } = await runCommand(site, 0, "backup", "home"));
     await site.changeWorld(({ parts }) => Object.assign(parts.talos.machines[`metal/${mac(21)}`], { phase: "off" }));
     const spare = { ...worker, macAddress: mac(99), maintenanceAddress: "10.0.60.113" };
     site.edit("home", (config) => Object.assign(config, { metal: [one, spare] }));
@@ -48,6 +50,22 @@ describe("a hostPath volume of a dead bare-metal machine", function () {
     assert.doesNotMatch(found, /shop\/one/);
     const [, command] = /as it is, run `[^`]*(kubectl [^`]*)`/.exec(found) ?? assert.fail(found);
     await byHand(site, "home", async ({ shell }) => void (await shell(command)));
+    await runCommand(site, 0, "up", "home", "--only");
     assert.doesNotMatch(await causes(), /shop\//);
+  });
+
+  it("is reported after a restore if etcd was on that disk too, unlike the accepted one", async () => {
+    await site.changeWorld(({ parts }) => {
+      const machine = parts.talos.machines[`metal/${mac(11)}`];
+      for (const key of ["installed", "persisted", "active", "etcd", "partitions"]) delete machine[key];
+      Object.assign(machine, { phase: "maintenance", hardware: { ...machine.hardware, addresses: ["10.0.60.112"] } });
+    });
+    site.edit("home", ({ metal }) => Object.assign(metal[0], { maintenanceAddress: "10.0.60.112" }));
+    await assert.rejects(site.succeed("up home --only"), /has lost its data/);
+    await runCommand(site, 0, "restore", "home", "--from", snapshot);
+
+    const found = await causes();
+    assert.match(found, /shop\/one: its only copy was on one, whose disk was replaced/);
+    assert.doesNotMatch(found, /shop\/worker/);
   });
 });

@@ -232,6 +232,8 @@ export const groups: Group[] = [
       "operations/guards/volume-loss.ts",
       "operations/observed/storage/lost-claims.ts",
       "operations/observed/storage/erased-claims.ts",
+      "operations/backup/data/mark-erased.ts",
+      "operations/backup/data/erasures.ts",
     ],
     tests: [
       "test/unit/operations/guards/volume-loss.test.ts",

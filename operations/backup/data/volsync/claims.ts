@@ -4,7 +4,7 @@ import { requireWithin } from "../../../../machines/wait.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
 import { type Kubectl, listType, readObject } from "../../../clients/kubectl.ts";
 import type { ClaimObject } from "../../../clients/objects.ts";
-import { erasedAnnotation } from "../../../observed/storage/erased-claims.ts";
+import { checkedAnnotation, erasedAnnotation } from "../../../observed/storage/erased-claims.ts";
 import { manifestOf, restoredAnnotation } from "../folders.ts";
 import { createMissing, mergeInto, placeOf } from "../objects.ts";
 
@@ -56,6 +56,7 @@ export async function claimFrom(manifest: ClaimManifest, kubectl: Kubectl): Prom
 export function markResult(claim: ClaimObject, result: Result, folder: string, kubectl: Kubectl): Promise<void> {
   const source = result === "restored" && {
     [restoredAnnotation]: folder,
+    [checkedAnnotation]: new Date().toISOString(),
     ...(claim.metadata.annotations?.[erasedAnnotation] && { [erasedAnnotation]: null }),
   };
   const annotations = { [resultAnnotation]: `${result} ${claim.metadata.uid}`, ...source };

@@ -5,7 +5,9 @@ import { join } from "node:path";
 import { mock } from "node:test";
 import { grantsOf, newUser } from "../../../../operations/access/roles.ts";
 import { Backup } from "../../../../operations/backup/backup.ts";
+import { markErasures, through } from "../../../../operations/backup/data/erasures.ts";
 import { identityOf } from "../../../../operations/backup/identity.ts";
+import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { type NodeAddress, Talosctl } from "../../../../operations/clients/talosctl.ts";
 import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
 import { Restore, type RestoreOptions } from "../../../../operations/restore/restore.ts";
@@ -76,7 +78,7 @@ describe("backup and restore of etcd", () => {
     assert.match(lines.join("\n"), /revoked the kubeconfigs of alice/);
   });
 
-  it("marks the hostPath volume of a wiped node as lost, and no other", async () => {
+  it("marks the hostPath volume of a wiped node as lost, also after another restore, until it is accepted", async () => {
     const volumes = {
       wiped: ["node11", "/var/shop"],
       disk: ["node11", "/var/mnt/bulk"],
@@ -96,8 +98,19 @@ describe("backup and restore of etcd", () => {
     await lose("node12", "node13");
     const erasures = join(rig.lab.folder, "erased-nodes");
     await restore({ wipe: names, erasures });
-    const marked = Object.values(objects()).filter(({ metadata }) => metadata.annotations?.["orrery/data-lost"]);
-    assert.deepEqual([marked.map(({ metadata }) => metadata.name), existsSync(erasures)], [["wiped"], false]);
+    const marked = () => Object.values(objects()).filter(({ metadata }) => metadata.annotations?.["orrery/data-lost"]);
+    const markedNames = () => marked().map(({ metadata }) => metadata.name);
+    assert.deepEqual(markedNames(), ["wiped"]);
+
+    await lose(...names);
+    await restore({ erasures });
+    assert.deepEqual(markedNames(), ["wiped"]);
+
+    delete marked()[0].metadata.annotations["orrery/data-lost"];
+    await new ClusterTools(rig.options.cluster).use((tools) => markErasures(erasures, { withKubectl: through(tools) }));
+    await lose(...names);
+    await restore({ erasures });
+    assert.deepEqual([markedNames(), existsSync(erasures)], [[], false]);
   });
 
   it("refuses while etcd has a quorum, then restores new machines from a file in the format of openssl", async () => {

@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { RequestError } from "../../../../../model/request-error.ts";
 import { withErasureMarks } from "../../../../../operations/nodes/vms/erasure-hooks.ts";
 import { deployedIn } from "../../../../../stacks/read/deployed.ts";
@@ -6,33 +9,40 @@ import { runMocked } from "../../../../support/mocks.ts";
 
 describe("the PVCs of a VM that is created again", () => {
   const failure = (status, text) => new RequestError(text, { status });
-  for (const [title, error, isMarked] of [
-    ["it is missing", failure(500, "Configuration file 'nodes/pve01/qemu-server/121.conf' does not exist"), true],
-    ["it is no longer in the token's pool", failure(403, "Permission check failed (/vms/121, VM.Audit)"), true],
-    ["it exists", undefined, false],
-    ["its host does not answer", failure(595, "No route to host"), false],
-    ["Proxmox VE fails", failure(500, "got timeout"), false],
+  const missing = failure(500, "Configuration file 'nodes/pve01/qemu-server/111.conf' does not exist");
+  let folder: string;
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "erasures-"));
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  for (const [title, error, keepsDisks, { isImported = false, isPlanned = false, ...inputs } = {}] of [
+    ["it is missing", missing, false],
+    ["it is missing, and was imported", missing, "unknown", { isImported: true }],
+    ["it is missing, and has a device", missing, "unknown", { usbs: [{ host: "1" }] }],
+    ["it is missing, and a saved plan lacks its configuration", missing, "unknown", { isPlanned: true }],
+    ["it is no longer in the token's pool", failure(403, "Permission check failed (/vms/111, VM.Audit)"), false],
+    ["it exists", undefined, undefined],
+    ["its host does not answer", failure(595, "No route to host"), undefined],
+    ["Proxmox VE fails", failure(500, "got timeout"), undefined],
   ]) {
-    it(`are ${isMarked ? "" : "not "}marked if ${title}`, async () => {
-      const asked: string[] = [];
-      const nodes = new Map([
-        ["lunacp01", { role: "controlplane", address: "10.0.0.11" }],
-        ["lunawk01", { role: "worker", address: "10.0.0.21", formerVm: { vmId: 121, host: "pve01" } }],
-      ]);
+    it(`are ${keepsDisks === undefined ? "not " : ""}marked if ${title}`, async () => {
+      // Without another control plane, the hook contacts no cluster.
+      const node = { role: "controlplane", address: "10.0.0.11", formerVm: { vmId: 111, host: "pve01" } };
+      const erasures = join(folder, "erased-nodes");
       const sources = {
         api: { call: async () => (error ? Promise.reject(error) : {}) },
-        deployed: { ...deployedIn({}), nodes },
+        deployed: { ...deployedIn({}), nodes: new Map([["lunacp01", node]]) },
         talos: "v1.14.0",
-        isImported: () => false,
-        // The first step of the marking. Its failure keeps the test from contacting a cluster.
-        configurationOf: async (node) => {
-          asked.push(node);
-          throw new Error("no configuration");
-        },
+        erasures,
+        isImported: () => isImported,
+        configurationOf: async () => (isPlanned ? Promise.reject(new Error("unknown")) : ""),
       };
       const { result } = await runMocked(() => withErasureMarks("luna", {}, sources), {}, "luna");
-      await result.beforeCreate[0].callback({ name: "lunawk01", newInputs: { nodeName: "pve01", vmId: 121 } });
-      assert.deepEqual(asked, isMarked ? ["lunawk01"] : []);
+      const newInputs = { nodeName: "pve01", vmId: 111, ...inputs };
+      await result.beforeCreate[0].callback({ name: "lunacp01", newInputs });
+      const [entry] = existsSync(erasures) ? JSON.parse(readFileSync(erasures, "utf8")) : [];
+      assert.equal(entry?.keepsDisks, keepsDisks);
     });
   }
 });
