@@ -35,6 +35,7 @@ import { type Erasure, erasureOf } from "../observed/storage/erased-claims.ts";
 import { readStorageFolders } from "../observed/storage/volume-folders.ts";
 import { SetAside } from "../offline/isolate.ts";
 import { abandonRestore, type Progress, readProgress, writeProgress } from "./restore-record.ts";
+import { waitForCurrentReadiness } from "./stale-readiness.ts";
 import { readWorkers, restartWorkers } from "./stale-workers.ts";
 
 export interface RestoreOptions extends BackupOptions {
@@ -125,6 +126,8 @@ export class Restore extends Operation<RestoreOptions> {
           await waitForVoters(request, tools.talosctl);
           // A webhook for PVCs can have needed the workers.
           await markErasures(erasures, { withKubectl: through(tools), warn: (text) => log(`warning: ${text}`) });
+          log("waiting for the nodes to report their state");
+          await waitForCurrentReadiness(tools);
         });
       } catch (error) {
         const reason = withoutHint(error);

@@ -91,6 +91,13 @@ function assertKubernetes(version: string): Promise<void> {
   });
 }
 
+/** Asserts that both kubelets have reported since their boot. In a restored etcd, lost nodes are still ready. */
+async function assertRejoined(): Promise<void> {
+  const reported = Object.values(await cluster.nodes()).map(({ status }) => status.nodeInfo.bootID);
+  const boots = (await cluster.boots()).map((id) => id.trim());
+  assert.deepEqual(reported, boots);
+}
+
 async function assertNoChanges(): Promise<void> {
   const { result, changes } = await cluster.succeed("preview luna --only --refresh");
   assert.deepEqual({ result, changes }, { result: "unchanged", changes: [] });
@@ -215,6 +222,7 @@ describe("the life cycle of a cluster on real Talos", () => {
     cluster.dataCenter.env.ORRERY_BACKUP_SECRET_KEY = cluster.site.read("secret.txt");
     await orrery(`recover luna --etcd latest --key ${join(folder, "key.txt")} --yes`);
     assert.deepEqual(await authorities(), before);
+    await assertRejoined();
     await cluster.assertComplete();
     await assertKubernetes(cluster.facts.release.kubernetes);
     assert.deepEqual(await cluster.secrets(), ["before"]);

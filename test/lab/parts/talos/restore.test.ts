@@ -64,6 +64,29 @@ describe("backup and restore of etcd", () => {
   });
   afterEach(() => rig.close());
 
+  it("ends once a lost node no longer has the readiness of the snapshot", async () => {
+    const clusters = rig.lab.talos.kubernetes() ?? assert.fail();
+    const { clock } = rig.lab.world;
+    const list = clusters.list.bind(clusters);
+    const saved = structuredClone(list(rig.machineOf("node11").active.clusterId, "nodes"));
+    assert.deepEqual(
+      saved.map(({ status }) => status.conditions[0].status),
+      ["True", "True", "True"],
+    );
+    await clock.sleep(60_000);
+    await lose(...names);
+    let reportsMs = Number.POSITIVE_INFINITY;
+    clusters.list = (id, type, ...rest) =>
+      type === "nodes" && clock.nowMs < reportsMs ? saved : list(id, type, ...rest);
+    await restore({
+      log(message) {
+        if (message.includes("to report their state")) reportsMs = clock.nowMs + 40_000;
+      },
+    });
+    const lateMs = clock.nowMs - reportsMs;
+    assert.ok(lateMs >= 0 && lateMs < 90_000, `it ended ${lateMs} ms after the report`);
+  });
+
   it("does not revive a personal kubeconfig that was revoked after the snapshot", async () => {
     const person = { name: "alice", role: "admin", untilMs: Date.now() + 3_600_000 } as const;
     const [binding = assert.fail()] = grantsOf(newUser(person), person);
