@@ -13,8 +13,8 @@ import (
 	"strings"
 	"text/template"
 
+	"cel.dev/cel-go/cel"
 	sprig "github.com/Masterminds/sprig/v3"
-	"github.com/google/cel-go/cel"
 	"gopkg.in/yaml.v3"
 )
 
