@@ -53,7 +53,7 @@ export function locationText({ file, line, column }: Location): string {
 function replaceLocations(text: string, replace: (position: Position, message: string) => string): string {
   const folder = hintedSite()?.folder;
   if (folder === undefined || !/:\d+:\d+: /.test(text)) return text;
-  const start = prefix().replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+  const start = RegExp.escape(prefix());
   const pattern = new RegExp(`(?<=^ *|: )${start}([^\\s:][^:\\n]*):(\\d+):(\\d+): (.*)`, "gm");
   return text.replace(pattern, (whole, file: string, line: string, column: string, message: string) =>
     existsSync(join(folder, file)) ? replace({ file, line: Number(line), column: Number(column) }, message) : whole,

@@ -69,7 +69,7 @@ function comparedLines(before: string[], after: string[]): string[] {
     }
   }
   const lines: string[] = [];
-  for (let old = 0, next = 0; old < before.length || next < after.length; ) {
+  for (let old = 0, next = 0; old < before.length || next < after.length;) {
     if (before[old] === after[next]) {
       lines.push(` ${before[old++]}`);
       next++;

@@ -4,7 +4,7 @@ import { findOnPath, versionOf } from "./programs.js";
 import { runQuietly, SetupError } from "./run-quietly.js";
 import { isAtLeast } from "./versions.js";
 
-const oldestGo = "1.26.0";
+const oldestGo = "1.27.0";
 
 /** Packages with time-critical code. Without inlining in all others, the compiler is a quarter faster. */
 const inlined = ["std", "google.golang.org/...", "github.com/pulumi/...", "github.com/siderolabs/..."];
@@ -130,11 +130,11 @@ async function goFor(source, env, signal) {
  */
 async function findGo({ module, alternative }, env) {
   const go = findOnPath("go", env);
-  if (!go) throw new SetupError(`Go is not on the PATH: install Go 1.26 or newer, or ${alternative}`);
+  if (!go) throw new SetupError(`Go is not on the PATH: install Go 1.27 or newer, or ${alternative}`);
   const version = await versionOf(go, ["version"], { ...env, GOTOOLCHAIN: "local" }, module);
   if (!isAtLeast(version, oldestGo)) {
     throw new SetupError(
-      `${go} is version ${version ?? "unknown"}, which is too old: install Go 1.26 or newer, or ${alternative}`,
+      `${go} is version ${version ?? "unknown"}, which is too old: install Go 1.27 or newer, or ${alternative}`,
     );
   }
   return go;

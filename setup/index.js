@@ -5,7 +5,7 @@ import { refuseInTests } from "./in-tests.js";
 import { planKubectl } from "./kubectl.js";
 import { installLanguageHost, languageHost } from "./language-host.js";
 import { planNode } from "./node.js";
-import { nodeFeatures, withTypeScript } from "./node-features.js";
+import { isSupportedNode, withTypeScript } from "./node-features.js";
 import { isCompiled, projectFolder, toolsFolder } from "./places.js";
 import { planPlugins } from "./plugins.js";
 import { runTasks } from "./progress.js";
@@ -22,7 +22,7 @@ const firstScripts = ["start", "setup", "test"];
  * @returns {Promise<{ node: string, env: NodeJS.ProcessEnv }>} the Node.js to use and its environment
  */
 export async function setUpNode(env, signal) {
-  const node = planNode(nodeFeatures(), env);
+  const node = planNode(isSupportedNode(), env);
   const tasks = [isCompiled ? undefined : dependenciesTask(projectFolder, env), node.task];
   const installed = new AbortController();
   if (!isCompiled && tasks.some(Boolean) && firstScripts.includes(env.npm_lifecycle_event ?? "")) {

@@ -1,17 +1,14 @@
-/** A version does not show what a Node.js can do: distributions build it without TypeScript, and features are backported. */
+import { isAtLeast } from "./versions.js";
 
-/** @typedef {{ typescript: boolean, authorities: boolean, proxy: boolean }} NodeFeatures */
+/** The oldest major version that runs Orrery. */
+export const oldestNode = 26;
 
 /**
- * Returns the features of the running Node.js.
- * @returns {NodeFeatures}
+ * Returns whether a Node.js can run Orrery. Its version is not enough, because distributions build it without TypeScript.
+ * @param {{ version: string, features: { typescript?: unknown } }} [node]
  */
-export function nodeFeatures() {
-  return {
-    typescript: Boolean(process.features.typescript),
-    authorities: Boolean(process.getBuiltinModule?.("node:tls").setDefaultCACertificates),
-    proxy: Boolean(process.getBuiltinModule?.("node:http").setGlobalProxyFromEnv),
-  };
+export function isSupportedNode({ version, features } = process) {
+  return Boolean(features.typescript) && isAtLeast(version, `${oldestNode}.0.0`);
 }
 
 /** @param {NodeJS.ProcessEnv} env */

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
-import { hasProxy } from "./node-features.js";
+import { oldestNode } from "./node-features.js";
 import { npmCommand } from "./npm.js";
 import { executable, pinnedNode, toolsFolder } from "./places.js";
 import { isRunnable } from "./programs.js";
@@ -8,18 +8,15 @@ import { runQuietly } from "./run-quietly.js";
 
 /** @import { Task } from "./progress.js" */
 
-/** The first version whose `fetch` can be told to use a proxy while it runs. */
-const oldestNodeForProxy = "24.14.0";
-
 /**
- * Selects the Node.js for the program: the running one if it has all features, otherwise the pinned version from the npm
+ * Selects the Node.js for the program: the running one if it is supported, otherwise the pinned version from the npm
  * package for this platform. (The package `node` would download the same binary with an install script.)
- * @param {import("./node-features.js").NodeFeatures} running features of the running Node.js
+ * @param {boolean} isSupported whether the running Node.js can run Orrery
  * @param {NodeJS.ProcessEnv} env
  * @returns {{ file: string, task?: Task }} `task` if it must be installed first
  */
-export function planNode(running, env) {
-  if (running.typescript && running.authorities && (running.proxy || !hasProxy(env))) return { file: process.execPath };
+export function planNode(isSupported, env) {
+  if (isSupported) return { file: process.execPath };
   const version = pinnedNode();
   const name = nodePackage(process.platform, process.arch);
   const folder = path.join(toolsFolder(env), "node", version);
@@ -52,7 +49,7 @@ export function nodePackage(platform, architecture) {
  * @param {string} platform as in `process.platform`
  */
 export function nodeVersions(platform) {
-  return platform === "darwin" ? `${oldestNodeForProxy} - ${pinnedNode()}` : pinnedNode();
+  return platform === "darwin" ? `${oldestNode}.0.0 - ${pinnedNode()}` : pinnedNode();
 }
 
 /**

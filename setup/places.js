@@ -74,7 +74,7 @@ export function toolModule(name) {
 
 /**
  * Returns the supported version of Node.js, from `.nvmrc`.
- * @returns {string} such as `24.21.0`
+ * @returns {string} such as `26.15.1`
  */
 export function pinnedNode() {
   return readFileSync(path.join(projectFolder, ".nvmrc"), "utf8").trim();

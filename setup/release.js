@@ -6,7 +6,7 @@ import { pipeline } from "node:stream/promises";
 import { fileStream } from "./network/file-stream.js";
 import { reasonOf, rejectTransient, TransientError, withRetries } from "./network/retry.js";
 import { useSystemNetwork } from "./network/system-network.js";
-import { hasProxy, nodeFeatures } from "./node-features.js";
+import { hasProxy, isSupportedNode } from "./node-features.js";
 import { SetupError } from "./run-quietly.js";
 
 /** Time until a response must begin. Machines with access to package registries only must not wait long at first. */
@@ -41,20 +41,20 @@ export async function downloadAsset({ repository, tag, name, checksums }, target
 }
 
 /**
- * Returns whether the download of a release is known to fail. An older Node.js ignores proxies and the system's CAs, so
- * its failure can mean nothing for the Node.js that will download the release.
+ * Returns whether the download of a release is known to fail. An older Node.js can ignore proxies and the system's CAs,
+ * so its failure can mean nothing for the Node.js that will download the release.
  * @param {{ repository: string, tag: string, checksums: string }} asset
  * @param {NodeJS.ProcessEnv} env
  * @param {AbortSignal} signal
- * @param {import("./node-features.js").NodeFeatures} [running] features of the running Node.js
+ * @param {boolean} [isSupported] whether the running Node.js can run Orrery
  */
-export async function isUnavailable({ repository, tag, checksums }, env, signal, running = nodeFeatures()) {
-  if (hasProxy(env) && !running.proxy) return false;
+export async function isUnavailable({ repository, tag, checksums }, env, signal, isSupported = isSupportedNode()) {
+  if (hasProxy(env) && !isSupported) return false;
   try {
     await get(`${releaseUrl(repository, tag, env)}/${checksums}`, signal, (response) => response.text());
     return false;
   } catch (error) {
-    return !signal.aborted && (running.authorities || !reasonOf(error).includes("certificate"));
+    return !signal.aborted && (isSupported || !reasonOf(error).includes("certificate"));
   }
 }
 

@@ -35,7 +35,7 @@ export class RecoveryFileSaver {
   private last: Promise<unknown> = Promise.resolve();
 
   private constructor(stack: string, folder: string) {
-    this.args = ["--disable-warning=ExperimentalWarning", script, folder, stack];
+    this.args = [script, folder, stack];
   }
 
   /** Returns undefined in a preview, without a bucket, and if a command of `orrery` saves the file itself. */

@@ -4,12 +4,14 @@
  */
 import "../setup/compile-cache.js";
 import { exemptLoopback } from "../setup/network/loopback.js";
+import { isSupportedNode, oldestNode } from "../setup/node-features.js";
 import { compileCacheFolder } from "../setup/places.js";
 
-if (!process.features.typescript) {
+if (!isSupportedNode()) {
   console.error(
-    `error: this Node.js ${process.versions.node} cannot run TypeScript; ` +
-      "put `npx orrery exec` before the pulumi command, or install the newest Node.js 24 from nodejs.org",
+    `error: Orrery needs Node.js ${oldestNode} or newer with TypeScript enabled, and this is ${process.versions.node}` +
+      `${process.features.typescript ? "" : " without TypeScript"}; ` +
+      "put `npx orrery exec` before the command, or install the newest Node.js from nodejs.org",
   );
   process.exit(1);
 }

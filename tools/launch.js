@@ -1,4 +1,4 @@
-/** Written in plain JavaScript for Node.js 20 or newer without dependencies, because it runs before anything is installed. */
+/** Written in plain JavaScript without dependencies, because it runs before the packages and a supported Node.js are installed. */
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import path from "node:path";

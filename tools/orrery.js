@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * The command `orrery`, for Node.js 20 or newer. Because this file is committed, `npx orrery` finds it in a fresh clone.
+ * The command `orrery`. Because this file is committed, `npx orrery` finds it in a fresh clone.
  * The package has the other files of `tools` only in `dist`, so this one cannot import them statically.
  */
 import { existsSync } from "node:fs";

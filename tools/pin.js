@@ -41,7 +41,7 @@ const go = (/** @type {string[]} */ ...args) => {
 };
 go("mod", "init", `orrery.invalid/tools/${name}`);
 // Without the patch number, any Go of this minor version can build the tool.
-go("mod", "edit", "-go=1.26");
+go("mod", "edit", "-go=1.27");
 for (const replacement of replacements()) go("mod", "edit", `-replace=${replacement}`);
 for (const module of others) go("mod", "edit", `${module.includes("=") ? "-replace" : "-require"}=${module}`);
 go("get", "-tool", `${source}/cmd/${tool}@v${number}`);

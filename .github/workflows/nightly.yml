@@ -107,7 +107,7 @@ jobs:
           cache: npm
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: mamba-org/setup-micromamba@v3
       - name: Install packages of Ubuntu, without starting their servers

@@ -23,7 +23,7 @@ jobs:
           cache: npm
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache-dependency-path: setup/pinned/*/go.sum
       # Keeps the tools that set-up builds, until a pinned version changes. Each part needs other tools.
       - uses: actions/cache@v5

@@ -1,4 +1,4 @@
-import { Parser } from "tar";
+import { entriesSync } from "tar";
 import { parse } from "yaml";
 import { Unavailable } from "../../machines/tools/download.ts";
 import { storedGzip } from "./stored-gzip.ts";
@@ -96,16 +96,8 @@ export function filesIn(archive: Buffer, path: RegExp): string[] {
 /** Like {@link filesIn}, with the path and the bytes of each file. */
 export function entriesIn(archive: Buffer, path: RegExp): [string, Buffer][] {
   try {
-    const files: [string, Buffer[]][] = [];
-    const parser = new Parser({ strict: true, filter: (name) => path.test(name) });
-    parser.on("entry", (entry) => {
-      const chunks: Buffer[] = [];
-      files.push([entry.path, chunks]);
-      entry.on("data", (chunk: Buffer) => chunks.push(chunk));
-    });
-    // The parser reads the whole buffer before it returns, and throws its errors.
-    parser.end(archive);
-    return files.map(([name, chunks]) => [name, Buffer.concat(chunks)]);
+    const entries = entriesSync(archive, { strict: true, filter: (name) => path.test(name) });
+    return Array.from(entries, (entry) => [entry.path, Buffer.from(entry.arrayBuffer())]);
   } catch {
     return [];
   }

@@ -40,7 +40,7 @@ function inDependency({ dependencies }: ChartFiles, key: string, value: unknown,
 /** Searches for `# key:` at the indentation of the path, before or after the `#`. */
 function isCommented({ valuesText }: ChartFiles, path: string[]): boolean {
   const indent = " ".repeat(2 * (path.length - 1));
-  const key = literally(path.at(-1) ?? "");
+  const key = RegExp.escape(path.at(-1) ?? "");
   return new RegExp(`^(?:${indent}#+ ?|#+ ?${indent})${key}:`, "m").test(valuesText);
 }
 
@@ -56,7 +56,7 @@ function isRead({ templates }: ChartFiles, path: string[]): boolean {
     const lines = templates.split("\n");
     const used = lines.flatMap((line, index) => (whole.test(line) ? lines.slice(index, index + 3) : []));
     if (used.some((line) => takesAll.test(line))) return true;
-    const key = new RegExp(`[."]${literally(path.at(-1) ?? "")}\\b`);
+    const key = new RegExp(`[."]${RegExp.escape(path.at(-1) ?? "")}\\b`);
     return used.length > 0 && key.test(templates);
   });
 }
@@ -66,13 +66,9 @@ function isRead({ templates }: ChartFiles, path: string[]): boolean {
  * "a" "b"`.
  */
 function reference(path: string[], end: string): RegExp {
-  const dotted = path.map((word) => `\\.${literally(word)}\\)*`).join("");
-  const quoted = path.map((word) => ` "${literally(word)}"`).join("");
+  const dotted = path.map((word) => `\\.${RegExp.escape(word)}\\)*`).join("");
+  const quoted = path.map((word) => ` "${RegExp.escape(word)}"`).join("");
   return new RegExp(`\\bValues\\)*(?:${dotted}${end}|${quoted}(?! "))`);
-}
-
-function literally(text: string): string {
-  return text.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&");
 }
 
 /** Returns the schema of an object's key; undefined if there is none. */

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { extract } from "tar";
+import { extractSync } from "tar";
 import { Unavailable } from "../../machines/tools/download.ts";
 import { messageOf } from "../../model/message.ts";
 
@@ -26,7 +26,7 @@ export function withUnpacked<T>(archive: string, use: (folder: string) => T, pla
 
 function unpack(file: string, cwd: string): void {
   try {
-    extract({ sync: true, file, cwd, strict: true });
+    extractSync({ file, cwd, strict: true });
   } catch (error) {
     throw new Unavailable(`cannot unpack ${file}: ${messageOf(error)}`);
   }

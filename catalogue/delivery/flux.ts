@@ -25,14 +25,7 @@ const keptByGit = { [prune]: "disabled" };
 const ownedByGit = { [prune]: "enabled" };
 
 type ReleaseFields =
-  | "name"
-  | "chart"
-  | "namespace"
-  | "values"
-  | "timeoutSeconds"
-  | "awaited"
-  | "fromGit"
-  | "afterReleases";
+  "name" | "chart" | "namespace" | "values" | "timeoutSeconds" | "awaited" | "fromGit" | "afterReleases";
 
 export function fluxRelease(addon: Pick<DeliveredChart, ReleaseFields>): KubernetesObject[] {
   const { name, chart, namespace, timeoutSeconds } = addon;

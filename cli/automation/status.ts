@@ -42,7 +42,7 @@ export async function status(stack: automation.Stack, options: StatusOptions = {
     ...(work ? ["--lab", "--folder", resolve(work, "../../..")] : ["--folder", resolve(folder)]),
     ...(waitSeconds === undefined ? [] : ["--wait", "--timeout", String(waitSeconds)]),
   ];
-  const running = promisify(execFile)(process.execPath, ["--disable-warning=ExperimentalWarning", command, ...args], {
+  const running = promisify(execFile)(process.execPath, [command, ...args], {
     env,
     maxBuffer: Number.POSITIVE_INFINITY,
   });

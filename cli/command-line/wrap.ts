@@ -44,7 +44,7 @@ function withFixedSpaces(text: string): string {
 
 function piecesOf(line: string): string[] {
   const pieces: string[] = [];
-  for (let rest = line.trimEnd(); rest !== ""; ) {
+  for (let rest = line.trimEnd(); rest !== "";) {
     const word = proseWord.exec(rest)?.[0] || rest;
     const isCommand = tool.test(word.trim()) || rest.replace(/^ *\(?/, "").startsWith(`${commandName()} `);
     const piece = (isCommand && command.exec(rest)?.[0]) || word;

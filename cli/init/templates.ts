@@ -73,7 +73,7 @@ description: Kubernetes clusters on Talos Linux, deployed with Orrery
 runtime:
   name: nodejs
   options:
-    # Node.js 22.19 or newer runs index.ts directly.
+    # Node.js runs index.ts directly.
     typescript: false
     # Keeps compiled code between runs, so that the program starts faster.
     nodeargs: --import=orrery/compile-cache

@@ -26,7 +26,7 @@ export function editedYaml(source: string, edits: readonly Edit[]): string | und
   const mark = source.startsWith("\ufeff") ? "\ufeff" : "";
   let text = withIndentedQuotes(source.slice(mark.length));
   const wanted = edits.reduce(withValue, readYaml(text).content);
-  for (const seen = new Set<string>(); !seen.has(text); ) {
+  for (const seen = new Set<string>(); !seen.has(text);) {
     seen.add(text);
     const { content } = readYaml(text);
     if (content === undefined) break;

@@ -61,7 +61,7 @@ export class Proposal {
     const parts = proposal.choices.flatMap(({ parts }) => parts);
     await Promise.allSettled(parts.map((part) => newerOf(part, survey.sources)));
     // A newer chart can allow a newer Kubernetes, and the reverse.
-    for (let before: StackFiles | undefined; before !== proposal.files; ) {
+    for (let before: StackFiles | undefined; before !== proposal.files;) {
       before = proposal.files;
       for (const choice of proposal.choices)
         choice.error = await proposal.raise(choice).then(() => undefined, messageOf);

@@ -6,23 +6,32 @@ export type Hide = () => () => Promise<void>;
 /** Returns a renderer for one task list, which can give the terminal back. While it draws, it holds back all other output. */
 export function pausableRenderer(): { renderer: typeof DefaultRenderer; hide: Hide } {
   let drawing: DefaultRenderer | undefined;
-  class Renderer extends DefaultRenderer {
-    override async render(): Promise<void> {
-      await super.render();
-      drawing = this;
-    }
-    override update(): void {
-      if (drawing) super.update();
-    }
-    override create(...options: Parameters<DefaultRenderer["create"]>): string {
-      return drawing ? super.create(...options) : "";
-    }
-  }
   const hide: Hide = () => {
     const hidden = drawing;
     drawing = undefined;
     hidden?.end();
-    return async () => hidden?.render();
+    return async () => {
+      drawing = hidden;
+      hidden?.render();
+    };
   };
+  /** Only draws the result. The progress has its own renderer, which erases its lines each time it ends. */
+  class Renderer extends DefaultRenderer {
+    private readonly progress: DefaultRenderer;
+
+    constructor(...[tasks, options, events]: ConstructorParameters<typeof DefaultRenderer>) {
+      super(tasks, options, events);
+      this.progress = new DefaultRenderer(tasks, { ...options, clearOutput: true }, events);
+    }
+    override render(): void {
+      drawing = this.progress;
+      drawing.render();
+    }
+    override end(): void {
+      hide();
+      super.render();
+      super.end();
+    }
+  }
   return { renderer: Renderer, hide };
 }

@@ -55,5 +55,5 @@ export function useSavedAccess(project: string, env: NodeJS.ProcessEnv = process
 
 /** Returns whether saved authorities have an effect. On macOS, Go and Node.js only read the keychain. */
 export function canSaveAuthorities(): boolean {
-  return process.platform === "linux" && "setDefaultCACertificates" in process.getBuiltinModule("node:tls");
+  return process.platform === "linux";
 }

@@ -2,7 +2,7 @@
  * The format of a recovery file: a tar archive that age has encrypted. Everyone who knows the public key can create one,
  * so it is only read into memory, and its names are validated.
  */
-import { Header, Parser, Pax } from "tar";
+import { createSync, entriesSync, WriteEntry } from "tar";
 import { z } from "zod";
 import { stackFileName } from "../../config/load.ts";
 import { keysIn, type PublicKeys } from "../../config/public-keys.ts";
@@ -84,7 +84,7 @@ export async function unseal(name: string, sealed: Uint8Array, identities: strin
     throw new DamagedFile(`${failed}: it is damaged`);
   });
   try {
-    const files = unpack(Buffer.from(archive));
+    const files = unpack(archive);
     const index = JSON.parse(files.get("index.json") ?? "");
     if (!(index.format > format)) return contentOf(indexSchema.parse(index), files);
   } catch {
@@ -108,23 +108,15 @@ function contentOf({ format: _, ...index }: z.infer<typeof indexSchema>, files: 
   return { ...index, stacks: Object.fromEntries(stacks), passphrase, tokens, authorities };
 }
 
-/** The package's own writer needs files on a disk. */
 function pack(files: Record<string, string | undefined>, mtime: Date): Buffer {
-  const blocks = Object.entries(files).flatMap(([path, text]) => {
-    if (text === undefined) return [];
-    const [header, content] = [Buffer.alloc(512), Buffer.from(text)];
-    const isLong = new Header({ path, type: "File", mode: 0o600, size: content.length, mtime }).encode(header);
-    return [...(isLong ? [new Pax({ path }).encode()] : []), header, content, Buffer.alloc(-content.length & 511)];
-  });
-  return Buffer.concat([...blocks, Buffer.alloc(1024)]);
+  const entries = Object.entries(files).flatMap(([path, text]) =>
+    text === undefined ? [] : [new WriteEntry({ path, mode: 0o600, mtime }, text)],
+  );
+  return Buffer.concat([...createSync({ strict: true, preservePaths: true }, entries)]);
 }
 
-function unpack(archive: Buffer): Map<string, string> {
-  const files = new Map<string, Buffer[]>();
-  const parser = new Parser({ strict: true }).on("entry", (entry) => {
-    files.set(entry.path, []);
-    entry.on("data", (chunk: Buffer) => files.get(entry.path)?.push(chunk));
-  });
-  parser.end(archive);
-  return new Map([...files].map(([path, chunks]) => [path, Buffer.concat(chunks).toString()]));
+function unpack(archive: Uint8Array): Map<string, string> {
+  const entries = entriesSync(archive, { strict: true });
+  // `text()` would drop a byte order mark.
+  return new Map(Array.from(entries, (entry) => [entry.path, Buffer.from(entry.arrayBuffer()).toString()]));
 }

@@ -18,7 +18,7 @@ const defaultLevel = "baseline";
 export function refreshWorkloads(api: ClusterApi, running: RunningNode[]): void {
   const { state } = api;
   // A network that starts allows other pods to start: repeat until nothing changes.
-  for (let changed = true; changed; ) {
+  for (let changed = true; changed;) {
     changed = false;
     for (const [key, workload] of Object.entries(state.workloads)) {
       const blocked = blockerOf(api, key, running) !== undefined;

@@ -5,6 +5,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { isSupportedNode } from "../../setup/node-features.js";
 import { siteFolder } from "../../setup/places.js";
 import { isOffline, realTalosctl } from "./offline.js";
 
@@ -26,7 +27,7 @@ function run() {
   if (!existsSync(join(folder, "world.json"))) {
     return failed(125, `${tool}: no lab in ${folder}; deploy one with "npx orrery start"\n`);
   }
-  return process.features.typescript ? openFolder(folder) : runAgain();
+  return isSupportedNode() ? openFolder(folder) : runAgain();
 }
 
 /**
@@ -43,16 +44,14 @@ async function openFolder(folder) {
 }
 
 /**
- * Runs this command again with the Node.js that set-up installed, because the current version does not support
- * TypeScript.
+ * Runs this command again with the Node.js that set-up installed, because the current one cannot run Orrery.
  *
  * @returns {Promise<ToolResult>}
  */
 async function runAgain() {
   const { planNode } = await import("../../setup/node.js");
-  const { nodeFeatures } = await import("../../setup/node-features.js");
-  const { file, task } = planNode(nodeFeatures(), process.env);
-  if (task) return failed(125, `${tool}: this Node.js cannot run TypeScript; run npx orrery setup\n`);
+  const { file, task } = planNode(false, process.env);
+  if (task) return failed(125, `${tool}: this Node.js cannot run Orrery; run npx orrery setup\n`);
   // Enables TypeScript if it is disabled by default; without the flag, this would repeat endlessly.
   return replaceBy(file, ["--experimental-strip-types", ...process.argv.slice(1)]);
 }

@@ -24,7 +24,7 @@ export async function listen(run: (tool: string, call: ToolCall) => Promise<Tool
     // The caller has ended and does not need a response.
     socket.on("error", () => {});
     const chunks: Buffer[] = [];
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       chunks.push(chunk);
       const received = parse(Buffer.concat(chunks).toString("utf8"));
       if (!received) return;

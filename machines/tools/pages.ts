@@ -20,7 +20,7 @@ export async function allPages<T>(
 ): Promise<T[]> {
   const items: T[] = [];
   const seen = new Set<string>();
-  for (let url = first; !seen.has(url) && seen.size < mostPages; ) {
+  for (let url = first; !seen.has(url) && seen.size < mostPages;) {
     seen.add(url);
     const answer = await get(url);
     const page = readJson(url, bodyOf(url, answer), read);

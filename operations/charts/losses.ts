@@ -88,7 +88,7 @@ export async function withOwners(
   objects: readonly KubernetesObject[],
 ): Promise<KubernetesObject[][]> {
   const chains = objects.map((): KubernetesObject[] => []);
-  for (let open = objects.map((object) => [object]); open.flat().length > 0; ) {
+  for (let open = objects.map((object) => [object]); open.flat().length > 0;) {
     const liveOf = await readLive(kubeconfig, open.flat());
     open = chains.map((chain, index) => {
       const found = (open[index] ?? []).flatMap((object) => liveOf(object) ?? []);

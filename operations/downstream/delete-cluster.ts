@@ -49,7 +49,7 @@ export async function deleteCluster(
   const cascade = type === resourceTypes.cluster ? "background" : "foreground";
   await kubectl("delete", ...place, "--ignore-not-found", `--cascade=${cascade}`, "--wait=false");
   await abandon(kubectl, name);
-  for (let waited = 0; !(await watch(kubectl, place, "delete")); ) {
+  for (let waited = 0; !(await watch(kubectl, place, "delete"));) {
     waited += watchSeconds;
     const left = describeMachines(await machinesOf(kubectl, name));
     if (waited >= timeoutSeconds) {

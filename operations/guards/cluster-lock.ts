@@ -92,7 +92,7 @@ export class ClusterLock {
 
   private async take(leases: Leases): Promise<void> {
     // A failed write means that another run was faster, or that only its response was lost.
-    for (let isTaken = false; !isTaken; ) {
+    for (let isTaken = false; !isTaken;) {
       let lease = await leases.read(name);
       if (lease && this.isOfOther(lease)) lease = await this.waitForExpiry(lease, leases);
       const [startedMs, now] = [Date.now(), leaseTime()];

@@ -13,9 +13,7 @@ import type { Api } from "../rotation/record.ts";
 import { isOneUpgrade } from "../upgrade/upgrade-order.ts";
 
 export type ReturnObstacle =
-  | { kind: "silent" }
-  | { kind: "authority"; api: Api }
-  | { kind: "versions"; running: Versions };
+  { kind: "silent" } | { kind: "authority"; api: Api } | { kind: "versions"; running: Versions };
 
 /**
  * Returns why an offline node cannot rejoin its cluster. An empty machine has no obstacle, because `Rejoin` installs it.

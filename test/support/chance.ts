@@ -1,5 +1,5 @@
 /** Generators for the values that Talos creates randomly, over their whole alphabets. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** Cluster ID with a slash at the start, two in a row, and one before the end. */
 export const awkwardId = "/+abc//dev/media+/0123456789ABCDEFGHIJKLM/A=";

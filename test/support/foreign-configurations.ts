@@ -1,5 +1,5 @@
 /** Generates clusters for `importForeign` from patches like those of public repositories. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Open } from "./foreign.ts";
 
 export const password = "a-password-of-the-registry";

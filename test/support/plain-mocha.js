@@ -1,12 +1,13 @@
 /**
  * Makes `npx mocha` work like the npm scripts. Without files, it runs `npm test`. With a Node.js that cannot run
- * TypeScript, it starts Mocha again with the one that set-up installs. Mocha loads this file first.
+ * Orrery, it starts Mocha again with the one that set-up installs. Mocha loads this file first.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import path from "node:path";
 import { loadOptions } from "mocha/lib/cli/options.cjs";
 import { inTests } from "../../setup/in-tests.js";
+import { isSupportedNode } from "../../setup/node-features.js";
 import { npmCommand } from "../../setup/npm.js";
 import { projectFolder } from "../../setup/places.js";
 
@@ -16,7 +17,7 @@ const [, program = "", ...args] = process.argv;
 if (!process.env[inTests] && /^mocha(\.js)?$/.test(path.basename(program))) {
   const npm = npmCommand(process.env);
   if (loadOptions(args)._.length === 0) await runInstead(npm.file, [...npm.args, "test", "--", ...args]);
-  if (!process.features.typescript) {
+  if (!isSupportedNode()) {
     await runInstead(process.execPath, [
       path.join(projectFolder, "tools/run.js"),
       "node_modules/mocha/bin/mocha.js",

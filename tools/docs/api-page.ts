@@ -22,7 +22,7 @@ const otherPages: Record<string, string> = { ClusterConfig: "configuration.md#or
  */
 export function apiPage(root: string): string {
   const entry = join(root, "stacks/public.ts");
-  const options = { module: ts.ModuleKind.NodeNext, lib: ["lib.es2024.d.ts"], strict: true, types: [] };
+  const options = { module: ts.ModuleKind.NodeNext, lib: ["lib.es2025.d.ts"], strict: true, types: [] };
   const program = ts.createProgram([entry], options);
   const checker = program.getTypeChecker();
   const module = checker.getSymbolAtLocation(program.getSourceFile(entry) as ts.SourceFile) as ts.Symbol;

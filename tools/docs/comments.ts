@@ -71,7 +71,7 @@ function program(): ts.Program {
     [...globSync(join(import.meta.dirname, "../../config/*.ts")), ...builtInFiles().values()],
     {
       module: ts.ModuleKind.NodeNext,
-      lib: ["lib.es2024.d.ts"],
+      lib: ["lib.es2025.d.ts"],
       strict: true,
       types: [],
     },

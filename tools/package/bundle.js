@@ -37,7 +37,7 @@ export async function writeBundle(dist, modules) {
     bundle: true,
     format: "cjs",
     platform: "node",
-    target: "node22",
+    target: "node26",
     external: packages.filter((name) => isExternal.test(name)),
     preserveSymlinks: true,
     sourcemap: "external",

@@ -21,7 +21,7 @@ ORRERY_GIT_TOKEN: ${{ secrets.ORRERY_GIT_TOKEN }}
 - &node
   uses: actions/setup-node@v5
   with:
-    node-version: 24
+    node-version: 26
     #sub package-manager-cache: false
 - run: npm ci
 # <clean>

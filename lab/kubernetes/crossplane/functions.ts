@@ -65,7 +65,7 @@ function run(input: string): Answer {
   const file = binary();
   if (!existsSync(file)) {
     throw new Error(
-      `the lab's Crossplane lacks its Go program; install Go 1.26 or newer, and run ${orrery("setup", { lab: true })}`,
+      `the lab's Crossplane lacks its Go program; install Go 1.27 or newer, and run ${orrery("setup", { lab: true })}`,
     );
   }
   const { status, stdout, stderr, error } = spawnSync(file, { input, encoding: "utf8", maxBuffer: 64 * 1024 * 1024 });

@@ -1,7 +1,7 @@
 /** The running cluster at the start of every day. */
 import { cpSync, existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { extract } from "tar";
+import { extractSync } from "tar";
 import { withCluster } from "../../../cli/context/with-cluster.ts";
 import { rebootNodes } from "../../../cli/hosts/reboot.ts";
 import type { StackOutcome } from "../../../cli/summary/outcome.ts";
@@ -101,7 +101,7 @@ export class DaysCluster {
 
   /** Takes the cluster from an archive in test/lab/stored. It has no snapshot. */
   open(archive: string): void {
-    extract({ sync: true, file: join(import.meta.dirname, "../stored", `${archive}.tgz`), cwd: this.site.folder });
+    extractSync({ file: join(import.meta.dirname, "../stored", `${archive}.tgz`), cwd: this.site.folder });
     this.copy(this.site.folder, this.beginning);
   }
 

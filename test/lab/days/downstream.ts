@@ -4,7 +4,7 @@
  */
 import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ConfigError } from "../../../config/problems.ts";
 import { ClusterApi } from "../../../lab/kubernetes/api.ts";
 import { parseClusterKey } from "../../../lab/kubernetes/cluster-keys.ts";
@@ -49,8 +49,9 @@ const days = fc
   })
   .map((parts): DownstreamStep[] => parts.flat());
 
-export function downstreamDayOf(seed: number, run: number): DownstreamStep[] {
-  return fc.sample(days, { seed: seed * 100_003 + run, numRuns: 1 })[0] ?? [];
+export async function downstreamDayOf(seed: number, run: number): Promise<DownstreamStep[]> {
+  const [steps = []] = await fc.sample(days, { seed: seed * 100_003 + run, numRuns: 1 });
+  return steps;
 }
 
 const claim = "default/library";

@@ -64,7 +64,7 @@ const { values } = parseArgs({
 });
 
 /** A large young generation saves workers a fifth of their time. */
-const workerFlags = ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=128", "--single-threaded-gc"];
+const workerFlags = ["--max-semi-space-size=128", "--single-threaded-gc"];
 
 /** A day to run. */
 interface Task {
@@ -94,7 +94,7 @@ else await lead();
 /** Distributes days to workers and collects the results. */
 async function lead(): Promise<void> {
   const startedMs = performance.now();
-  const tasks = tasksOf(number(values.first), number(values.runs, 0), number(values.seed));
+  const tasks = await tasksOf(number(values.first), number(values.runs, 0), number(values.seed));
   const count = tasks.length;
   const limitMs = values.minutes === undefined ? Number.POSITIVE_INFINITY : number(values.minutes) * 60_000;
   const problems: Problem[] = [];
@@ -134,34 +134,34 @@ async function lead(): Promise<void> {
 }
 
 /** Runs days that have broken an invariant in the past first, unless a day is repeated. */
-function tasksOf(first: number, runs: number, seed: number): Task[] {
+async function tasksOf(first: number, runs: number, seed: number): Promise<Task[]> {
   const numbers = Array.from({ length: runs }, (_, index) => first + index);
   const optionsOf = (run: number) => `--seed ${seed} --first ${run} --runs 1`;
-  const usual = (run: number): Task => ({ options: optionsOf(run), ...stepsOf(seed, run) });
-  const withBystanders = (run: number): Task => ({
+  const usual = async (run: number): Promise<Task> => ({ options: optionsOf(run), ...(await stepsOf(seed, run)) });
+  const withBystanders = async (run: number): Promise<Task> => ({
     options: `--bystanders ${optionsOf(run)}`,
     steps: [],
-    bystanders: bystanderDayOf(seed, run),
+    bystanders: await bystanderDayOf(seed, run),
   });
-  const withHousekeeping = (run: number): Task => ({
+  const withHousekeeping = async (run: number): Promise<Task> => ({
     options: `--housekeeping ${optionsOf(run)}`,
     steps: [],
-    housekeeping: housekeepingDayOf(seed, run),
+    housekeeping: await housekeepingDayOf(seed, run),
   });
-  if (values.housekeeping) return numbers.map(withHousekeeping);
-  if (values.bystanders) return numbers.map(withBystanders);
-  if (runs === 1) return numbers.map(usual);
+  if (values.housekeeping) return Promise.all(numbers.map(withHousekeeping));
+  if (values.bystanders) return Promise.all(numbers.map(withBystanders));
+  if (runs === 1) return Promise.all(numbers.map(usual));
   const random = numbers.flatMap((run) => [
     usual(run),
     ...(run % 3 === 0 ? [withBystanders(run / 3)] : []),
     ...(run % 3 === 1 ? [withHousekeeping((run + 2) / 3)] : []),
   ]);
-  return [...found.map((steps) => ({ options: "--runs 0", steps })), ...random];
+  return [...found.map((steps) => ({ options: "--runs 0", steps })), ...(await Promise.all(random))];
 }
 
-function stepsOf(seed: number, run: number): Omit<Task, "options"> {
-  if (run % 10 === 0) return { steps: [], downstream: downstreamDayOf(seed, run) };
-  return run % 10 === 4 ? { steps: [], recovery: recoveryDayOf(seed, run) } : { steps: dayOf(seed, run) };
+async function stepsOf(seed: number, run: number): Promise<Omit<Task, "options">> {
+  if (run % 10 === 0) return { steps: [], downstream: await downstreamDayOf(seed, run) };
+  return run % 10 === 4 ? { steps: [], recovery: await recoveryDayOf(seed, run) } : { steps: await dayOf(seed, run) };
 }
 
 /** Plays days from the main process. */

@@ -3,7 +3,7 @@
  * command. `recover` must then succeed, even after it was killed, and no data may be older than its last complete backup.
  */
 import { cpSync, rmSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { realCopies } from "../support/by-hand.ts";
 import { runUntil } from "../support/command-line.ts";
 import { runInLab } from "../support/lab-command.ts";
@@ -54,8 +54,9 @@ const days = fc
   )
   .map((parts) => parts.flat() as RecoveryStep[]);
 
-export function recoveryDayOf(seed: number, run: number): RecoveryStep[] {
-  return fc.sample(days, { seed: seed * 100_003 + run, numRuns: 1 })[0] ?? [];
+export async function recoveryDayOf(seed: number, run: number): Promise<RecoveryStep[]> {
+  const [steps = []] = await fc.sample(days, { seed: seed * 100_003 + run, numRuns: 1 });
+  return steps;
 }
 
 export class RecoveryDays {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Day } from "./day.ts";
 import { conditionDays, days, type Step, sharedDays, stormyDays } from "./steps.ts";
 
@@ -7,9 +7,9 @@ import { conditionDays, days, type Step, sharedDays, stormyDays } from "./steps.
  * Returns the day of a run. The same seed and number always give the same day. Every fifth has conditions. Of the others,
  * every third has volumes and changes by others, and the remaining odd ones are stormy.
  */
-export function dayOf(seed: number, run: number): Step[] {
+export async function dayOf(seed: number, run: number): Promise<Step[]> {
   const usual = run % 3 === 0 ? sharedDays : run % 2 === 1 ? stormyDays : days;
-  const [day = []] = fc.sample(run % 5 === 2 ? conditionDays : usual, { seed: seed * 100_003 + run, numRuns: 1 });
+  const [day = []] = await fc.sample(run % 5 === 2 ? conditionDays : usual, { seed: seed * 100_003 + run, numRuns: 1 });
   return day;
 }
 

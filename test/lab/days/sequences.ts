@@ -1,5 +1,5 @@
 /** Combines generators of lists of steps. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 type Steps<Step> = fc.Arbitrary<Step[]>;
 

@@ -1,7 +1,7 @@
 /** Random events after a successful `up`, and the check that the Orrery CLI only skips stacks without changes. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse, stringify } from "yaml";
 import type { Display } from "../../../cli/progress/display.ts";
 import { stackEncrypter } from "../../../lab/vault/transit.ts";

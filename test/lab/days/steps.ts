@@ -1,6 +1,6 @@
 /** Steps of random days: edits, commands, and faults. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import type { Column } from "../../../operations/conditions/table.ts";
 import { type Meanwhile, moments, textOfEvent } from "./meanwhile.ts";

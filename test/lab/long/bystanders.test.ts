@@ -12,13 +12,13 @@ const runs: [run: number, subject: RegExp][] = [
   [57, /adds a rule at the top of the security group.*destroy/],
   [51, /adds a DHCP reservation.*destroy/],
 ];
+const chosen = await Promise.all(runs.map(async ([run, subject]) => ({ day: await bystanderDayOf(1, run), subject })));
 
 describe("random days with bystanders in the lab", () => {
   const days = new BystanderDays();
   after(() => days.remove());
 
-  for (const [run, subject] of runs) {
-    const day = bystanderDayOf(1, run);
+  for (const { day, subject } of chosen) {
     const text = day.steps.map(textOfStep).join("; ");
     it(`change nothing foreign: ${text}`, async () => {
       assert.match(text, subject, "the generator has changed; choose another day with this subject");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { extract } from "tar";
+import { extractSync } from "tar";
 import type { Properties } from "../../../lab/protocol/properties.ts";
 import type { FirewallScope } from "../../../lab/proxmox/state.ts";
 import { withPulumi } from "../support/automation.ts";
@@ -126,7 +126,7 @@ describe("the firewall that a release has deployed with the provider", () => {
   beforeEach(() => {
     site = new TestSite([]);
     const filter = (file: string) => !/(Pulumi\.sol\.yaml|stacks\/orrery\/sol\.json.*)$/.test(file);
-    extract({ sync: true, file: join(import.meta.dirname, "../stored", "ab304d04.tgz"), cwd: site.folder, filter });
+    extractSync({ file: join(import.meta.dirname, "../stored", "ab304d04.tgz"), cwd: site.folder, filter });
     const state = JSON.parse(site.read(path));
     const { resources } = state.checkpoint.latest;
     const index = resources.findIndex(({ urn }: Properties) => urn.endsWith("::management"));

@@ -3,7 +3,7 @@
  * events.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DaysCluster } from "../days/cluster.ts";
 import { playDay } from "../days/day.ts";
 import { found, lastReplicaDay, refusedDay } from "../days/found.ts";
@@ -13,6 +13,7 @@ import { type Step, textOf } from "../days/steps.ts";
 
 /** Seed of the days; `npm run days` plays more. */
 const seed = 1;
+const chosen = await Promise.all([4, 34, 2, 7].map((run) => dayOf(seed, run)));
 
 const stormyDay: Step[] = [
   {
@@ -27,16 +28,7 @@ describe("random days of a running cluster in the lab", () => {
   before(() => cluster.prepare());
   after(() => cluster.remove());
 
-  for (const steps of [
-    dayOf(seed, 4),
-    dayOf(seed, 34),
-    dayOf(seed, 2),
-    dayOf(seed, 7),
-    stormyDay,
-    lastReplicaDay,
-    refusedDay,
-    ...found.slice(-2),
-  ]) {
+  for (const steps of [...chosen, stormyDay, lastReplicaDay, refusedDay, ...found.slice(-2)]) {
     it(`lose nothing: ${steps.map(textOf).join("; ")}`, async () => {
       const { broken, log } = await playDay(cluster, steps);
       assert.deepEqual(broken, [], log.join("\n"));
@@ -64,7 +56,7 @@ describe("random days of a running cluster in the lab", () => {
       ["shared publishes another release", "the preview will leave out shared"],
       ["pulumi is killed while it deploys an edit"],
       ["the release is edited", "the Orrery CLI deploys luna alone"],
-      ...fc.sample(eventSequences, { seed, numRuns: Number(process.env.ORRERY_SEQUENCES ?? 2) }),
+      ...(await fc.sample(eventSequences, { seed, numRuns: Number(process.env.ORRERY_SEQUENCES ?? 2) })),
     ];
     const decisions = new Set<boolean>();
     for (const sequence of sequences) {

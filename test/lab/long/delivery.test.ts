@@ -133,7 +133,10 @@ describe("Git as the source of delivery engines, in the lab", () => {
     const { luna: refused } = stacksOf(await site.run("up luna --only"));
     const move =
       "metrics-server is still in Git as the HelmRelease flux-system/metrics-server, which the Kustomization flux-system/flux-system applies, so Flux would install it as well: delete clusters/luna/flux/platform/metrics-server.yaml from the repository with `npx orrery up luna --push`. Or run `npx orrery render luna --to <folder>`, commit and push, and retry after Flux has synchronized";
-    assert.match(refused?.failure?.causes.map(({ message }) => message).join("\n") ?? "", new RegExp(literal(move)));
+    assert.match(
+      refused?.failure?.causes.map(({ message }) => message).join("\n") ?? "",
+      new RegExp(RegExp.escape(move)),
+    );
     assert.deepEqual(refused?.refusals?.toSorted(), [
       move,
       "the Application argocd/reloader is still in Git, and Argo CD would recreate it, because the Application argocd/orrery-platform applies it: delete clusters/luna/apps/platform/reloader.yaml from the repository with `npx orrery up luna --push`. Or run `npx orrery render luna --to <folder>`, commit and push, and retry after Argo CD has synchronized",
@@ -251,9 +254,4 @@ describe("Git as the source of delivery engines, in the lab", () => {
 
 function stacksOf({ stacks }: RunOutcome): Record<string, StackOutcome> {
   return Object.fromEntries(stacks.map((stack) => [stack.stack, stack]));
-}
-
-/** Returns a regular expression that matches a text literally. */
-function literal(text: string): string {
-  return text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
 }

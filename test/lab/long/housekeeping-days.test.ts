@@ -10,13 +10,15 @@ const runs: [run: number, subject: RegExp][] = [
   [251, /attaches again: lunacp01 scsi1; someone moves and keeps the source: lunacp01 nfs/],
   [691, /replaces.*adds a disk.*restores.*removes:/],
 ];
+const chosen = await Promise.all(
+  runs.map(async ([run, subject]) => ({ day: await housekeepingDayOf(1, run), subject })),
+);
 
 describe("random days with housekeeping in the lab", () => {
   const days = new HousekeepingDays();
   after(() => days.remove());
 
-  for (const [run, subject] of runs) {
-    const day = housekeepingDayOf(1, run);
+  for (const { day, subject } of chosen) {
     const text = day.steps.map(textOfStep).join("; ");
     it(`cost no data and no UUID: ${text}`, async () => {
       assert.match(text, subject, "the generator has changed; choose another day with this subject");

@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { RecoveryDays, recoveryDayOf } from "../days/recovery.ts";
 
+const chosen = await Promise.all([54, 64].map((run) => recoveryDayOf(1, run)));
+
 describe("random days with a loss in the lab", () => {
   const days = new RecoveryDays();
   after(() => days.remove());
@@ -12,7 +14,7 @@ describe("random days with a loss in the lab", () => {
     { run: "recover", killedAfter: 4 },
     { run: "recover" },
   ];
-  for (const steps of [...[54, 64].map((run) => recoveryDayOf(1, run)), killedAtNewVm]) {
+  for (const steps of [...chosen, killedAtNewVm]) {
     it(`bring the data back: ${JSON.stringify(steps)}`, async () => {
       const { broken, log } = await days.play(steps);
       assert.deepEqual(broken, [], log.join("\n"));

@@ -4,7 +4,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-// biome-ignore lint/correctness/noUnresolvedImports: Biome misses re-exported types
 import { type Browser, chromium, type Page } from "playwright-core";
 import { renderPage } from "../../../cli/report/page.ts";
 import { chromiumPath } from "../../../tools/chromium.js";

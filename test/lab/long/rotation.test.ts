@@ -158,7 +158,7 @@ describe("rotation with one control plane", () => {
     site.changeWorld((world) => addSveltos(world, old));
     const trusted = new Set<string>();
     const reached = new Set<string>();
-    for (let isFinished = false; !isFinished; ) {
+    for (let isFinished = false; !isFinished;) {
       let [step, isStopped] = ["", false];
       const log = (line: string) => {
         if (/^\w+ API, step/.test(line)) step = line;

@@ -75,7 +75,7 @@ describe("a site with Crossplane, in a lab without Go", () => {
 
   it("is refused before the first change if a composition creates its clusters", async () => {
     const output = await typeCommands(cwd, [copy("harvester"), `! ${withoutGo("up --push")}`]);
-    assert.match(output, /^set-up: the lab needs a Go program .* in platform: Go is not on the PATH: install Go 1.26/m);
+    assert.match(output, /^set-up: the lab needs a Go program .* in platform: Go is not on the PATH: install Go 1.27/m);
     assert.equal(existsSync(join(cwd, ".orrery")), false);
     assert.doesNotMatch(await typeCommands(cwd, [withoutGo("status"), withoutGo("up shared")]), /\bGo\b/);
   });

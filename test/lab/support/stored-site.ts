@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { extract } from "tar";
+import { extractSync } from "tar";
 import { messageOf } from "../../../model/message.ts";
 import { answerDecisions } from "../../support/decisions.ts";
 import { startVms, stopVms, withLab } from "./outside-pulumi.ts";
@@ -41,7 +41,7 @@ export function storedSite(commit: string) {
   let restoreClock = () => {};
   let mark = 0;
   before(async () => {
-    extract({ sync: true, file: join(import.meta.dirname, "../stored", `${commit}.tgz`), cwd: site.folder });
+    extractSync({ file: join(import.meta.dirname, "../stored", `${commit}.tgz`), cwd: site.folder });
     const { manifest } = JSON.parse(site.read(".orrery/lab/state/.pulumi/stacks/orrery/sol.json")).checkpoint.latest;
     restoreClock = setClock(Date.parse(manifest.time) + 3_600_000);
     // The controllers finish the downstream clusters.

@@ -7,7 +7,6 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, globSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-// biome-ignore lint/correctness/noUnresolvedImports: Biome misses re-exported types
 import { type Browser, chromium, type Page } from "playwright-core";
 import { chromiumPath } from "../../../tools/chromium.js";
 

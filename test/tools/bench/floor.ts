@@ -12,7 +12,7 @@ const bytesEach = 5000;
 export function measureFloorMs(folder: string, resources: number): number {
   const run = (verb: string) => {
     const program = join(import.meta.dirname, "floor-program.ts");
-    const args = ["--disable-warning=ExperimentalWarning", program, verb, folder, String(resources), String(bytesEach)];
+    const args = [program, verb, folder, String(resources), String(bytesEach)];
     const result = spawnSync(process.execPath, args, { encoding: "utf8" });
     if (result.status !== 0) throw new Error(`the bare program failed: ${result.stderr}`);
     return Number(result.stdout);

@@ -165,7 +165,7 @@ describe("missing objects that settings refer to", () => {
     ]);
   });
 
-  it("rejects two storage classes with the same name", () => {
+  it("rejects two storage classes with the same name in one add-on", () => {
     assert.deepEqual(problems({ "proxmox-csi": proxmoxCsi(fast, { ...fast, default: true }) }), [
       `addons.proxmox-csi.settings.storageClasses[1].name: is already the name of another class (found "${fast.name}")`,
     ]);

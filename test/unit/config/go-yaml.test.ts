@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse, stringify } from "yaml";
 import { yamlText } from "../../../catalogue/delivery/manifests.ts";
 import { talosYaml } from "../../../config/go-yaml.ts";
@@ -47,11 +47,11 @@ describe("YAML for programs in Go", () => {
     return [valuesIn(spec.env), valuesIn(machine.env), valuesIn(spec.keys).flatMap(Object.keys)];
   }
 
-  it("keeps any text through the real talosctl, as a value and as a key", () => {
+  it("keeps any text through the real talosctl, as a value and as a key", async () => {
     const property = fc.property(fc.array(text, { minLength: 200, maxLength: 200 }), (texts) => {
       assert.deepEqual(throughTalos(texts), [texts, texts, texts]);
     });
-    fc.assert(property, { seed: 1, numRuns: 5, examples: [[misread]], endOnFailure: true });
+    await fc.assert(property, { seed: 1, numRuns: 5, examples: [[misread]], endOnFailure: true });
   });
 
   it("is used for the patches of nodes and for manifests", () => {

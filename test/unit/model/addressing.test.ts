@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { addressInRange, macAddress, nodeAsn, vmId } from "../../../model/addressing.ts";
 
 const clusterIds = fc.integer({ min: 1, max: 254 });
@@ -25,8 +25,8 @@ describe("addresses and numbers from ID and suffix", () => {
     assert.equal(nodeAsn(101, 11), 4_210_101_011);
   });
 
-  it("are unique for each node: MAC address, VM ID and ASN", () => {
-    fc.assert(
+  it("are unique for each node: MAC address, VM ID and ASN", async () => {
+    await fc.assert(
       fc.property(clusterIds, suffixes, clusterIds, suffixes, (idA, suffixA, idB, suffixB) => {
         const same = idA === idB && suffixA === suffixB;
         assert.equal(macAddress(idA, suffixA) === macAddress(idB, suffixB), same);

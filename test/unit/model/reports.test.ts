@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeReport, encodeReport, type Report } from "../../../model/reports.ts";
 
 const reboot = (what: string): Report => ({ kind: "change", change: { what, impact: "reboot" } });
 
 describe("reports of the program", () => {
-  it("carry any text, without the engine's color tags", () => {
-    fc.assert(
+  it("carry any text, without the engine's color tags", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "binary-ascii" }), (text) => {
         assert.deepEqual(decodeReport("debug", encodeReport(reboot(text))), reboot(text));
       }),

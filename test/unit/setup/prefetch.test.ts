@@ -21,7 +21,7 @@ describe("the Go modules of the Pulumi CLI", () => {
   const program = (name: string, script: string) =>
     writeFileSync(join(home, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const go = (then = "") =>
-    program("go", `[ "$1" = version ] && echo go1.26.1 && exit\necho "$*" >"$HOME/called"\n${then}`);
+    program("go", `[ "$1" = version ] && echo go1.27.1 && exit\necho "$*" >"$HOME/called"\n${then}`);
 
   beforeEach(async () => {
     home = mkdtempSync(join(tmpdir(), "orrery-prefetch-"));
@@ -62,8 +62,7 @@ describe("the Go modules of the Pulumi CLI", () => {
 
   it("are not downloaded just because an old Node.js cannot use the proxy", async () => {
     const asset = { repository: "example/tool", tag: "v1", checksums: "sums.txt" };
-    const old = { typescript: false, authorities: false, proxy: false };
-    assert.equal(await isUnavailable(asset, env, never, old), true);
-    assert.equal(await isUnavailable(asset, { ...env, HTTPS_PROXY: env.ORRERY_GITHUB }, never, old), false);
+    assert.equal(await isUnavailable(asset, env, never, false), true);
+    assert.equal(await isUnavailable(asset, { ...env, HTTPS_PROXY: env.ORRERY_GITHUB }, never, false), false);
   });
 });

@@ -69,7 +69,7 @@ describe("a download", () => {
       message:
         `cannot download ${site.url}/pulumi/pulumi/releases/download/v${version}/pulumi-${version}-checksums.txt: ` +
         "HTTP status 502; run the command again, or set HTTPS_PROXY or the mirror ORRERY_GITHUB\n" +
-        "the tool cannot be built from its source either: Go is not on the PATH: install Go 1.26 or newer, " +
+        "the tool cannot be built from its source either: Go is not on the PATH: install Go 1.27 or newer, " +
         `or put pulumi >= ${oldestPulumi()} on the PATH`,
     });
   });

@@ -149,7 +149,7 @@ describe("set-up", () => {
       env.ORRERY_GITHUB = "http://127.0.0.1:1";
       program(
         "go",
-        `[ "$1" = version ] && echo go version go1.26.1 linux/amd64
+        `[ "$1" = version ] && echo go version go1.27.1 linux/amd64
         [ "$1" = build ] || exit 0
         while [ "$1" != -o ]; do shift; done
         echo "$3" >"$2"`,
@@ -254,7 +254,7 @@ describe("set-up", () => {
     function go(then: string) {
       program(
         "go",
-        `[ "$1" = version ] && { echo go version go1.26.1 linux/amd64; exit; }
+        `[ "$1" = version ] && { echo go version go1.27.1 linux/amd64; exit; }
         echo "$* CGO_ENABLED=$CGO_ENABLED GOWORK=$GOWORK" >>'${folder}/called'
         [ "$1" = build ] || exit 0
         while [ "$1" != -o ]; do shift; done
@@ -279,7 +279,7 @@ describe("set-up", () => {
       program(
         "go",
         `case "$*" in
-          version) echo go version go1.26.1 linux/amd64 ;;
+          version) echo go version go1.27.1 linux/amd64 ;;
           *Stale*) echo "go: warning: a setting"; echo fmt; echo example.net/a ;;
           list*) echo "go: downloading example.net/a v1.0.0" >&2; echo io; echo fmt; echo example.net/a ;;
           *) printf 'fmt\\nexample.net/a\\nexample.net/tool\\n' >&2; echo built >"$7" ;;
@@ -312,14 +312,14 @@ describe("set-up", () => {
 
     it("explain what to do without Go", async () => {
       await assert.rejects(buildFromModule(build(), { ...env, PATH: bin }, never), {
-        message: "Go is not on the PATH: install Go 1.26 or newer, or put tool on the PATH",
+        message: "Go is not on the PATH: install Go 1.27 or newer, or put tool on the PATH",
       });
     });
 
     it("explain what to do with an old version of Go", async () => {
       const old = program("go", "echo go version go1.22.3 linux/amd64");
       await assert.rejects(buildFromModule(build(), env, never), {
-        message: `${old} is version 1.22.3, which is too old: install Go 1.26 or newer, or put tool on the PATH`,
+        message: `${old} is version 1.22.3, which is too old: install Go 1.27 or newer, or put tool on the PATH`,
       });
     });
   });

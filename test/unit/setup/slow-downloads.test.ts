@@ -51,7 +51,7 @@ describe("a slow download", () => {
   it("waits for an image that is being built, although fetch gives up", async () => {
     await (await fetch(site.url)).text();
     // Node.js has no other way to shorten the five minutes.
-    const Agent = Reflect.get(globalThis, Symbol.for("undici.globalDispatcher.1")).constructor;
+    const Agent = Reflect.get(globalThis, Symbol.for("undici.globalDispatcher.2")).constructor;
     const dispatcher = new Agent({ headersTimeout: 1 });
     globalThis.fetch = (url, options) => realFetch(url, { ...options, ...(responses.length > 0 && { dispatcher }) });
     responses.push(...Array(3).fill(() => {}));

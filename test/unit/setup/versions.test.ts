@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { oldestSdk } from "../../../operations/sdk-patches/supported-sdk.ts";
 import { nodePackage, nodeVersions, planNode } from "../../../setup/node.js";
+import { isSupportedNode } from "../../../setup/node-features.js";
 import { exampleFolder, pinnedNode, pinnedPulumi, projectFolder, toolModule } from "../../../setup/places.js";
 import { requiredVersions } from "../../../setup/talosctl.js";
 import { isAtLeast, versionIn, versionsIn } from "../../../setup/versions.js";
@@ -99,28 +100,37 @@ describe("Node.js for the program", () => {
   }
 
   it("can be an earlier version on macOS, whose packages lack many", () => {
-    assert.deepEqual([nodeVersions("linux"), nodeVersions("darwin")], [pinnedNode(), `24.14.0 - ${pinnedNode()}`]);
+    assert.deepEqual([nodeVersions("linux"), nodeVersions("darwin")], [pinnedNode(), `26.0.0 - ${pinnedNode()}`]);
   });
 
-  const features = { typescript: true, authorities: true, proxy: false };
-
-  it("is the running one if that has the features", () => {
-    assert.deepEqual(planNode(features, {}), { file: process.execPath });
+  it("must be version 26 or newer, with TypeScript", () => {
+    const accepts = (version, typescript) => isSupportedNode({ version, features: { typescript } });
+    assert.deepEqual(
+      [
+        accepts("v26.0.0", "strip"),
+        accepts("v27.1.0", "strip"),
+        accepts("v25.9.0", "strip"),
+        accepts("v26.0.0", false),
+      ],
+      [true, true, false, false],
+    );
   });
 
-  for (const feature of ["typescript", "authorities"]) {
-    it(`is installed if the running one lacks ${feature}`, () => {
-      const { file, task } = planNode({ ...features, [feature]: false }, { ORRERY_TOOLS: "/no/such/folder" });
-      assert.equal(task?.title, `Node.js ${pinnedNode()}`);
-      assert.ok(file.startsWith(`/no/such/folder/node/${pinnedNode()}/node_modules/node-`), file);
-    });
-  }
+  it("is the running one if that is supported", () => {
+    assert.deepEqual(planNode(true, {}), { file: process.execPath });
+  });
+
+  it("is installed otherwise", () => {
+    const { file, task } = planNode(false, { ORRERY_TOOLS: "/no/such/folder" });
+    assert.equal(task?.title, `Node.js ${pinnedNode()}`);
+    assert.ok(file.startsWith(`/no/such/folder/node/${pinnedNode()}/node_modules/node-`), file);
+  });
 
   it("runs TypeScript even if the user's Node.js does not", () => {
     const tools = mkdtempSync(path.join(tmpdir(), "orrery-node-"));
     try {
       const env = { ...process.env, ORRERY_TOOLS: tools, NODE_OPTIONS: "--no-experimental-strip-types" };
-      const { file } = planNode({ ...features, typescript: false }, env);
+      const { file } = planNode(false, env);
       mkdirSync(path.dirname(file), { recursive: true });
       writeFileSync(file, `#!/bin/sh\necho installed\nexec '${process.execPath}' "$@"\n`, { mode: 0o755 });
       const args = [path.join(projectFolder, "tools/run.js"), "cli/main.ts", "--version"];

@@ -12,8 +12,8 @@ describe("the compile cache, which plain pulumi loads before the program", () =>
   it("names exec if Node.js cannot run TypeScript", () => {
     assert.equal(
       runWith("--no-experimental-strip-types"),
-      `1 error: this Node.js ${process.versions.node} cannot run TypeScript; put \`npx orrery exec\` before the ` +
-        "pulumi command, or install the newest Node.js 24 from nodejs.org\n",
+      `1 error: Orrery needs Node.js 26 or newer with TypeScript enabled, and this is ${process.versions.node} without ` +
+        "TypeScript; put `npx orrery exec` before the command, or install the newest Node.js from nodejs.org\n",
     );
   });
 

@@ -1,16 +1,20 @@
 import assert from "node:assert/strict";
 import { satisfies } from "semver";
 import lock from "../../../package-lock.json" with { type: "json" };
+import { oldestNode } from "../../../setup/node-features.js";
+import { pinnedNode } from "../../../setup/places.js";
 
-describe("the dependencies of the package", () => {
+describe("the package", () => {
+  it("requires the Node.js that set-up accepts", () => assert.equal(lock.packages[""].engines.node, `>=${oldestNode}`));
+
   // npm prints five lines of warnings for each one that does not.
-  it("accept Node.js 20, except for the SDK of Pulumi", () => {
+  it("only has dependencies that accept the pinned version", () => {
     const newer = Object.entries(lock.packages).filter(
-      ([, { dev, engines }]) => !dev && !satisfies("20.19.0", engines?.node ?? "*"),
+      ([, { dev, engines }]) => !dev && !satisfies(pinnedNode(), engines?.node ?? "*"),
     );
     assert.deepEqual(
       newer.map(([path]) => path),
-      ["node_modules/@pulumi/pulumi"],
+      [],
     );
   });
 });

@@ -93,7 +93,7 @@ describe("tools while tests run", () => {
     const query = 'import("./lab/kubernetes/crossplane/functions.ts").then(({ holds }) => holds("true", {}))';
     assert.match(
       node("--eval", query).stderr,
-      /lacks its Go program; install Go 1.26 or newer, and run .* setup --lab/,
+      /lacks its Go program; install Go 1.27 or newer, and run .* setup --lab/,
     );
     assert.deepEqual(readdirSync(home), []);
   });

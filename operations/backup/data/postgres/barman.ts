@@ -98,6 +98,7 @@ export async function pointsIn(folder: string, access: BucketAccess): Promise<Re
   );
   return [
     ...points,
+    // biome-ignore lint/complexity/useMathMinMax: the times are text
     { folder, id: endOfWal, position: [...segments.keys()].sort().at(-1), time: time > last.time ? time : last.time },
   ];
 }

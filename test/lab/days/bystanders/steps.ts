@@ -1,5 +1,5 @@
 /** Generates days with bystanders. Each act on an object meets a command that would change or delete that object. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { all, maybe, one, weighted } from "../sequences.ts";
 import { type Command, type Edit, textOf } from "../steps.ts";
 import { siteActs, template, vmActs } from "./acts.ts";
@@ -119,10 +119,14 @@ const days: Record<SiteName, Steps> = {
 };
 
 /** Returns the day of a run. The same seed and number always give the same day. */
-export function bystanderDayOf(seed: number, run: number): BystanderDay {
+export async function bystanderDayOf(seed: number, run: number): Promise<BystanderDay> {
   const nodeSite = run % 2 === 1 ? "a VLAN with a router" : "a VNet with high availability";
   const site = run % 5 === 0 ? "a downstream cluster" : nodeSite;
-  const [steps = []] = fc.sample(days[site], { seed: seed * 100_003 + run, numRuns: 1, unbiased: true });
+  const [steps = []] = await fc.sample(days[site], {
+    seed: seed * 100_003 + run,
+    numRuns: 1,
+    plugins: [fc.unbiased()],
+  });
   return { site, steps };
 }
 

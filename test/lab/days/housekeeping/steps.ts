@@ -1,5 +1,5 @@
 /** Generates days with housekeeping: a few chores on a node's VM, then an edit of that node, and the same again. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { all, maybe, one, weighted } from "../sequences.ts";
 import { type Command, textOf } from "../steps.ts";
 import type { Chore } from "./chores.ts";
@@ -97,8 +97,8 @@ function dayOn(node: string): Steps {
 const days = weighted([4, dayOn("lunawk01")], [1, dayOn("lunacp01")]);
 
 /** Returns the day of a run. The same seed and number always give the same day. */
-export function housekeepingDayOf(seed: number, run: number): HousekeepingDay {
-  const [steps = []] = fc.sample(days, { seed: seed * 100_003 + run, numRuns: 1, unbiased: true });
+export async function housekeepingDayOf(seed: number, run: number): Promise<HousekeepingDay> {
+  const [steps = []] = await fc.sample(days, { seed: seed * 100_003 + run, numRuns: 1, plugins: [fc.unbiased()] });
   return { site: run % 3 === 0 ? "a site of version 1.8" : "a new site", choice: run, pinsHosts: run % 2 === 1, steps };
 }
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { downstreamKey, parseClusterKey } from "../../../../lab/kubernetes/cluster-keys.ts";
 import { Clusters } from "../../../../lab/kubernetes/clusters.ts";
 import { emptyWorld } from "../../../../lab/world/store.ts";
@@ -11,15 +11,15 @@ import { ClusterApiRig } from "./cluster-api-rig.ts";
 describe("clusters with any ID that Talos generates", () => {
   const options = { seed: 1, numRuns: 200, examples: [[awkwardId]] as [string][] };
 
-  it("are distinct from their downstream clusters", () => {
+  it("are distinct from their downstream clusters", async () => {
     const property = fc.property(clusterId, (id) => {
       assert.deepEqual(parseClusterKey(id), { clusterId: id });
       assert.deepEqual(parseClusterKey(downstreamKey(id, "dev-2")), { clusterId: id, downstream: "dev-2" });
     });
-    fc.assert(property, options);
+    await fc.assert(property, options);
   });
 
-  it("keep their objects until no disk contains them", () => {
+  it("keep their objects until no disk contains them", async () => {
     const property = fc.property(clusterId, (id) => {
       const world = new World(emptyWorld(), () => undefined);
       const clusters = new Clusters(world, { hasApi: () => true, runningNodes: () => [] });
@@ -33,7 +33,7 @@ describe("clusters with any ID that Talos generates", () => {
       clusters.keepOnly(new Set());
       assert.deepEqual(keys(), []);
     });
-    fc.assert(property, options);
+    await fc.assert(property, options);
   });
 
   it("create downstream clusters", async () => {

@@ -493,7 +493,7 @@ describe("lab/tools", () => {
         NODE_OPTIONS: "--no-experimental-strip-types",
       };
       // Set-up only installs a Node.js for users whose own is too old.
-      const { file } = planNode({ typescript: false, authorities: true, proxy: true }, env);
+      const { file } = planNode(false, env);
       mkdirSync(dirname(file), { recursive: true });
       symlinkSync(process.execPath, file);
       const { stdout, stderr } = await run("talosctl", ["etcd", "members"], env);

@@ -387,4 +387,20 @@ describe("the display on a terminal", () => {
     }, "interrupt again to stop now");
     assert.match(shown, /shared {3}interrupt again to stop now {2}0 s/);
   });
+
+  it("draws nothing during a pause, and continues after it", async () => {
+    const shown = await shownBy(async (display) => {
+      await sleep(10);
+      display.phase("shared", "planning", () => new Tracker().view);
+      await display.pause(async () => {
+        process.stdout.write("question");
+        display.phase("shared", "deploying", () => new Tracker().view);
+        await sleep(300);
+        process.stdout.write("answer");
+      });
+      await sleep(300);
+      display.finish("shared", { kind: "done", text: "no changes" });
+    });
+    assert.match(shown, /questionanswer.*shared {3}deploying.*shared {3}no changes/s);
+  });
 });

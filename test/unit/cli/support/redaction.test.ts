@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse } from "yaml";
 import { requireCopiedSecrets, secretsIn, secretsInEnvironment } from "../../../../cli/cluster-state/known-secrets.ts";
 import { placesOf, shareableText } from "../../../../cli/support/stack-text.ts";
@@ -11,7 +11,7 @@ import { redactor } from "../../../../config/redaction.ts";
 import { readYaml } from "../../../../config/yaml-text.ts";
 
 describe("secrets in a support bundle", () => {
-  it("are removed in each encoding, wherever they begin", () => {
+  it("are removed in each encoding, wherever they begin", async () => {
     const secrets = fc.stringMatching(/^[!-~]{12,40}$/);
     const property = fc.property(secrets, fc.stringMatching(/^[a-z]{0,5}$/), (secret, user) => {
       const redact = redactor([secret]);
@@ -20,7 +20,7 @@ describe("secrets in a support bundle", () => {
       }
       assert.match(redact(btoa(`${user}:${secret}\n`)), /^.{0,9}\[secret\].{0,5}$/);
     });
-    fc.assert(property, { seed: 1, numRuns: 200 });
+    await fc.assert(property, { seed: 1, numRuns: 200 });
   });
 
   it("are removed if they overlap, or if only a part occurs", () => {

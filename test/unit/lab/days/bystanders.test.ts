@@ -101,8 +101,9 @@ describe("the invariant of days with bystanders", () => {
 });
 
 describe("random days with bystanders", () => {
-  it("contain every act", () => {
-    const steps = Array.from({ length: 300 }, (_, run) => bystanderDayOf(1, run).steps).flat();
+  it("contain every act", async () => {
+    const days = await Array.fromAsync({ length: 300 }, (_, run) => bystanderDayOf(1, run));
+    const steps = days.flatMap((day) => day.steps);
     const seen = new Set(steps.flatMap((step) => ("bystander" in step ? step.bystander : [])));
     assert.deepEqual([...seen].sort(), Object.keys({ ...vmActs, ...siteActs }).sort());
   });

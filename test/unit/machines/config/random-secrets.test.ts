@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { factsOf } from "../../../../lab/talos/configuration.ts";
 import { openContents } from "../../../../lab/talos/contents.ts";
 import { generateSecrets, type MachineSecrets, readSecrets, talosconfigOf } from "../../../../lab/talos/generate.ts";
@@ -33,7 +33,7 @@ describe("random secrets", () => {
 
   for (const format of ["v1.13", "v1.14"]) {
     it(`stay the same in a configuration with the form of Talos ${format}, and in its import`, async () => {
-      const property = fc.asyncProperty(values, async ({ id, key, token, passwords }) => {
+      const property = fc.property(values, async ({ id, key, token, passwords }) => {
         const secrets = {
           ...generated,
           cluster: { id, secret: key },
@@ -62,11 +62,11 @@ describe("random secrets", () => {
     assert.deepEqual(read(`trustdinfo:\n    token: ${example.token}\n`), { trustdinfo: { token: example.token } });
   });
 
-  it("replace the credentials in a talosconfig", () => {
+  it("replace the credentials in a talosconfig", async () => {
     const before = talosconfigOf("sol", { caCertificate: "a", clientCertificate: "b", clientKey: "c" }, []);
     const property = fc.property(base64Key, base64Key, base64Key, (ca, crt, key) => {
       assert.deepEqual(credentialsIn(withCredentials(before, { ca, crt, key })), { ca, crt, key });
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    await fc.assert(property, { seed: 1, numRuns: 300 });
   });
 });

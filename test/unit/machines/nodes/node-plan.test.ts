@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { planNodes } from "../../../../machines/nodes/node-plan.ts";
 import { addressPlan, clusterConfig, shared } from "../fixtures.ts";
 
@@ -141,9 +141,9 @@ describe("node plan", () => {
     assert.deepEqual(names([32, 33]), ["solgpu02", "solgpu03"]);
   });
 
-  it("does not move or rename nodes if others are added or removed", () => {
+  it("does not move or rename nodes if others are added or removed", async () => {
     const subset = fc.uniqueArray(fc.integer({ min: 21, max: 60 }), { minLength: 1, maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(subset, subset, (one, other) => {
         const before = plan({ workers: { wk: { suffixes: one } } }).nodes;
         const after = plan({ workers: { wk: { suffixes: [...one, ...other.filter((s) => !one.includes(s))] } } }).nodes;

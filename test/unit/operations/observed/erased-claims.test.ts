@@ -135,7 +135,7 @@ describe("volumes on replaced disks", () => {
         (keepsDisks, through = access) =>
         async () => {
           // Each erasure needs its own time.
-          for (const startMs = Date.now(); Date.now() === startMs; );
+          for (const startMs = Date.now(); Date.now() === startMs;);
           await recordErasure(file, "a", erasureOf(keepsDisks, configuration), through);
         };
       let snapshot = structuredClone(claim.metadata);

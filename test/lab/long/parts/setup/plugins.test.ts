@@ -7,7 +7,7 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { create } from "tar";
+import { createSync } from "tar";
 import { checkDownloads } from "../../../../../cli/doctor/workstation.ts";
 import { listenOnLoopback } from "../../../../../lab/loopback.ts";
 import { projectFolder } from "../../../../../setup/places.js";
@@ -29,7 +29,7 @@ describe("the plugins of the providers", () => {
   function archiveOf(name: string): Buffer {
     const [program, file] = [`pulumi-resource-${name}`, join(home, "archive")];
     writeFileSync(join(home, program), "#!/bin/sh\n", { mode: 0o755 });
-    create({ sync: true, gzip: true, portable: true, noMtime: true, cwd: home, file }, [program]);
+    createSync({ gzip: true, portable: true, noMtime: true, cwd: home, file }, [program]);
     return readFileSync(file);
   }
 

@@ -3,7 +3,7 @@
  * and a clone knows the events that it has made or pulled. `ORRERY_HISTORY_SEED` and `ORRERY_HISTORY_RUNS` select other histories.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { GitTeam } from "../../../../support/git-team.ts";
 
 type Name = "first" | "second";
@@ -87,7 +87,7 @@ describe("random Git histories of two clones", function () {
       numRuns: Number(process.env.ORRERY_HISTORY_RUNS ?? 2),
     };
     const seen = new Set<boolean>();
-    for (const steps of fc.sample(fc.array(fc.noBias(step), { minLength: 30, maxLength: 30 }), options)) {
+    for (const steps of await fc.sample(fc.array(fc.noBias(step), { minLength: 30, maxLength: 30 }), options)) {
       const team = new GitTeam("");
       await play(team, steps, seen).finally(() => team.remove());
     }

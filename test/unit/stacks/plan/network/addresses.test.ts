@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { SharedConfig } from "../../../../../config/index.ts";
 import { describe as sentence } from "../../../../../config/problems.ts";
 import { planNodeAddresses } from "../../../../../machines/nodes/node-addresses.ts";
@@ -285,9 +285,9 @@ describe("addresses of all clusters", () => {
     ];
   }
 
-  it("are unique for all IDs", () => {
+  it("are unique for all IDs", async () => {
     const different = fc.tuple(anyId, anyId).filter(([one, other]) => one !== other);
-    fc.assert(
+    await fc.assert(
       fc.property(different, anyMode, anyMode, anySuffix, anySuffix, ([one, other], mode, otherMode, s, t) => {
         const a = planFor(one, mode);
         const b = planFor(other, otherMode);
@@ -326,8 +326,8 @@ describe("addresses of all clusters", () => {
     }
   });
 
-  it("are similar in both address families", () => {
-    fc.assert(
+  it("are similar in both address families", async () => {
+    await fc.assert(
       fc.property(anyId, anySuffix, (id, suffix) => {
         const plan = planFor(id, "sdn");
         assert.deepEqual(addressesOf(plan, suffix), [`fd00:${id}::${suffix}`, `10.${id}.0.${suffix}`]);
@@ -336,8 +336,8 @@ describe("addresses of all clusters", () => {
     );
   });
 
-  it("are within the limits of Proxmox and BGP", () => {
-    fc.assert(
+  it("are within the limits of Proxmox and BGP", async () => {
+    await fc.assert(
       fc.property(anyId, anySuffix, (id, suffix) => {
         assert.ok(vmId(id, suffix) >= 100 && vmId(id, suffix) <= 999_999_999);
         assert.ok(nodeAsn(id, suffix) >= 4_200_000_000 && nodeAsn(id, suffix) <= 4_294_967_294);

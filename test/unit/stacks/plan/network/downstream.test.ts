@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { vyosCommands } from "../../../../../components/network/router-vyos.ts";
 import { downstreamSchema } from "../../../../../config/downstream.ts";
 import { describe as sentence } from "../../../../../config/problems.ts";
@@ -46,9 +46,9 @@ describe("addresses of downstream clusters", () => {
     ]);
   });
 
-  it("never assigns the same address to two clusters", () => {
+  it("never assigns the same address to two clusters", async () => {
     const id = fc.integer({ min: 1, max: 14 });
-    fc.assert(
+    await fc.assert(
       fc.property(id, id, (one, other) => {
         fc.pre(one !== other);
         const { plans } = plan({ clusters: { one: { id: one }, other: { id: other } } });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseAllDocuments } from "yaml";
 import { leavesOf } from "../../../../../../config/leaf-values.ts";
 import { pathOf } from "../../../../../../config/problems.ts";
@@ -29,7 +29,7 @@ describe("an import of generated clusters", () => {
   for (const { talos, format } of forms)
     it(`names everything that the first up changes, and needs no reboot: Talos ${talos} in the form ${format}`, async function () {
       this.timeout(numRuns * 60_000);
-      const property = fc.asyncProperty(foreignClusters(format), async (spec) => {
+      const property = fc.property(foreignClusters(format), async (spec) => {
         const { error, changes, warnings, text, secrets, nodes, planned } = await importForeign(
           spec,
           sharedWith({ talos }),
@@ -58,6 +58,6 @@ describe("an import of generated clusters", () => {
         }
       });
       // Each run calls `talosctl` many times, so a failure is not shrunk.
-      await fc.assert(property, { seed, numRuns, endOnFailure: true, unbiased: true });
+      await fc.assert(property, { seed, numRuns, endOnFailure: true, plugins: [fc.unbiased()] });
     });
 });

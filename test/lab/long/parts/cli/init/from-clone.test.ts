@@ -18,7 +18,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
-import { create } from "tar";
+import { createSync } from "tar";
 import { listenOnLoopback } from "../../../../../../lab/loopback.ts";
 import { pinnedPulumi, projectFolder } from "../../../../../../setup/places.js";
 import { nodeFlags } from "../../../../../../tools/node-flags.js";
@@ -53,7 +53,7 @@ describe("init with a folder, in a clone", function () {
     const cwd = mkdtempSync(join(root, "pack-"));
     write(join(cwd, "package/package.json"), JSON.stringify(manifest));
     write(join(cwd, "package/tools/orrery.js"), `#!/usr/bin/env node\n${code}`);
-    create({ cwd, file: join(cwd, "a.tgz"), gzip: true, sync: true }, ["package"]);
+    createSync({ cwd, file: join(cwd, "a.tgz"), gzip: true }, ["package"]);
     return join(cwd, "a.tgz");
   }
 

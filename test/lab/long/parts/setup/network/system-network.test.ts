@@ -9,7 +9,6 @@ import { type AddressInfo, connect, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
-import { planNode } from "../../../../../../setup/node.js";
 
 // 0.0.0.0 reaches this machine, but is not a loopback address.
 const request =
@@ -106,11 +105,5 @@ describe("the proxy and the system's certificate authorities", () => {
       (await import("./setup/network/system-network.js")).useSystemNetwork("https://example.net");
       await fetch(process.env.SERVER.replace("https", "http"), { signal: AbortSignal.timeout(5000) }).catch(() => {});`;
     for (const host of ["127.0.0.1", "localhost", "[::1]"]) assert.equal(await usesProxy(code, "", host), false, host);
-  });
-
-  it("make set-up choose a Node.js that supports a proxy", () => {
-    const env = { ORRERY_TOOLS: folder, https_proxy: "http://proxy.example.net:3128" };
-    assert.ok(planNode({ typescript: true, authorities: true, proxy: false }, env).task);
-    assert.deepEqual(planNode({ typescript: true, authorities: true, proxy: true }, env), { file: process.execPath });
   });
 });
