@@ -142,7 +142,7 @@ describe("the package's bundle", () => {
   it("includes the licenses of direct and indirect dependencies, but not of the SDKs", () => {
     const text = readFileSync(dist("THIRD-PARTY-LICENSES.txt"), "utf8");
     assert.match(text, /= @nodable\/entities \S+ \(MIT\) =+\n\n.*Amit Gupta/);
-    for (const file of ["zod/LICENSE", "@noble/hashes/LICENSE", "minizlib/LICENSE"]) {
+    for (const file of ["zod/LICENSE", "@noble/hashes/LICENSE", "tar/LICENSE.md"]) {
       assert.ok(text.includes(readFileSync(join(projectFolder, "node_modules", file), "utf8").trim()), file);
     }
     assert.doesNotMatch(text, /@pulumi/);
