@@ -33,10 +33,11 @@ export async function planUpgrade(options: UpgradePreviewOptions, tools: Tools):
   const rebooted = waves.flat().map(({ node }) => node.name);
   await options.describeDrains(rebooted);
   const talos = [...new Set(waves.flat().map(({ running }) => running.talos))].sort();
-  const goals = [...new Set(waves.flat().map(({ next }) => next.talos))].join(", ");
+  const goals = [...new Set(waves.flat().map(({ next }) => next.talos))].sort().join(", ");
+  const change = talos.join(", ") === goals ? `another image of ${goals}` : `${talos.join(", ")} -> ${goals}`;
   const reboots = describeReboots(waves.map((wave) => wave.map(({ node }) => node.name)));
   const lines: Record<UpgradeStep, string[]> = {
-    talos: waves.length > 0 ? [`Talos        ${talos.join(", ")} -> ${goals}   ${reboots}`] : [],
+    talos: waves.length > 0 ? [`Talos        ${change}   ${reboots}`] : [],
     kubernetes:
       kubernetes.length === 0
         ? []

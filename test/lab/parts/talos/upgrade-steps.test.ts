@@ -40,7 +40,10 @@ describe("an upgrade of nodes with Talos 1.13", () => {
   it("reports another image of the same version as such", async () => {
     const other = "1".repeat(64);
     rig.lab.talos.api.part.schematics[other] = "customization:\n  extraKernelArgs: [quiet]\n";
-    await rig.upgrade({ installer: installerOf("v1.13.8").replace(schematic, other) }).run();
+    const release = { installer: installerOf("v1.13.8").replace(schematic, other) };
+    const plan = describeUpgrade(await rig.upgrade(release).preview());
+    assert.match(plan, /Talos +another image of v1\.13\.8 +5 nodes reboot/);
+    await rig.upgrade(release).run();
     assert.ok(rig.logged.includes("node21: another image of Talos v1.13.8"), rig.logged.join("\n"));
   });
 
