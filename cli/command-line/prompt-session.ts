@@ -41,7 +41,7 @@ export class PromptSession {
     const setRawMode = (isRaw: boolean): unknown => this.input.setRawMode?.(isRaw);
     const reader = Object.assign(new PassThrough(), { isTTY: true, setRawMode });
     const question = { message: printable(text).trimEnd(), toggleMask: false };
-    // Inquirer ends the stream to which it has written, but the next question still needs ours.
+    // The width is that of the terminal, whichever stream the session writes to.
     const output = Object.assign(new PassThrough({ encoding: "utf8" }), { columns: process.stderr.columns });
     output.on("data", (chunk: string) => this.output.write(chunk));
     try {

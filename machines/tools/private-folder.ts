@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { onExit } from "signal-exit";
 import { deleteAbandonedFolders, folderPrefix } from "./abandoned-folders.ts";
 
 /** A folder that only this user can read, for tools that require credentials in files. */
@@ -10,10 +11,9 @@ export interface PrivateFolder {
   write(name: string, content: string): Promise<string>;
 }
 
-const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-
 const paths = new Set<string>();
 let hasCleanedUp = false;
+let unwatch: (() => void) | undefined;
 
 /**
  * Runs `work` with a private folder, and deletes the folder afterwards, even if the process exits or is stopped by a
@@ -22,10 +22,7 @@ let hasCleanedUp = false;
 export async function withPrivateFolder<T>(work: (folder: PrivateFolder, path: string) => Promise<T>): Promise<T> {
   if (!hasCleanedUp) deleteAbandonedFolders();
   hasCleanedUp = true;
-  if (paths.size === 0) {
-    process.on("exit", removeAll);
-    for (const signal of signals) process.on(signal, stop);
-  }
+  if (paths.size === 0) unwatch = watch();
   const path = mkdtempSync(join(tmpdir(), folderPrefix()));
   paths.add(path);
   try {
@@ -42,7 +39,7 @@ export async function withPrivateFolder<T>(work: (folder: PrivateFolder, path: s
   } finally {
     rmSync(path, { recursive: true, force: true });
     paths.delete(path);
-    if (paths.size === 0) unwatch();
+    if (paths.size === 0) unwatch?.();
   }
 }
 
@@ -54,19 +51,21 @@ export function withTemporaryFolder<T>(work: (variables: { TMPDIR: string }) => 
   return withPrivateFolder((_, TMPDIR) => work({ TMPDIR }));
 }
 
-function unwatch(): void {
-  process.off("exit", removeAll);
-  for (const signal of signals) process.off(signal, stop);
+/**
+ * A signal ends the process, unless it has a listener of its own. Inquirer and other libraries listen through `signal-exit`,
+ * which would wait for a plain listener here to decide.
+ * @returns the function that stops watching
+ */
+function watch(): () => void {
+  const stop = onExit(removeAll);
+  // Pulumi's SDK has an older `signal-exit`, which removes the patch that tells this one about an exit.
+  process.on("exit", removeAll);
+  return () => {
+    stop();
+    process.off("exit", removeAll);
+  };
 }
 
 function removeAll(): void {
   for (const path of paths) rmSync(path, { recursive: true, force: true });
-}
-
-/** Without another listener, a signal must end the process. Other listeners decide for themselves. */
-function stop(signal: NodeJS.Signals): void {
-  if (process.listenerCount(signal) > 1) return;
-  removeAll();
-  unwatch();
-  process.kill(process.pid, signal);
 }

@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { deleteAbandonedFolders, folderPrefix } from "../../../../machines/tools/abandoned-folders.ts";
 import { ownProcesses } from "../../../../machines/tools/own-processes.ts";
-import { withPrivateFolder } from "../../../../machines/tools/private-folder.ts";
 import { nodeFlags } from "../../../../tools/node-flags.js";
 
 const flags = [...nodeFlags, "--input-type=module", "--eval"];
@@ -46,17 +45,24 @@ describe("private folders", () => {
     return once(child, "exit");
   }
 
-  it("are deleted if a signal ends the process", async () => {
-    assert.deepEqual(await run(program, "SIGTERM"), [null, "SIGTERM"]);
-    assert.deepEqual(readdirSync(folder), []);
-    const [others, same] = await withPrivateFolder(async () => {
-      const [handler, ...others] = (["SIGTERM", "SIGINT", "SIGHUP"] as const).map((name) =>
-        process.listeners(name).at(-1),
-      );
-      return [others, handler];
+  for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) {
+    it(`are deleted if ${signal} ends the process`, async () => {
+      assert.deepEqual(await run(program, signal), [null, signal]);
+      assert.deepEqual(readdirSync(folder), []);
     });
-    assert.ok(same);
-    assert.deepEqual(others, [same, same], "the same handler for all signals");
+  }
+
+  it("let a signal end the process after a question, whose library keeps listening", async () => {
+    const asking = `
+      import { PassThrough } from "node:stream";
+      import { PromptSession } from ${JSON.stringify(import.meta.resolve("../../../../cli/command-line/prompt-session.ts"))};
+      const session = new PromptSession(new PassThrough().end("yes\\n"), new PassThrough());
+      await session.ask("continue?");
+      session.close();
+      setTimeout(() => process.exit(3), 5000);
+      ${program}`;
+    assert.deepEqual(await run(asking, "SIGTERM"), [null, "SIGTERM"]);
+    assert.deepEqual(readdirSync(folder), []);
   });
 
   it("are kept while another listener finishes its work, and deleted at the end", async () => {
