@@ -11,6 +11,19 @@ export function isSupportedNode({ version, features } = process) {
   return Boolean(features.typescript) && isAtLeast(version, `${oldestNode}.0.0`);
 }
 
+/**
+ * Returns why a Node.js cannot run Orrery, with the way out.
+ * @param {{ version: string, features: { typescript?: unknown } }} [node]
+ */
+export function nodeProblem(node = process) {
+  if (isSupportedNode(node)) return undefined;
+  return (
+    `Orrery needs Node.js ${oldestNode} or newer with TypeScript enabled, and this is ${node.version.slice(1)}` +
+    `${node.features.typescript ? "" : " without TypeScript"}; ` +
+    "put `npx orrery exec` before the command, or install the newest Node.js from nodejs.org"
+  );
+}
+
 /** @param {NodeJS.ProcessEnv} env */
 export function hasProxy(env) {
   return Boolean(env.https_proxy || env.HTTPS_PROXY || env.http_proxy || env.HTTP_PROXY);

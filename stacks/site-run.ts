@@ -12,6 +12,7 @@ import { messageOf } from "../model/message.ts";
 import { acceptHooksInMocks, isMocked } from "../operations/sdk-patches/mock-monitor.ts";
 import { checkSdk, sdkWarnings } from "../operations/sdk-patches/supported-sdk.ts";
 import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
+import { nodeProblem } from "../setup/node-features.js";
 import { commandRun } from "./command-run.ts";
 import { requireRehearsalBackend } from "./guards/backups/rehearsal-isolation.ts";
 import { refuseDefaultKubernetes } from "./guards/default-provider.ts";
@@ -35,6 +36,7 @@ export async function runInSite(
   own?: OwnProgram,
 ): Promise<Outputs> {
   if (isMocked()) await prepareMocks();
+  else checkNode();
   const prepared = prepareSite(site, own);
   const checkProviders = prepared.destroying ? undefined : refuseDefaultKubernetes();
   const options = { ...prepared, own, signal, compose: site.compose, checkProviders };
@@ -52,6 +54,12 @@ export async function runInSite(
     if (isMocked()) return withoutTools(run);
     return hasSummary ? withClosingSummary(stack, run) : run();
   });
+}
+
+/** For programs that do not load `orrery/compile-cache`. Only the version is open, because the program already runs. */
+function checkNode(): void {
+  const problem = nodeProblem({ version: process.version, features: { typescript: true } });
+  if (problem) throw new pulumi.RunError(problem);
 }
 
 function readAndRun(

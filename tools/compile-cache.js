@@ -4,15 +4,12 @@
  */
 import "../setup/compile-cache.js";
 import { exemptLoopback } from "../setup/network/loopback.js";
-import { isSupportedNode, oldestNode } from "../setup/node-features.js";
+import { nodeProblem } from "../setup/node-features.js";
 import { compileCacheFolder } from "../setup/places.js";
 
-if (!isSupportedNode()) {
-  console.error(
-    `error: Orrery needs Node.js ${oldestNode} or newer with TypeScript enabled, and this is ${process.versions.node}` +
-      `${process.features.typescript ? "" : " without TypeScript"}; ` +
-      "put `npx orrery exec` before the command, or install the newest Node.js from nodejs.org",
-  );
+const problem = nodeProblem();
+if (problem) {
+  console.error(`error: ${problem}`);
   process.exit(1);
 }
 
