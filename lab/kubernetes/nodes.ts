@@ -86,6 +86,10 @@ function registered(node: RunningNode): KubernetesObject {
   };
 }
 
+export function bootIdOf(runningSinceMs: number): string {
+  return `boot-${runningSinceMs}`;
+}
+
 function statusOf(node: RunningNode): KubernetesObject["status"] {
   return {
     addresses: [
@@ -94,7 +98,7 @@ function statusOf(node: RunningNode): KubernetesObject["status"] {
     ],
     ...(node.hardware ? { capacity: capacityOf(node.hardware) } : {}),
     nodeInfo: {
-      bootID: `boot-${node.runningSinceMs}`,
+      bootID: bootIdOf(node.runningSinceMs),
       kubeletVersion: node.kubeletVersion,
       osImage: node.talosVersion && `Talos (${node.talosVersion})`,
       operatingSystem: "linux",

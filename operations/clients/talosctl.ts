@@ -197,6 +197,11 @@ export class Talosctl {
     return statusIn(await this.getFromAny(node, "machinestatus"));
   }
 
+  /** Returns the ID that the kernel has chosen for this boot. */
+  async bootId(node: NodeAddress): Promise<string> {
+    return (await this.call(node, ["read", "/proc/sys/kernel/random/boot_id"], quick)).stdout.trim();
+  }
+
   /** Returns the Talos version of a node, such as `v1.11.5`. Machines without a configuration do not report it. */
   async version(node: NodeAddress): Promise<string> {
     const { stdout } = await this.call(node, ["version"]);

@@ -127,7 +127,7 @@ export class Restore extends Operation<RestoreOptions> {
           // A webhook for PVCs can have needed the workers.
           await markErasures(erasures, { withKubectl: through(tools), warn: (text) => log(`warning: ${text}`) });
           log("waiting for the nodes to report their state");
-          await waitForCurrentReadiness(tools);
+          await waitForCurrentReadiness(tools, log);
         });
       } catch (error) {
         const reason = withoutHint(error);

@@ -5,22 +5,27 @@
 import { waitUntil } from "../../machines/wait.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import { unmetBy } from "../clients/progress.ts";
-import { readyCondition } from "../observed/storage/volume-types.ts";
+import { isReady } from "../observed/storage/volume-types.ts";
 
-/** Includes the start of the controller manager. A node's clock can have been ahead at its boot, so a timeout is no error. */
+/** Includes the start of the controller manager. */
 const reportSeconds = 180;
 
-/** Waits until each node has reported since its boot, or is no longer Ready. Both times are from the node's own clock. */
-export async function waitForCurrentReadiness(tools: Tools): Promise<void> {
+/**
+ * Waits until each node has reported since its boot, or is no longer Ready. It compares boot IDs, because a node's clock can
+ * be wrong at its boot. A timeout only causes a warning, because etcd is already restored.
+ * Source: github.com/siderolabs/talos, v1.14.1: cmd/talosctl/pkg/talos/action/tracker.go (`getBootID`).
+ */
+export async function waitForCurrentReadiness(tools: Tools, log: (message: string) => void): Promise<void> {
   const stale = async (): Promise<string[]> => {
     const objects = await (await tools.kubectl()).objects();
-    const names = tools.cluster.nodes.map(async (node) => {
-      const ready = readyCondition(objects.find(({ metadata }) => metadata.name === node.name)?.status);
-      if (ready?.status !== "True") return [];
-      const { bootedAt = "" } = (await tools.talosctl.machineStatus(node).catch(() => undefined)) ?? {};
-      return Date.parse(ready.lastHeartbeatTime ?? "") >= Date.parse(bootedAt) ? [] : [node.name];
+    const reasons = tools.cluster.nodes.map(async (node) => {
+      const status = objects.find(({ metadata }) => metadata.name === node.name)?.status;
+      if (!isReady(status)) return [];
+      const bootId = await tools.talosctl.bootId(node).catch(() => undefined);
+      return bootId && bootId === status?.nodeInfo?.bootID ? [] : [`${node.name} has not reported since its boot`];
     });
-    return (await Promise.all(names)).flat();
+    return (await Promise.all(reasons)).flat();
   };
-  await waitUntil(() => stale().catch((error: unknown) => [unmetBy(error)]), reportSeconds);
+  const unmet = await waitUntil(() => stale().catch((error: unknown) => [unmetBy(error)]), reportSeconds);
+  if (unmet.length > 0) log(`warning: the readiness of nodes can still be that of the snapshot: ${unmet.join("; ")}`);
 }

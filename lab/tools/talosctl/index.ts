@@ -1,3 +1,4 @@
+import { bootIdOf } from "../../kubernetes/nodes.ts";
 import { activeGroups, contentsOf, diskSpecs, erase, specOf } from "../../talos/disks.ts";
 import { parseDuration } from "../../talos/duration.ts";
 import { TalosError } from "../../talos/errors.ts";
@@ -59,6 +60,9 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
         return etcdCommand(api, session(`error getting ${words[0] ?? ""}`), words);
       case "list":
         return listFolder(session("error fetching logs"), words[0]);
+      case "read":
+        if (words[0] !== "/proc/sys/kernel/random/boot_id") throw notSimulated(`talosctl read ${words[0]}`);
+        return `${bootIdOf(session("error reading file").machine.phaseSinceMs)}\n`;
       case "dmesg":
         return kernelLog(api, session("error getting dmesg"), parsed.switches.follow);
       case "time":

@@ -64,7 +64,8 @@ describe("backup and restore of etcd", () => {
   });
   afterEach(() => rig.close());
 
-  it("ends once a lost node no longer has the readiness of the snapshot", async () => {
+  /** Restores a cluster whose nodes keep their saved state for a while. Returns the time from its end to that of the restore. */
+  async function restoreWithSavedNodes(forMs: number, logged: string[] = []): Promise<number> {
     const clusters = rig.lab.talos.kubernetes() ?? assert.fail();
     const { clock } = rig.lab.world;
     const list = clusters.list.bind(clusters);
@@ -73,6 +74,8 @@ describe("backup and restore of etcd", () => {
       saved.map(({ status }) => status.conditions[0].status),
       ["True", "True", "True"],
     );
+    // As for a node whose clock is behind when it boots.
+    for (const { status } of saved) status.conditions[0].lastHeartbeatTime = "2099-01-01T00:00:00Z";
     await clock.sleep(60_000);
     await lose(...names);
     let reportsMs = Number.POSITIVE_INFINITY;
@@ -80,11 +83,27 @@ describe("backup and restore of etcd", () => {
       type === "nodes" && clock.nowMs < reportsMs ? saved : list(id, type, ...rest);
     await restore({
       log(message) {
-        if (message.includes("to report their state")) reportsMs = clock.nowMs + 40_000;
+        logged.push(message);
+        if (message.includes("to report their state")) reportsMs = clock.nowMs + forMs;
       },
     });
-    const lateMs = clock.nowMs - reportsMs;
+    return clock.nowMs - reportsMs;
+  }
+
+  it("ends once a lost node no longer has the readiness of the snapshot", async () => {
+    const logged = [];
+    const lateMs = await restoreWithSavedNodes(40_000, logged);
     assert.ok(lateMs >= 0 && lateMs < 90_000, `it ended ${lateMs} ms after the report`);
+    assert.doesNotMatch(logged.join("\n"), /has not reported/);
+  });
+
+  it("names the nodes that keep the readiness of the snapshot", async () => {
+    const logged = [];
+    await restoreWithSavedNodes(3_600_000, logged);
+    assert.match(
+      logged.join("\n"),
+      /^warning: the readiness of nodes .*: node11 has not reported since its boot; node12/m,
+    );
   });
 
   it("does not revive a personal kubeconfig that was revoked after the snapshot", async () => {
