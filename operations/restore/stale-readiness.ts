@@ -5,6 +5,7 @@
 import { waitUntil } from "../../machines/wait.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import { unmetBy } from "../clients/progress.ts";
+import { observe } from "../observed/observation.ts";
 import { isReady } from "../observed/storage/volume-types.ts";
 
 /** Includes the start of the controller manager. */
@@ -21,11 +22,12 @@ export async function waitForCurrentReadiness(tools: Tools, log: (message: strin
     const reasons = tools.cluster.nodes.map(async (node) => {
       const status = objects.find(({ metadata }) => metadata.name === node.name)?.status;
       if (!isReady(status)) return [];
-      const bootId = await tools.talosctl.bootId(node).catch(() => undefined);
-      return bootId && bootId === status?.nodeInfo?.bootID ? [] : [`${node.name} has not reported since its boot`];
+      const bootId = await observe(() => tools.talosctl.bootId(node));
+      if (!bootId.isKnown) return [`cannot read the boot ID of ${node.name}: ${bootId.reason}`];
+      return bootId.value === status?.nodeInfo?.bootID ? [] : [`${node.name} has not reported since its boot`];
     });
     return (await Promise.all(reasons)).flat();
   };
   const unmet = await waitUntil(() => stale().catch((error: unknown) => [unmetBy(error)]), reportSeconds);
-  if (unmet.length > 0) log(`warning: the readiness of nodes can still be that of the snapshot: ${unmet.join("; ")}`);
+  if (unmet.length > 0) log(`warning: nodes may only be Ready in the restored snapshot: ${unmet.join("; ")}`);
 }

@@ -102,8 +102,16 @@ describe("backup and restore of etcd", () => {
     await restoreWithSavedNodes(3_600_000, logged);
     assert.match(
       logged.join("\n"),
-      /^warning: the readiness of nodes .*: node11 has not reported since its boot; node12/m,
+      /^warning: nodes may only be Ready in the restored snapshot: node11 has not reported since its boot; node12/m,
     );
+  });
+
+  it("gives the reason if it cannot read a boot ID", async () => {
+    const logged = [];
+    const message = "error reading file: connection reset";
+    rig.lab.world.faults.add({ provider: "talosctl", operation: "read", kind: "error", message, times: 1000 });
+    await restoreWithSavedNodes(0, logged);
+    assert.match(logged.join("\n"), /^warning: .*cannot read the boot ID of node11: .*connection reset/m);
   });
 
   it("does not revive a personal kubeconfig that was revoked after the snapshot", async () => {
