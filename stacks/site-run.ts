@@ -56,7 +56,7 @@ export async function runInSite(
   });
 }
 
-/** For programs that do not load `orrery/compile-cache`. Only the version is open, because the program already runs. */
+/** For programs that do not load `orrery/compile-cache`. It only checks the version, because the program already runs. */
 function checkNode(): void {
   const problem = nodeProblem({ version: process.version, features: { typescript: true } });
   if (problem) throw new pulumi.RunError(problem);

@@ -52,8 +52,8 @@ export function withTemporaryFolder<T>(work: (variables: { TMPDIR: string }) => 
 }
 
 /**
- * A signal ends the process, unless it has a listener of its own. Inquirer and other libraries listen through `signal-exit`,
- * which would wait for a plain listener here to decide.
+ * A signal ends the process, unless a separate listener handles it. Inquirer and other libraries listen through
+ * `signal-exit`, which would wait for a plain listener here to decide.
  * @returns the function that stops watching
  */
 function watch(): () => void {

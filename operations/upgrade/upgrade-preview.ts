@@ -32,12 +32,9 @@ export async function planUpgrade(options: UpgradePreviewOptions, tools: Tools):
   const { nodes, problems, waves, otherKubernetes: kubernetes } = found;
   const rebooted = waves.flat().map(({ node }) => node.name);
   await options.describeDrains(rebooted);
-  const talos = [...new Set(waves.flat().map(({ running }) => running.talos))].sort();
-  const goals = [...new Set(waves.flat().map(({ next }) => next.talos))].sort().join(", ");
-  const change = talos.join(", ") === goals ? `another image of ${goals}` : `${talos.join(", ")} -> ${goals}`;
   const reboots = describeReboots(waves.map((wave) => wave.map(({ node }) => node.name)));
   const lines: Record<UpgradeStep, string[]> = {
-    talos: waves.length > 0 ? [`Talos        ${change}   ${reboots}`] : [],
+    talos: waves.length > 0 ? [`Talos        ${describeTalos(waves.flat())}   ${reboots}`] : [],
     kubernetes:
       kubernetes.length === 0
         ? []
@@ -90,6 +87,14 @@ function describeCilium({ cluster, release, before }: UpgradePreviewOptions): { 
   if (!isCiliumFirst(before, { ...release, talos: cluster.talos })) return { first: [], last: [line] };
   const reason = `Cilium ${before.cilium} is not tested with Kubernetes ${release.kubernetes}`;
   return { first: [`${line}   before the nodes: ${reason}`], last: [] };
+}
+
+export function describeTalos(nodes: readonly Record<"running" | "next", { talos: string }>[]): string {
+  const versions = (side: "running" | "next"): string =>
+    [...new Set(nodes.map((node) => node[side].talos))].sort().join(", ");
+  return nodes.every(({ running, next }) => running.talos === next.talos)
+    ? `another image of ${versions("next")}`
+    : `${versions("running")} -> ${versions("next")}`;
 }
 
 export function describeReboots(waves: readonly (readonly string[])[]): string {
