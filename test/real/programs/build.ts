@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { buildFromModule } from "../../../setup/go.js";
 import { toolsFolder } from "../../../setup/places.js";
-import { runTasks, type Task } from "../../../setup/progress.js";
+import { runTasks } from "../../../setup/progress.js";
 
 /** A change to another project's code. docs/tested.md lists them. */
 export interface Patch {
@@ -27,6 +27,8 @@ export interface Recipe {
   ldflags?: string;
   patches?: Patch[];
 }
+
+type Task = Parameters<typeof runTasks>[0][number];
 
 const run = promisify(execFile);
 
