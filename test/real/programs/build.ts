@@ -14,9 +14,11 @@ export interface Patch {
   module: string;
   /** Path of the file in that module. */
   file: string;
-  /** Text that the file must have exactly once. */
+  /** Text that the file must have exactly `times` times. */
   find: string;
   replace: string;
+  /** @default 1 */
+  times?: number;
 }
 
 export interface Recipe {
@@ -85,10 +87,10 @@ async function copyPatched(recipe: Recipe, folder: string): Promise<void> {
     mkdirSync(copy, { recursive: true });
     await run("cp", ["-R", `${await sourceFolder(recipe, module)}/.`, copy]);
     await run("chmod", ["-R", "u+w", copy]);
-    for (const { file, find, replace } of patches) {
+    for (const { file, find, replace, times = 1 } of patches) {
       const parts = readFileSync(join(copy, file), "utf8").split(find);
-      if (parts.length !== 2)
-        throw new Error(`${module}/${file} must have "${find}" once, not ${parts.length - 1} times`);
+      if (parts.length !== times + 1)
+        throw new Error(`${module}/${file} must have "${find}" ${times} times, not ${parts.length - 1}`);
       writeFileSync(join(copy, file), parts.join(replace));
     }
     await go(folder, "mod", "edit", `-replace=${module}=./patched/${module}`);
