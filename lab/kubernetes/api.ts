@@ -11,11 +11,16 @@ import { validateDatabase } from "./cloudnative-pg.ts";
 import { admit } from "./cluster-api/webhooks.ts";
 import { keepKeys } from "./encryption-keys.ts";
 import { ApiError, noMatch, notFound } from "./errors.ts";
+import { definitionCleanup, finalizersOf, foregroundDeletion, isHeld } from "./finalizers.ts";
 import { recordType } from "./helm-record.ts";
 import { type Kind, type Kinds, kindsOf, qualifiedPlural } from "./kinds.ts";
+import { dependentsOf, disown } from "./owners.ts";
 import { withResticKey } from "./restic-format.ts";
 import { withSchema } from "./schema.ts";
 import type { ClusterState } from "./state.ts";
+
+/** What a deletion does with the dependents of an object. */
+export type Propagation = "background" | "foreground" | "orphan";
 
 /** API of a cluster: an object store that validates kinds, namespaces and names. */
 export class ClusterApi {
@@ -72,6 +77,9 @@ export class ClusterApi {
         uid: before?.metadata.uid ?? randomUUID(),
         resourceVersion: String(this.state.revision),
         creationTimestamp: before?.metadata.creationTimestamp ?? timestamp(this.world.clock.nowMs),
+        ...(before && isHeld(before) && before.metadata.deletionTimestamp !== undefined
+          ? { deletionTimestamp: before.metadata.deletionTimestamp }
+          : {}),
       },
     };
     // The API server's default for a volume that a user creates.
@@ -83,6 +91,7 @@ export class ClusterApi {
     if (deleted && stored.metadata.annotations?.[releaseAnnotation]) this.state.workloads[key] = deleted;
     delete this.state.deletedWorkloads?.[key];
     if (kind.kind === "CustomResourceDefinition") this.define(definedBy(stored));
+    if (before && isHeld(before)) this.finishDeletion(stored);
     this.world.touch();
     return stored;
   }
@@ -152,30 +161,69 @@ export class ClusterApi {
     return fields;
   }
 
-  /** Deletes an object, if it exists, and the content of a deleted namespace. */
-  delete(apiVersion: string, kindName: string, name: string, namespace?: string): void {
+  /** Deletes an object, if it exists, and the content of a deleted namespace or CRD. Finalizers delay the removal. */
+  delete(
+    apiVersion: string,
+    kindName: string,
+    name: string,
+    namespace?: string,
+    propagation: Propagation = "background",
+  ): void {
     const kind = this.kinds.find(apiVersion, kindName);
     if (!kind) throw noMatch(kindName, apiVersion);
     const key = storeKey(kind, name, namespace);
     const object = this.state.objects[key];
     if (!object) return;
-    if (kind.kind === "Namespace") this.terminate(object);
-    else if (!hasFinalizer(kind) && !this.definitionOf(kind)) this.remove(key);
-    else {
-      object.metadata.deletionTimestamp ??= timestamp(this.world.clock.nowMs);
-      this.world.touch();
+    const dependents = propagation === "background" ? [] : dependentsOf(this.state, object);
+    if (propagation === "orphan") for (const dependent of dependents) disown(dependent, object);
+    if (kind.kind === "Namespace") {
+      this.terminate(object);
+      return;
     }
+    for (const instance of this.instancesOf(object)) this.deleteObject(instance);
+    const waitsForDependents = propagation === "foreground" && dependents.length > 0;
+    const added = [
+      ...(waitsForDependents && !this.isFinalizedByController(object) ? [foregroundDeletion] : []),
+      ...(this.instancesOf(object).length > 0 ? [definitionCleanup] : []),
+    ];
+    if (added.length > 0) object.metadata.finalizers = [...new Set([...finalizersOf(object), ...added])];
+    if (!isHeld(object) && !this.isFinalizedByController(object)) this.remove(key);
+    else if (object.metadata.deletionTimestamp === undefined) {
+      object.metadata.deletionTimestamp = timestamp(this.world.clock.nowMs);
+      this.state.revision += 1;
+    }
+    this.world.touch();
   }
 
-  deleteObject({ apiVersion, kind, metadata }: KubernetesObject): void {
-    this.delete(apiVersion, kind, metadata.name, metadata.namespace);
+  deleteObject({ apiVersion, kind, metadata }: KubernetesObject, propagation?: Propagation): void {
+    this.delete(apiVersion, kind, metadata.name, metadata.namespace, propagation);
+  }
+
+  removeFinalizer(object: KubernetesObject, finalizer: string): void {
+    object.metadata.finalizers = finalizersOf(object).filter((each) => each !== finalizer);
+    this.finishDeletion(object);
+    this.world.touch();
+  }
+
+  /** Returns whether one of the lab's controllers removes a deleted object, with {@link release}. */
+  isFinalizedByController(object: KubernetesObject): boolean {
+    const kind = this.kinds.find(object.apiVersion, object.kind);
+    return kind !== undefined && (hasFinalizer(kind) || this.definitionOf(kind) !== undefined);
+  }
+
+  /** Returns the custom resources of a CRD, and none for any other object. */
+  instancesOf({ kind, spec }: KubernetesObject): KubernetesObject[] {
+    if (kind !== "CustomResourceDefinition") return [];
+    const keys = sortedKeys(this.state).get(`${spec.names?.kind}.${spec.group}`) ?? [];
+    return keys.map((key) => this.state.objects[key] as KubernetesObject);
   }
 
   /** Removes terminating namespaces once they are empty. */
   finishNamespaces(): void {
     for (const [name, atMs] of Object.entries(this.state.terminating ?? {})) {
       const isEmpty = () => !Object.values(this.state.objects).some(({ metadata }) => metadata.namespace === name);
-      if (this.world.clock.nowMs < atMs || !isEmpty()) continue;
+      const namespace = this.get("v1", "Namespace", name);
+      if (this.world.clock.nowMs < atMs || !isEmpty() || (namespace && isHeld(namespace))) continue;
       delete this.state.terminating?.[name];
       this.remove(`Namespace.//${name}`);
     }
@@ -251,7 +299,18 @@ export class ClusterApi {
     return this.state.objects[`${definitionKind}//${qualifiedPlural(kind)}`];
   }
 
+  /** Removes a deleted object that has lost its last finalizer. */
+  private finishDeletion(object: KubernetesObject): void {
+    const isFree = object.metadata.deletionTimestamp !== undefined && !isHeld(object) && object.kind !== "Namespace";
+    if (isFree && !this.isFinalizedByController(object)) this.release(object);
+  }
+
   private remove(key: string): void {
+    const object = this.state.objects[key];
+    if (object?.kind === "CustomResourceDefinition") {
+      const kept = Object.entries(this.state.definitions).filter(([kind]) => !(kind in definedBy(object)));
+      this.state.definitions = Object.fromEntries(kept);
+    }
     const workload = this.state.workloads[key];
     if (workload)
       this.state.deletedWorkloads = { ...this.state.deletedWorkloads, [key]: { ...workload, readyAtMs: undefined } };

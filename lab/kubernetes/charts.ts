@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import type { Addon, ClusterFacts, Values, Workload } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
-import { readArchive } from "../../catalogue/charts/archive.ts";
+import { hasTemplates, readArchive } from "../../catalogue/charts/archive.ts";
 import { valueKeysOf } from "../../catalogue/charts/value-keys.ts";
 import { defaultVersion } from "../../catalogue/versions/chart-version.ts";
 import { providers } from "../../catalogue/versions/providers.ts";
@@ -147,6 +147,10 @@ export function readChart({ chart: path, version }: { chart: string; version?: s
       each.chart?.name === about.name &&
       (typeof each.chart.version !== "string" || versionsOf(each).includes(about.version)),
   );
+  // The chart of a user's own `Release` is in no stack file.
+  if (!source && hasTemplates(readFileSync(path))) {
+    return labChart({ name: about.name, namespace: { name: "" } }, about.name, about.version);
+  }
   if (!source) throw new Error(`the lab has no chart "${about.name}" version "${about.version}"`);
   return labChart(source, about.name, about.version);
 }

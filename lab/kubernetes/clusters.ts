@@ -2,7 +2,7 @@ import type { Repositories } from "../git/repositories.ts";
 import type { Guests } from "../talos/guests.ts";
 import type { ClusterMachines, FieldChange, KubernetesObject, RunningNode } from "../talos/interface.ts";
 import type { World } from "../world/world.ts";
-import { ClusterApi } from "./api.ts";
+import { ClusterApi, type Propagation } from "./api.ts";
 import { attachVolumes, type DiskHost } from "./attachments.ts";
 import { issueClusterCa } from "./cert-manager.ts";
 import { reconcileClusters } from "./cluster-api/controllers.ts";
@@ -17,6 +17,7 @@ import { installApplications } from "./engines/flux-attempts.ts";
 import { sveltosFor } from "./engines/sveltos.ts";
 import { deliver, deliverInto } from "./engines.ts";
 import { pushSecrets } from "./external-secrets.ts";
+import { collectGarbage } from "./garbage-collector.ts";
 import { registeredClusters } from "./gitops/application-sets.ts";
 import { electionsOf, isElection, takeLease } from "./leader-election.ts";
 import { runLonghorn } from "./longhorn.ts";
@@ -98,9 +99,11 @@ export class Clusters {
   private runControllers(clusterId: string): void {
     const api = this.api(clusterId);
     const inside = (name: string) => this.api(downstreamKey(clusterId, name));
+    collectGarbage(api);
     api.finishNamespaces();
     refreshWorkloads(api, this.machines.runningNodes(clusterId));
     deliver(api, this.repositories, (name) => (isRegistered(api, name) ? inside(name) : undefined));
+    collectGarbage(api);
     runStatefulSets(api, this.machines.runningNodes(clusterId));
     publishRootCa(api, this.machines.runningNodes(clusterId));
     const running = this.machines.runningNodes(clusterId);
@@ -223,9 +226,10 @@ export class Clusters {
     this.refresh(clusterId);
   }
 
-  deleteObject(clusterId: string, object: KubernetesObject): void {
+  deleteObject(clusterId: string, object: KubernetesObject, propagation?: Propagation): void {
     const api = this.api(clusterId);
-    api.deleteObject(object);
+    api.deleteObject(object, propagation);
+    collectGarbage(api);
     if (isNode(object)) {
       const { name } = object.metadata;
       api.state.unschedulable = api.state.unschedulable.filter((node) => node !== name);
@@ -242,6 +246,7 @@ function refreshDownstream(home: ClusterApi, api: ClusterApi, cluster: Kubernete
   refreshWorkloads(api, nodes);
   const engines = [...sveltosFor(cluster, home), ...(isRegistered(home, name) ? [argocdFor(name)] : [])];
   for (const engine of engines) deliverInto(api, engine, home);
+  collectGarbage(api);
   assignAddresses(api);
   forwardEvents(home, cluster, api);
 }

@@ -41,12 +41,6 @@ export function dataOf(api: ClusterApi, database: KubernetesObject): DatabaseDat
 export function runDatabases(api: ClusterApi): void {
   const databases = api.list(`clusters.${group}`);
   if (!databases) return;
-  for (const object of ["secrets", "pods", `scheduledbackups.${group}`, `backups.${group}`].flatMap((type) =>
-    api.all(type),
-  )) {
-    const owner = object.metadata.ownerReferences?.find(({ apiVersion }) => apiVersion === `${group}/v1`);
-    if (owner && !databases.some(({ metadata }) => metadata.uid === owner.uid)) api.deleteObject(object);
-  }
   for (const database of databases) {
     const { name, namespace } = database.metadata;
     if (!api.get("v1", "PersistentVolumeClaim", `${name}-1`, namespace)?.status) continue;

@@ -24,17 +24,11 @@ declare module "../world/state.ts" {
 const apiVersion = "external-secrets.io/v1";
 const controller = /^Deployment\.apps\/[^/]+\/external-secrets$/;
 
-/** Creates the requested Secrets, and deletes those that are no longer requested. */
+/** Creates the requested Secrets. */
 export function makeSecrets(api: ClusterApi): void {
   if (!hasController(api)) return;
   const requests = api.all("externalsecrets.external-secrets.io");
   for (const desired of requests) report(api, desired, () => makeSecret(api, desired));
-  const owners = new Set(requests.map(({ metadata }) => metadata.uid));
-  for (const { metadata } of api.all("secrets")) {
-    const [owner] = metadata.ownerReferences ?? [];
-    if (owner?.kind !== "ExternalSecret" || owners.has(owner.uid)) continue;
-    api.delete("v1", "Secret", metadata.name, metadata.namespace);
-  }
 }
 
 /** @param inside returns the API of a downstream cluster that has a kubeconfig */

@@ -87,12 +87,13 @@ export async function installRelease(api: ClusterApi, release: ReleaseInputs, ag
   if (!api.get("v1", "Namespace", release.namespace)) {
     throw new Error(`create: failed to create: ${notFound("namespaces", release.namespace).message}`);
   }
-  if (!release.takeOwnership) assertNoForeignObjects(api, release, chart);
   // Helm creates the missing objects of the folder `crds`, and ignores that folder in an upgrade.
   for (const definition of definitionsIn(release.chart) as KubernetesObject[]) {
     if (!api.live(definition)) noteProvider(api, api.create(definition));
   }
-  return roll(api, release, await withObjects(api, release, chart), 1, "pending-install", again);
+  const next = await withObjects(api, release, chart);
+  if (!release.takeOwnership) assertNoForeignObjects(api, release, next);
+  return roll(api, release, next, 1, "pending-install", again);
 }
 
 /** @throws Error if there is no release or another operation is in progress */
@@ -113,7 +114,7 @@ export async function upgradeRelease(api: ClusterApi, given: ReleaseInputs, agai
   return roll(api, release, next, last.revision + 1, "pending-upgrade", again, objectsOf(current));
 }
 
-/** Adds the objects of the chart's real files. @throws Error if Helm cannot render or apply them */
+/** Adds the objects of the chart's real files. @throws Error if Helm cannot render them */
 async function withObjects(
   api: ClusterApi,
   release: ReleaseInputs,
@@ -123,17 +124,17 @@ async function withObjects(
   if (chart.isPacked) return chart;
   const objects = await api.world.clock.hold(renderChart(api, release, current !== undefined));
   if (!objects) assertKnownKinds(api, chart, release.values);
-  const rendered = objects?.map((object) => placed(api, object, release.namespace));
-  for (const object of rendered ?? []) {
-    const { kind, metadata } = object;
-    const live = api.live(object);
-    const problem = live && immutableProblem(live, object);
-    if (problem)
-      throw new Error(
-        `cannot patch "${metadata.name}" with kind ${kind}: ${kind} "${metadata.name}" is invalid: ${problem}`,
-      );
-  }
-  return { ...chart, rendered };
+  return { ...chart, rendered: objects?.map((object) => placed(api, object, release.namespace)) };
+}
+
+/** Returns why the API refuses an object of a chart. */
+function refusalOf(api: ClusterApi, object: KubernetesObject): string | undefined {
+  const { kind, metadata } = object;
+  const live = api.live(object);
+  const problem = live && immutableProblem(live, object);
+  return (
+    problem && `cannot patch "${metadata.name}" with kind ${kind}: ${kind} "${metadata.name}" is invalid: ${problem}`
+  );
 }
 
 function objectsOf({ manifest = "" }: HelmRecord): KubernetesObject[] {
@@ -214,6 +215,14 @@ async function roll(
   // If the provider is killed here, the record stays pending.
   await api.world.leave({ provider: "helm", operation: pending, token: "", subject: id });
   await api.world.clock.sleep(applyMs);
+  const refusals = (chart.rendered ?? []).flatMap((object) => refusalOf(api, object) ?? []);
+  if (refusals.length > 0) {
+    // Helm still applies the other objects, but deletes none.
+    const accepted = chart.rendered?.filter((object) => !refusalOf(api, object)) ?? [];
+    applyObjects(api, accepted, helmOwner(release), previous);
+    writeRevision(api, release, chart, revision, "failed", providerManager);
+    return { ...(releaseState(api, release) as Outcome), failure: refusals.join(" && ") };
+  }
   const workloads = applyChart(api, release, chart, helmOwner(release), previous);
   api.world.record(revision === 1 ? "helm.install" : "helm.upgrade", id, {
     chart: chart.name,
@@ -243,11 +252,7 @@ export function applyChart(
 ): string[] {
   const { namespace, values = {} } = release;
   const { rendered = [] } = chart;
-  for (const object of rendered) {
-    const live = api.live(object);
-    const before = previous.find((each) => live && api.live(each) === live);
-    noteProvider(api, api.apply(serverSideApplied(live, before, owner.mark(object))));
-  }
+  applyObjects(api, rendered, owner, previous);
   applyRookChart(api, chart, namespace);
   const storage = storageObjects(chart.name, values, namespace, owner.mark);
   const workloads = chart.workloads(values).map((workload) => {
@@ -297,6 +302,14 @@ export function applyChart(
   if (chart.name === "gateway-api") api.apply(owner.mark(gatewayDefinition));
   api.world.touch();
   return keys.length > 0 ? keys : startRendered(api, rendered, values);
+}
+
+function applyObjects(api: ClusterApi, objects: KubernetesObject[], owner: Owner, previous: KubernetesObject[]): void {
+  for (const object of objects) {
+    const live = api.live(object);
+    const before = previous.find((each) => live && api.live(each) === live);
+    noteProvider(api, api.apply(serverSideApplied(live, before, owner.mark(object))));
+  }
 }
 
 /**
@@ -424,9 +437,13 @@ export function workloadKeys({ namespace, values = {} }: ReleaseInputs, chart: L
 /** @throws Error if an object of the chart exists and does not belong to Helm; nothing is installed then */
 export function assertNoForeignObjects(api: ClusterApi, release: ReleaseInputs, chart: LabChart): void {
   const owner = helmOwner(release);
-  for (const { kind, name, namespace = release.namespace } of chart.workloads(release.values ?? {})) {
-    const present = api.get("apps/v1", kind, name, namespace);
+  const workloads = chart
+    .workloads(release.values ?? {})
+    .map(({ kind, name, namespace = release.namespace }) => api.get("apps/v1", kind, name, namespace));
+  for (const present of [...workloads, ...(chart.rendered ?? []).map((object) => api.live(object))]) {
     if (!present || owner.owns(present)) continue;
+    const { kind, metadata } = present;
+    const { name, namespace = "" } = metadata;
     throw new Error(
       `Unable to continue with install: ${kind} "${name}" in namespace "${namespace}" exists and cannot be imported into the current release: invalid ownership metadata; annotation validation error: missing key "meta.helm.sh/release-name": must be set to "${release.name}"`,
     );

@@ -2,8 +2,12 @@
  * Field managers, as far as they show whether the Kubernetes provider, a controller or a user has written an object.
  * Source: github.com/pulumi/pulumi-kubernetes, v4.32.0: provider/pkg/provider/provider.go (`fieldManagerName`).
  */
+import { isDeepStrictEqual } from "node:util";
+import { mergeValues } from "../../catalogue/merge.ts";
+import { isRecord, type Properties } from "../protocol/properties.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
-import type { ClusterApi } from "./api.ts";
+import { type ClusterApi, withoutSecrets } from "./api.ts";
+import { lastApplied } from "./user-pods.ts";
 
 export const providerManager = "pulumi-kubernetes";
 
@@ -27,4 +31,30 @@ export function withManagers(api: ClusterApi, object: KubernetesObject): Kuberne
   const provider = api.state.byProvider?.[key] ? providerManager : undefined;
   const managedFields = [{ manager: provider ?? other, operation: "Update" }];
   return { ...object, metadata: { managedFields, ...object.metadata } };
+}
+
+/** Returns the fields of the provider's last write that it still manages. Whoever changes a field takes it over. */
+export function managedFields(live: KubernetesObject, inputs: Properties): Properties {
+  return unchanged(withoutSecrets(inputs as KubernetesObject), live);
+}
+
+function unchanged(written: Properties, live: Properties): Properties {
+  const entries = Object.entries(written).flatMap(([key, value]) => {
+    const found = live[key];
+    if (isRecord(value) && isRecord(found)) return [[key, unchanged(value, found)]];
+    // The lab's controllers add defaults to the items of lists.
+    return Array.isArray(value) || isDeepStrictEqual(value, found) ? [[key, value]] : [];
+  });
+  return Object.fromEntries(entries);
+}
+
+/**
+ * Before an update, the provider takes over the fields of all managers whose names begin with `kubectl`, so the update
+ * deletes those that the resource lacks. Returns these fields.
+ * Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/await/await.go (`fixCSAFieldManagers`).
+ */
+export function takeOverKubectl(api: ClusterApi, live: KubernetesObject): Properties {
+  const record = live.metadata.annotations?.[lastApplied];
+  const applied = record && mergeValues(JSON.parse(record), { metadata: { annotations: { [lastApplied]: record } } });
+  return mergeValues(applied || {}, api.takeFromKubectl(live) ?? {});
 }

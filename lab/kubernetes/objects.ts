@@ -1,16 +1,19 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import { changedKeys, containsUnknown, isRecord, type Properties, secretValue } from "../protocol/properties.ts";
+import { mergeValues } from "../../catalogue/merge.ts";
+import { changedKeys, containsUnknown, type Properties, secretValue } from "../protocol/properties.ts";
 import { type CallContext, PartialFailure, type ResourceType } from "../protocol/provider.ts";
 import { failuresOf } from "../schema/check-inputs.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 import type { World } from "../world/world.ts";
-import { type Connect, encodedData, reachable } from "./api.ts";
+import { type Connect, encodedData, type Propagation, reachable } from "./api.ts";
+import { withName } from "./automatic-names.ts";
 import { ApiError } from "./errors.ts";
-import { noteProvider } from "./managers.ts";
+import { managedFields, noteProvider, takeOverKubectl } from "./managers.ts";
 import { liveInputs, otherManagers } from "./read-back.ts";
+import { replacementOf } from "./replacements.ts";
 import { serverSideApplied } from "./server-side-apply.ts";
-import { assertDeclared } from "./validation.ts";
+import { assertDeclared, immutableProblem } from "./validation.ts";
 import { isNeverPending, waitFor } from "./wait-for.ts";
 
 /** Number of retries if an object's kind or namespace does not exist. The delay doubles each time. */
@@ -35,13 +38,17 @@ export function objectType(world: World, connect: Connect): ResourceType {
     reachable(connect(context), (reason) => `configured Kubernetes cluster is unreachable: ${reason}`);
 
   return {
-    check: (news) => ({ inputs: news, failures: failuresOf(objectShape, news) }),
-
-    diff(_id, oldInputs, _outputs, news) {
-      const changed = changedKeys(oldInputs, news);
-      const replaces = changed.filter((key) => replaced(key, oldInputs, news));
-      return { changed, replaces, deleteBeforeReplace: replaces.length > 0 };
+    check(news, context) {
+      if (context && isPatch(context, news) && !(news as KubernetesObject).metadata?.name) {
+        throw new Error("patch resources require the `.metadata.name` field to be set");
+      }
+      return { inputs: context ? withName(news, context) : news, failures: failuresOf(objectShape, news) };
     },
+
+    diff: (_id, oldInputs, _outputs, news, context) => ({
+      changed: changedKeys(oldInputs, news),
+      ...replacementOf(oldInputs, news, isPatch(context, news)),
+    }),
 
     dryRun(inputs, context) {
       const api = containsUnknown(inputs) ? undefined : connect(context).api;
@@ -80,8 +87,8 @@ export function objectType(world: World, connect: Connect): ResourceType {
       const live = api.live({ ...outputs, ...inputs } as KubernetesObject);
       if (!live) return undefined;
       const found = liveInputs(api, live, inputs);
-      const managedFields = otherManagers(inputs, found, outputs);
-      const metadata = { ...live.metadata, ...(managedFields.length > 0 && { managedFields }) };
+      const others = otherManagers(inputs, found, outputs);
+      const metadata = { ...live.metadata, ...(others.length > 0 && { managedFields: others }) };
       return { id, inputs: found, outputs: outputsOf(found, { ...live, metadata }) };
     },
 
@@ -89,7 +96,12 @@ export function objectType(world: World, connect: Connect): ResourceType {
       const api = connected(context);
       const object = news as KubernetesObject;
       assertDeclared(api, object);
-      const live = api.apply(serverSideApplied(api.live(object), oldInputs, object));
+      const found = api.live(object);
+      const problem = found && immutableProblem(found, object);
+      if (problem) throw new ApiError("Invalid", `${object.kind} "${object.metadata.name}" is invalid: ${problem}`);
+      const taken = found && !isPatch(context, object) ? takeOverKubectl(api, found) : {};
+      const managed = found && mergeValues(managedFields(found, oldInputs), taken);
+      const live = api.apply(serverSideApplied(found, managed, object));
       noteProvider(api, live);
       return (await settled(live, news, "", context)).outputs;
     },
@@ -100,9 +112,16 @@ export function objectType(world: World, connect: Connect): ResourceType {
       const object = { ...outputs, ...inputs } as KubernetesObject;
       const { kind } = object;
       const live = () => connect(context).api?.live(object);
-      const uid = live()?.metadata.uid;
+      const found = live();
+      if (isPatch(context, object)) {
+        const { name, namespace } = object.metadata;
+        const bare = { apiVersion: object.apiVersion, kind, metadata: { name, namespace } };
+        if (found) api.apply(serverSideApplied(found, managedFields(found, inputs), bare));
+        return;
+      }
+      const uid = found?.metadata.uid;
       try {
-        api.deleteObject(object);
+        api.deleteObject(object, propagationOf({ metadata: {}, ...inputs } as KubernetesObject));
       } catch (error) {
         // Deleting the definition also deleted the object.
         if (!(error instanceof ApiError) || error.reason !== "NoMatch") throw error;
@@ -132,18 +151,14 @@ const objectShape = z.looseObject({
   metadata: z.looseObject({ labels: texts, annotations: texts }).optional(),
 });
 
-function replaced(key: string, olds: Properties, news: Properties): boolean {
-  if (key === "kind") return true;
-  if (key === "metadata") {
-    const place = ({ metadata }: Properties) => (isRecord(metadata) ? [metadata.name, metadata.namespace] : []);
-    return !isDeepStrictEqual(place(olds), place(news));
-  }
-  // Source: github.com/pulumi/pulumi-kubernetes, provider/pkg/provider/diff.go.
-  if (news.kind === "PersistentVolumeClaim" && key === "spec") {
-    const classOf = ({ spec }: Properties): unknown => (isRecord(spec) ? spec.storageClassName : undefined);
-    return classOf(olds) !== classOf(news);
-  }
-  return news.kind === "StorageClass" && ["parameters", "provisioner", "reclaimPolicy"].includes(key);
+/** A patch resource, such as `ConfigMapPatch`, manages some fields of an object, and never deletes it. */
+function isPatch({ urn }: { urn: string }, { kind }: Properties): boolean {
+  return urn.split("::")[2]?.endsWith(`:${kind}Patch`) === true;
+}
+
+function propagationOf({ metadata }: KubernetesObject): Propagation {
+  const policy = metadata.annotations?.["pulumi.com/deletionPropagationPolicy"]?.toLowerCase();
+  return policy === "orphan" || policy === "background" ? policy : "foreground";
 }
 
 function idOf({ metadata }: KubernetesObject): string {

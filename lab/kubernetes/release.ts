@@ -7,6 +7,7 @@ import { changedKeys, containsUnknown, isRecord, type Properties, unknown } from
 import { type CallContext, PartialFailure, type ResourceState, type ResourceType } from "../protocol/provider.ts";
 import { checkInputs, failuresOf, unsupported } from "../schema/check-inputs.ts";
 import { type Connect, reachable } from "./api.ts";
+import { automaticName } from "./automatic-names.ts";
 import { readChart, unknownValues } from "./charts.ts";
 import {
   installRelease,
@@ -22,7 +23,7 @@ export const releaseToken = "kubernetes:helm.sh/v3:Release";
 /** Default timeout of the provider for Helm, in seconds. */
 const defaultTimeoutSeconds = 300;
 
-/** The provider has defaults for both, which the lab does not support. */
+/** The provider has a default for the namespace, which the lab does not support. */
 const place = z.looseObject({ name: z.string(), namespace: z.string() });
 
 /** `helm.sh/v3:Release` with the behavior of the real provider. */
@@ -33,7 +34,8 @@ export function releaseType(connect: Connect): ResourceType {
     // The provider stores a second, encrypted copy of the inputs, even if they contain no secrets.
     secretOutputs: ["__inputs"],
 
-    check(news) {
+    check(given, context) {
+      const news = context ? { name: context.olds.name ?? automaticName(context.urn), ...given } : given;
       const failures = [
         ...checkInputs(releaseToken, news),
         ...failuresOf(place, news),

@@ -1,5 +1,6 @@
 import { isRecord } from "../protocol/properties.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
+import { encodedData } from "./api.ts";
 
 /**
  * Merges an applied object into the live one: fields of other managers stay, and fields that the same manager no longer
@@ -11,10 +12,15 @@ export function serverSideApplied(
   before: unknown,
   desired: KubernetesObject,
 ): KubernetesObject {
-  // Secrets are stored as digests, which cannot be merged.
-  if (!live || desired.kind === "Secret") return desired;
+  if (!live) return desired;
   const { status: _, ...rest } = live;
-  return fieldsAfter(rest, before, desired) as KubernetesObject;
+  if (desired.kind !== "Secret") return fieldsAfter(rest, before, desired) as KubernetesObject;
+  return fieldsAfter(rest, isRecord(before) && withData(before), withData(desired)) as KubernetesObject;
+}
+
+/** The provider converts the `stringData` of a Secret to `data`. */
+function withData({ stringData, ...secret }: Record<string, unknown>): Record<string, unknown> {
+  return { ...secret, data: encodedData({ ...secret, stringData }) };
 }
 
 function fieldsAfter(live: unknown, before: unknown, desired: unknown): unknown {

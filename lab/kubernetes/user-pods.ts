@@ -47,7 +47,7 @@ export function mountsClaim(pod: Yaml | undefined): boolean {
   return (pod?.containers ?? []).some((container: Yaml) => mountsOf(pod, container).length > 0);
 }
 
-/** Runs the Deployments and single pods that mount a PVC, and deletes the pods of deleted workloads. */
+/** Runs the Deployments and single pods that mount a PVC. */
 export function runUserPods(api: ClusterApi, running: RunningNode[]): void {
   for (const deployment of api.all("deployments")) {
     const { metadata, spec } = deployment;
@@ -60,10 +60,9 @@ export function runUserPods(api: ClusterApi, running: RunningNode[]): void {
       metadata.annotations = { ...metadata.annotations, [mark]: "true" };
     }
     if (!metadata.annotations?.[mark]) continue;
-    const isOrphan =
-      owner && api.get(owner.apiVersion, owner.kind, owner.name, metadata.namespace)?.metadata.uid !== owner.uid;
-    if (isOrphan || (owner?.kind !== "StatefulSet" && isEvicted(api, pod))) api.deleteObject(pod);
-    else if (owner?.kind !== "StatefulSet") updatePod(api, pod, running);
+    if (owner?.kind === "StatefulSet") continue;
+    if (isEvicted(api, pod)) api.deleteObject(pod);
+    else updatePod(api, pod, running);
   }
 }
 

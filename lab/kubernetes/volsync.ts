@@ -7,7 +7,7 @@
  * holds one volume).
  */
 import { valueAt } from "../../config/schema-tree.ts";
-import type { KubernetesObject, Yaml } from "../talos/interface.ts";
+import type { KubernetesObject } from "../talos/interface.ts";
 import { timestamp } from "../world/clock.ts";
 import type { World } from "../world/world.ts";
 import { policyRefusal } from "./admission-policies.ts";
@@ -44,11 +44,6 @@ export function looksIntoVolume({ spec }: KubernetesObject): boolean {
 
 export function runVolsync(api: ClusterApi): void {
   for (const job of api.all("jobs")) if (!job.status && looksIntoVolume(job)) look(api, job);
-  for (const source of api.all("replicationsources.volsync.backube")) {
-    const [owner] = (source.metadata.ownerReferences ?? []) as Yaml[];
-    const live = owner && api.get(owner.apiVersion, owner.kind, owner.name, source.metadata.namespace);
-    if (owner && live?.metadata.uid !== owner.uid) api.deleteObject(source);
-  }
   const [destinations = [], sources = []] = ["destinations", "sources"].map((kind) =>
     api.all(`replication${kind}.volsync.backube`).filter((object) => isDue(api, object)),
   );

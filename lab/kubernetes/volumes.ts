@@ -14,7 +14,7 @@ import type { ClusterApi } from "./api.ts";
 import { type DiskHost, placeVolume } from "./attachments.ts";
 import { defaultClass } from "./chart-storage.ts";
 import { isLost, withoutFolder } from "./lost-volumes.ts";
-import { controlled, controllerOf, takeControl } from "./owners.ts";
+import { takeControl } from "./owners.ts";
 import type { ClusterState } from "./state.ts";
 import { populatedFiles, runVolsync, volumeFiles } from "./volsync.ts";
 
@@ -50,15 +50,8 @@ export function provisionVolumes(api: ClusterApi, running: RunningNode[] = [], h
     if (isLost(api, volume)) delete api.world.state.parts.volumeFiles?.[volume.metadata.name];
   runVolsync(api);
   if (settled.get(api.state) === api.state.revision) return;
-  const databases = api.all("clusters.postgresql.cnpg.io");
-  for (const database of databases) claimForDatabase(api, database);
-  for (const claim of api.all("persistentvolumeclaims")) {
-    const { name, namespace } = claim.metadata;
-    const isOrphan =
-      controllerOf(claim)?.kind === "Cluster" && !databases.some((database) => controlled(claim, database));
-    if (isOrphan) api.delete("v1", "PersistentVolumeClaim", name, namespace);
-    else bind(api, claim, storageNodes(running)[0] ?? running[0], host);
-  }
+  for (const database of api.all("clusters.postgresql.cnpg.io")) claimForDatabase(api, database);
+  for (const claim of api.all("persistentvolumeclaims")) bind(api, claim, storageNodes(running)[0] ?? running[0], host);
   for (const volume of api.all("persistentvolumes")) reclaim(api, volume);
   settled.set(api.state, api.state.revision);
 }

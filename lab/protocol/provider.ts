@@ -31,6 +31,13 @@ export interface CallContext {
   ignoreChanges?: string[];
 }
 
+/** The resource whose inputs are checked. */
+export interface CheckContext {
+  urn: string;
+  /** Its stored inputs; empty for a new resource and for a replacement. */
+  olds: Properties;
+}
+
 /** A resource type of a provider. Functions receive plain values without markers for secrets. */
 export interface ResourceType {
   /**
@@ -39,7 +46,7 @@ export interface ResourceType {
    */
   secretOutputs?: string[];
   /** Returns the inputs with the provider's defaults, and the problems. */
-  check(news: Properties): { inputs: Properties; failures: CheckFailure[] };
+  check(news: Properties, context?: CheckContext): { inputs: Properties; failures: CheckFailure[] };
   diff(id: string, oldInputs: Properties, oldOutputs: Properties, news: Properties, context: CallContext): DiffResult;
   /** Outputs in a preview for a resource that does not exist yet. @default the inputs */
   previewCreate?(inputs: Properties): Properties;

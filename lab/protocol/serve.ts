@@ -117,7 +117,8 @@ function handlersOf(provider: LabProvider): Record<string, (request: Message) =>
     },
     async check(request) {
       const news = read(request.getNews());
-      const { inputs, failures } = typeOf(request).check(news.properties);
+      const context = { urn: request.getUrn(), olds: read(request.getOlds()).properties };
+      const { inputs, failures } = typeOf(request).check(news.properties, context);
       return checkAnswer(inputs, failures, news.marked);
     },
     async diff(request) {

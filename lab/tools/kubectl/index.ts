@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
 import { hostOfEndpoint } from "../../../model/endpoint.ts";
+import type { Propagation } from "../../kubernetes/api.ts";
 import { downstreamFor } from "../../kubernetes/cluster-api/credentials.ts";
 import type { Clusters } from "../../kubernetes/clusters.ts";
 import { withCustomStatus } from "../../kubernetes/custom-status.ts";
@@ -340,7 +341,7 @@ async function remove(command: Command, words: string[]): Promise<ToolResult | s
     if (!isFound && parsed.switches["ignore-not-found"]) continue;
     const object = byName(found, type, name);
     const { metadata } = object;
-    kubernetes.deleteObject(clusterId, object);
+    kubernetes.deleteObject(clusterId, object, lastOf(parsed, "cascade") as Propagation | undefined);
     text += `${qualified(object)} "${name}" deleted\n`;
     const within = parseDuration(lastOf(parsed, "timeout") ?? "0") ?? 0;
     const gone = () =>

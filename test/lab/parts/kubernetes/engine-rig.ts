@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { Repositories } from "../../../../lab/git/repositories.ts";
 import { ClusterApi } from "../../../../lab/kubernetes/api.ts";
 import { deliver } from "../../../../lab/kubernetes/engines.ts";
+import { collectGarbage } from "../../../../lab/kubernetes/garbage-collector.ts";
 import type { Destinations } from "../../../../lab/kubernetes/gitops/argocd.ts";
 import { newCluster } from "../../../../lab/kubernetes/state.ts";
 import { refreshWorkloads } from "../../../../lab/kubernetes/workloads.ts";
@@ -66,6 +67,7 @@ export class EngineRig {
   /** Advances the time in steps, as polling does. */
   async pass(seconds: number): Promise<void> {
     for (let at = 0; at < seconds; at += 5) {
+      collectGarbage(this.api);
       refreshWorkloads(this.api, [nodeOf("lunacp01", "controlplane")]);
       deliver(this.api, this.repositories, this.destinations);
       await this.world.clock.sleep(5_000);
