@@ -1,5 +1,7 @@
 /**
- * Load-balancer addresses that a Service requests from Cilium.
+ * Load-balancer addresses that a Service requests from Cilium. If another Service has the requested address, the Service
+ * gets none, and also loses its previous one. It keeps its address when the request is removed. Cilium serves a Service
+ * without a request from the smallest free block, which is often the address that another one has just left.
  * Source: github.com/cilium/cilium, v1.20.5: operator/pkg/lbipam/lbipam.go.
  */
 import { type Problem, problemIf } from "../config/problems.ts";

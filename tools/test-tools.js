@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 /**
  * Programs that only tests need. `run.js` installs those of the selected files before the tests start, and
- * `node tools/test-tools.js` installs Chromium and the packages from conda-forge.
+ * `node tools/test-tools.js` installs those of the long tests. With names of environments, it installs these instead, and
+ * prints their folders for the PATH.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -11,25 +12,47 @@ import { refuseInTests } from "../setup/in-tests.js";
 import { frrFolder, projectFolder, toolsFolder } from "../setup/places.js";
 import { requiredVersions } from "../setup/talosctl.js";
 import { installChromium } from "./chromium.js";
+import { unpackDebianPackages } from "./debian-packages.js";
 
 /** The newest Kubernetes of conda-forge. */
 export const kubernetesForTests = "1.34.3";
 
-const environments = {
+const condaPackages = {
   age: ["age=1.3.1"],
   conda: ["actionlint=1.7.12", "seaweedfs=4.18", "shellcheck=0.11.0"],
   etcd: ["etcd=3.4.16"],
   helm: ["kubernetes-helm=3.19.0"],
   kubernetes: [`kubernetes-server=${kubernetesForTests}`, `kubernetes-client=${kubernetesForTests}`],
+  postgresql: ["postgresql=18.6"],
   rclone: ["rclone=1.73.3"],
   restic: ["restic=0.18.1"],
   ssh: ["asyncssh=2.24.0", "openssh=10.5p1"],
+  vault: ["vault=1.21.4"],
 };
+
+/** Each entry downloads the package lists again, so there are few. */
+const debianPackages = {
+  "debian-servers": ["busybox", "pdns-backend-pgsql", "pdns-recursor", "pdns-server", "prometheus"],
+  "debian-networks": [
+    "bird2",
+    "frr",
+    "ipxe-qemu",
+    "qemu-system-common",
+    "qemu-system-data",
+    "qemu-system-x86",
+    "seabios",
+  ],
+};
+
+/** Each has its own folder. */
+const environments = { ...condaPackages, ...debianPackages };
+
+/** @typedef {keyof typeof environments} Environment */
 
 /** Folders with the tests that `npm test` does not run. */
 const otherTests = [
   "test/lab/long",
-  ...["kubernetes", "netboot", "packets", "proxmox", "pulumi", "servers", "talos"].map((name) => `test/real/${name}`),
+  ...["kubernetes", "previews", "pulumi", "talos"].map((name) => `test/real/${name}`),
 ];
 
 /** Stack files with the older Talos versions whose `talosctl` those tests get. Without it, the lab uses another version. */
@@ -38,9 +61,9 @@ export const olderTalosFolders = [frrFolder, path.join(projectFolder, "test", "l
 /** Files and folders with the tests that need a tool which `npm start` does not install. */
 const users = {
   age: ["test/lab/long/offboarding.test.ts", "test/lab/long/key-service.test.ts"],
-  conda: ["test/lab/long", "test/real/servers", "test/real/talos"],
+  conda: ["test/lab/long", "test/real/talos"],
   etcd: ["test/lab/long", "test/real/talos"],
-  helm: ["test/lab/long", "test/real/servers", "test/real/talos"],
+  helm: ["test/lab/long", "test/real/talos"],
   rclone: [
     "test/lab/long/snapshot-retention.test.ts",
     "test/lab/long/parts/s3/access-policy.test.ts",
@@ -50,7 +73,7 @@ const users = {
   restic: ["test/lab/long/single-file.test.ts"],
   ssh: ["test/lab/long/parts/cli/git-servers.test.ts", "test/lab/long/push-servers.test.ts"],
   chromium: ["test/lab/long/report.test.ts", "test/real/website"],
-  "Crossplane's functions": ["test/lab/long", "test/real/servers"],
+  "Crossplane's functions": ["test/lab/long"],
   "older talosctl": otherTests,
   "talosctl for real nodes": ["test/lab/long/built-talosctl.test.ts", "test/lab/long/talosctl-errors.test.ts"],
 };
@@ -84,7 +107,7 @@ function overlaps([part, ...pattern], [name, ...place]) {
 
 /**
  * Installs the missing tools, except `talosctl` and Crossplane's functions.
- * @param {(Need | keyof typeof environments)[]} needs
+ * @param {(Need | Environment)[]} needs
  * @returns {string[]} the reasons why tools could not be installed
  */
 export function installTestTools(needs) {
@@ -141,9 +164,23 @@ export function testTool(name) {
  * @returns {{ folders: string[], problems: string[] }} the folders are for the PATH
  */
 export function installServers() {
-  /** @type {(keyof typeof environments)[]} */
-  const names = ["etcd", "helm", "kubernetes"];
+  return installEnvironments(["etcd", "helm", "kubernetes"]);
+}
+
+/**
+ * @param {Environment[]} names
+ * @returns {{ folders: string[], problems: string[] }} the folders are for the PATH
+ */
+export function installEnvironments(names) {
   return { problems: installTestTools(names), folders: names.map((name) => path.join(prefixOf(name), "bin")) };
+}
+
+/**
+ * Returns the folder that stands for `/` in the paths of Debian's packages.
+ * @param {keyof typeof debianPackages} environment
+ */
+export function debianRoot(environment) {
+  return path.join(prefixOf(environment), "root");
 }
 
 /**
@@ -157,42 +194,57 @@ export function helmForTests(needs) {
 
 /**
  * @param {string} name
- * @returns {name is keyof typeof environments}
+ * @returns {name is Environment}
  */
 function isEnvironment(name) {
   return name in environments;
 }
 
-/** @param {keyof typeof environments} environment */
+/** @param {Environment} environment */
 function prefixOf(environment) {
   return path.join(toolsFolder(process.env), "test", environment);
 }
 
-/** @param {keyof typeof environments} environment */
+/** @param {Environment} environment */
 function isInstalled(environment) {
   const record = path.join(prefixOf(environment), "packages.txt");
   return existsSync(record) && readFileSync(record, "utf8") === environments[environment].join(" ");
 }
 
-/** @param {keyof typeof environments} environment */
+/** @param {Environment} environment */
 function install(environment) {
   if (isInstalled(environment)) return;
   const [prefix, packages] = [prefixOf(environment), environments[environment]];
   refuseInTests(packages.join(", "), process.env);
   console.error(`one-time set-up for tests: ${packages.join(", ")}`);
   rmSync(prefix, { recursive: true, force: true });
-  const args = ["create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", ...packages];
-  const { status, error, stderr } = spawnSync("micromamba", args, { encoding: "utf8" });
-  if (status !== 0) {
-    throw new Error(
-      `cannot install ${packages.join(", ")}: ${error ? "micromamba is not on the PATH" : stderr.trim()}`,
-    );
+  try {
+    (environment in debianPackages ? unpackDebianPackages : installCondaPackages)(prefix, packages);
+  } catch (error) {
+    throw new Error(`cannot install ${packages.join(", ")}: ${/** @type {Error} */ (error).message}`);
   }
   writeFileSync(path.join(prefix, "packages.txt"), packages.join(" "));
 }
 
+/**
+ * @param {string} prefix
+ * @param {string[]} packages
+ */
+function installCondaPackages(prefix, packages) {
+  const args = ["create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", ...packages];
+  const { status, error, stderr } = spawnSync("micromamba", args, { encoding: "utf8" });
+  if (status !== 0) throw new Error(error ? "micromamba is not on the PATH" : stderr.trim());
+}
+
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const problems = installTestTools(["age", "conda", "etcd", "helm", "rclone", "restic", "ssh", "chromium"]);
+  const named = process.argv.slice(2);
+  const { folders, problems } = installEnvironments(named.filter(isEnvironment));
+  for (const folder of folders) console.log(folder);
+  for (const name of named)
+    if (!isEnvironment(name)) problems.push(`"${name}" must be one of ${Object.keys(environments).join(", ")}`);
+  if (named.length === 0) {
+    problems.push(...installTestTools(["age", "conda", "etcd", "helm", "rclone", "restic", "ssh", "chromium"]));
+  }
   for (const problem of problems) console.error(`set-up: ${problem}`);
   process.exitCode = problems.length > 0 ? 1 : 0;
 }

@@ -13,12 +13,12 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  # nightly.yml has the other long tests, and those with real Talos and Kubernetes.
+  # nightly.yml has the other long tests, and those with the official releases of Talos and the add-ons.
   test:
     strategy:
       fail-fast: false
       matrix:
-        part: [short, core, shard]
+        part: [short, real, core, shard]
     uses: ./.github/workflows/tests.yml
     with:
       part: ${{ matrix.part }}

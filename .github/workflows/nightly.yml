@@ -55,7 +55,24 @@ jobs:
       - run: npm ci --ignore-scripts --no-audit --no-fund
       - run: npm run test:mutation
 
-  # The default files with the default driver. The job `real` runs them in VMs.
+  # Users have other versions of npm than the runner.
+  npm:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        major: [10, 11, 12]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version-file: .nvmrc
+          cache: npm
+      - run: npm install --global npm@${{ matrix.major }}
+      - run: npm run test:real -- npm
+
+  # Repeats files of `npm run test:real:talos` with the official image of Talos.
   talos-in-docker:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
@@ -67,7 +84,9 @@ jobs:
           cache: npm
       # For etcd, which the test of a restore needs.
       - uses: mamba-org/setup-micromamba@v3
-      - run: npm run test:real:talos
+      - run: npm run test:real:talos -- life-cycle rotation restore import
+        env:
+          ORRERY_TALOS_DRIVER: test/real/talos/docker.sh
       - name: Show the consoles of the nodes
         if: failure()
         run: docker ps --all --quiet --filter network=orrery-talos | xargs --no-run-if-empty -n 1 docker logs --tail 200
@@ -83,12 +102,11 @@ jobs:
         with:
           node-version-file: .nvmrc
           package-manager-cache: false
-      - name: List the test files, and those that cannot run here
+      - name: List the test files that are tagged @nightly
         id: list
         run: |
-          jobs=$(node test/tools/suites/main.ts --json)
+          jobs=$(node test/tools/suites/main.ts)
           echo "jobs=$jobs" >>"$GITHUB_OUTPUT"
-          node test/tools/suites/main.ts >>"$GITHUB_STEP_SUMMARY"
 
   real:
     name: ${{ matrix.name }}
@@ -110,34 +128,18 @@ jobs:
           go-version: "1.27"
           cache: false
       - uses: mamba-org/setup-micromamba@v3
-      - name: Install packages of Ubuntu, without starting their servers
+      - name: Install packages of Ubuntu
         if: matrix.apt
         env:
           PACKAGES: ${{ matrix.apt }}
         run: |
-          sudo systemctl mask pdns pdns-recursor postgresql
           sudo apt-get update
           xargs sudo apt-get install --yes --no-install-recommends <<<"$PACKAGES"
-          printf '%s\n' /usr/lib/postgresql/*/bin >>"$GITHUB_PATH"
-      - name: Install packages of conda-forge
-        if: matrix.conda
+      - name: Install the tools of tests
+        if: matrix.environments
         env:
-          PACKAGES: ${{ matrix.conda }}
-        run: |
-          xargs micromamba create --yes --prefix "$RUNNER_TEMP/tools" --channel conda-forge <<<"$PACKAGES"
-          echo "$RUNNER_TEMP/tools/bin" >>"$GITHUB_PATH"
-      - name: Copy programs from their images
-        if: matrix.images
-        env:
-          IMAGES: ${{ matrix.images }}
-        run: |
-          mkdir "$RUNNER_TEMP/programs"
-          echo "$RUNNER_TEMP/programs" >>"$GITHUB_PATH"
-          while read -r program image path; do
-            container=$(docker create "$image" unused)
-            path=${path:-$(docker inspect --format '{{ .Path }}' "$container")}
-            docker cp --follow-link "$container:$path" "$RUNNER_TEMP/programs/$program"
-          done <<<"$IMAGES"
+          ENVIRONMENTS: ${{ matrix.environments }}
+        run: xargs node tools/test-tools.js <<<"$ENVIRONMENTS" >>"$GITHUB_PATH"
       - name: Run the test
         env:
           SCRIPT: ${{ matrix.script }}

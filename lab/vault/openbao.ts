@@ -1,6 +1,6 @@
 /**
  * The Kubernetes logins of downstream clusters in OpenBAO or Vault. The lab does not run the script that creates them;
- * `npm run test:real -- servers` does, with a real server.
+ * `npm run test:real -- servers/services` does, with a real Vault.
  * Source: github.com/openbao/openbao, v2.6.2: builtin/credential/kubernetes/path_login.go, token_review.go (without a
  * token of its own, the server presents the client's to the cluster's API).
  */

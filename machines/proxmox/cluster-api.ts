@@ -1,5 +1,6 @@
 /**
- * Machines on Proxmox VE.
+ * Machines on Proxmox VE. With the token of `orrery tokens`, the provider gets harmless 403 replies: for `/cluster/status`,
+ * and for the status of a VM that is being cloned or deleted, and is therefore not in its pool.
  *
  * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: api/v1alpha2/proxmoxcluster_types.go,
  * proxmoxmachine_types.go, pkg/scope/cluster.go (keys of the credentials), internal/inject/inject.go (the configuration

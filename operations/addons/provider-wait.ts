@@ -23,7 +23,7 @@ export function waitForProvider(
   );
 }
 
-export async function unmetByProvider(kubectl: Kubectl, provider: KubernetesObject): Promise<string[]> {
+async function unmetByProvider(kubectl: Kubectl, provider: KubernetesObject): Promise<string[]> {
   const { apiVersion, kind, metadata, spec } = provider;
   const type = `${kind.toLowerCase()}s.${groupOf(apiVersion)}`;
   const place = ["--namespace", String(metadata.namespace)];

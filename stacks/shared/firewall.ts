@@ -70,7 +70,7 @@ function withDormantRules(plan: ChangePlan, { guests, others, unknown }: Dormant
   return { ...plan, warnings: [...(plan.warnings ?? []), ...warnings] };
 }
 
-export function firewallSettings(config: SharedConfig): Settings {
+function firewallSettings(config: SharedConfig): Settings {
   const { enabled, inputPolicy, managementRanges } = config.firewall;
   // Proxmox VE allows members of the IP set `management` to access the API, consoles and SSH of every host. Source:
   // pve-firewall.adoc.

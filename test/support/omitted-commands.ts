@@ -11,7 +11,7 @@ export const omittedCommands: Record<string, Record<string, string>> = {
     ...installation,
     "npm test": "would run the tests inside a test; `.ci/run short` runs it as a new user does",
     "npm ci": "would delete the packages with which the test runs; package.test.ts runs it in a site",
-    "npx orrery up": `${needsHosts}; test/real/proxmox/new-user.test.ts takes it from the page`,
+    "npx orrery up": needsHosts,
     "npm run test:host": needsHosts,
     "npm run website -- --serve": "installs Starlight, and never ends; the workflow website builds the same files",
   },

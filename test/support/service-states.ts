@@ -1,4 +1,4 @@
-/** The states of a `PlatformService`. The real programs and the lab must both match it. */
+/** The states of a `PlatformService`. The lab must match them, because the real programs did. */
 import type { Yaml } from "../../lab/talos/interface.ts";
 
 export interface ServiceState {

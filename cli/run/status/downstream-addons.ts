@@ -21,7 +21,7 @@ import type { EngineStack } from "../../engine/engine.ts";
 import type { StackRun } from "../stack-run.ts";
 import { secretsOf } from "./platform.ts";
 
-export type DownstreamAddon = { name: string } & Progress;
+type DownstreamAddon = { name: string } & Progress;
 
 type Platform = Pick<Downstream, "addons" | "platform">;
 type Listed<T> = { items?: (T & Pick<KubernetesObject, "metadata">)[] };

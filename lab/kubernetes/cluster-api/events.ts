@@ -1,7 +1,8 @@
 /**
  * Load-balancer addresses of Cilium in downstream clusters, and the event-manager of Sveltos, which reports them to the
  * management cluster. Lua functions are not run: a resource matches if it has the kind and the namespace of the source,
- * if the function contains its name, and if it has an address.
+ * if the function contains its name, and if it has an address. The real event-manager also misses a cluster's label that
+ * returns before it has deleted the profiles of that cluster.
  * Source: github.com/projectsveltos/event-manager, v1.13.0: api/v1beta1/eventtrigger_types.go,
  * controllers/eventtrigger_deployer.go (`instantiateResources`: other ConfigMaps are copied unchanged); libsveltos,
  * api/v1beta1/eventsource_type.go; github.com/cilium/cilium, 1.18: Documentation/network/lb-ipam.rst.

@@ -66,7 +66,10 @@ export function requireOneForm(
     throw new Error(`Talos refuses a configuration of the form ${talosVersion} with patches of the older form`);
 }
 
-/** Gives a machine the lowest free address, and starts Talos in its VM. */
+/**
+ * Gives a machine the lowest free address, and starts Talos in its VM. In the pools of the real Proxmox provider, the
+ * address of a deleted machine only becomes free after a minute (`addressReuseGracePeriodSeconds`).
+ */
 export function startTalos(
   context: Context,
   machine: MachineState,

@@ -75,7 +75,7 @@ export function unknownPlatform({ addons }: ExpectedPlatform, failure: string): 
  * before it is printed.
  * @throws Error if a list fails
  */
-export async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform): Promise<SeenPlatform> {
+async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform): Promise<SeenPlatform> {
   const { addons, isInstalling, withCharts } = expected;
   const kinds = Object.keys(builtInKinds).filter((kind) => isInstalling || kind !== "Service");
   const named = addons.flatMap(({ objects, optional = [] }) => [...objects, ...optional]);

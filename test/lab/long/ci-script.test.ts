@@ -50,10 +50,10 @@ describe(".ci/run", () => {
     return { output, result: `${code}: ${output.trim().split("\n").at(-1)}` };
   }
 
-  it("counts the tests of both suites, and a suite that stops early as a failure", async () => {
-    assert.equal((await run()).result, "0: 4 passed, 0 failed");
+  it("counts the tests of all suites, and a suite that stops early as a failure", async () => {
+    assert.equal((await run()).result, "0: 6 passed, 0 failed");
     mochaReports({ b: 1 }, 'echo "  1 passing"; exit 1');
-    assert.equal((await run()).result, "1: 3 passed, 1 failed");
+    assert.equal((await run()).result, "1: 5 passed, 1 failed");
   });
 
   it("gives the new user's tests the full number of random histories", async () => {
@@ -135,28 +135,45 @@ describe(".ci/run", () => {
 
   it("builds the website with `all`, and fails with it", async () => {
     program("npm", 'echo "  2 passing (1s)"; [ "$2" != website ]');
-    assert.equal((await run()).result, "0: 4 passed, 0 failed");
+    assert.equal((await run()).result, "0: 6 passed, 0 failed");
     const { output, result } = await run(["all"]);
-    assert.equal(result, "1: 6 passed, 1 failed");
+    assert.equal(result, "1: 8 passed, 1 failed");
     assert.match(output, /failed: npm run website/);
   });
 
-  it("runs the other suites with `all`, repeats their failed and skipped files, and continues", async () => {
-    const report = ["FAILED   website/browser", "3 of 9 files of the other suites were skipped"];
-    const suites = `printf '%s\\n' "${report.join('" "')}" "  5 passing" "  1 failing"; exit 1`;
+  it("runs the real part for each commit and in a pull request, and the slow suites only with `all`", async () => {
+    const { jobs } = parse(readFileSync(join(projectFolder, ".github/workflows/ci.yml"), "utf8"));
+    const commandsOf = async (parts: string[]) => {
+      let output = "";
+      for (const part of parts) output += (await run(part ? [part] : [])).output;
+      return output.match(/(?<=^run --silent )test:real.*/gm);
+    };
+    const real = ["test:real --"];
+    for (const parts of [[""], ["real"], jobs.test.strategy.matrix.part])
+      assert.deepEqual(await commandsOf(parts), real);
+    assert.deepEqual(await commandsOf(["all"]), [...real, "test:real -- --slow"]);
+    assert.deepEqual(await commandsOf(["suites"]), ["test:real -- --slow"]);
+  });
+
+  it("repeats the failed files of the real part at the end, and continues", async () => {
+    const suites = `printf '%s\\n' "FAILED   servers/login" "  5 passing" "  1 failing"; exit 1`;
     program("npm", `[ "$3" != test:real ] || { ${suites}; }; echo "  2 passing (1s)"`);
-    const { output, result } = await run(["all"]);
+    const { output, result } = await run();
     assert.equal(result, "1: 9 passed, 1 failed");
-    assert.ok(output.split("== result")[1].includes(report.join("\n")), output);
-    assert.equal((await run(["suites"])).result, "1: 5 passed, 1 failed");
+    assert.match(output.split("== result")[1], /^FAILED {3}servers\/login$/m);
+  });
+
+  it("fails if the real part cannot install a program", async () => {
+    program("npm", '[ "$3" != test:real ] || exit 2; echo "  2 passing (1s)"');
+    assert.match((await run(["real"])).result, /^1: \d+ passed, 1 failed$/);
   });
 
   it("fails if the core, and only the core, runs the engine too often, or if nothing was counted", async () => {
     const budget = Number(/used 1 of its (\d+) runs/.exec((await run(["core"])).output)[1]);
     mochaReports({ b: budget - 1, "parts/h": 1, h: 5 });
-    assert.equal((await run(["all"])).result, "0: 6 passed, 0 failed");
+    assert.equal((await run(["all"])).result, "0: 8 passed, 0 failed");
     mochaReports({ b: budget, "parts/h": 1 });
-    assert.equal((await run()).result, "1: 4 passed, 1 failed");
+    assert.equal((await run()).result, "1: 6 passed, 1 failed");
     mochaReports({});
     assert.equal((await run(["core"])).result, "1: 2 passed, 1 failed");
   });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
-import type { Open } from "../../real/proxmox/support/client.ts";
+import type { Open } from "../../support/foreign.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";

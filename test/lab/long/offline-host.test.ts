@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import type { Open } from "../../real/proxmox/support/client.ts";
+import type { Open } from "../../support/foreign.ts";
 import { driftOf } from "../days/conditions.ts";
 import { TestSite } from "../support/site.ts";
 

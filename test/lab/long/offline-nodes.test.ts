@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { versionsIn } from "../../../operations/observed/configured-versions.ts";
-import type { Open } from "../../real/proxmox/support/client.ts";
+import type { Open } from "../../support/foreign.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";
 import { hooksEnded, keepCheckpoints } from "../support/kill-engine.ts";

@@ -8,9 +8,9 @@ import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
 import { run } from "../../../machines/tools/run-tool.ts";
 import { inTests } from "../../../setup/in-tests.js";
 import { toolsFolder } from "../../../setup/places.js";
-import { inTerminal } from "../../real/proxmox/support/terminal.ts";
 import { git } from "../../support/dated-git.ts";
 import { type GitServers, passphrase, password, recordPusher, startGitServers } from "../../support/git-servers.ts";
+import { inTerminal } from "../../support/terminal.ts";
 import { orreryCommand } from "../support/runner.ts";
 import { TestSite } from "../support/site.ts";
 

@@ -5,7 +5,7 @@ import { examine } from "../../../cli/doctor/examine.ts";
 import { forgetHosts } from "../../../cli/hosts/forget-hosts.ts";
 import { powerOn, shutDown } from "../../../cli/hosts/power.ts";
 import { updateHosts } from "../../../cli/hosts/update-hosts.ts";
-import type { Open } from "../../real/proxmox/support/client.ts";
+import type { Open } from "../../support/foreign.ts";
 import { assumedDefaults, importOf } from "../support/import.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Open } from "../../real/proxmox/support/client.ts";
+import type { Open } from "../../support/foreign.ts";
 import { byHand, realCopies } from "../support/by-hand.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";
 import { TestSite } from "../support/site.ts";

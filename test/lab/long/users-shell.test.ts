@@ -5,10 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectFolder } from "../../../setup/places.js";
 import { findOnPath } from "../../../setup/programs.js";
-import { inTerminal } from "../../real/proxmox/support/terminal.ts";
 import { userShell } from "../../support/package.ts";
 import { commandsOf } from "../../support/page-commands.ts";
 import { freePort } from "../../support/ports.ts";
+import { inTerminal } from "../../support/terminal.ts";
 import { linkOrrery, typeCommands } from "../support/follow-page.ts";
 
 describe("a new site in a user's shell", function () {

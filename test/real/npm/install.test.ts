@@ -4,6 +4,7 @@
  * An option stands in for a Node.js that is built without TypeScript, so set-up installs its own into a temporary folder.
  * The tarball's URL is on loopback, and the Git URL names a local folder.
  * `ORRERY_TEST_TARBALL` names a package that is already packed.
+ * @slow
  */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";

@@ -10,7 +10,7 @@ import { withArchivingCheck } from "../../../catalogue/addons/talos-backup/archi
 import type { Yaml } from "../../../lab/talos/interface.ts";
 import { startControlPlane } from "../kubernetes/support/control-plane.ts";
 import { sol } from "./example.ts";
-import { Servers } from "./servers.ts";
+import { eventually, Servers } from "./servers.ts";
 
 const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
 const definition = {
@@ -62,7 +62,8 @@ describe("the job of backup.ping, with a real Kubernetes API", () => {
     const objects: Yaml[] = withArchivingCheck(bare, watched, sol.facts);
     for (const name of ["talos-backup", "media"]) kubectl(`create namespace ${name}`);
     kubectl("apply --warnings-as-errors -f -", definition, ...objects);
-    kubectl(`wait crd/${definition.metadata.name} --for condition=Established`);
+    // `kubectl wait` fails if a new definition has no conditions yet.
+    await eventually(() => kubectl(`get ${definition.metadata.name}`));
     const config = parse(readFileSync(admin, "utf8"));
     config.users[0].user = { token: kubectl("create token backup-ping -n talos-backup").trim() };
     const { command, env: own } = objects.at(-1).spec.jobTemplate.spec.template.spec.initContainers.at(-1);

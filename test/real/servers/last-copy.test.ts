@@ -2,6 +2,7 @@
  * Gives the table of volumes to the loop, with its own service account, and then to `up`. One Kubernetes API stands for
  * both clusters.
  * @needs etcd kube-apiserver kubectl busybox
+ * @slow
  */
 import assert from "node:assert/strict";
 import { readFileSync, symlinkSync } from "node:fs";

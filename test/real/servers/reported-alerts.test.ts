@@ -88,6 +88,7 @@ describe("alerts for clusters that report their metrics, with promtool", () => {
     ];
     const jobs = (hours: { bao: number; etcd: number; database: number }): [string, Labels, number][] => [
       ["orrery_database_backup_time", { namespace: "powerdns", name: "powerdns-database" }, ago(3)],
+      ["orrery_volume_backup_time", { namespace: "seaweedfs", name: "seaweedfs" }, ago(3)],
       ["orrery_database_created", database, ago(90)],
       ["orrery_database_backup_time", database, 0],
       ["orrery_database_base_backup_time", { ...database, object: "first" }, ago(80)],

@@ -1,6 +1,6 @@
 /**
  * Resolves the names of examples/platform through PowerDNS Recursor, which VyOS uses, with the router's commands.
- * @needs postgresql pdns-server pdns-backend-pgsql pdns-recursor
+ * @needs postgres pdns_server pdns_recursor
  */
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
@@ -10,6 +10,7 @@ import { forwardingOf } from "../../../stacks/plan/dns/forwarding.ts";
 import { freePort } from "../../support/ports.ts";
 import { named, objectOf, sol } from "./example.ts";
 import { Servers } from "./servers.ts";
+import { debianSettings, schemaFile } from "./support/powerdns.ts";
 
 describe("names of the platform, with PowerDNS and its recursor", () => {
   const [outside, platform, routers] = [new Servers(), new Servers(), new Servers()];
@@ -30,11 +31,11 @@ describe("names of the platform, with PowerDNS and its recursor", () => {
     const [, port] = database.split(":");
     Object.assign(servers.env, { PGHOST: "127.0.0.1", PGPORT: port, PGUSER: "admin", PGDATABASE: name });
     servers.run(["psql", "-d", "postgres", "-c", `create database ${name}`]);
-    servers.run(["psql", "-f", "/usr/share/pdns-backend-pgsql/schema/schema.pgsql.sql"]);
+    servers.run(["psql", "-f", schemaFile]);
     const { data } = objectOf(named(sol.addons, "powerdns").objectsBefore, "ConfigMap", "powerdns");
     const lines = [
       String((data as Record<string, string>)["pdns.conf"]),
-      ...["gpgsql-host=127.0.0.1", "gpgsql-user=admin", `gpgsql-dbname=${name}`, "include-dir=", ...local],
+      ...["gpgsql-host=127.0.0.1", "gpgsql-user=admin", `gpgsql-dbname=${name}`, ...debianSettings, ...local],
       ...[`local-port=${address.split(":")[1]}`, `socket-dir=${servers.folder}`, "negquery-cache-ttl=0", "cache-ttl=0"],
     ];
     servers.file("pdns.conf", lines.join("\n"));

@@ -1,19 +1,21 @@
 /**
- * Real servers on loopback, from programs on the PATH. All tests need curl and openssl, and the header of each test
- * file lists its other programs. test/tools/suites/needs.ts and images.txt have their sources and versions.
- * - `ORRERY_TEST_LOGS=bao,external-dns` shows the logs of these programs.
- * - `ORRERY_TEST_SOURCES` names a folder with charts and manifests. The tests download those that it lacks.
+ * Real servers on loopback, from programs on the PATH. All tests need curl and openssl. `npm run test:real` installs the
+ * other programs, which the header of each test file lists after `@needs`.
+ * - `ORRERY_TEST_LOGS=vault,etcd` shows the logs of these programs.
+ * - `ORRERY_TEST_SOURCES` names a folder with charts and manifests. The nightly tests download those that it lacks.
  */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { freePort } from "../../support/ports.ts";
 
 type Variables = Record<string, string | undefined>;
+
+const logged = process.env.ORRERY_TEST_LOGS?.split(",") ?? [];
 
 export class Servers {
   readonly folder = mkdtempSync(join(tmpdir(), "orrery-services-"));
@@ -39,9 +41,9 @@ export class Servers {
     }).trim();
   }
 
-  start([program = "", ...args]: string[], env: Variables = {}, user = {}): ChildProcess {
-    const stdio = process.env.ORRERY_TEST_LOGS?.split(",").includes(program) ? "inherit" : "ignore";
-    const child = spawn(program, args, { env: { ...this.env, ...env }, stdio, cwd: this.folder, ...user });
+  start([program = "", ...args]: string[], env: Variables = {}): ChildProcess {
+    const stdio = logged.some((name) => [program, ...args].includes(name)) ? "inherit" : "ignore";
+    const child = spawn(program, args, { env: { ...this.env, ...env }, stdio, cwd: this.folder });
     this.processes.push(child);
     return child;
   }
@@ -119,13 +121,14 @@ export class Servers {
     await eventually(() => this.kubectl("get --raw /readyz"));
   }
 
-  /** Starts OpenBAO, or Vault under its name, with TLS. Returns its root token. */
+  /** Starts Vault with TLS, and returns its root token. Its program also answers to OpenBAO's name, `bao`. */
   async startVault(): Promise<string> {
-    const program = this.run(["sh", "-c", "command -v bao || command -v vault"]);
-    this.file("bao", `#!/bin/sh\nexec '${program}' "$@"\n`, 0o700);
+    this.file("bao", '#!/bin/sh\nexec vault "$@"\n', 0o700);
     const [address, token] = [`127.0.0.1:${await freePort()}`, randomUUID()];
     const options = [`-dev-listen-address=${address}`, `-dev-root-token-id=${token}`, "-dev-no-store-token"];
-    this.start(["bao", "server", "-dev-tls", `-dev-tls-cert-dir=${this.folder}`, ...options]);
+    // In this mode, Vault also listens on the next port.
+    await freePort();
+    this.start(["vault", "server", "-dev-tls", `-dev-tls-cert-dir=${this.folder}`, ...options]);
     Object.assign(this.env, { VAULT_ADDR: `https://${address}`, VAULT_CACERT: join(this.folder, "vault-ca.pem") });
     await eventually(() => this.run(["bao", "read", "secret/config"], { VAULT_TOKEN: token }));
     return token;
@@ -134,17 +137,12 @@ export class Servers {
   /** Starts PostgreSQL, which refuses to run as root. Returns its address. The user `admin` never needs a password. */
   async startPostgres(needsPasswords = false): Promise<string> {
     const [data, port] = [join(this.folder, "postgres"), await freePort()];
-    chmodSync(this.folder, 0o755);
-    mkdirSync(data);
-    chmodSync(data, 0o777);
-    const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
-    await once(
-      this.start(["initdb", "--no-sync", "--username=admin", "--auth=trust", `${data}/data`], {}, user),
-      "exit",
-    );
+    // In a user namespace, it sees another user ID, and can still read the tools in root's home folder.
+    const asUser = process.getuid?.() === 0 ? ["unshare", "--map-user=65534", "--map-group=65534"] : [];
+    this.run([...asUser, "initdb", "--no-sync", "--username=admin", "--auth=trust", data]);
     if (needsPasswords)
-      writeFileSync(`${data}/data/pg_hba.conf`, "host all admin all trust\nhost all all all scram-sha-256\n");
-    this.start(["postgres", "-D", `${data}/data`, "-h", "127.0.0.1", "-p", `${port}`, "-k", ""], {}, user);
+      writeFileSync(`${data}/pg_hba.conf`, "host all admin all trust\nhost all all all scram-sha-256\n");
+    this.start([...asUser, "postgres", "-D", data, "-h", "127.0.0.1", "-p", `${port}`, "-k", ""]);
     await eventually(() => this.run(["psql", `postgres://admin@127.0.0.1:${port}/postgres`, "-c", ""]));
     return `127.0.0.1:${port}`;
   }
@@ -152,7 +150,7 @@ export class Servers {
   async stop(): Promise<void> {
     for (const child of this.processes.toReversed()) {
       // PostgreSQL must end its own processes. The others would wait for their clients.
-      const signal = child.spawnfile === "postgres" ? "SIGINT" : "SIGKILL";
+      const signal = child.spawnargs.includes("postgres") ? "SIGINT" : "SIGKILL";
       if (child.exitCode === null && child.signalCode === null && child.kill(signal)) await once(child, "exit");
     }
     rmSync(this.folder, { recursive: true, force: true });

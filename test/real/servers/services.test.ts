@@ -1,7 +1,8 @@
 /**
  * Runs the scripts of the services for downstream clusters. One Kubernetes API stands for all clusters.
- * vault can replace bao.
- * @needs etcd kube-apiserver kubectl bao postgresql charts
+ * Stand-in: Vault replaces OpenBAO, which neither Debian nor conda-forge has.
+ * @needs etcd kube-apiserver kubectl vault postgres
+ * @slow
  */
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
@@ -313,13 +314,13 @@ describe("services for downstream clusters, with real servers", () => {
   describe("the loop over machines", () => {
     const infrastructure = "infrastructure.cluster.x-k8s.io";
     const open = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
-    function define(group: string, kind: string): void {
+    async function define(group: string, kind: string): Promise<void> {
       const plural = `${kind.toLowerCase()}s`;
       const versions = [{ name: "v1beta2", served: true, storage: true, schema: open }];
       const metadata = { name: `${plural}.${group}` };
       const spec = { group, scope: "Namespaced", names: { kind, plural }, versions };
       servers.apply({ apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition", metadata, spec });
-      servers.kubectl(`wait --for condition=Established crd/${metadata.name}`);
+      await eventually(() => servers.kubectl(`get ${metadata.name}`));
     }
     function machine(namespace: string, name: string, kind: string, vm: object, status = {}): object[] {
       const spec = {
@@ -338,9 +339,9 @@ describe("services for downstream clusters, with real servers", () => {
       const KUBECONFIG = servers.kubeconfig(name, tokenOf(cluster, name), cluster);
       servers.start(command, { ...env, ...servers.env, KUBECONFIG, CLUSTER_KUBECONFIG: servers.env.KUBECONFIG });
     }
-    before(() => {
-      define("cluster.x-k8s.io", "Machine");
-      for (const kind of ["HarvesterMachine", "ProxmoxMachine"]) define(infrastructure, kind);
+    before(async () => {
+      await define("cluster.x-k8s.io", "Machine");
+      for (const kind of ["HarvesterMachine", "ProxmoxMachine"]) await define(infrastructure, kind);
     });
 
     it("creates a job for each machine on Harvester that waits, and gives a node its provider ID", async () => {

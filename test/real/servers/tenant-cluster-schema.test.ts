@@ -7,7 +7,7 @@ import { tenantClusterDefinition } from "../../../components/downstream-clusters
 import { readStackFiles } from "../../../config/load.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { planCluster } from "../../../stacks/plan/plan.ts";
-import type { Open } from "../proxmox/support/client.ts";
+import type { Open } from "../../support/foreign.ts";
 import { folder, named } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
 

@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import { tenantPolicy } from "../../../components/downstream-clusters/crossplane/tenant-policy.ts";
 import { downstreamSchema } from "../../../config/downstream.ts";
+import type { Open } from "../../support/foreign.ts";
 import { plan } from "../../unit/stacks/plan/downstream/tenant-plan.ts";
-import type { Open } from "../proxmox/support/client.ts";
 import { eventually, Servers } from "./servers.ts";
 
 describe("requests of tenants", () => {

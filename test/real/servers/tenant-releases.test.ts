@@ -1,6 +1,6 @@
 /**
  * The rules of a TenantCluster for releases and control planes.
- * @needs etcd kube-apiserver kubectl charts
+ * @needs etcd kube-apiserver kubectl
  */
 import assert from "node:assert/strict";
 import { platformApiVersion } from "../../../components/downstream-clusters/crossplane/definition.ts";

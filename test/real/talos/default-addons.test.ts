@@ -1,18 +1,20 @@
 /**
- * Checks that the add-ons of `luna` do their jobs. They include those of `terra` and of `orrery init`. support/platform.ts lists
- * what it needs.
+ * Checks that the add-ons of `luna` do their jobs, with their official charts and images. They include those of `terra` and
+ * of `orrery init`. Charts in `ORRERY_TEST_SOURCES` need `helm`.
+ * @needs kubernetes-provider openssl
+ * @nightly
  */
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { parse } from "yaml";
 import { run } from "../../../machines/tools/run-tool.ts";
-import { deployAddonsForSuite, platformCluster } from "./support/platform.ts";
+import { vendorLocalCharts } from "./support/local-charts.ts";
+import { nightlyCluster } from "./support/nightly-sites.ts";
+import { deployForSuite } from "./support/suite.ts";
 import { within } from "./support/wait.ts";
 
-const luna = parse(readFileSync(join(import.meta.dirname, "../../../Pulumi.luna.yaml"), "utf8"));
-const cluster = await platformCluster();
+const cluster = await nightlyCluster("default-addons");
 const namespace = "default-addons";
 const signerName = "kubernetes.io/kubelet-serving";
 
@@ -44,7 +46,10 @@ async function decisionFor(address: string): Promise<string> {
 }
 
 describe("the add-ons of a default site on real Talos", () => {
-  deployAddonsForSuite(cluster, luna.config["orrery:cluster"].addons);
+  deployForSuite(cluster, [], async () => {
+    await vendorLocalCharts(cluster);
+    await cluster.succeed("up luna");
+  });
 
   before(async () => {
     await kubectl(`delete namespace ${namespace} --ignore-not-found`);

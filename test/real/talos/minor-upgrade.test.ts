@@ -1,10 +1,15 @@
+/**
+ * Upgrades Talos 1.13 to 1.14 with the official installer.
+ * @nightly
+ */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { deployForSuite, ipv4Network, realCluster } from "./support/suite.ts";
+import { nightlyCluster } from "./support/nightly-sites.ts";
+import { deployForSuite } from "./support/suite.ts";
 import { within } from "./support/wait.ts";
 
-const cluster = await realCluster({ network: ipv4Network, workers: { wk: { count: 1 } } }, "v1.13.9");
+const cluster = await nightlyCluster("minor-upgrade");
 const controlPlanes = ["lunacp01", "lunacp02", "lunacp03"];
 
 /** Gives a control plane the flag that Orrery 0.1.0 has set, with which the controller manager of Talos 1.14 exits. */
@@ -16,7 +21,7 @@ async function setLegacyFlag(name: string): Promise<void> {
   await cluster.talosctl(name, "apply-config", "--file", file);
 }
 
-(cluster.driver.canReboot ? describe : describe.skip)("an IPv4 cluster on real Talos 1.13", () => {
+describe("an IPv4 cluster on real Talos 1.13", () => {
   deployForSuite(cluster);
 
   it("is upgraded to Talos 1.14 by a change of one line", async () => {

@@ -1,4 +1,7 @@
-/** Plain `pulumi` with real nodes. */
+/**
+ * Plain `pulumi` with three control planes: repairs, an upgrade that loses a node, and a restore.
+ * @nightly
+ */
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";
@@ -6,11 +9,11 @@ import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { pause } from "../../../machines/wait.ts";
 import { stopVms } from "../../lab/support/outside-pulumi.ts";
 import { addProgram } from "../../support/add-program.ts";
-import { deployForSuite, realCluster } from "./support/suite.ts";
+import { nightlyCluster } from "./support/nightly-sites.ts";
+import { deployForSuite } from "./support/suite.ts";
 import { within } from "./support/wait.ts";
 
-const cluster = await realCluster({ workers: {}, protect: true });
-const itWithReboot = cluster.driver.canReboot ? it : it.skip;
+const cluster = await nightlyCluster("plain-pulumi");
 const [, newKubernetes] = cluster.driver.kubernetes;
 const names = ["lunacp01", "lunacp02", "lunacp03"];
 const up = "up --yes --stack luna";
@@ -75,7 +78,7 @@ describe("the Pulumi CLI on real Talos", () => {
     await cluster.createSecret("before");
   });
 
-  itWithReboot("repairs nodes in an up, and not in a refresh or a refused destroy", async () => {
+  it("repairs nodes in an up, and not in a refresh or a refused destroy", async () => {
     // Interrupted runs leave these states: lunacp02 must be uncordoned, and lunacp03 rebooted.
     for (const name of ["lunacp02", "lunacp03"]) {
       await cluster.kubectl("annotate", "--overwrite", "node", name, "orrery/maintenance=true");
@@ -92,7 +95,7 @@ describe("the Pulumi CLI on real Talos", () => {
     await cluster.assertComplete();
   });
 
-  itWithReboot("refuses a reboot during a drain, and keeps the quorum if another control plane stops", async () => {
+  it("refuses a reboot during a drain, and keeps the quorum if another control plane stops", async () => {
     await holdDrains();
     const before = await cluster.boots();
     cluster.setHealthTimeout(120);
@@ -138,7 +141,7 @@ describe("the Pulumi CLI on real Talos", () => {
     await within(300, () => cluster.assertComplete());
   });
 
-  itWithReboot("upgrades Talos and Kubernetes, and then has no changes", async () => {
+  it("upgrades Talos and Kubernetes, and then has no changes", async () => {
     cluster.setHealthTimeout();
     await raiseRelease();
     await succeed(up);
@@ -153,7 +156,7 @@ describe("the Pulumi CLI on real Talos", () => {
     await succeed("preview --expect-no-changes --stack luna");
   });
 
-  itWithReboot("restores the snapshot from before the upgrade after the loss of all control planes", async () => {
+  it("restores the snapshot from before the upgrade after the loss of all control planes", async () => {
     const { folder } = cluster.site;
     // Snapshots of a continued upgrade have longer names.
     const [first] = globSync(".orrery/**/*.db.enc", { cwd: folder }).sort((a, b) => a.length - b.length);

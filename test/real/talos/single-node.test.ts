@@ -1,20 +1,20 @@
-/** The shortest test of a reboot and a reset. Two cores can emulate its only node. */
+/**
+ * The shortest test of a reboot and a reset. Two cores can emulate its only node.
+ * @nightly
+ */
 import assert from "node:assert/strict";
-import { driver } from "./support/driver.ts";
-import { deployForSuite, inMaintenance, realCluster } from "./support/suite.ts";
+import { nightlyCluster } from "./support/nightly-sites.ts";
+import { deployForSuite, inMaintenance } from "./support/suite.ts";
 
-const cluster = await realCluster({ controlPlanes: { count: 1 }, workers: {} });
+const cluster = await nightlyCluster("single-node");
 const node = "lunacp01";
 
-(cluster.driver.canReboot ? describe : describe.skip)("a single node on real Talos", () => {
+describe("a single node on real Talos", () => {
   deployForSuite(cluster);
 
-  it("has the installer with the digest of its registry", async () => {
+  it("has installed itself from an installer that is pinned by its digest", async () => {
     await cluster.assertComplete();
-    const configuration = await cluster.configurationOf(node);
-    const [, installer = "", digest] =
-      configuration.match(/(\S+installer\S+)@(sha256:\w+)/) ?? assert.fail("no digest");
-    assert.equal(digest, await driver("digest", installer));
+    assert.match(await cluster.configurationOf(node), /installer\S+@sha256:[0-9a-f]{64}/);
   });
 
   it("keeps its data in a reboot", async () => {

@@ -1,11 +1,15 @@
+/**
+ * Wrong flags and their reverts, scaling, resets, bare metal and upgrades, with three control planes and two workers.
+ * @nightly
+ */
 import assert from "node:assert/strict";
 import type { RealCluster } from "./support/cluster.ts";
 import { driver } from "./support/driver.ts";
-import { deployForSuite, inMaintenance, realCluster } from "./support/suite.ts";
+import { nightlyCluster } from "./support/nightly-sites.ts";
+import { deployForSuite, inMaintenance } from "./support/suite.ts";
 
-const cluster = await realCluster();
-const { canReboot, kubernetes } = cluster.driver;
-const itWithReboot = canReboot ? it : it.skip;
+const cluster = await nightlyCluster("talos");
+const { kubernetes } = cluster.driver;
 const up = "up luna --only --refresh";
 const configuration = ["get", "machineconfig", "v1alpha1", "-o", "yaml"];
 const metal = "lunametal";
@@ -116,7 +120,7 @@ describe("luna on real Talos", () => {
     await cluster.assertComplete();
   });
 
-  itWithReboot("restores a control plane whose removal was interrupted after it left etcd", async () => {
+  it("restores a control plane whose removal was interrupted after it left etcd", async () => {
     await cluster.kubectl("annotate", "node", "lunacp03", "orrery/maintenance=true");
     await cluster.kubectl("cordon", "lunacp03");
     await cluster.talosctl("lunacp03", "etcd", "leave");
@@ -124,14 +128,14 @@ describe("luna on real Talos", () => {
     await cluster.assertComplete();
   });
 
-  itWithReboot("restores a control plane that a user has reset", async () => {
+  it("restores a control plane that a user has reset", async () => {
     await cluster.reset("lunacp02");
     await inMaintenance(cluster, "lunacp02");
     await cluster.succeed(up);
     await cluster.assertComplete();
   });
 
-  itWithReboot("resets a removed bare-metal machine, and installs it again", async () => {
+  it("resets a removed bare-metal machine, and installs it again", async () => {
     // Without pods, the machine has a single link.
     const taints = [{ key: "test", effect: "NoSchedule" }];
     // In maintenance mode, it only has the address of its DHCP lease.
@@ -153,7 +157,7 @@ describe("luna on real Talos", () => {
     await driver("remove", metal);
   });
 
-  itWithReboot("installs another system on all nodes", async () => {
+  it("installs another system on all nodes", async () => {
     const before = await cluster.boots();
     cluster.editRelease((release) => release.extensions.push({ name: "siderolabs/iscsi-tools" }));
     await cluster.succeed("up luna");

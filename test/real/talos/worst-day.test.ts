@@ -8,6 +8,7 @@
  * With `ORRERY_TALOS_SITE`, `--grep` repeats single tests.
  * @needs kubernetes-provider ip openssl
  * @driver docker
+ * @nightly
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
@@ -18,34 +19,13 @@ import { type OutsideBucket, startBucketOf } from "./support/bucket.ts";
 import { serveChart } from "./support/flux-release.ts";
 import { Laptop } from "./support/laptop.ts";
 import { vendorLocalCharts } from "./support/local-charts.ts";
+import { nightlyCluster } from "./support/nightly-sites.ts";
 import { runScheduledJobs } from "./support/scheduled-jobs.ts";
-import { releasesAddon, Shop, type ShopData, shopAddon, shopChart } from "./support/shop.ts";
-import { ipv4Network, realCluster, removeAfterSuite } from "./support/suite.ts";
+import { Shop, type ShopData, shopChart } from "./support/shop.ts";
+import { removeAfterSuite } from "./support/suite.ts";
 import { within } from "./support/wait.ts";
 
-const settings = {
-  network: ipv4Network,
-  provided: ["cni"],
-  controlPlanes: { count: 1, patches: [{ cluster: { network: { cni: { name: "none" } } } }] },
-  workers: {},
-  addons: {
-    cilium: false,
-    "gateway-api": false,
-    "cert-manager": { settings: { gatewayApi: false } },
-    "cloudnative-pg": true,
-    flux: true,
-    openbao: { settings: { replicas: 1, injector: false, selfSetUp: {} } },
-    openebs: { settings: { defaultClass: true } },
-    shop: shopAddon,
-    releases: releasesAddon,
-  },
-  backup: { volumes: ["shop/files"], databases: ["shop/orders"] },
-};
-const cluster = await realCluster(settings, "v1.13.9", ["addons"]);
-cluster.editRelease((release) => {
-  release.kubernetes = cluster.driver.kubernetes[1];
-});
-
+const cluster = await nightlyCluster("worst-day");
 const [laptop, shop, node] = [new Laptop(cluster), new Shop(cluster), "lunacp01"];
 const credentials = ["talosconfig", "kubeconfig"];
 const jobs = ["openbao CronJob", "shop ReplicationSource", "shop ScheduledBackup", "talos-backup CronJob"];

@@ -2,6 +2,7 @@
  * Builds the website of the manual, and reads it in Chromium: `npm run test:real -- website`.
  * The build installs its packages from the npm registry.
  * @needs chromium
+ * @slow
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -1,51 +1,60 @@
 /**
- * `npm run test:real [-- <folders or files>] [--grep <part of a title>]` runs the test files in `test/real`, such as
- * `website` or `servers/login`. It skips a file if this machine lacks one of its `@needs`, and fails if you name single
- * files and it skips one. It never uses Proxmox VE hosts, even if the environment has a token.
+ * `npm run test:real` runs the files of `test/real` that each CI run has, except those of `npm run test:real:kubernetes`.
+ * With `--slow`, it runs those that only `.ci/run all` has. It installs their programs first, and skips nothing.
+ * Name folders or files to select them, such as `website` or `servers/login`, and tests with `--grep <part of a title>`.
  */
 import { delimiter } from "node:path";
 import { parseArgs } from "node:util";
 import { messageOf } from "../../../model/message.ts";
 import { projectFolder } from "../../../setup/places.js";
-import { installServers, installTestTools } from "../../../tools/test-tools.js";
-import { type SuiteFile, suiteFiles } from "./plan.ts";
-import { runFiles } from "./run-files.ts";
+import { installEnvironments } from "../../../tools/test-tools.js";
+import { type RealFile, realFiles } from "./files.ts";
+import { environmentsOf } from "./needs.ts";
+import { type Run, runFiles } from "./run-files.ts";
 
-function select(wanted: string[]): SuiteFile[] {
-  const all = suiteFiles(projectFolder);
-  if (wanted.length === 0) return all;
+function select(wanted: string[], isSlow: boolean): RealFile[] {
+  const all = realFiles(projectFolder).filter(({ command }) => command.split(" ")[0] === "test:real");
+  if (wanted.length === 0) return all.filter(({ command }) => command.endsWith("--slow") === isSlow);
   return wanted.flatMap((part) => {
     const files = all.filter(({ name }) => name === part || name.startsWith(`${part}/`));
     if (files.length > 0) return files;
-    throw new Error(`"${part}" must be a folder or a file in test/real, such as servers or servers/login`);
+    const folders = [...new Set(all.map(({ name }) => name.split("/")[0]))].join(", ");
+    throw new Error(`"${part}" must be one of the folders ${folders}, or a file in one, such as servers/login`);
   });
 }
 
-async function main(): Promise<number> {
-  const { values, positionals: named } = parseArgs({
-    options: { grep: { type: "string" } },
+function runOf({ name, path }: RealFile): Run {
+  // The servers need neither Pulumi nor talosctl, which `tools/run.js` installs.
+  const mocha = name.startsWith("servers/") ? ["node_modules/mocha/bin/mocha.js"] : ["tools/run.js", "mocha"];
+  const minutesPerTest = name.startsWith("npm/") ? 30 : 10;
+  const strict = ["--fail-zero", "--forbid-pending"];
+  const options = ["--no-config", ...strict, "--exit", `--timeout=${minutesPerTest * 60_000}`];
+  return { name, command: [process.execPath, ...mocha, ...options, path] };
+}
+
+function main(): number {
+  const { values, positionals } = parseArgs({
+    options: { grep: { type: "string" }, slow: { type: "boolean", default: false } },
     allowPositionals: true,
   });
-  const { grep } = values;
-  const files = select(named);
-  const needs = files.flatMap(({ runs }) => (typeof runs === "string" ? [] : runs.flatMap((run) => run.needs ?? [])));
-  const needsServers = needs.some((need) => /^(etcd|helm|kube)/.test(need));
-  const { folders, problems } = needsServers ? installServers() : { folders: [], problems: [] };
-  if (needs.includes("chromium")) problems.push(...installTestTools(["chromium"]));
-  for (const problem of problems) console.error(`set-up: ${problem}`);
-  const { passing, failing, skippedFiles } = await runFiles(files, {
+  const files = select(positionals, values.slow);
+  const { folders, problems } = installEnvironments(environmentsOf(files));
+  if (problems.length > 0) throw new Error(problems.join("\n"));
+  const { passing, failing } = runFiles(files.map(runOf), {
     cwd: projectFolder,
-    env: { ...process.env, PATH: [process.env.PATH, ...folders].join(delimiter) },
+    // The machine's own programs can have other versions. Debian has `ip` and `sysctl` in a folder that users lack.
+    env: { ...process.env, PATH: [...folders, process.env.PATH, "/usr/sbin"].join(delimiter) },
     print: console.log,
-    args: grep === undefined ? [] : ["--grep", grep],
+    args: values.grep === undefined ? [] : ["--grep", values.grep],
   });
-  console.log(`\n${skippedFiles} of ${files.length} files of the other suites were skipped\n  ${passing} passing`);
+  console.log(`\n  ${passing} passing`);
   if (failing > 0) console.log(`  ${failing} failing`);
-  const areAllNamed = files.every(({ name }) => named.includes(name));
-  return failing > 0 || passing === 0 || (areAllNamed && skippedFiles > 0) ? 1 : 0;
+  return failing > 0 || passing === 0 ? 1 : 0;
 }
 
-process.exitCode = await main().catch((error: unknown) => {
+try {
+  process.exitCode = main();
+} catch (error) {
   console.error(`error: ${messageOf(error)}`);
-  return 2;
-});
+  process.exitCode = 2;
+}

@@ -10,8 +10,8 @@ const [ci, nightly, release] = ["ci", "nightly", "release"].map(
 );
 
 describe("Orrery's own workflows", () => {
-  it("run three tiers for a pull request, and no unproved driver", () => {
-    assert.deepEqual(ci.test.strategy.matrix.part, ["short", "core", "shard"]);
+  it("run four parts for a pull request, and no unproved driver", () => {
+    assert.deepEqual(ci.test.strategy.matrix.part, ["short", "real", "core", "shard"]);
     assert.doesNotMatch(JSON.stringify(ci), /test:real:talos|kind\.sh/);
   });
 

@@ -1,4 +1,4 @@
-/** test/real/servers/crossplane-helm.test.ts expects the same of real Crossplane and provider-helm. */
+/** The expected states and messages are those of Crossplane 2.3.4 and provider-helm 1.4.0. */
 import assert from "node:assert/strict";
 import { helmProvider } from "../../../../catalogue/addons/crossplane-helm.ts";
 import reloader from "../../../../catalogue/addons/reloader.ts";

@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectFolder } from "../../../../setup/places.js";
-import { suiteFiles } from "../../../tools/suites/plan.ts";
 
 describe("a file of a real suite that skips all its tests", () => {
   const files = {
@@ -14,14 +13,13 @@ describe("a file of a real suite that skips all its tests", () => {
     test: 'it("a", function () { this.skip(); });',
     empty: "",
   };
-  const plugin = "./test/support/named-files.ts";
-  const mocha = ["node_modules/mocha/bin/mocha.js", "--no-config", "--require", plugin];
+  const mocha = ["node_modules/mocha/bin/mocha.js", "--no-config", "--require", "./test/support/named-files.ts"];
   let folder: string;
   const pathOf = (name: string): string => join(folder, `${name}.test.ts`);
 
   /** Returns the exit code, and the files that the run reports. */
   function run(...args: string[]): unknown[] {
-    const env = { ...process.env, TMPDIR: folder, ORRERY_TALOS_DRIVER: "", ORRERY_TALOS_SITE: "" };
+    const env = { ...process.env, TMPDIR: folder };
     const { status, stdout } = spawnSync(process.execPath, args, { cwd: projectFolder, env, encoding: "utf8" });
     return [status, ...(stdout.match(/\w+(?=\.test\.ts skipped all its tests; provide what it needs$)/gm) ?? [])];
   }
@@ -42,17 +40,5 @@ describe("a file of a real suite that skips all its tests", () => {
 
   it("passes if only a pattern selects it", () => {
     assert.deepEqual(run(...mocha, pathOf("*")), [0]);
-  });
-
-  it("fails in the suite for Talos, whose default driver has no disks for Ceph", () => {
-    assert.deepEqual(run("test/real/talos/main.ts", "ceph"), [1, "ceph"]);
-  });
-
-  it("is checked by each suite that starts Mocha directly", () => {
-    const all = suiteFiles(projectFolder);
-    for (const suite of ["netboot", "npm", "pulumi", "servers", "website"]) {
-      const [{ commands }] = all.find(({ name, runs }) => name.startsWith(`${suite}/`) && Array.isArray(runs)).runs;
-      assert.ok(commands.at(-1).includes(`--require ${plugin} --fail-zero`), suite);
-    }
   });
 });

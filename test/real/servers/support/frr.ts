@@ -1,22 +1,17 @@
-/** FRR on a machine, as a router, a Proxmox host or the BGP speaker of a node. */
+/** FRR on a machine, as a router or a Proxmox host. */
 import assert from "node:assert/strict";
 import type { VyosPlan } from "../../../../components/network/router-vyos.ts";
 import { eventually } from "../servers.ts";
 import type { Machine } from "./machine.ts";
 
-/** Starts FRR 10 or newer, and loads a configuration. Fails if FRR rejects a line. */
-export async function startFrr(machine: Machine, configuration: string, profile = "datacenter"): Promise<void> {
-  machine.run(["install", "-d", "-o", "frr", "/run/frr", "/var/lib/frr"]);
-  for (const daemon of ["mgmtd", "zebra", "bgpd"]) {
-    const options = ["--vty_port", "0", "--profile", profile, "--log", "stdout"];
-    machine.start(daemon, [daemon, ...options]);
+/** Starts FRR, and loads a configuration. Fails if FRR rejects a line. */
+export async function startFrr(machine: Machine, configuration: string, profile: string): Promise<void> {
+  machine.run(["mkdir", "/run/frr"]);
+  for (const daemon of ["zebra", "bgpd"]) {
+    machine.start([daemon, "--vty_port", "0", "--config_file", "/dev/null", "--profile", profile, "--log", "stdout"]);
     await eventually(() => machine.run(["vtysh", "--daemon", daemon, "-c", "show version"]));
   }
-  configure(machine, configuration);
-}
-
-function configure(machine: Machine, configuration: string): void {
-  machine.run(["sh", "-c", "cat >/run/frr/added.conf && vtysh --inputfile /run/frr/added.conf"], {}, configuration);
+  machine.run(["sh", "-c", "cat >/run/frr/added.conf && vtysh --inputfile /run/frr/added.conf"], configuration);
 }
 
 /** Returns the ASNs of the neighbors with an established session. */

@@ -12,14 +12,14 @@ const version = "1.0.0";
 const annotations = { "pulumi.com/waitFor": "condition=Ready" };
 
 /** Returns the objects for Flux. After each timeout, it uninstalls the chart and tries again. */
-export function fluxRelease(name: string, timeout: string): object[] {
+export function fluxRelease(name: string, timeout: string, address: string): object[] {
   const sourceRef = { kind: "HelmRepository", name };
   const chart = { spec: { chart: name, version, sourceRef } };
   const target = { releaseName: name, targetNamespace: name };
   return [
     {
       ...{ apiVersion: "source.toolkit.fluxcd.io/v1", kind: "HelmRepository", metadata: { name, annotations } },
-      spec: { interval: "10m", url: `http://${ownAddress()}:${port}` },
+      spec: { interval: "10m", url: `http://${address}:${port}` },
     },
     {
       ...{ apiVersion: "helm.toolkit.fluxcd.io/v2", kind: "HelmRelease", metadata: { name } },

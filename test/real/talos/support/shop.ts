@@ -77,17 +77,18 @@ export const shopAddon = {
 /**
  * The add-on `releases`. Without `shop` in `after`, the restore of the volume waits for its storage class, so Flux begins
  * an attempt before Orrery can suspend the release.
+ * @param address of the chart repository
  */
-export const releasesAddon = {
+export const releasesAddon = (address: string): object => ({
   after: ["flux", "shop"],
   podSecurity: "restricted",
   provides: ["storage-class:spare"],
   manifests: [
     { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name: "spare" }, provisioner: "spare" },
     // A restore takes longer, as that of a large volume does with the default of five minutes.
-    ...fluxRelease("shop", "45s"),
+    ...fluxRelease("shop", "45s", address),
   ],
-};
+});
 
 export type ShopData = Record<"files" | "rows" | "secret", string>;
 

@@ -6,8 +6,8 @@ import { askToContinue } from "../../../../cli/command-line/prompts.ts";
 import { plainDisplay } from "../../../../cli/progress/display.ts";
 import { confirm, openTerminal } from "../../../../cli/progress/terminal.ts";
 import { projectFolder } from "../../../../setup/places.js";
-import { inTerminal } from "../../../real/proxmox/support/terminal.ts";
 import { withKeyboard } from "../../../support/keyboard.ts";
+import { inTerminal } from "../../../support/terminal.ts";
 
 const options = () => openTerminal({ json: false, lab: false }).options;
 

@@ -1,4 +1,7 @@
-/** The replies are from Kubernetes 1.34 on Talos. test/real/talos/causes.test.ts causes the faults, and records them. */
+/**
+ * The replies were recorded from Kubernetes 1.34 on Talos, with add-ons that were broken on purpose. The crashing container
+ * had a readiness probe: without one, it is ready for a moment before each crash, which Helm can take for a success.
+ */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
