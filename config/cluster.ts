@@ -285,7 +285,8 @@ export const clusterSchema = z.strictObject({
    * `downstream.network.router` that of the configuration on a removed router. `<add-on>/<kind>/<name>` allows an
    * [upgrade](enable-add-ons.md#change-an-add-on) to delete that object with its data or start without that PVC, or [another encryption
    * key](enable-add-ons.md#secrets) in that Secret, or an edit that [takes it from your
-   * objects](enable-add-ons.md#edits-that-would-break-your-objects). `<node>/scsi1` allows the [removal of a data
+   * objects](enable-add-ons.md#edits-that-would-break-your-objects). `release/<release>/<kind>/<name>` does the same for the
+   * upgrade of [a Helm release in your program](pulumi.md#what-up-refuses). `<node>/scsi1` allows the [removal of a data
    * disk](volumes.md#remove-a-data-disk), and `<node>/volumes` the deletion of its VM while other guests that can share its
    * volumes are unreadable. @default none
    */

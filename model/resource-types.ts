@@ -57,7 +57,6 @@ export const types = {
   namespace: "kubernetes:core/v1:Namespace",
   kubernetesSecret: "kubernetes:core/v1:Secret",
   volumeClaim: "kubernetes:core/v1:PersistentVolumeClaim",
-  database: "kubernetes:postgresql.cnpg.io/v1:Cluster",
   clusterApiCluster: "kubernetes:cluster.x-k8s.io/v1beta2:Cluster",
 } as const;
 

@@ -9,6 +9,7 @@ import { aboutStack } from "../config/hint-context.ts";
 import type { StackFiles } from "../config/load.ts";
 import { withoutTools } from "../machines/tools/run-tool.ts";
 import { messageOf } from "../model/message.ts";
+import { programObjects } from "../operations/guards/own-objects/program-objects.ts";
 import { acceptHooksInMocks, isMocked } from "../operations/sdk-patches/mock-monitor.ts";
 import { checkSdk, sdkWarnings } from "../operations/sdk-patches/supported-sdk.ts";
 import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
@@ -16,11 +17,14 @@ import { nodeProblem } from "../setup/node-features.js";
 import { commandRun } from "./command-run.ts";
 import { requireRehearsalBackend } from "./guards/backups/rehearsal-isolation.ts";
 import { refuseDefaultKubernetes } from "./guards/default-provider.ts";
-import { guardOwnNamespaces } from "./guards/storage/own-namespaces.ts";
+import { guardOwnResources } from "./guards/own-resources/own-resources.ts";
+import { sharedStack } from "./names.ts";
 import type { Outputs, OwnProgram, ProgramOptions, SiteOptions } from "./options.ts";
 import { readExistingImages } from "./read/existing-images.ts";
 import { withStackFiles } from "./stack-files.ts";
 import { withClosingSummary } from "./summary/closing-summary.ts";
+
+const noCluster = { addons: [], allowDataLoss: [] };
 
 /** Registers the resources of a stack, and returns its outputs. */
 type StackProgram = (stack: string, files: StackFiles, options: ProgramOptions) => Promise<Outputs>;
@@ -43,7 +47,7 @@ export async function runInSite(
   checkSdk();
   for (const warning of sdkWarnings()) void pulumi.log.warn(warning);
   if (!isMocked()) requireRehearsalBackend(options.folder);
-  if (!isMocked()) guardOwnNamespaces(options.folder);
+  if (!isMocked()) guardOwnResources(options.folder);
 
   const stack = pulumi.getStack();
   const run = (onRead?: (files: StackFiles) => void): Promise<Outputs> => readAndRun(stack, runStack, options, onRead);
@@ -68,13 +72,16 @@ function readAndRun(
   options: ProgramOptions,
   onRead?: (files: StackFiles) => void,
 ): Promise<Outputs> {
+  // Hooks wait for the plan of the cluster. A stack can have none, or fail before it.
+  const { plan } = programObjects();
   return withStackFiles(stack, options, (written) =>
     registerAllResources(async () => {
       const files = isMocked() ? written : await readExistingImages(stack, written, options.folder);
       onRead?.(files);
+      if (stack === sharedStack) plan.resolve(noCluster);
       return runStack(stack, files, options);
     }),
-  );
+  ).finally(() => plan.resolve(noCluster));
 }
 
 /** Returns the options of the run. They come from the command `orrery` if that has started the engine. */

@@ -11,6 +11,8 @@ import { releaseContaining } from "../../operations/addons/adopted-objects.ts";
 import { readHistory, replacedReleaseProblem } from "../../operations/addons/replaced-release.ts";
 import { readNames } from "../../operations/clients/persistent-volumes.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { programObjects } from "../../operations/guards/own-objects/program-objects.ts";
+import { deletionProblem } from "../../operations/guards/own-objects/second-owner.ts";
 import { type Guard, guardHook, kubeconfigFor, type Step } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { readNamespace } from "../../operations/observed/namespace-contents.ts";
@@ -80,6 +82,7 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
     isKeptNamespace(namespace, args.addons) || args.deployed.has(keptNamespaceResource(cluster, namespace));
   const lossOf = lossReader(isAhead, isKept);
   const planned = plannedObjects(cluster, args.addons);
+  const objects = programObjects();
   const verdicts = new Map<string, Verdict>();
   // A disabled Cilium stays installed.
   const isUninstalled = (addon: string): boolean =>
@@ -121,6 +124,11 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
         );
       }
     }
+    // A chart that moves to another delivery stays installed.
+    const isHandedOver = step.type === types.helmRelease && !isUninstalled(String(oldInputs.name));
+    const ofUser =
+      !step.early && !isHandedOver && args.deployed.isReplaced() && (await deletionProblem(objects, step, "addon"));
+    if (ofUser) return refused(ofUser);
     if (step.type === types.helmRelease && isUninstalled(String(oldInputs.name))) {
       const [config, place] = [await configuration(step), { name: oldInputs.name, namespace: oldInputs.namespace }];
       // The run can be the one that repairs the cluster, so only the deletion itself needs an answer.

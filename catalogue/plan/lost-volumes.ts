@@ -109,7 +109,7 @@ function unknownThreat({ kind, group, name, namespace }: Deletion): DeletionRisk
 }
 
 /** Returns whether the claim of a volume is an object, or is deleted with it. */
-export function belongsTo(
+function belongsTo(
   { claim, owner }: Volume,
   { kind, group, name }: Pick<Deletion, "kind" | "group" | "name">,
 ): boolean {
@@ -185,6 +185,11 @@ export function chartData(addon: string, { kind, metadata }: KubernetesObject, c
   return [...(cluster ? [downstreamData(cluster)] : []), addon, kind.toLowerCase(), metadata.name].join("/");
 }
 
+/** Entry in `allowDataLoss` for an object of a Helm release in the user's program: `release/shop/statefulset/db`. */
+export function releaseData(release: string, object: KubernetesObject): string {
+  return `release/${chartData(release, object)}`;
+}
+
 /** The last resort. A message must first offer a way that keeps the data. */
 export const claimDeletionSteps = "back up what you need, delete the claims with kubectl, then run `up` again";
 
@@ -217,6 +222,8 @@ export function allowDataLossProblems(
     }
     // The plan of the machines checks the disks.
     if (name.startsWith(downstreamData("")) || /^[^/]+\/(scsi\d+|volumes)$/.test(name)) return [];
+    // Only the run knows the Helm releases of the user's program.
+    if (/^release\/[^/]+\/[a-z\d]+\/[^/]+$/.test(name)) return [];
     const [, addon = "", kind] = /^([^/]+)\/([a-z\d]+)\/[^/]+$/.exec(name) ?? [];
     // A custom add-on that has provided the object can be gone from the stack file.
     if (known.includes(addon) || providerKinds.some((each) => each.toLowerCase() === kind)) return [];
@@ -237,7 +244,7 @@ export function allowDataLossProblems(
 }
 
 /** Returns lost volumes as the end of a sentence: `4 claims would lose their volumes: minio/export-minio-0, ...`. */
-export function describeLoss(volumes: readonly Volume[]): string {
+export function describeLoss(volumes: readonly Pick<Volume, "claim">[]): string {
   const names = volumes.map(({ claim }) => `${claim.namespace}/${claim.name}`);
   const subject =
     names.length === 1 ? "1 claim would lose its volume" : `${names.length} claims would lose their volumes`;

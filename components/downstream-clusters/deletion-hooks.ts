@@ -112,8 +112,6 @@ export function removalHooks(
     release: {
       beforeCreate: [live.inside, release("clear-release", removeRecords)],
       beforeUpdate: [release("recover-release", endInterrupted)],
-      // The autoscaler has no volumes. Without a list, it would be guarded like a user's release.
-      beforeDelete: [],
     },
   };
 }

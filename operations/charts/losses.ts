@@ -119,8 +119,32 @@ function replicasOf({ spec }: KubernetesObject): number {
   return Number(valueAt(spec, ["replicas"]) ?? 1);
 }
 
+function firstOrdinalOf({ spec }: KubernetesObject): number {
+  return Number(valueAt(spec, ["ordinals", "start"]) ?? 0);
+}
+
+function endOf(set: KubernetesObject): number {
+  return firstOrdinalOf(set) + replicasOf(set);
+}
+
 function dropsClaims(live: KubernetesObject, result: KubernetesObject): boolean {
-  return live.kind === "StatefulSet" && deletesClaims(result, "whenScaled") && replicasOf(result) < replicasOf(live);
+  const hasFewer = endOf(result) < endOf(live) || firstOrdinalOf(result) > firstOrdinalOf(live);
+  return live.kind === "StatefulSet" && deletesClaims(result, "whenScaled") && hasFewer;
+}
+
+/** Returns whether a StatefulSet deletes a PVC when it is deleted, or with `result` when it is scaled down. */
+export function isClaimOfSet(
+  claim: { name: string; namespace?: string },
+  live: KubernetesObject,
+  result?: KubernetesObject,
+): boolean {
+  const { kind, metadata, spec } = live;
+  if (kind !== "StatefulSet" || claim.namespace !== metadata.namespace) return false;
+  const [, prefix, digits] = /^(.*)-(\d+)$/.exec(claim.name) ?? [];
+  const templates = (valueAt(spec, ["volumeClaimTemplates"]) ?? []) as KubernetesObject[];
+  if (!templates.some((template) => prefix === `${template.metadata.name}-${metadata.name}`)) return false;
+  if (!result) return deletesClaims(live, "whenDeleted");
+  return Number(digits) < firstOrdinalOf(result) || Number(digits) >= endOf(result);
 }
 
 function isLostWith({ claim, owner }: Volume, live: KubernetesObject, result: KubernetesObject | undefined): boolean {
@@ -131,9 +155,5 @@ function isLostWith({ claim, owner }: Volume, live: KubernetesObject, result: Ku
   // Some operators delete the claims of a database themselves, so these have no owner.
   if (!isBuiltIn(live) && kind !== "StatefulSet") return !owner && isDatabaseOf(claim, live);
   if (kind.startsWith("PersistentVolume")) return claim.name === valueAt(place, ["name"]);
-  if (kind !== "StatefulSet" || !(result || deletesClaims(live, "whenDeleted"))) return false;
-  const [, prefix, ordinal] = /^(.*)-(\d+)$/.exec(claim.name) ?? [];
-  const templates = (valueAt(spec, ["volumeClaimTemplates"]) ?? []) as KubernetesObject[];
-  const isOfSet = templates.some((template) => prefix === `${template.metadata.name}-${metadata.name}`);
-  return isOfSet && Number(ordinal) >= (result ? replicasOf(result) : 0);
+  return isClaimOfSet(claim, live, result);
 }

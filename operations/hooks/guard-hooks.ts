@@ -5,12 +5,15 @@ import { decided, type GuardName, guards } from "../../model/guards.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { messageOf } from "../../model/message.ts";
 import { enforce, refusedIf, unknown, type Verdict } from "../../model/verdict.ts";
+import type { StepOptions } from "../sdk-patches/step-options.ts";
 import { hookLog, resourceHook, valueForHook } from "./hooks.ts";
 import { passedRefusals } from "./passed-refusals.ts";
 
 /** The creation, update or deletion of a resource. */
 export interface Step
   extends Pick<pulumi.ResourceHookArgs, "urn" | "name" | "type" | "oldInputs" | "oldOutputs" | "newInputs"> {
+  /** @default the preflight expects the step */
+  options?: StepOptions;
   /** Set if the preflight expects the step. Outputs of resources have no values then. @default the engine is at it */
   early?: { storedKubeconfig: KubeconfigText | undefined };
 }

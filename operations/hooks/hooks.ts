@@ -12,6 +12,7 @@ import {
   type WarningLog,
 } from "../../model/effects.ts";
 import { encodeProgress, encodeReport, type Report } from "../../model/reports.ts";
+import { withStepOptions } from "../sdk-patches/step-options.ts";
 import { endsWithEngine } from "./ends-with-engine.ts";
 import { withPlainInputs } from "./plain-inputs.ts";
 import { previewRecord, recorded } from "./preview-record.ts";
@@ -132,7 +133,8 @@ export function resourceHook(
   callback: pulumi.ResourceHookFunction,
   options?: pulumi.ResourceHookOptions,
 ): pulumi.ResourceHook {
-  return new pulumi.ResourceHook(name, endsWithEngine(aboutThisStack(withPlainInputs(recorded(callback)))), options);
+  const bound = endsWithEngine(aboutThisStack(withPlainInputs(recorded(callback))));
+  return new pulumi.ResourceHook(name, withStepOptions(bound), options);
 }
 
 /**

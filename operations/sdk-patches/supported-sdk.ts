@@ -65,6 +65,14 @@ const ofOtherPatches: { risk: string; code: Record<string, RegExp> }[] = [
     },
   },
   {
+    // step-options.ts
+    risk: "`up` can refuse to create or delete your own Kubernetes resources",
+    code: {
+      "runtime/callbacks.js":
+        /ResourceHookRequest\.deserializeBinary\(bytes\);(\s*const [^;]*;)*\s*await hook\.callback\(/,
+    },
+  },
+  {
     // engine-channel.ts
     risk: "hooks can continue after the engine was killed",
     code: { "proto/engine_grpc_pb.js": /@grpc\/grpc-js/, "runtime/settings.js": /\bEngineClient\(/ },

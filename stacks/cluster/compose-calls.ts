@@ -5,6 +5,7 @@ import type { PlatformAddons } from "../../components/platform-addons.ts";
 import type { TalosCluster } from "../../components/talos-cluster.ts";
 import type { TalosImage } from "../../components/talos-image.ts";
 import type { ComponentKind, GivenOptions, Wired } from "../../components/wiring.ts";
+import { programObjects } from "../../operations/guards/own-objects/program-objects.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import type { Components } from "./component-args.ts";
 import { checkedOptions, unusedProviders, withOwnOptions } from "./component-options.ts";
@@ -55,6 +56,8 @@ export class ComposeCalls {
         "must create TalosImage before Network to give it dependsOn, because the network waits for it",
       );
     const endComponent = this.own.beginComponent();
+    const objects = programObjects();
+    objects.isInComponent = true;
     const transformations = own.protect ? [this.protectOwnChildren(kind)] : [];
     return {
       own,
@@ -67,6 +70,7 @@ export class ComposeCalls {
           for (const warning of unusedProviders(kind, own)) void pulumi.log.warn(warning, component);
           planned.created(component);
           endComponent();
+          objects.isInComponent = false;
         },
       }),
     };

@@ -8,6 +8,7 @@ import { withShortTraces } from "../../machines/tools/short-traces.ts";
 import type { SharedFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import { HeldResources } from "../../operations/guards/held-resources.ts";
+import { programObjects } from "../../operations/guards/own-objects/program-objects.ts";
 import { abandonRegistrations } from "../../operations/sdk-patches/whole-program.ts";
 import type { Compose, ProgramOptions } from "../options.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
@@ -34,13 +35,18 @@ export async function composeCluster(
   const calls = new ComposeCalls(plan);
   const wiring = new ComponentWiring({ stack: pulumi.getStack(), plan, available, place, held, calls });
   const shown = WiredPlan.create(summaryOf(plan, reference), wiring);
+  const objects = programObjects();
+  const addons = plan.addons.map(({ name, namespace }) => ({ name, namespace: namespace.name }));
+  objects.plan.resolve({ addons, allowDataLoss: plan.config.allowDataLoss });
   try {
     const outputs = ownOutputs(compose(shown));
     const components = calls.end();
     await checkProviders?.();
     if (plan.checkComposed) await plan.checkComposed(calls.own.hasResources);
     const downstream = !plan.recovery?.awaitsEtcd && downstreamArgs(plan, components);
+    objects.isInComponent = true;
     if (downstream) withShortTraces(() => new DownstreamClusters(name, downstream, place(types.downstreamClusters)));
+    objects.isInComponent = false;
     await held.run();
     plan.own?.onComponents(components);
     return { ...components, canaries: wiring.canaries, outputs };

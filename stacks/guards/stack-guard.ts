@@ -6,6 +6,7 @@ import type { ApiContext } from "../../components/network/api-resources.ts";
 import { Leftovers } from "../../machines/proxmox/leftovers.ts";
 import { DeletionGuard } from "../../operations/guards/deletion-guard.ts";
 import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
+import { programObjects } from "../../operations/guards/own-objects/program-objects.ts";
 import { Preflight } from "../../operations/guards/preflight.ts";
 import { whenRegistered } from "../../operations/hooks/hooks.ts";
 import { passedRefusals } from "../../operations/hooks/passed-refusals.ts";
@@ -15,6 +16,7 @@ import type { Outputs } from "../options.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 import { isEmpty } from "../read/deployed.ts";
 import { guardSettingsRecord } from "./older-releases.compat.ts";
+import { storedHooksRecord } from "./own-resources/stored-hooks.compat.ts";
 
 interface Protection {
   /** Returns why the stack must not be destroyed; undefined if it may be. */
@@ -90,6 +92,7 @@ async function withDeletionGuard(
   const record = Promise.resolve(ofCluster).then((recorded) => ({
     ...recorded,
     ...ofProtection,
+    ...storedHooksRecord(programObjects(), state),
     ...guardSettingsRecord(guardSettings),
     checkout,
   }));

@@ -82,6 +82,7 @@ export const remedies: Record<GuardName, string> = {
   "pending-sdn": "apply or revert them in Proxmox VE",
   "addon-deletion": keepData,
   "own-namespace": "revert the edit, or back up and delete the PVCs",
+  "second-owner": "use an alias, a patch resource or `retainOnDelete`",
   "recreated-namespace": "set `keepNamespace` on its add-on",
   "claim-changes": "revert the edit, or first enlarge the PVCs with `kubectl`",
   "addon-quorum": "first remove the servers from the add-on's own cluster",

@@ -24,9 +24,11 @@ export function lossFinding(
   const change = `the upgrade of add-on ${keyOf(release)} ${effectOf(loss)}`;
   if (allowDataLoss.includes(entry))
     return finding.warning(change, { allowedBy: "allowDataLoss", effects: ["data-loss"] });
-  const keep = keepingStep(release, loss);
-  const hint = `to keep the data, ${keep}revert the change; or permanently delete the data with \`allowDataLoss: [${entry}]\``;
-  return finding.refusal(refusalOf(stack, release.path, change, hint));
+  return finding.refusal(refusalOf(stack, release.path, change, lossHint(release, loss, entry)));
+}
+
+export function lossHint(release: Pick<PlannedRelease, "application" | "cluster">, loss: Loss, entry: string): string {
+  return `to keep the data, ${keepingStep(release, loss)}revert the change; or permanently delete the data with \`allowDataLoss: [${entry}]\``;
 }
 
 /** Returns a loss as the end of a sentence: `deletes PersistentVolumeClaim shop/data: 1 claim would lose ...`. */
@@ -39,18 +41,26 @@ export function effectOf({ object, isDeleted, volumes, instances }: Loss): strin
 /** Refuses an upgrade after which an application would start without its data. */
 export function unusedClaimFinding(
   release: PlannedRelease,
-  { namespace, name, user }: UnusedClaim,
+  unused: UnusedClaim,
   { stack, allowDataLoss }: { stack: string; allowDataLoss: readonly string[] },
 ): Finding {
-  const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name } };
+  const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: unused.name } };
   const entry = chartData(release.name, claim, release.cluster);
-  const change = `after the upgrade of add-on ${keyOf(release)}, no pod uses the PVC ${namespace}/${name}, which has the data of ${user.kind} ${user.metadata.name}`;
+  const change = `after the upgrade of add-on ${keyOf(release)}, ${describeUnused(unused)}`;
   if (allowDataLoss.includes(entry)) return finding.warning(change, { allowedBy: "allowDataLoss" });
-  const hint = `keep the earlier names and volumes in the values, or name the PVC there, often as \`existingClaim\`; or start without this data with \`allowDataLoss: [${entry}]\``;
-  return finding.refusal(refusalOf(stack, release.path, change, hint));
+  return finding.refusal(refusalOf(stack, release.path, change, unusedClaimHint(entry)));
 }
 
-export function keepingStep(
+/** Returns the end of a sentence: `no pod uses the PVC shop/data-db-0, which has the data of StatefulSet db`. */
+export function describeUnused({ namespace, name, user }: UnusedClaim): string {
+  return `no pod uses the PVC ${namespace}/${name}, which has the data of ${user.kind} ${user.metadata.name}`;
+}
+
+export function unusedClaimHint(entry: string): string {
+  return `keep the earlier names and volumes in the values, or name the PVC there, often as \`existingClaim\`; or start without this data with \`allowDataLoss: [${entry}]\``;
+}
+
+function keepingStep(
   { application, cluster }: Pick<PlannedRelease, "application" | "cluster">,
   { object, isDeleted, volumes, instances }: Loss,
 ): string {

@@ -23,6 +23,16 @@ describe("the data in a component and in a Helm release of the user's own progra
     metadata: { name, namespace: "default", annotations: { "pulumi.com/skipAwait": "true" } },
     spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } }, volumeName: name, ...more },
   });
+  const set = {
+    apiVersion: "apps/v1",
+    kind: "StatefulSet",
+    metadata: { name: "{{ .Values.database }}" },
+    spec: {
+      ...{ serviceName: "database", replicas: 0, selector: { matchLabels: { app: "database" } } },
+      template: { metadata: { labels: { app: "database" } }, spec: { containers: [{ name: "a", image: "a" }] } },
+      volumeClaimTemplates: [{ metadata: { name: "disk" }, spec: claim("disk").spec }],
+    },
+  };
   const program =
     ({ group = "files", objs = [claim("files")], opts = {}, values = {}, protect = false, added = "" } = {}) =>
     () => {
@@ -33,7 +43,7 @@ describe("the data in a component and in a Helm release of the user's own progra
         const provider = platform.kubernetes;
         if (group) new ConfigGroup(group, { objs }, { provider, dependsOn: platform, ...opts });
         if (added) new ConfigGroup(added, { objs: [claim(added)] }, { provider });
-        const all = { claim: "data", password: secret("hunter2"), ...values };
+        const all = { claim: "data", database: "postgres", password: secret("hunter2"), ...values };
         new Release("shop", { name: "shop", namespace: "default", chart, values: all, skipAwait: true }, { provider });
       };
       new Cluster("luna", { ...settings, protect }, { folder: site.work, compose });
@@ -44,12 +54,17 @@ describe("the data in a component and in a Helm release of the user's own progra
       .flatMap(({ kind, metadata }) => (kind === "PersistentVolumeClaim" ? metadata.name : []))
       .sort();
   const first = [claim("files"), claim("empty")];
-  const lost = /cannot delete PVC files: 1 claim would lose its volume: default\/files; revert/;
+  const lost =
+    /cannot delete PersistentVolumeClaim default\/files: 1 claim would lose its volume: default\/files; revert/;
 
   before(async () => {
     // The lab only installs charts with the name and the version of a published one.
     const { name, version } = chartSources().find((each) => each.name === "reloader").chart;
-    const files = { "values.yaml": "{}", "templates/claim.yaml": JSON.stringify(claim("{{ .Values.claim }}")) };
+    const files = {
+      "values.yaml": "{}",
+      "templates/claim.yaml": JSON.stringify(claim("{{ .Values.claim }}")),
+      "templates/set.yaml": JSON.stringify(set),
+    };
     writeFileSync(chart, packChart(name, version, files));
     await site.deploy("shared");
     assert.equal(await site.pulumi("up", program({ objs: first })), "");
@@ -97,6 +112,20 @@ describe("the data in a component and in a Helm release of the user's own progra
     assert.deepEqual(claims(), ["data", "files"]);
   });
 
+  it("is not left behind by an upgrade that renames a StatefulSet", async () => {
+    const ofSet = claim("disk-postgres-0");
+    await byHand(site, "luna", ({ api }) => {
+      api.apply(ofSet);
+      api.setStatus(api.live(ofSet), { phase: "Bound" });
+    });
+    const errors = await site.pulumi("up", program({ values: { database: "postgresql" } }));
+    assert.match(
+      errors,
+      /no pod uses the PVC default\/disk-postgres-0, .*release\/shop\/persistentvolumeclaim\/disk-postgres-0/,
+    );
+    await byHand(site, "luna", ({ api }) => api.deleteObject(ofSet));
+  });
+
   it("is kept if an upgrade renames its PVC, until the PVC is annotated", async () => {
     const renamed = program({ values: { claim: "other" } });
     const errors = await site.pulumi("up", renamed);
@@ -112,9 +141,9 @@ describe("the data in a component and in a Helm release of the user's own progra
 
   it("is kept if the component is renamed, and does not stop a destroy", async () => {
     assert.equal(await site.pulumi("up", program({ group: "store", opts: { aliases: [{ name: "files" }] } })), "");
-    assert.match(await site.pulumi("up", program({ group: "depot" })), /PVC files: .*the program still contains it/);
+    assert.match(await site.pulumi("up", program({ group: "depot" })), /default\/files: .* already has it/);
     assert.deepEqual(claims(), ["data", "files"]);
-    assert.equal(await site.pulumi("destroy", program({ group: "depot", added: "news" })), "");
+    assert.equal(await site.pulumi("destroy", program({ group: "store", added: "news" })), "");
     assert.equal(site.vmCount(), 0);
   });
 });

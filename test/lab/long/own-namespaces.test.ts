@@ -36,7 +36,7 @@ describe("a namespace of the user's own program", () => {
     Object.values(site.world().parts.kubernetes?.clusters ?? {})
       .flatMap(({ objects }) => Object.values(objects))
       .some(({ kind, metadata }) => kind === "Namespace" && metadata.name === name && !metadata.deletionTimestamp);
-  const refusal = /cannot delete namespace shop: 1 claim would lose its volume: shop\/data; revert/;
+  const refusal = /cannot delete Namespace shop: 1 claim would lose its volume: shop\/data; revert/;
 
   before(async () => {
     await site.deploy("shared");
@@ -69,7 +69,8 @@ describe("a namespace of the user's own program", () => {
   });
 
   it("is guarded like a PVC that is replaced or leaves the program", async () => {
-    const lost = /cannot delete PVC files: 1 claim would lose its volume: default\/files; revert/;
+    const lost =
+      /cannot delete PersistentVolumeClaim default\/files: 1 claim would lose its volume: default\/files; revert/;
     assert.match(await site.pulumi("up", program({ blog: "blog" }, { storageClassName: "fast" })), lost);
     assert.match(await site.pulumi("up", program({ blog: "blog" }, null)), lost);
   });
@@ -81,10 +82,10 @@ describe("a namespace of the user's own program", () => {
   });
 
   it("is kept if it gets another name, but does not stop a destroy", async () => {
-    assert.match(await site.pulumi("up", program({ blog: "news" })), /cannot delete namespace blog/);
+    assert.match(await site.pulumi("up", program({ blog: "news" })), /cannot delete Namespace blog/);
     assert.equal(await site.pulumi("up", program({ blog: "blog" })), "");
     assert.deepEqual([has("blog"), has("news")], [true, false]);
-    assert.match(await site.pulumi("up", program({ other: "blog" })), /the program still contains it, .* state delete/);
+    assert.match(await site.pulumi("up", program({ other: "blog" })), /the resource Namespace blog already has it/);
     assert.ok(has("blog"));
     assert.equal(await site.pulumi("destroy", program({ blog: "blog", other: "blog" })), "");
     assert.equal(site.vmCount(), 0);

@@ -396,7 +396,7 @@ export const groups: Group[] = [
   },
   {
     name: "the deletion of an add-on",
-    guards: ["addon-deletion", "removed-storage", "own-namespace", "recreated-namespace", "used-pools"],
+    guards: ["addon-deletion", "removed-storage", "recreated-namespace", "used-pools"],
     sources: [
       "catalogue/delivery/deletion-hook.ts",
       "stacks/guards/storage/removed-storage.ts",
@@ -405,14 +405,23 @@ export const groups: Group[] = [
       "catalogue/plan/ceph-pool-values.ts#removedPools,isInPool",
       "catalogue/plan/lost-volumes.ts",
       "operations/addons/replaced-release.ts",
-      "stacks/guards/storage/own-namespaces.ts",
-      "stacks/guards/charts/own-releases.ts#upgradeProblem,valuesOf",
+    ],
+    tests: ["test/unit/catalogue/plan/deletion-risks.test.ts", "test/unit/catalogue/delivery/deletion-tables.test.ts"],
+  },
+  {
+    name: "the resources of a user's program",
+    guards: ["own-namespace", "second-owner"],
+    sources: [
+      "operations/guards/own-objects/deleted-claims.ts",
+      "operations/guards/own-objects/resource-objects.ts",
+      "operations/guards/own-objects/second-owner.ts",
+      "stacks/guards/own-resources/lost-claims.ts",
+      "stacks/guards/own-resources/own-resources.ts",
+      "stacks/guards/own-resources/own-releases.ts#upgradeProblem,valuesOf",
     ],
     tests: [
-      "test/unit/catalogue/plan/deletion-risks.test.ts",
-      "test/unit/catalogue/delivery/deletion-tables.test.ts",
-      "test/unit/stacks/guards/storage/own-namespaces.test.ts",
-      "test/unit/stacks/guards/charts/own-releases.test.ts",
+      "test/unit/stacks/guards/own-resources/own-resources.test.ts",
+      "test/unit/stacks/guards/own-resources/own-releases.test.ts",
     ],
   },
   {

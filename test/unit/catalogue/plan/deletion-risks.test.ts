@@ -235,6 +235,8 @@ table(
     ),
   [
     ["can be a removed add-on", ["dns"], []],
+    ["can be an object of a Helm release in the user's program", ["release/shop/persistentvolumeclaim/data"], []],
+    ["not that release as a whole", ["release/shop"], /is not an add-on/],
     ["not an enabled one", ["store"], /^allowDataLoss\[0\] store is an add-on of this cluster/],
     ["not a typo", ["drivr"], /is not an add-on; .*driver/],
     ["not any text", ["zzzzzzzz"], /is not an add-on; .*store.*operator/],

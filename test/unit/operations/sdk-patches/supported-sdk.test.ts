@@ -44,6 +44,7 @@ describe("the check of Pulumi's SDK", () => {
     assert.deepEqual(sdkWarnings(), []);
     const risks = {
       "transform failed": /callbacks\.js, so guards can misjudge/,
+      "await hook.callback": /callbacks\.js, so `up` can refuse/,
       EngineClient: /settings\.js, so hooks can continue/,
       hasErrors: /server\.js, so a refused preview/,
       signalAndWaitForShutdown: /settings\.js, so a preview of plain Pulumi can lack its summary/,
@@ -54,7 +55,7 @@ describe("the check of Pulumi's SDK", () => {
       assert.equal(warnings.length, 1);
       assert.match(warnings.join(), risk);
     }
-    assert.equal(sdkWarnings((file) => sdkSource(`moved/${file}`)).length, 5);
+    assert.equal(sdkWarnings((file) => sdkSource(`moved/${file}`)).length, 6);
   });
 
   it("covers the only folder that uses private parts of the SDK", () => {

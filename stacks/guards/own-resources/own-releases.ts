@@ -1,8 +1,9 @@
 /** Checks the upgrade of a Helm release in a user's program for the data that it deletes or abandons. */
 import * as pulumi from "@pulumi/pulumi";
 import type { Values } from "../../../catalogue/addon.ts";
-import { claimDeletionSteps } from "../../../catalogue/plan/lost-volumes.ts";
+import { releaseData } from "../../../catalogue/plan/lost-volumes.ts";
 import { findHelm } from "../../../machines/tools/helm.ts";
+import { meaningOf, type WarningLog } from "../../../model/effects.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { readApis } from "../../../operations/charts/cluster-apis.ts";
@@ -13,14 +14,14 @@ import { isKeptBy, keepClaims, type ReleaseOwner } from "../../../operations/cha
 import { lossesOf } from "../../../operations/charts/losses.ts";
 import { hookEvents, objectsIn } from "../../../operations/charts/manifest.ts";
 import { unusedClaims } from "../../../operations/charts/unused-claims.ts";
+import { optionsOf, type ProgramObjects } from "../../../operations/guards/own-objects/program-objects.ts";
 import { refusalHook } from "../../../operations/hooks/guard-hooks.ts";
 import { hookLog } from "../../../operations/hooks/hooks.ts";
 import { knownInputs } from "../../../operations/hooks/plain-inputs.ts";
-import type { State } from "../../../operations/hooks/read-state.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { renderRelease } from "../../charts/render-release.ts";
 import { deployedIn } from "../../read/deployed.ts";
-import { effectOf, keepingStep } from "./release-refusals.ts";
+import { describeUnused, effectOf, lossHint, unusedClaimHint } from "../charts/release-refusals.ts";
 
 /** Inputs after the provider's check, which has resolved the name and the version, and merged `valueYamlFiles`. */
 interface ReleaseInputs extends ChartReference, ReleaseOwner {
@@ -41,16 +42,17 @@ interface Upgrade {
   release: ReleaseOwner;
   /** @throws Error with a reason that contains no secrets */
   render: () => Promise<Rendered>;
-  warn: (text: string) => void;
+  allowDataLoss: readonly string[];
+  warn: WarningLog;
   isPreview: boolean;
 }
 
 /** Creates a `beforeUpdate` hook. @param folder of the project */
-export function upgradeHook(folder: string, state: Promise<State>): pulumi.ResourceHook {
+export function upgradeHook(folder: string, objects: ProgramObjects): pulumi.ResourceHook {
   const [warn, isPreview] = [hookLog("warn"), pulumi.runtime.isDryRun()];
-  return refusalHook("own-namespace", "own-release-upgrade", async ({ newInputs = {}, oldOutputs = {} }) => {
-    const deployed = deployedIn(await state);
-    const kubeconfig = deployed.kubeconfig?.();
+  return refusalHook("own-namespace", "own-release-upgrade", async (step) => {
+    const { newInputs = {}, oldOutputs = {} } = step;
+    const kubeconfig = await objects.kubeconfigOf(optionsOf(step).provider);
     if (!kubeconfig) return undefined;
     const inputs = newInputs as ReleaseInputs;
     // In a preview, inputs can wait for other resources. `up` then checks them.
@@ -62,7 +64,8 @@ export function upgradeHook(folder: string, state: Promise<State>): pulumi.Resou
       const values = valuesOf(inputs, (await knownInputs({ values: oldOutputs.values })).values as Values | undefined);
       const { program: helm, reason } = await findHelm();
       if (helm === undefined) throw new Error(reason);
-      const planned = { ...release, kubernetes: deployed.release?.kubernetes ?? "", neighbors: [] };
+      const kubernetes = deployedIn(await objects.state).release?.kubernetes ?? "";
+      const planned = { ...release, kubernetes, neighbors: [] };
       const cluster = { kubeconfig, apis: () => readApis(kubeconfig) };
       const { output, doubt } = await withArchive(helm, inputs, folder, (archive) =>
         renderRelease(planned, values, { helm, archive, cluster, isUpgrade: true }),
@@ -71,7 +74,8 @@ export function upgradeHook(folder: string, state: Promise<State>): pulumi.Resou
       if (output.error !== undefined) throw new Error("Helm cannot render its chart");
       return { objects: objectsIn(output.manifest), doubt };
     };
-    return upgradeProblem({ kubeconfig, release, render, warn, isPreview });
+    const { allowDataLoss } = await objects.plan.promise;
+    return upgradeProblem({ kubeconfig, release, render, allowDataLoss, warn, isPreview });
   });
 }
 
@@ -92,7 +96,7 @@ export function valuesOf({ values = {}, resetValues, reuseValues }: ReleaseInput
  * @throws Error if the cluster does not answer
  */
 export async function upgradeProblem(upgrade: Upgrade): Promise<string | undefined> {
-  const { kubeconfig, release, render, warn, isPreview } = upgrade;
+  const { kubeconfig, release, render, allowDataLoss, warn, isPreview } = upgrade;
   const previous = (await deployedManifest(kubeconfig, release)) ?? [];
   const risksOf = async (rendered: KubernetesObject[]) => {
     const wanted = rendered.filter((object) => hookEvents(object).length === 0);
@@ -111,14 +115,24 @@ export async function upgradeProblem(upgrade: Upgrade): Promise<string | undefin
   const rendered = await observe(render);
   const { losses, unused } = rendered.isKnown ? await risksOf(rendered.value.objects) : { losses: [], unused: [] };
   const subject = `the upgrade of Helm release ${release.name}`;
-  const refusals = losses.map((loss) => {
-    const last = loss.volumes.length > 0 ? `; or ${claimDeletionSteps}` : "";
-    return `${subject} ${effectOf(loss)}; to keep the data, ${keepingStep({}, loss)}revert the change${last}`;
-  });
+  const lost = losses.flatMap(({ volumes }) => volumes.map(({ claim }) => `${claim.namespace}/${claim.name}`));
+  const left = unused.filter(({ namespace, name }) => !lost.includes(`${namespace}/${name}`));
+  const overridden = { kind: "overridden", guard: "own-namespace", setting: "allowDataLoss" } as const;
+  const refusals: string[] = [];
+  for (const loss of losses) {
+    const [change, entry] = [`${subject} ${effectOf(loss)}`, releaseData(release.name, loss.object)];
+    if (allowDataLoss.includes(entry)) warn(change, meaningOf({ ...overridden, text: change, losesData: true }));
+    else refusals.push(`${change}; ${lossHint({}, loss, entry)}`);
+  }
+  for (const each of left) {
+    const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: each.name } };
+    const [change, entry] = [`after ${subject}, ${describeUnused(each)}`, releaseData(release.name, claim)];
+    if (!each.isReplaced) warn(change);
+    else if (allowDataLoss.includes(entry)) warn(change, meaningOf({ ...overridden, text: change }));
+    else refusals.push(`${change}; ${unusedClaimHint(entry)}`);
+  }
   if (refusals.length > 0) return refusals.join("\n");
 
-  for (const { namespace, name, user } of unused)
-    warn(`after ${subject}, no pod uses the PVC ${namespace}/${name} of ${user.kind} ${user.metadata.name}`);
   const doubt = rendered.isKnown ? rendered.value.doubt : rendered.reason;
   if (doubt === undefined) return undefined;
   warn(`${subject} is not checked: ${doubt}; \`up\` annotates its PVCs, so that Helm does not delete them`);

@@ -1,6 +1,6 @@
 import childProcess from "node:child_process";
 import { gzipSync } from "node:zlib";
-import { upgradeProblem, valuesOf } from "../../../../../stacks/guards/charts/own-releases.ts";
+import { upgradeProblem, valuesOf } from "../../../../../stacks/guards/own-resources/own-releases.ts";
 import { toolReplies } from "../../../../support/guards.ts";
 import { processOf, replaceTools } from "../../../../support/processes.ts";
 import { table } from "../../../../support/tables.ts";
@@ -42,7 +42,14 @@ describe("the upgrade of a Helm release in the user's program", () => {
         return { objects, doubt: rest.doubt };
       };
       const warn = (text: string) => events.push(`warning: ${text}`);
-      const upgrade = { kubeconfig: "text", release, render, warn, isPreview: rest.isPreview };
+      const upgrade = {
+        kubeconfig: "text",
+        release,
+        render,
+        warn,
+        allowDataLoss: rest.allowed ?? [],
+        isPreview: rest.isPreview,
+      };
       const problem = await upgradeProblem(upgrade).finally(restore);
       return problem ? [...events, `refused: ${problem}`] : events;
     },
@@ -50,7 +57,7 @@ describe("the upgrade of a Helm release in the user's program", () => {
       [
         "and refused if it renames a PVC",
         { objects: [claim("files")] },
-        /^refused: the upgrade of Helm release shop deletes PersistentVolumeClaim shop\/data: 1 claim would lose its volume: shop\/data; to keep the data, first run `.*kubectl annotate persistentvolumeclaim data --namespace shop helm.sh\/resource-policy=keep`, or revert the change; or back up [^\n]*$/,
+        /^refused: the upgrade of Helm release shop deletes PersistentVolumeClaim shop\/data: 1 claim would lose its volume: shop\/data; to keep the data, first run `.*kubectl annotate persistentvolumeclaim data --namespace shop helm.sh\/resource-policy=keep`, or revert the change; or permanently delete the data with `allowDataLoss: \[release\/shop\/persistentvolumeclaim\/data\]`$/,
       ],
       [
         "and refused if the PVC becomes a hook",
@@ -63,10 +70,24 @@ describe("the upgrade of a Helm release in the user's program", () => {
       ["and allowed if the PVC is not bound", { phase: "Pending" }, []],
       ["and allowed if the user has deleted the PVC", { live: { deletionTimestamp: "2026-01-01T00:00:00Z" } }, []],
       [
-        "with a warning if a StatefulSet starts empty",
+        "and refused if a StatefulSet starts empty",
         { ...ofSet, objects: [set("store")] },
-        /^warning: after the upgrade of Helm release shop, no pod uses the PVC shop\/data-db-0 of StatefulSet db$/,
+        [
+          "refused: after the upgrade of Helm release shop, no pod uses the PVC shop/data-db-0, which has the data of StatefulSet db; keep the earlier names and volumes in the values, or name the PVC there, often as `existingClaim`; or start without this data with `allowDataLoss: [release/shop/persistentvolumeclaim/data-db-0]`",
+        ],
       ],
+      [
+        "with a warning if the stack file allows that",
+        { ...ofSet, objects: [set("store")], allowed: ["release/shop/persistentvolumeclaim/data-db-0"] },
+        /^warning: after the upgrade [^\n]*$/,
+      ],
+      ["with a warning if a StatefulSet is only removed", ofSet, /^warning: after the upgrade [^\n]*$/],
+      [
+        "with a warning if the stack file allows the deletion of a PVC",
+        { allowed: ["release/shop/persistentvolumeclaim/data"] },
+        /^warning: the upgrade of Helm release shop deletes [^\n]*$/,
+      ],
+      ["and refused if it allows that for an add-on", { allowed: ["shop/persistentvolumeclaim/data"] }, /^refused: /],
       ["and allowed if the StatefulSet stays", { ...ofSet, objects: [set("db")] }, []],
       [
         "and refused if a StatefulSet deletes its PVC",

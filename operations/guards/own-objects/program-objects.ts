@@ -1,0 +1,109 @@
+/** The Kubernetes objects of one run: those in the program and in the state, and what the engine has done so far. */
+import * as pulumi from "@pulumi/pulumi";
+import type { KubernetesObject } from "../../../model/facts.ts";
+import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { types } from "../../../model/resource-types.ts";
+import { nameOf } from "../../../model/urn.ts";
+import { kubeconfigOfProvider, type ProviderSettings } from "../../clients/provider-kubeconfig.ts";
+import type { Step } from "../../hooks/guard-hooks.ts";
+import type { State } from "../../hooks/read-state.ts";
+import type { StepOptions } from "../../sdk-patches/step-options.ts";
+
+/** A resource of the program that owns an object. Its optional fields are set as soon as they are known. */
+export interface PlannedObject {
+  type: string;
+  /** Name of the resource. */
+  name: string;
+  /** False for the resources of Orrery's components. */
+  isOwn: boolean;
+  /** Whether a run that does not create it can still have it. A destroy and `--target` skip new resources. */
+  exists: boolean;
+  /** False for a namespace that an add-on only uses. @default true */
+  isOwner?: boolean;
+  object?: KubernetesObject;
+  /** Set once it is registered. The engine deletes a resource before that only to replace it. */
+  urn?: string;
+  /** Reference to its provider. @default the default provider */
+  provider?: string;
+}
+
+/** What the guards need from the plan of the cluster. */
+interface PlanOfCluster {
+  addons: readonly { name: string; namespace: string }[];
+  allowDataLoss: readonly string[];
+}
+
+export class ProgramObjects {
+  readonly planned: PlannedObject[] = [];
+  /** Settings of the providers in the program, by their references. */
+  readonly providers = new Map<string, ProviderSettings>();
+  /** The user's resources that the engine has begun to create, by URN. */
+  readonly created = new Map<string, { provider: string; object: KubernetesObject | undefined }>();
+  /** URNs of the user's resources that the engine has begun to delete. */
+  readonly deleted = new Set<string>();
+  /** The state before the run. */
+  state: Promise<State> = Promise.resolve({});
+  /** Resolves with an empty plan if the stack has no cluster. */
+  readonly plan: PromiseWithResolvers<PlanOfCluster> = Promise.withResolvers();
+  /** Whether one of Orrery's components is being constructed. */
+  isInComponent = false;
+
+  get hasOwn(): boolean {
+    return this.planned.some(({ isOwn }) => isOwn);
+  }
+
+  /**
+   * Returns the kubeconfig of a provider; undefined if it has no cluster, or a preview does not know it yet.
+   * @param reference @default the default provider
+   */
+  async kubeconfigOf(reference?: string): Promise<KubeconfigText | undefined> {
+    const urn = await this.providerUrn(reference);
+    const isNew = reference?.endsWith(pulumi.runtime.unknownValue);
+    const settings = this.providers.get(reference ?? "") ?? (isNew ? undefined : (await this.state)[urn]?.outputs);
+    return settings && kubeconfigOfProvider(settings);
+  }
+
+  /** Returns whether a resource of the program has the provider of a step. */
+  hasProvider({ provider }: PlannedObject, reference: string): boolean {
+    return provider === undefined ? isDefault(urnIn(reference)) : provider === reference;
+  }
+
+  /** Returns whether all Kubernetes resources in the state have this provider. */
+  async isOnlyProvider(reference: string): Promise<boolean> {
+    return (await this.storedProviders()).every((urn) => urn === urnIn(reference));
+  }
+
+  private async providerUrn(reference: string | undefined): Promise<string> {
+    return reference === undefined ? ((await this.storedProviders()).find(isDefault) ?? "") : urnIn(reference);
+  }
+
+  private async storedProviders(): Promise<string[]> {
+    return Object.entries(await this.state).flatMap(([urn, { type }]) =>
+      type === types.kubernetesProvider ? urn : [],
+    );
+  }
+}
+
+function urnIn(reference: string): string {
+  return reference.slice(0, reference.lastIndexOf("::"));
+}
+
+function isDefault(providerUrn: string): boolean {
+  return /^default(_\d|$)/.test(nameOf(providerUrn));
+}
+
+/** @throws Error if the SDK has changed, because nothing is then known about the step */
+export function optionsOf({ options }: Step): StepOptions {
+  if (!options) throw new Error("this version of Pulumi does not tell hooks the provider of their resource");
+  return options;
+}
+
+const ofRuns = new WeakMap<object, ProgramObjects>();
+
+/** Returns those of the current run. Must be called by the program, because a hook has no run. */
+export function programObjects(): ProgramObjects {
+  const run = pulumi.runtime.getMonitor() ?? {};
+  const objects = ofRuns.get(run) ?? new ProgramObjects();
+  ofRuns.set(run, objects);
+  return objects;
+}

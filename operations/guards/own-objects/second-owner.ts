@@ -1,0 +1,192 @@
+/**
+ * Ensures that an object has one owner. The provider of a cluster adopts an existing object instead of failing, and
+ * deletes an object by its name, so the deletion of one owner would take the object from all others.
+ * Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/await/await.go (`Creation`, `Deletion`).
+ */
+import { cli } from "../../../config/command-name.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
+import { isBuiltInGroup } from "../../../model/api-groups.ts";
+import { groupOf, type KubernetesObject } from "../../../model/facts.ts";
+import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { isOfFamily } from "../../../model/resource-types.ts";
+import { nameOf, resourceOf } from "../../../model/urn.ts";
+import { releaseContaining } from "../../addons/adopted-objects.ts";
+import { idOf } from "../../charts/manifest.ts";
+import type { Step } from "../../hooks/guard-hooks.ts";
+import { isOfAddon, isOfRelease, originOf } from "../../observed/origin.ts";
+import { optionsOf, type PlannedObject, type ProgramObjects } from "./program-objects.ts";
+import {
+  deletedObjects,
+  isContainedIn,
+  isPatch,
+  isRelease,
+  isSameObject,
+  labelOf,
+  namespaceOf,
+  objectIn,
+  objectOf,
+  placeIn,
+  readResourceObject,
+  uidOf,
+} from "./resource-objects.ts";
+
+/** What the state and the run tell about a creation. */
+interface StoredOwners {
+  /** Returns false for a resource that only uses its object. */
+  isOwner: (urn: string) => boolean;
+  /** Names of the deployed add-ons. */
+  addons: readonly string[];
+  /** Whether the stored resources have the hooks that guard their deletion. */
+  hasHooks: boolean;
+  isPreview: boolean;
+}
+
+const handOver = "to take it over, remove it there in an earlier `up`";
+
+interface StoredObject {
+  urn: string;
+  object: KubernetesObject;
+  uid: unknown;
+}
+
+/**
+ * Returns why a resource of the user's program must not be created, and records its creation.
+ * @throws Error if the cluster does not answer
+ */
+export async function creationProblem(
+  objects: ProgramObjects,
+  step: Step,
+  owners: StoredOwners,
+): Promise<string | undefined> {
+  const { provider, retainOnDelete } = optionsOf(step);
+  const object = await objectIn(step.type, step.newInputs);
+  const others = [...objects.created].filter(([urn]) => urn !== step.urn);
+  objects.created.set(step.urn, { provider, object });
+  if (!object) return undefined;
+  const refusal = (owner: string, hint: string): string => {
+    const patch = isRelease(object) ? "give it another name" : `to set only some of its fields, use ${patchOf(object)}`;
+    return `cannot create ${labelOf(object)}: ${owner} already has it, and would lose it when either of them is deleted; ${hint}; or ${patch}`;
+  };
+  const isSame = (other?: KubernetesObject): boolean =>
+    other !== undefined && idOf(other, namespaceOf(other)) === idOf(object, namespaceOf(object));
+
+  const [twin] = others.find(([, other]) => other.provider === provider && isSame(other.object)) ?? [];
+  if (twin) return refusal(`the resource ${resourceOf(twin)}`, "remove one of the two");
+  const ofOrrery = objects.planned.find(
+    (each) => !each.isOwn && each.isOwner !== false && objects.hasProvider(each, provider) && isSame(each.object),
+  );
+  if (ofOrrery) return refusal(titleOfResource(ofOrrery), handOver);
+
+  // An object that does not exist has no owner, whatever the state says. A refresh or a replacement can have removed it.
+  const kubeconfig = await objects.kubeconfigOf(provider);
+  const live = kubeconfig && (await readResourceObject(kubeconfig, object));
+  if (!live || valueAt(live.metadata, ["deletionTimestamp"])) return undefined;
+  const stored = (await storedObjects(objects)).filter(({ urn }) => owners.isOwner(urn) && !objects.deleted.has(urn));
+  const isOneCluster = await objects.isOnlyProvider(provider);
+  const rivals = stored.filter(
+    (each) => isSameObject(each.object, live) && (isOneCluster || each.uid === undefined || each.uid === uidOf(live)),
+  );
+  for (const { urn } of rivals) {
+    const isLeaving = urn === step.urn || !objects.planned.some(({ name }) => name === nameOf(urn));
+    // The old resource probably has the option too. Otherwise, its own hook refuses its deletion.
+    if (retainOnDelete && isLeaving && owners.hasHooks) continue;
+    if (urn !== step.urn) {
+      const alias = `if you have renamed or moved that resource, keep it with an alias: \`aliases: ["${urn}"]\`, or its former name as an alias of its component`;
+      return refusal(`the resource ${resourceOf(urn)}`, isLeaving ? alias : "remove one of the two");
+    }
+    // Without its hook, a preview misses the deletion that can come first.
+    if (owners.hasHooks || !owners.isPreview)
+      return `cannot replace ${labelOf(object)}: the new resource would adopt the object, and the old one would then delete it; set \`deleteBeforeReplace: true\` to recreate it, or revert the change`;
+  }
+  const releases = [...stored, ...objects.planned].flatMap(({ object }) => object ?? []);
+  const chart = await chartWith(objects, kubeconfig, live, releases, owners.addons);
+  return chart && refusal(chart, handOver);
+}
+
+/**
+ * Returns why the object of a resource must not be deleted. The caller must know that the step is not part of a destroy.
+ * @param owner `addon` only asks about the user's resources, because add-ons hand objects to each other
+ * @throws Error if the cluster does not answer
+ */
+export async function deletionProblem(
+  objects: ProgramObjects,
+  step: Step,
+  owner: "user" | "addon",
+): Promise<string | undefined> {
+  if (owner === "addon" && !objects.hasOwn) return undefined;
+  const { provider, retainOnDelete } = optionsOf(step);
+  const object = await objectIn(step.type, step.oldOutputs);
+  if (!object || retainOnDelete) return undefined;
+  // A replacement can delete first, before its resource is registered.
+  const others = objects.planned
+    .filter(({ type, name, urn }) => urn !== undefined || type !== step.type || name !== step.name)
+    .filter(({ isOwn, exists, urn = "" }) => (isOwn || owner === "user") && (exists || objects.created.has(urn)));
+  const isWanted = ({ object: other }: PlannedObject): boolean => other?.metadata.name === object.metadata.name;
+  if (owner === "addon" && !isRelease(object) && !others.some(isWanted)) return undefined;
+  const kubeconfig = await objects.kubeconfigOf(provider);
+  const live = kubeconfig && (await readResourceObject(kubeconfig, object));
+  if (!live) return undefined;
+
+  const hint =
+    owner === "user"
+      ? "to keep the object, put the resource back with `retainOnDelete: true`, run `up`, and then remove it"
+      : `to keep the object, remove the resource from Pulumi's state instead: ${cli("pulumi")} state delete '${step.urn}' --target-dependents`;
+  const isInCluster = async (other: PlannedObject): Promise<boolean> => {
+    if (objects.hasProvider(other, provider)) return true;
+    const access = await objects.kubeconfigOf(other.provider);
+    return access !== undefined && uidOf(await readResourceObject(access, live)) === uidOf(live);
+  };
+  const releases = others.flatMap(({ object }) => (object && !isSameObject(object, live) ? object : []));
+  for (const deleted of new Set([live, ...(await deletedObjects(kubeconfig, live))])) {
+    const start = `cannot delete ${labelOf(live)}: `;
+    const what = deleted === live ? "it" : `its ${labelOf(deleted)}`;
+    for (const other of others) {
+      if (!other.object) continue;
+      const isSame = isSameObject(other.object, deleted);
+      const isInside = owner === "user" && isContainedIn(other.object, deleted);
+      if (!(isSame || isInside) || !(await isInCluster(other))) continue;
+      if (isSame) return `${start}${titleOfResource(other)} still has ${what}; ${hint}`;
+      return `${start}${labelOf(other.object)} would be deleted with ${what}, but ${titleOfResource(other)} still has that object; ${hint}`;
+    }
+    const isOfItself = isRelease(live) && isOfRelease(originOf(deleted), live.metadata);
+    const chart = owner === "user" && !isOfItself && (await chartWith(objects, kubeconfig, deleted, releases));
+    if (chart) return `${start}${chart} still has ${what}; ${hint}`;
+  }
+  return undefined;
+}
+
+/**
+ * Returns the add-on or the Helm release of this stack whose chart contains a live object.
+ * @param candidates objects of resources, of which only the Helm releases count
+ */
+async function chartWith(
+  objects: ProgramObjects,
+  kubeconfig: KubeconfigText,
+  live: KubernetesObject,
+  candidates: readonly KubernetesObject[],
+  deployedAddons: readonly string[] = [],
+): Promise<string | undefined> {
+  const origin = originOf(live);
+  if (origin.kind === "user" || isRelease(live)) return undefined;
+  const addons = [...(await objects.plan.promise).addons, ...deployedAddons.map((name) => ({ name }))];
+  const addon = addons.find((each) => isOfAddon(origin, each));
+  const release = candidates.find((each) => isRelease(each) && isOfRelease(origin, each.metadata));
+  const owner = addon ? `the add-on ${addon.name}` : release && `the ${labelOf(release)}`;
+  // Helm's annotations outlast the revision that has set them, and controllers copy them.
+  return owner && (!origin.release || (await releaseContaining(live, kubeconfig))) ? owner : undefined;
+}
+
+async function storedObjects({ state }: ProgramObjects): Promise<StoredObject[]> {
+  return Object.entries(await state).flatMap(([urn, { type, outputs }]) => {
+    const object = isOfFamily(type, "kubernetes") && !isPatch(type, outputs) && objectOf(type, placeIn(type, outputs));
+    return object ? { urn, object, uid: uidOf(outputs) } : [];
+  });
+}
+
+function titleOfResource({ type, name, isOwn }: PlannedObject): string {
+  return `${isOwn ? "the" : "Orrery's"} resource ${type.split(":").at(-1)} ${name}`;
+}
+
+function patchOf({ kind, apiVersion }: KubernetesObject): string {
+  return `a patch resource (${isBuiltInGroup(groupOf(apiVersion)) ? kind : "CustomResource"}Patch)`;
+}

@@ -1,0 +1,83 @@
+import assert from "node:assert/strict";
+import { CustomResource } from "@pulumi/kubernetes/apiextensions/customResource.js";
+import { CustomResourceDefinition } from "@pulumi/kubernetes/apiextensions/v1/customResourceDefinition.js";
+import { Secret } from "@pulumi/kubernetes/core/v1/secret.js";
+import { Cluster } from "../../../stacks/public.ts";
+import { byHand } from "../support/by-hand.ts";
+import { ProgramSite } from "../support/program-site.ts";
+
+describe("the objects of the user's own program", () => {
+  const site = new ProgramSite();
+  const settings = { id: 102, release: "stable", network: { mode: "vlan" }, controlPlanes: { count: 1 }, workers: {} };
+  const database = {
+    apiVersion: "example.net/v1",
+    kind: "Database",
+    metadata: { name: "orders", namespace: "default" },
+  };
+  /** @param secrets options of the resources that have the Secret, by their names */
+  const program =
+    ({ secrets = { login: {} }, db = "db" } = {}) =>
+    () => {
+      const { kubernetes: provider } = new Cluster("luna", settings, { folder: site.work });
+      const login = { metadata: { name: "login", namespace: "default" }, stringData: { user: "shop" } };
+      for (const [name, opts] of Object.entries(secrets)) new Secret(name, login, { provider, ...opts });
+      const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+      const spec = {
+        ...{ group: "example.net", scope: "Namespaced", names: { kind: "Database", plural: "databases" } },
+        versions: [{ name: "v1", served: true, storage: true, schema }],
+      };
+      const metadata = { name: "databases.example.net" };
+      const dependsOn = new CustomResourceDefinition("databases", { metadata, spec }, { provider });
+      if (db) new CustomResource(db, database, { provider, dependsOn });
+    };
+  const has = (kind: string, name: string) =>
+    Object.values(site.world().parts.kubernetes?.clusters ?? {})
+      .flatMap(({ objects }) => Object.values(objects))
+      .some((each) => each.kind === kind && each.metadata.name === name && !each.metadata.deletionTimestamp);
+
+  before(async () => {
+    await site.deploy("shared");
+    assert.equal(await site.pulumi("up", program()), "");
+    await byHand(site, "luna", ({ api }) => {
+      const { apiVersion, kind, metadata } = api.live(database);
+      const ownerReferences = [{ apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true }];
+      const claimRef = { name: "orders-0", namespace: "default" };
+      const claim = {
+        kind: "PersistentVolumeClaim",
+        metadata: { ...claimRef, ownerReferences },
+        spec: { volumeName: "disk" },
+      };
+      const volume = {
+        kind: "PersistentVolume",
+        metadata: { name: "disk" },
+        spec: { claimRef, nfs: { server: "nas", path: "/" } },
+      };
+      for (const object of [volume, claim])
+        api.setStatus(api.apply({ apiVersion: "v1", ...object }), { phase: "Bound" });
+    });
+  });
+  after(() => site.remove());
+
+  it("survive a rename of their resources", async () => {
+    const errors = await site.pulumi("up", program({ secrets: { "shop-login": {} }, db: "orders" }), {
+      continueOnError: true,
+    });
+    assert.match(errors, /cannot create Secret default\/login: the resource Secret login already has it/);
+    assert.match(errors, /cannot create Database default\/orders: the resource Database db already has it/);
+    assert.deepEqual([has("Secret", "login"), has("Database", "orders")], [true, true]);
+  });
+
+  it("keep the PVCs that they own, and get a new resource name with an alias", async () => {
+    const secrets = { "shop-login": { aliases: [{ name: "login" }], retainOnDelete: true } };
+    const errors = await site.pulumi("up", program({ secrets, db: "" }));
+    assert.match(errors, /cannot delete Database default\/orders: 1 claim would lose its volume: default\/orders-0;/);
+    assert.doesNotMatch(errors, /Secret/);
+    assert.ok(has("PersistentVolumeClaim", "orders-0"));
+  });
+
+  it("stay if a retained resource leaves the program", async () => {
+    assert.equal(await site.pulumi("up", program({ secrets: {} })), "");
+    assert.ok(has("Secret", "login"));
+    assert.ok(!site.resources().some(({ urn }) => urn.endsWith("login")));
+  });
+});
