@@ -37,6 +37,7 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
   if (isMocked()) return mockedCluster(stack, site, options, compose);
 
   // Read the state, the outputs of `shared`, and the guests on the hosts.
+  const recoveryFile = await RecoveryFileSaver.open(stack, site, options);
   const { run, guard, files } = await beginClusterRun(stack, site, options);
   return guard.around(async () => {
     await keepEarlierKeys(stack, run);
@@ -45,8 +46,7 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
     // Plan the cluster as plain values, and check the plan against what runs.
     const plan = await checkedPlan(stack, files, stackInputs, run);
     await observeRuleLists(plan);
-    const recoveryFile = RecoveryFileSaver.of(stack, files, options);
-    await recoveryFile?.begin(backupStoreOf(plan) !== undefined && !run.deployed.outputs?.().backupStore);
+    recoveryFile?.begin(backupStoreOf(plan) !== undefined && !run.deployed.outputs?.().backupStore);
     await backUpUpgradedAddons(plan);
 
     // Build the components, followed by `DownstreamClusters` if the stack file has any.

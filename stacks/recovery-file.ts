@@ -33,26 +33,38 @@ export class RecoveryFileSaver {
   private readonly warn = hookLog("warn");
   private readonly shown = new Set<string>();
   private last: Promise<unknown> = Promise.resolve();
+  private first: SaveResult = {};
 
   private constructor(stack: string, folder: string) {
     this.args = [script, folder, stack];
   }
 
-  /** Returns undefined in a preview, without a bucket, and if a command of `orrery` saves the file itself. */
-  static of(stack: string, files: StackFiles, { folder, recovery }: ProgramOptions): RecoveryFileSaver | undefined {
+  /**
+   * Saves the first file, which also shows whether the state is older than the saved one. Call it before any resource is
+   * registered or read, and before any other refusal: the engine then gives the state a new time, which hides its age.
+   * @returns undefined in a preview, without a bucket, and if a command of `orrery` saves the file itself
+   * @throws pulumi.RunError if the state is older
+   */
+  static async open(
+    stack: string,
+    files: StackFiles,
+    { folder, recovery }: ProgramOptions,
+  ): Promise<RecoveryFileSaver | undefined> {
     if (commandRun.getStore() || recovery || pulumi.runtime.isDryRun()) return undefined;
     const hasBucket = files.shared.backup || Object.values(files.clusters).some(bucketOf);
-    return hasBucket ? new RecoveryFileSaver(stack, folder) : undefined;
+    if (!hasBucket) return undefined;
+    const saver = new RecoveryFileSaver(stack, folder);
+    saver.first = await saver.save();
+    if (saver.first.refusal) enforceFindings("state", refusals(saver.first.refusal), pulumi.RunError);
+    return saver;
   }
 
   /**
-   * Saves the file now, and again after the engine's last step. The first file also shows whether the state is older than
-   * the saved one, which the run would hide.
-   * @throws pulumi.RunError if it is, or if the run sets up backups whose keys this machine cannot save
+   * Reports the result of the first file, and saves the file again after the engine's last step.
+   * @throws pulumi.RunError if the run sets up backups whose keys this machine cannot save
    */
-  async begin(setsUpBackups: boolean): Promise<void> {
-    const result = await this.save();
-    if (result.refusal) enforceFindings("state", refusals(result.refusal), pulumi.RunError);
+  begin(setsUpBackups: boolean): void {
+    const result = this.first;
     if (result.obstacle && setsUpBackups) {
       throw new pulumi.RunError(
         `cannot set up backups, because the recovery file with their keys cannot be saved: ${result.obstacle}; ` +

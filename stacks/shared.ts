@@ -49,6 +49,7 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
   const { folder, destroying = false, importing } = options;
 
   // Read the state.
+  const recoveryFile = await RecoveryFileSaver.open(stack, files, options);
   const opened = await openStack(stack, files, options);
   const { state, proxmox } = opened;
   const destroyProblem = async () =>
@@ -68,7 +69,7 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     const stacks = clusterStacksIn(folder);
     await checkSharedPlan(files, stacks, proxmox, guard.apiContext, options);
     if (!destroying) await warnOfClusters(files, state);
-    await RecoveryFileSaver.of(stack, files, options)?.begin(false);
+    recoveryFile?.begin(false);
 
     // Plan which images stay, because clusters still use them.
     const config = await keepUnknownImages(files, proxmox, stacks);

@@ -13,7 +13,7 @@ describe("an older copy of a state", function () {
   const site = oneNodeSite();
   const refusal = /the state of stack shared lacks changes that the latest recovery file has/;
   const plainUp = "exec pulumi up --yes --skip-preview -s shared";
-  let [key, file, copy] = ["", "", ""];
+  let [key, file, copy, current] = ["", "", "", ""];
 
   async function orrery(expected: number, line: string): Promise<string> {
     const { code, stdout, stderr } = await runInLab(site.folder, line.split(" "));
@@ -65,8 +65,16 @@ describe("an older copy of a state", function () {
     const own = file.replace("shared.json", "luna.json");
     const older = readFileSync(own, "utf8");
     await orrery(0, "up luna --yes --refresh");
+    current = readFileSync(own, "utf8");
     writeFileSync(own, older);
     assert.match(await orrery(1, "up luna --yes --refresh"), /the state of stack luna lacks changes/);
     assert.deepEqual(unrelatedFiles(), []);
+  });
+
+  it("of a cluster is refused by plain Pulumi, and does not lock out the current state", async () => {
+    const up = plainUp.replace("shared", "luna");
+    assert.match(await orrery(1, up), /the state of stack luna lacks changes/);
+    writeFileSync(file.replace("shared.json", "luna.json"), current);
+    await orrery(0, "up luna --only --yes");
   });
 });
