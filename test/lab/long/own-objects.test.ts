@@ -16,11 +16,12 @@ describe("the objects of the user's own program", () => {
   };
   /** @param secrets options of the resources that have the Secret, by their names */
   const program =
-    ({ secrets = { login: {} }, db = "db" } = {}) =>
+    ({ secrets = { login: {} }, db = "db", type = "Opaque" } = {}) =>
     () => {
       const { kubernetes: provider } = new Cluster("luna", settings, { folder: site.work });
-      const login = { metadata: { name: "login", namespace: "default" }, stringData: { user: "shop" } };
+      const login = { metadata: { name: "login", namespace: "default" }, stringData: { user: "shop" }, type };
       for (const [name, opts] of Object.entries(secrets)) new Secret(name, login, { provider, ...opts });
+      new Secret("generated", { type }, { provider });
       const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
       const spec = {
         ...{ group: "example.net", scope: "Namespaced", names: { kind: "Database", plural: "databases" } },
@@ -57,6 +58,18 @@ describe("the objects of the user's own program", () => {
     });
   });
   after(() => site.remove());
+
+  it("can be replaced, unless the old resource would then delete the new object", async () => {
+    const warnings: string[] = [];
+    const onOutput = (text: string) => warnings.push(...(text.match(/warning: .*/g) ?? []));
+    for (const verb of ["preview", "up"] as const)
+      assert.equal(await site.pulumi(verb, program({ type: "example.net/other" }), { onOutput }), "");
+    assert.deepEqual(warnings, []);
+    assert.equal(await site.pulumi("up", program()), "");
+    const replace = site.resources().flatMap(({ urn }) => (urn.endsWith("::login") ? urn : []));
+    assert.match(await site.pulumi("up", program(), { replace }), /cannot replace Secret default\/login: /);
+    assert.ok(has("Secret", "login"));
+  });
 
   it("survive a rename of their resources", async () => {
     const errors = await site.pulumi("up", program({ secrets: { "shop-login": {} }, db: "orders" }), {
