@@ -5,13 +5,14 @@
  * @slow
  */
 import assert from "node:assert/strict";
-import { readFileSync, symlinkSync } from "node:fs";
+import { globSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { machineLoop } from "../../../components/downstream-clusters/services/machines.ts";
 import { clusterLabel } from "../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { releaseKeptMachines } from "../../../operations/downstream/kept-machines.ts";
 import { lastCopyHook, machinesOf } from "../../../operations/downstream/machines.ts";
+import { debianRoot } from "../../../tools/test-tools.js";
 import { situations, typeOf } from "../../support/volume-table.ts";
 import { containerOf, Servers } from "./servers.ts";
 import { accountKubeconfig, install } from "./support/controllers.ts";
@@ -76,7 +77,8 @@ describe("the last copy of a volume, with a real API server", () => {
   }
 
   before(async () => {
-    const busybox = servers.run(["sh", "-c", "command -v busybox"]);
+    // BusyBox acts as the program whose name it is called by, so the script on the PATH cannot serve.
+    const [busybox = assert.fail()] = globSync(join(debianRoot("debian-servers"), "{,usr/}bin/busybox"));
     for (const name of ["sh", "awk", "sed"]) symlinkSync(busybox, join(servers.folder, name));
     await servers.startKubernetes();
     const data = { value: readFileSync(String(servers.env.KUBECONFIG), "base64") };

@@ -4,19 +4,23 @@ import type { VyosPlan } from "../../../../components/network/router-vyos.ts";
 import { eventually } from "../servers.ts";
 import type { Machine } from "./machine.ts";
 
+const vtysh = ["vtysh", "--config_dir", "/run/frr"];
+
 /** Starts FRR, and loads a configuration. Fails if FRR rejects a line. */
 export async function startFrr(machine: Machine, configuration: string, profile: string): Promise<void> {
-  machine.run(["mkdir", "/run/frr"]);
+  // The unpacked package has no rules for PAM in /etc, with which vtysh would admit root.
+  machine.run(["sh", "-c", "mkdir /run/frr && echo username root nopassword >/run/frr/vtysh.conf"]);
   for (const daemon of ["zebra", "bgpd"]) {
     machine.start([daemon, "--vty_port", "0", "--config_file", "/dev/null", "--profile", profile, "--log", "stdout"]);
-    await eventually(() => machine.run(["vtysh", "--daemon", daemon, "-c", "show version"]));
+    await eventually(() => assert.match(machine.run([...vtysh, "--daemon", daemon, "-c", "show version"]), /FRR/));
   }
-  machine.run(["sh", "-c", "cat >/run/frr/added.conf && vtysh --inputfile /run/frr/added.conf"], configuration);
+  machine.run(["tee", "/run/frr/added.conf"], configuration);
+  machine.run([...vtysh, "--inputfile", "/run/frr/added.conf"]);
 }
 
 /** Returns the ASNs of the neighbors with an established session. */
 export function neighborAsns(machine: Machine): number[] {
-  const all = JSON.parse(machine.run(["vtysh", "-c", "show bgp neighbors json"]));
+  const all = JSON.parse(machine.run([...vtysh, "-c", "show bgp neighbors json"]));
   return Object.values<{ bgpState: string; remoteAs: number }>(all)
     .filter(({ bgpState }) => bgpState === "Established")
     .map(({ remoteAs }) => remoteAs);
