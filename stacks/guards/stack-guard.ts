@@ -16,6 +16,7 @@ import type { Outputs } from "../options.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 import { isEmpty } from "../read/deployed.ts";
 import { guardSettingsRecord } from "./older-releases.compat.ts";
+import { retainedRecord } from "./own-resources/retained-record.ts";
 import { storedHooksRecord } from "./own-resources/stored-hooks.compat.ts";
 
 interface Protection {
@@ -92,6 +93,7 @@ async function withDeletionGuard(
   const record = Promise.resolve(ofCluster).then((recorded) => ({
     ...recorded,
     ...ofProtection,
+    ...retainedRecord(programObjects(), state),
     ...storedHooksRecord(programObjects(), state),
     ...guardSettingsRecord(guardSettings),
     checkout,

@@ -41,6 +41,8 @@ export class ProgramObjects {
   readonly created = new Map<string, { provider: string; object: KubernetesObject | undefined }>();
   /** URNs of the user's resources that the engine has begun to delete. */
   readonly deleted = new Set<string>();
+  /** Types and names of the user's Kubernetes resources and own components that have `retainOnDelete`. */
+  readonly retained: string[] = [];
   /** The state before the run. */
   state: Promise<State> = Promise.resolve({});
   /** Resolves with an empty plan if the stack has no cluster. */

@@ -89,6 +89,10 @@ export function watchObjects(objects: ProgramObjects, hooksOf: HooksOf): void {
     if (opts.urn || opts.id) return undefined;
     // A resource only has its URN, its ID and its provider after its constructor.
     const constructed = Promise.resolve(resource);
+    // The children of a component inherit the option.
+    const canHaveObjects = isOfFamily(type, "kubernetes") || resource instanceof pulumi.ComponentResource;
+    if (opts.retainOnDelete && canHaveObjects && !objects.isInComponent && !isOfFamily(type, "orrery"))
+      objects.retained.push(`${type} ${name}`);
     if (type === types.kubernetesProvider) {
       const { kubeconfig, context, cluster, renderYamlToDirectory } = props;
       const settings = whenSettled(pulumi.output({ kubeconfig, context, cluster, renderYamlToDirectory }));

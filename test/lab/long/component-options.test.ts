@@ -69,7 +69,8 @@ describe("the resource options of the four components", () => {
   it("are absent in the repository's index.ts, which changes nothing and lets `up` skip the stack", async () => {
     const entry = readFileSync(join(projectFolder, "index.ts"), "utf8").replaceAll('"./', `"${projectFolder}/`);
     // Node.js loads the file once, so the next test changes this object.
-    const withOptions = `export const opts = {};\n${entry.replace("image, network }", "$&, opts")}`;
+    const edited = entry.replace("image, network }", "$&, opts").replace(/new PlatformAddons\(.*\)/, "own.add($&)");
+    const withOptions = `export const opts = {};\nexport const own = { add: (platform) => platform };\n${edited}`;
     writeFileSync(join(site.folder, "index.ts"), withOptions);
     symlinkSync(join(projectFolder, "package.json"), join(site.folder, "package.json"));
     const up = async () => (await site.run("up luna --only", undefined, { skipUpToDate: true })).stacks[0];
@@ -86,6 +87,23 @@ describe("the resource options of the four components", () => {
       return find(types.deletionGuard).outputs.protectedByComponent;
     };
     assert.deepEqual([await up(true), await up(false)], [true, undefined]);
+  });
+
+  it("are stored by `orrery up` if only retainOnDelete of the user's resource has changed", async () => {
+    const { own } = await import(join(site.folder, "index.ts"));
+    const { add } = own;
+    for (const retainOnDelete of [false, true]) {
+      own.add = (platform) => {
+        new Namespace("kept", { metadata: { name: "kept" } }, { provider: platform.kubernetes, retainOnDelete });
+        return platform;
+      };
+      await site.succeed("up luna --only");
+    }
+    own.add = add;
+    await site.succeed("up luna --only");
+    assert.ok(!site.resources().some(({ urn }) => nameOf(urn) === "kept"));
+    const [{ objects }] = Object.values(site.world().parts.kubernetes.clusters);
+    assert.ok(Object.values(objects).some(({ metadata }) => metadata.name === "kept" && !metadata.deletionTimestamp));
   });
 
   it("show in a preview what a transform changes in a VM", async () => {
