@@ -77,7 +77,7 @@ describe("access keys of downstream clusters, with a real SeaweedFS and Restic",
     ];
     servers.run(["weed", "shell", `-master=${weed.env.BUCKETS_MASTER}`], weed.env, commands.join("\n"));
     await eventually(() => new Bucket(accessOf("sol")).list(""));
-    for (const key of ofSite) await new Bucket(accessOf("site")).write(key, "of the site");
+    for (const key of ofSite) await eventually(() => new Bucket(accessOf("site")).write(key, "of the site"));
   });
   after(async () => {
     await weed?.stop();

@@ -67,18 +67,19 @@ describe("buckets of downstream clusters, with a real SeaweedFS", () => {
 
   async function assertAccess(): Promise<void> {
     await eventually(async () => assert.ok((await (await call("media", `${media}/film`)).text()) === film));
+    // After a start, it serves reads before its volumes accept writes again.
+    await eventually(async () => assert.equal(await copy("media", `${media}/copy`), 200));
     assert.deepEqual(
       [
         await status("admin", `${media}/film`),
         await status("games", games),
-        await copy("media", `${media}/copy`),
         await status("media", `${media}/copy`, { method: "DELETE" }),
         await status("games", `${media}/film`),
         await status("media", `${games}/film`, { method: "PUT" }),
         (await fetch(`${weed.endpoint}${media}/film`)).status,
         await status("admin", media, { method: "DELETE" }),
       ],
-      [200, 200, 200, 204, 403, 403, 403, 409],
+      [200, 200, 204, 403, 403, 403, 409],
     );
   }
 
@@ -91,6 +92,6 @@ describe("buckets of downstream clusters, with a real SeaweedFS", () => {
     runJobs();
     await assertAccess();
     // Up to 4.23, a key can copy from any bucket: github.com/seaweedfs/seaweedfs/issues/9546.
-    assert.equal(await copy("games", `${games}/film`), 200);
+    await eventually(async () => assert.equal(await copy("games", `${games}/film`), 200));
   });
 });
