@@ -1,7 +1,7 @@
 /** The names that `defaults` and `imageTags` of a release accept. */
 
 /** The released defaults, the oldest first. Each has the name of the version of Orrery that has proposed it. */
-export const defaultsVersions = ["v1.4", "v1.5", "v1.6", "v1.7", "v1.8", "v2.0"] as const;
+export const defaultsVersions = ["v1.4", "v1.5", "v1.6", "v1.7", "v1.8", "v2.0", "v2.1"] as const;
 
 /** The defaults of the source code, which can change with each commit. Orrery never offers them. */
 export const nextDefaults = "next";

@@ -17,6 +17,10 @@ export type Advisory = ({ chart: string } | { image: ImageName }) & {
 };
 
 const secondFactor = { text: "can skip the second factor of a login (CVE-2026-85056)", leak: "CVE-2026-85056" };
+const instanceOwner = {
+  text: "lets the owner of any organization become an owner of the whole instance",
+  leak: "zitadel-instance-owner",
+};
 const plainText = {
   text: "can accept plain text on a port that requires mTLS (ISTIO-SECURITY-2026-009)",
   leak: "ISTIO-SECURITY-2026-009",
@@ -63,9 +67,13 @@ export const advisories: readonly Advisory[] = [
     text: "can uninstall a chart whose upgrade has failed, with its volumes",
     leak: "sveltos-uninstalls-charts",
   },
-  { image: "zitadel", versions: ">=4.0.0 <4.16.1", fix: "v4.20.5", ...secondFactor },
-  // These charts have Zitadel 4 up to 4.15.3.
-  { chart: "zitadel", versions: "9 - 10.0.4", fix: "v4.20.5", ...secondFactor, inImage: "zitadel" },
+  { image: "zitadel", versions: ">=4.0.0 <4.16.1", fix: "v4.23.2", ...secondFactor },
+  // Source: github.com/zitadel/zitadel, v4.20.8: commit a23e238e17; the commits to the login up to v4.23.2.
+  { image: "zitadel", versions: ">=4.2.0 <4.20.8", fix: "v4.23.2", ...instanceOwner },
+  { image: "zitadel", versions: ">=4.20.8 <4.23.2", fix: "v4.23.2", text: "lacks security fixes for its login" },
+  // These charts have Zitadel 4 up to 4.15.3, and up to 4.19.2.
+  { chart: "zitadel", versions: "9 - 10.0.4", fix: "v4.23.2", ...secondFactor, inImage: "zitadel" },
+  { chart: "zitadel", versions: "9 - 10.5.0", fix: "v4.23.2", ...instanceOwner, inImage: "zitadel" },
 ];
 
 /** @param known advisories of one chart or image */

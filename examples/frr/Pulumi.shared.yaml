@@ -28,7 +28,7 @@ config:
         talos: v1.11.5
         kubernetes: 1.31.4
         cilium: 1.18.4
-        defaults: v2.0
+        defaults: v2.1
         # No Image Factory has the FRR extension. Docker builds the images on the machine that runs Pulumi, and the installer is
         # pushed to this registry.
         image:

@@ -23,7 +23,7 @@ config:
         talos: v1.14.1
         kubernetes: 1.36.8
         cilium: 1.20.6
-        defaults: v2.0
+        defaults: v2.1
         gatewayApi: 1.6.1
         image: { source: factory }
         extensions:
@@ -36,7 +36,7 @@ config:
         talos: v1.14.1
         kubernetes: 1.36.8
         cilium: 1.20.6
-        defaults: v2.0
+        defaults: v2.1
         gatewayApi: 1.6.1
         image: { source: factory }
         extensions:

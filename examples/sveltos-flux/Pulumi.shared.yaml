@@ -19,7 +19,7 @@ config:
         talos: v1.14.1
         kubernetes: 1.35.12
         cilium: 1.20.6
-        defaults: v2.0
+        defaults: v2.1
         gatewayApi: 1.6.1
         image: { source: factory }
         extensions: [{ name: siderolabs/qemu-guest-agent }]

@@ -23,7 +23,7 @@ export const images: Readonly<Record<ImageName, string>> = {
   // A build of the main branch. The last release sends checksums that several S3 services refuse.
   "talos-backup": "ghcr.io/siderolabs/talos-backup:v0.1.0-beta.3-10-gb9fd478",
   "vault-k8s": "docker.io/hashicorp/vault-k8s:1.7.2",
-  zitadel: "ghcr.io/zitadel/zitadel:v4.20.5",
+  zitadel: "ghcr.io/zitadel/zitadel:v4.23.2",
   "zitadel-kubectl": "docker.io/alpine/k8s:1.35.6",
 };
 

@@ -113,12 +113,10 @@ function chartFaults(planned: PlannedChart, known: readonly Advisory[]): Fault[]
       : [];
   return [
     ...faultOf(faultsOf(ofChart, chart.version), () => chartHint(planned, fixOf(ofChart, chart.version))),
-    ...ofImage.flatMap((each) => {
-      const later = known.filter((other) => "image" in other && other.image === each.inImage);
-      return faultOf(
-        [each],
-        () => `to fix it, ${tagEdit(releaseName, `${each.inImage}`, fixOf(later, each.fix), planned)}`,
-      );
+    ...faultOf(ofImage, () => {
+      const { inImage, fix } = ofImage.at(-1) as Advisory;
+      const later = known.filter((other) => "image" in other && other.image === inImage);
+      return `to fix it, ${tagEdit(releaseName, `${inImage}`, fixOf(later, fix), planned)}`;
     }),
   ];
 }

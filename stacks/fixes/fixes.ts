@@ -1,5 +1,6 @@
 /** The fixes that change a deployed cluster although its stack files are the same. The preview shows their reasons. */
 import type { AddonPlan } from "../../catalogue/addon.ts";
+import { closesRegistration } from "../../catalogue/addons/zitadel/close-registration.ts";
 import { compareVersions } from "../../config/compatibility.ts";
 import type { Defaults } from "../../config/defaults.ts";
 import { valueAt } from "../../config/schema-tree.ts";
@@ -138,8 +139,15 @@ export const fixes: Readonly<Record<string, Fix>> = {
     text: "upgrades: Pulumi's diff now shows them as an update of the cluster's upgrade step. Adding it changes no node",
     concerns: () => true,
   },
+  zitadelOrganizations: {
+    text: "zitadel: a job closes the form with which anyone could register an organization and become its owner. Check Zitadel's console for organizations that you don't know",
+    concerns: (plan) =>
+      withAddon("zitadel", ({ values }) => closesRegistration(values))(plan) ||
+      mentions(plan.downstream?.interfaces, "close-registration") ||
+      withAddon("crossplane-helm", (addon) => mentions(addon, "close-registration"))(plan),
+  },
   zitadelSignUp: {
-    text: "zitadel: a new instance has registration disabled, and Zitadel restarts once. This one keeps its settings, so disable registration in its console",
+    text: 'zitadel: a new instance has registration disabled, and Zitadel restarts once. This one keeps its login settings, so disable "User Registration allowed" in its console',
     concerns: withAddon("zitadel"),
   },
 };

@@ -50,8 +50,10 @@ export const adaptations: Readonly<Record<string, Adaptation>> = {
       const settings = addon.settings.parse({ replicas: 1, database: { instances: 1 } });
       const secrets = (addon.secrets?.(facts, settings) ?? []).map(randomSecret);
       const objects = [...secrets, ...(addon.objectsBefore?.(facts, settings) ?? [])];
+      const values = addon.values?.(facts, settings);
+      const ofAddon = JSON.parse(JSON.stringify(values?.extraManifests).replaceAll("{{", helmBraces));
       // The cleanup job would delete the token of the login, which Zitadel only creates with a new database.
-      return { ...addon.values?.(facts, settings), cleanupJob: disabled, extraManifests: objects.map(createdOnce) };
+      return { ...values, cleanupJob: disabled, extraManifests: [...objects.map(createdOnce), ...ofAddon] };
     },
   },
 };

@@ -60,7 +60,14 @@ describe("services of tenants", () => {
     assert.equal(zitadel.configmapConfig.ExternalDomain, "auth.lab.example.net");
     assert.deepEqual(
       extraManifests.map(({ kind, metadata }: KubernetesObject) => `${kind} ${metadata.name}`),
-      [`Secret ${zitadel.masterkeySecretName}`, "Secret zitadel-admin", "Cluster zitadel-database"],
+      [
+        `Secret ${zitadel.masterkeySecretName}`,
+        "Secret zitadel-admin",
+        "Cluster zitadel-database",
+        ...["ConfigMap", "Job"].map(
+          (kind) => `${kind} {{ include "zitadel.fullname" . | trunc 44 }}-close-registration`,
+        ),
+      ],
     );
     assert.deepEqual(extraManifests[0].stringData, { masterkey: "{{ randAlphaNum 28 }}-aA1" });
     assert.deepEqual(

@@ -112,7 +112,7 @@ describe("the images of servers with data", () => {
         site.release(release);
         return renderStack({ verb: "render", stack: "a", to: join(site.folder, "git"), json: false }, site.folder);
       };
-      cluster(delivery, { acceptRisks: { "CVE-2026-85056": true, "CVE-2026-54917": true } });
+      cluster(delivery, { acceptRisks: { "zitadel-instance-owner": true, "CVE-2026-54917": true } });
       render({ defaults: "v1.4" });
       assert.match(String(render({ defaults: "v1.5" }).warnings), upgrades);
       assert.throws(() => render({ defaults: "v1.4" }), downgrades);

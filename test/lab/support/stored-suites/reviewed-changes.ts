@@ -24,5 +24,6 @@ export const reviewedChanges: Readonly<Record<string, readonly string[]>> = {
     "update sol-clusterprofile-downstream-capsule: spec",
   ],
   upgradeStep: ["create *-upgrade"],
+  zitadelOrganizations: ["update sol-zitadel: values"],
   zitadelSignUp: ["update sol-zitadel: values"],
 };

@@ -53,6 +53,12 @@ describe("catalogue: zitadel", () => {
     });
   }
 
+  it("warns if the stack file's extraManifests replace the job that closes the registration", () => {
+    const warnings = (values: object) => String(planned("luna", "zitadel", { values }, others).warnings ?? "");
+    assert.equal(warnings({}), "");
+    assert.match(warnings({ extraManifests: [] }), /replaces the job .* "Organization Registration allowed"/);
+  });
+
   it("describes the full login name of its first user", () => {
     const names = (cluster: "sol" | "terra", settings: object) =>
       planned(cluster, "zitadel", { settings }, others).secrets.map(({ description }) => description)[1];

@@ -145,7 +145,7 @@ describe("the image of Zitadel", () => {
   };
 
   it("is the same for the server and the login", () => {
-    assert.deepEqual(tagsOf(true), ["v4.20.5", "v4.20.5"]);
+    assert.deepEqual(tagsOf(true), ["v4.23.2", "v4.23.2"]);
     assert.deepEqual(tagsOf(true, { ...old, imageTags: { zitadel: "v4.16.1" } }), ["v4.16.1", "v4.16.1"]);
   });
 

@@ -203,7 +203,7 @@ describe("orrery render", () => {
     const url = "https://git.example.net/c.git";
     const over = (engine: string, takesOver: boolean, more: Record<string, unknown> = {}, allowDataLoss?: string[]) =>
       say(engine, { ...platform, [engine]: { settings: { repository: { url, takesOver } } }, ...more }, allowDataLoss, {
-        acceptRisks: { "CVE-2026-85056": true },
+        acceptRisks: { "zitadel-instance-owner": true },
       });
     const objectsOf = (path: string) => parseAllDocuments(content()[path] ?? "").map((document) => document.toJSON());
 

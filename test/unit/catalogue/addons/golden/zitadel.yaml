@@ -90,6 +90,89 @@ sol:
           secretKeyRef:
             name: zitadel-admin
             key: password
+    extraManifests:
+      - apiVersion: v1
+        kind: ConfigMap
+        metadata:
+          name: '{{ include "zitadel.fullname" . | trunc 44 }}-close-registration'
+        data:
+          close-registration.sh: |
+            set -eu
+            fail() {
+              echo "cannot close Zitadel's form for registering organizations: $1; disable \"Organization Registration allowed\" in the default settings of its console, and deploy again" >&2
+              exit 1
+            }
+            request() {
+              curl --silent --insecure --max-time 10 --retry 10 --retry-max-time 120 --retry-connrefused --output /dev/null \
+                --write-out '%{http_code} %{size_download}' --header "Host: $ZITADEL_DOMAIN" "$@"
+            }
+            form=$(request "$ZITADEL_URL/ui/login/register/org") || fail "$ZITADEL_URL does not answer (curl has exited with $?)"
+            if [ "$form" = "404 0" ]; then exit 0; fi
+            token=$(printf '%s' "${ADMIN_TOKEN:-}" | tr -d '[:space:]')
+            [ -n "$token" ] || fail "the Secret iam-admin-pat has no token"
+            answer=$(printf 'Authorization: Bearer %s\n' "$token" |
+              request --header @- --header 'Content-Type: application/json' --request PUT \
+                --data '{"disallowPublicOrgRegistration": true}' "$ZITADEL_URL/admin/v1/restrictions") ||
+              fail "$ZITADEL_URL does not answer (curl has exited with $?)"
+            status=$(echo "$answer" | cut -d ' ' -f 1)
+            [ "$status" = 200 ] || fail "its API has answered with status $status to the token in the Secret iam-admin-pat"
+      - apiVersion: batch/v1
+        kind: Job
+        metadata:
+          name: '{{ include "zitadel.fullname" . | trunc 44 }}-close-registration'
+          annotations:
+            helm.sh/hook: "{{ if ((.Values.zitadel.configmapConfig.DefaultInstance).Restrictions).DisallowPublicOrgRegistration }}post-install,post-upgrade{{ else }}none{{ end }}"
+            helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+        spec:
+          backoffLimit: 2
+          activeDeadlineSeconds: 600
+          template:
+            spec:
+              restartPolicy: Never
+              automountServiceAccountToken: false
+              securityContext:
+                runAsNonRoot: true
+                runAsUser: 1000
+                seccompProfile:
+                  type: RuntimeDefault
+              containers:
+                - name: close-registration
+                  image: docker.io/alpine/k8s:1.35.6
+                  command:
+                    - sh
+                    - /script/close-registration.sh
+                  env:
+                    - name: ZITADEL_URL
+                      value: http{{ if (.Values.zitadel.configmapConfig.TLS).Enabled }}s{{ end }}://{{ include "zitadel.fullname" . }}:{{ .Values.service.port }}
+                    - name: ZITADEL_DOMAIN
+                      value: "{{ .Values.zitadel.configmapConfig.ExternalDomain }}"
+                    - name: ADMIN_TOKEN
+                      valueFrom:
+                        secretKeyRef:
+                          name: iam-admin-pat
+                          key: pat
+                          optional: true
+                  terminationMessagePolicy: FallbackToLogsOnError
+                  resources:
+                    requests:
+                      cpu: 10m
+                      memory: 32Mi
+                    limits:
+                      memory: 128Mi
+                  securityContext:
+                    allowPrivilegeEscalation: false
+                    readOnlyRootFilesystem: true
+                    capabilities:
+                      drop:
+                        - ALL
+                  volumeMounts:
+                    - name: script
+                      mountPath: /script
+                      readOnly: true
+              volumes:
+                - name: script
+                  configMap:
+                    name: '{{ include "zitadel.fullname" . | trunc 44 }}-close-registration'
     extraVolumes:
       - name: database-authority
         secret:
@@ -221,3 +304,6 @@ sol with v1.5:
     tag: v4.20.5
   values/image:
     tag: v4.20.5
+sol with v2.1:
+  values/image/tag: v4.23.2
+  values/login/image/tag: v4.23.2

@@ -71,8 +71,10 @@ describe("a version with a known leak", () => {
       asked()
         .match(/(?<=acceptRisks\.)[\w-]+/g)
         ?.sort(),
-      ["CVE-2026-54917", "CVE-2026-85056"],
+      ["CVE-2026-54917", "zitadel-instance-owner"],
     );
+    site.release({ defaults: "v2.0" });
+    assert.match(asked(), /v4.20.5 lets the owner of any organization .*\n.*imageTags.zitadel to "v4.23.2"/);
     site.release({ defaults: newestDefaults });
     assert.equal(asked(), "");
   });

@@ -1,19 +1,20 @@
 import { z } from "zod";
-import { problemIf } from "../../config/problems.ts";
-import { valueAt } from "../../config/schema-tree.ts";
-import { dnsName } from "../../config/values.ts";
-import { hasChange } from "../../model/defaults/changes.ts";
-import { imageParts, imageVersion } from "../../model/defaults/images.ts";
-import type { ClusterFacts } from "../../model/facts.ts";
-import { defineAddon, deployments, type ExpectedSecret, secretPlaceholder, type Values } from "../addon.ts";
-import { inRange } from "../charts/version-range.ts";
-import { databaseClaimCheck } from "../claim-checks.ts";
-import { missingHost, storageNeed } from "../common-needs.ts";
-import { budgetValues, replicasOf, spreadOverNodes } from "../placement.ts";
-import { postgresCluster } from "../postgres.ts";
-import { gatewayNeeds, gatewayReference, parentOf } from "../routes.ts";
-import { chartVersionOf } from "../versions/chart-version.ts";
-import { imagePaths } from "../versions/image-values.ts";
+import { problemIf } from "../../../config/problems.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
+import { dnsName } from "../../../config/values.ts";
+import { hasChange } from "../../../model/defaults/changes.ts";
+import { imageParts, imageVersion } from "../../../model/defaults/images.ts";
+import type { ClusterFacts } from "../../../model/facts.ts";
+import { defineAddon, deployments, type ExpectedSecret, secretPlaceholder, type Values } from "../../addon.ts";
+import { inRange } from "../../charts/version-range.ts";
+import { databaseClaimCheck } from "../../claim-checks.ts";
+import { missingHost, storageNeed } from "../../common-needs.ts";
+import { budgetValues, replicasOf, spreadOverNodes } from "../../placement.ts";
+import { postgresCluster } from "../../postgres.ts";
+import { gatewayNeeds, gatewayReference, parentOf } from "../../routes.ts";
+import { chartVersionOf } from "../../versions/chart-version.ts";
+import { imagePaths } from "../../versions/image-values.ts";
+import { closeRegistration, closesRegistration } from "./close-registration.ts";
 
 const settings = z.strictObject({
   /** Host name for users and applications, which use it as issuer. @default auth.<domain of the cluster> */
@@ -63,6 +64,12 @@ export default defineAddon({
   check: ({ domain }, { host }) =>
     problemIf(!host && !domain, { ...missingHost("host"), hint: "or give the cluster a domain" }),
   values,
+  warnings: (_facts, _settings, _platform, planned) =>
+    planned && !closesRegistration(planned.values)
+      ? [
+          'values.extraManifests replaces the job that keeps strangers from registering an organization; move your objects to manifests, or check that "Organization Registration allowed" is disabled in Zitadel\'s console',
+        ]
+      : [],
   objectsBefore: (facts, { database: wanted }) => [
     postgresCluster(facts, {
       ...wanted,
@@ -168,6 +175,7 @@ function values(facts: ClusterFacts, { host, gateway, ...chosen }: Settings, ove
       fromSecret("ZITADEL_DATABASE_POSTGRES_ADMIN_PASSWORD", `${database}-app`),
       fromSecret("ZITADEL_FIRSTINSTANCE_ORG_HUMAN_PASSWORD", adminSecret),
     ],
+    extraManifests: closeRegistration(facts),
     // Mounts only the CA certificate: its private key is in the same Secret.
     extraVolumes: [
       {
