@@ -47,7 +47,11 @@ export function serverPodOf(set: KubernetesObject | undefined): ServerPod {
 /** Returns the service account of the jobs, and the Secret with the bucket's key. */
 export function credentialsOf(item: BackupItem, { access }: DataContext): KubernetesObject[] {
   const metadata = { name: backupName(item), namespace: item.namespace };
-  const data = { AWS_ACCESS_KEY_ID: btoa(access.accessKeyId), AWS_SECRET_ACCESS_KEY: btoa(access.secretAccessKey) };
+  const encoded = (text: string): string => Buffer.from(text).toString("base64");
+  const data = {
+    AWS_ACCESS_KEY_ID: encoded(access.accessKeyId),
+    AWS_SECRET_ACCESS_KEY: encoded(access.secretAccessKey),
+  };
   return [
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
     { apiVersion: "v1", kind: "Secret", metadata, data },
