@@ -24,7 +24,8 @@ export async function unusedImageNotices(run: StackRun, outputs: object, prune: 
   const get = await (await import("../status/json-details.ts")).connect(run).catch(() => undefined);
   const call = async <T>(_method: string, path: string) => (await get?.(path)) as T;
   const stored = resources.map((resource) => resource.outputs ?? {});
-  const files = await filesInDrivesOf(stored, get && { call });
+  const { files, isComplete } = await filesInDrivesOf(stored, get && { call });
+  if (!isComplete) return [];
   const unused = unusedImages(retired, [...kept, ...files]);
   if (unused.length === 0) return [];
   return [`no VM uses the boot images ${unused.join(", ")}; to delete them, run ${prune}`];

@@ -5,7 +5,7 @@
  * running VM; `vmstatus`) and src/PVE/QemuMigrate.pm ("local cdrom image").
  */
 import type { ProxmoxApi } from "../api.ts";
-import { mediaIn, readReferences } from "../guest-references.ts";
+import { blindSpot, mediaIn, readReferences } from "../guest-references.ts";
 import { pathOf, type VmAddress, type VmConfig } from "./vm-control.ts";
 import { isSameVm, readInventory } from "./vm-inventory.ts";
 
@@ -66,8 +66,12 @@ export class VmDrives {
  * Returns the files in the drives of VMs. The state only counts for a VM that cannot be read. Also returns the boot
  * images in any drive of any other VM or template.
  * @param resources outputs of all resources in the states
+ * @returns also whether all VMs were read. Otherwise, any other file can be in a drive too
  */
-export async function filesInDrivesOf(resources: readonly object[], api?: Pick<ProxmoxApi, "call">): Promise<string[]> {
+export async function filesInDrivesOf(
+  resources: readonly object[],
+  api?: Pick<ProxmoxApi, "call">,
+): Promise<{ files: string[]; isComplete: boolean }> {
   const stored = resources as { vmId?: number; nodeName?: string; cdrom?: { fileId?: string; interface?: string } }[];
   const vms = stored.filter(({ cdrom }) => cdrom);
   const inventory = api && (await readInventory(api).catch(() => undefined));
@@ -78,7 +82,8 @@ export async function filesInDrivesOf(resources: readonly object[], api?: Pick<P
   });
   const references = api && (await readReferences(api, mediaIn, ({ isVm }) => isVm).catch(() => undefined));
   const others = (references?.found ?? []).map(({ names }) => names.filter((file) => isBootImage(file)));
-  return (await Promise.all([...files, ...others])).flat();
+  const isComplete = references !== undefined && blindSpot(references) === undefined;
+  return { files: (await Promise.all([...files, ...others])).flat(), isComplete };
 }
 
 async function fileIn(api: Pick<ProxmoxApi, "call">, vm: VmAddress, drive: string): Promise<string | undefined> {

@@ -201,5 +201,5 @@ export async function neededFiles(clusters: Clusters, proxmox: Proxmox, stacks: 
 async function filesInDrives(clusters: Clusters, { api }: Proxmox, others: readonly State[]): Promise<string[]> {
   const states = await Promise.all(Object.keys(clusters).map(readStateOf));
   const resources = [...states, ...others].flatMap((state) => Object.values(state).map(({ outputs }) => outputs));
-  return filesInDrivesOf(resources, api);
+  return (await filesInDrivesOf(resources, api)).files;
 }

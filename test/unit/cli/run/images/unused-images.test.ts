@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { unusedImageNotices, unusedImages } from "../../../../../cli/run/images/unused-images.ts";
+import { filesInDrivesOf } from "../../../../../machines/proxmox/vms/vm-drive.ts";
 
 describe("boot images of former releases", () => {
   it("are unused if no VM has them in its drive", () => {
@@ -8,15 +9,27 @@ describe("boot images of former releases", () => {
     assert.deepEqual(unusedImages(retired, files), ["v1.11.4-0123456789ab"]);
   });
 
-  it("are only reported on a site with hosts, because no other site stores them", async () => {
-    const noticesWith = (hosts: object) => {
-      const engine = { folders: { project: import.meta.dirname } };
-      const run = { context: { engine, selection: { files: { shared: { proxmox: { hosts } } } } } };
-      return unusedImageNotices(run, { retiredReleases: { "old v1.11.4-0123456789ab": {} } }, "prune");
+  it("are not reported without an answer from Proxmox VE", async () => {
+    const engine = { folders: { project: import.meta.dirname } };
+    const run = { context: { engine, selection: { files: { shared: { proxmox: { hosts: { pve01: {} } } } } } } };
+    assert.deepEqual(
+      await unusedImageNotices(run, { retiredReleases: { "old v1.11.4-0123456789ab": {} } }, "prune"),
+      [],
+    );
+  });
+
+  it("can be in the drive of a VM that cannot be read", async () => {
+    const image = `local:iso/talos-v1.11.4-${"0".repeat(64)}-nocloud-amd64.iso`;
+    const read = (config: () => object) => {
+      const call = async (_: string, path: string) => {
+        if (path === "/nodes") return [{ node: "a", status: "online" }];
+        if (path.startsWith("/cluster/resources")) return [{ type: "qemu", vmid: 200, node: "a", status: "running" }];
+        return path.startsWith("/access/permissions") ? { "/vms": { "VM.Audit": 1 } } : config();
+      };
+      return filesInDrivesOf([], { call });
     };
-    assert.deepEqual(await noticesWith({ pve01: {} }), [
-      "no VM uses the boot images v1.11.4-0123456789ab; to delete them, run prune",
-    ]);
-    assert.deepEqual(await noticesWith({}), []);
+    const { files, isComplete } = await read(() => ({ ide2: `${image},media=cdrom` }));
+    assert.deepEqual([files[0], isComplete], [image, true]);
+    assert.deepEqual(await read(() => assert.fail("timeout")), { files: [], isComplete: false });
   });
 });
