@@ -4,7 +4,7 @@
  * src/PVE/QemuMigrate.pm (`prepare`, `scan_local_volumes`).
  */
 import { orrery } from "../../config/command-name.ts";
-import type { Preconditions, VmConfig, VmControl } from "../../machines/proxmox/vms/vm-control.ts";
+import { memoryMiBOf, type Preconditions, type VmConfig, type VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import { bootDrive, isBootImage } from "../../machines/proxmox/vms/vm-drive.ts";
 import { type Inventory, unavailableHosts } from "../../machines/proxmox/vms/vm-inventory.ts";
 import { localSnapshots } from "../../machines/proxmox/vms/vm-snapshots.ts";
@@ -33,7 +33,7 @@ export class MigrationTargets {
     if (names.length > 0 && replicas.length === 0) return { reason: `${snapshots} are on a local storage` };
     const tie = tieOf(vm.vmId, config, preconditions);
     if (tie) return { reason: tie };
-    const memoryMiB = Number(/\d+/.exec(String(config.memory ?? 512))?.[0]);
+    const memoryMiB = memoryMiBOf(config);
     const free = (host: string) => this.freeMiB.get(host) ?? 0;
     const crowd = (host: string) => avoided.filter((each) => each === host).length;
     const candidates = (node.hosts ?? [])

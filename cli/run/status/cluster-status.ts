@@ -58,7 +58,7 @@ export async function examineCluster(cluster: DeployedCluster): Promise<void> {
   await reportCertificates(cluster);
   await reportStrandedObjects(cluster);
 
-  if (!isBehind) await reportDifferences(cluster);
+  if (!isBehind) await reportDifferences(cluster, vms);
   if (conditions.length === 0) await reportOtherImages(cluster, running, silent);
   if (conditions.length === 0 && !isBehind) await reportGit(run);
   reportKnownFaults(cluster);
@@ -151,12 +151,16 @@ async function reportStrandedObjects({ run, summary }: DeployedCluster): Promise
 }
 
 /** Compares the nodes with the stack file, except those whose VM has settings that are not in effect yet. */
-async function reportDifferences({ run, clusterState, summary }: DeployedCluster): Promise<void> {
+async function reportDifferences({ run, clusterState, summary }: DeployedCluster, vms: StackVms): Promise<void> {
   if (!run.plan) return;
   const pending = summary.remaining?.flatMap(({ kind, nodes }) => (kind === "vm" ? nodes : [])) ?? [];
-  const nodes = clusterState.stored?.nodes.filter(({ name }) => !pending.includes(name)) ?? [];
+  const nodes = (clusterState.stored?.nodes ?? []).flatMap((node) => {
+    const { ownership } = (vms.isKnown && vms.value.owned.find(({ claim }) => claim.name === node.name)) || {};
+    const config = ownership?.kind === "own" ? ownership.guest.config : undefined;
+    return pending.includes(node.name) ? [] : { ...node, config };
+  });
   const files = clusterFiles(run.context.engine.folders, run.stack);
-  run.outcome.warnings.push(...(await readDifferences(run.plan.facts, files, nodes)));
+  run.outcome.warnings.push(...(await readDifferences(run.stack, run.plan.facts, files, nodes)));
 }
 
 async function reportOtherImages(

@@ -41,6 +41,11 @@ export interface Preconditions {
 
 export type VmConfig = Record<string, string | number | undefined>;
 
+/** The setting is either a number or `current=<number>`. */
+export function memoryMiBOf({ memory = 512 }: VmConfig): number {
+  return Number(/\d+/.exec(String(memory))?.[0]);
+}
+
 /** How a VM has stopped. */
 export type Stop = "clean" | "lost power";
 
