@@ -207,7 +207,11 @@ export const guardGroups = {
     ),
     disks: affecting(
       nodes,
-      fails(proven, "data", "deleting a disk that may be in use or is not the node's, or a VM that has migrated"),
+      fails(
+        proven,
+        "data",
+        "deleting a disk that may be in use or is not the node's, or a VM that is protected, locked or has migrated",
+      ),
       ["delete"],
     ),
     "install-disks": affecting(

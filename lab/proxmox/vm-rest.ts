@@ -77,6 +77,7 @@ export function optionsOf({ config, lock }: VmState) {
   return {
     ...options,
     lock,
+    protection: config.protection === true ? 1 : undefined,
     description: config.description,
     digest: createHash("sha1").update(JSON.stringify(config)).digest("hex"),
   };

@@ -208,6 +208,9 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
   async function configure(vmId: number, config: Properties, unplugged: readonly string[] = []): Promise<void> {
     const check = (vm: VmState) => {
       assertUnlocked(vm);
+      const removed = Object.keys(vm.volumes).find((name) => !isUnused(name) && !volumesOf(config)[name]);
+      if (removed && vm.config.protection === true)
+        throw new ProxmoxError(500, `can't remove drive '${removed}' - protection mode enabled`);
       assertConfig(dataCenter, vm.host, config);
     };
     await act(`POST ${path}/{vmid}/config`, vmId, "qmconfig", (vm) => change(vm, config, unplugged), check);
@@ -311,6 +314,8 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
       if (vm.status === "running" && vm.config.hostpcis?.length > 0) {
         throw new Error("can't migrate running VM which uses passed-through devices: hostpci0");
       }
+      if (vm.status === "running" && vm.replicas?.length && !vm.replicas.includes(target))
+        throw new Error(`Cannot live-migrate replicated VM to node '${target}' - not a replication target`);
       const devices = localDevices(vm.config);
       if (devices.length > 0) throw new Error(`can't migrate VM which uses local devices: ${devices.join(", ")}`);
       const [blocking] = blockingResources(state, vmId, target);

@@ -4,10 +4,15 @@
  * src/PVE/QemuMigrate.pm (`prepare`, `scan_local_volumes`).
  */
 import { orrery } from "../../config/command-name.ts";
-import { memoryMiBOf, type Preconditions, type VmConfig, type VmControl } from "../../machines/proxmox/vms/vm-control.ts";
+import {
+  memoryMiBOf,
+  type Preconditions,
+  type VmConfig,
+  type VmControl,
+} from "../../machines/proxmox/vms/vm-control.ts";
 import { bootDrive, isBootImage } from "../../machines/proxmox/vms/vm-drive.ts";
 import { type Inventory, unavailableHosts } from "../../machines/proxmox/vms/vm-inventory.ts";
-import { localSnapshots } from "../../machines/proxmox/vms/vm-snapshots.ts";
+import { foreignVolumes, localVolumes } from "../../machines/proxmox/vms/vm-snapshots.ts";
 import type { PlacedNode } from "./hosted-cluster.ts";
 
 export type Destination = { target: string; reason?: undefined } | { target?: undefined; reason: string };
@@ -28,7 +33,7 @@ export class MigrationTargets {
   async choose({ node, vm }: PlacedNode, avoided: readonly string[]): Promise<Destination> {
     if (vm.group?.length === 1) return { reason: "its host is in no Proxmox cluster" };
     const [config, preconditions] = await Promise.all([this.vms.config(vm), this.vms.preconditions(vm)]);
-    const { names, replicas } = await localSnapshots(this.vms.api, vm, preconditions);
+    const { names, replicas, jobTargets } = await localVolumes(this.vms.api, vm, preconditions);
     const snapshots = `its snapshots (${names.join(", ")})`;
     if (names.length > 0 && replicas.length === 0) return { reason: `${snapshots} are on a local storage` };
     const tie = tieOf(vm.vmId, config, preconditions);
@@ -44,6 +49,7 @@ export class MigrationTargets {
       const reason =
         refusalOf(preconditions.not_allowed_nodes?.[host]) ??
         (names.length > 0 && !replicas.includes(host) ? `has no replica of ${snapshots}` : undefined) ??
+        (jobTargets.length > 0 && !jobTargets.includes(host) ? "is not a target of its replication" : undefined) ??
         (free(host) < memoryMiB ? "has too little free memory" : await this.cpuProblem(config.cpu, vm.host, host));
       if (reason === undefined) {
         this.freeMiB.set(host, free(host) - memoryMiB);
@@ -64,9 +70,9 @@ export class MigrationTargets {
 
 /** Returns what keeps a running VM from migrating to any host. */
 function tieOf(vmId: number, config: VmConfig, preconditions: Preconditions): string | undefined {
-  const { local_resources: local = [], "mapped-resources": mapped = [], local_disks: disks = [] } = preconditions;
+  const { local_resources: local = [], "mapped-resources": mapped = [] } = preconditions;
   if (local.length + mapped.length > 0) return "it uses devices of its host";
-  const foreign = disks.filter(({ volid }) => !volid.includes(`vm-${vmId}-`));
+  const foreign = foreignVolumes(vmId, preconditions);
   const images = foreign.filter(({ cdrom }) => cdrom);
   // The boot image can still be in the drive. The machines of Cluster API keep theirs in another one.
   if (images.some(({ volid }) => isBootImage(volid) && String(config[bootDrive]).startsWith(volid))) {
@@ -78,5 +84,6 @@ function tieOf(vmId: number, config: VmConfig, preconditions: Preconditions): st
 
 function refusalOf(problems: Record<string, unknown> = {}): string | undefined {
   if (problems["blocking-ha-resources"]) return "is excluded by a rule for high availability";
+  if (problems["guest-identity-unsupported"]) return "runs an older Proxmox VE";
   return Object.keys(problems).length > 0 ? "lacks a storage or device of the VM" : undefined;
 }

@@ -1,12 +1,11 @@
 /** Deletes the VMs of a cluster and resets its bare metal. Each step follows from what the machines report. */
 
-import { qm } from "../../config/command-name.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { volumeOwnerId } from "../../machines/proxmox/pod-volumes.ts";
 import { identifyVms } from "../../machines/proxmox/vms/identify-vms.ts";
-import { pathOf, VmControl } from "../../machines/proxmox/vms/vm-control.ts";
+import { pathOf, type VmConfig, VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import type { ListedGuest } from "../../machines/proxmox/vms/vm-inventory.ts";
-import { requireDeletable } from "../../machines/proxmox/vms/vm-lock.ts";
+import { requireUnlocked } from "../../machines/proxmox/vms/vm-lock.ts";
 import { ownershipOf, type VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
 import { requireWithin } from "../../machines/wait.ts";
 import type { Deployed } from "../../model/facts.ts";
@@ -31,7 +30,7 @@ export interface Machines {
   log: (message: string) => void;
 }
 
-type Vm = ListedGuest & { node: string };
+type Vm = ListedGuest & { node: string; config: VmConfig };
 
 /** @throws Error if Proxmox VE would refuse to delete one of the VMs, or would delete more than its disks */
 export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
@@ -57,13 +56,12 @@ export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
     disks.push(deletions.findings({ claim: known, ownership }, { cause: "deletion", deployed }));
     if (vm.vmId === volumeOwnerId)
       problems.push(`${refusal}, because its ID owns the volumes of proxmox-csi; first give the node another one`);
-    if (Number(vm.config.protection))
-      problems.push(`${refusal}, because it is protected; run \`${qm()} set ${vm.vmId} --protection 0\` on ${vm.host}`);
     found.push({ ...vm, node: known.name });
   }
   problems.push(...textsOf((await Promise.all(disks)).flat(), "refusal", "unknown"));
   enforce(decided("new-keys-vms", refusedIf(problems.join("\n"))));
-  for (const vm of found) await requireDeletable(api, vm, `the VM of ${vm.node} was not deleted`, log);
+  for (const vm of found.filter(({ config }) => config.lock === "backup"))
+    await requireUnlocked(api, vm, `the VM of ${vm.node} was not deleted`, log);
   return found;
 }
 

@@ -9,7 +9,7 @@ import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { ApartRule, haHost } from "../../machines/proxmox/ha/anti-affinity.ts";
 import { HaMembership } from "../../machines/proxmox/ha/membership.ts";
 import { VmDrives } from "../../machines/proxmox/vms/vm-drive.ts";
-import { deletionLockProblem, requireDeletable } from "../../machines/proxmox/vms/vm-lock.ts";
+import { requireDeletable } from "../../machines/proxmox/vms/vm-lock.ts";
 import { whileAnswering } from "../../machines/tools/idle-timeout.ts";
 import type { Canaries } from "../../model/canaries.ts";
 import { requireCredential } from "../../model/credentials.ts";
@@ -19,7 +19,7 @@ import { messageOf } from "../../model/message.ts";
 import type { MaybeObserved } from "../../model/observed.ts";
 import { once } from "../../model/once.ts";
 import { types } from "../../model/resource-types.ts";
-import { allowed, refused, unknown, type Verdict } from "../../model/verdict.ts";
+import { allowed, unknown, type Verdict } from "../../model/verdict.ts";
 import { erasuresIn } from "../backup/data/erasures.ts";
 import type { StoreAccess } from "../backup/store.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
@@ -466,15 +466,9 @@ export class NodeHooks {
     await Promise.all(options.cluster.nodes.filter((node) => node.macAddresses).map(reset));
   });
 
-  /** Returns what {@link leave} will decide. */
+  /** Returns what {@link leave} will decide. The plan has checked that Proxmox VE would delete the VM. */
   private async removalVerdict(node: string): Promise<Verdict> {
-    const { vmId, live } = this.args.deployed.nodes.get(node) ?? {};
-    const hasVm = vmId !== undefined && live && !live.isOffline;
-    const problem = hasVm && (await deletionLockProblem(this.proxmox, { vmId, host: live.host }));
-    if (!problem) return (await this.operations()).configurations.removal.verdict(node);
-    return refused(`\`up\` will not remove ${node}: ${problem}`, {
-      error: `${node} was not removed, because ${problem}`,
-    });
+    return (await this.operations()).configurations.removal.verdict(node);
   }
 
   private async describeInstallation(name: string): Promise<PlannedChange | undefined> {

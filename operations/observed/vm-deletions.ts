@@ -1,4 +1,7 @@
-/** Observes what the deletion of a VM would take with it. The plan, the hooks and the commands all ask this class. */
+/**
+ * Observes whether Proxmox VE would delete a VM, and what that would take with it. The plan, the hooks and the commands
+ * all ask this class.
+ */
 
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
@@ -13,6 +16,7 @@ import {
   type ListedGuest,
   readInventory,
 } from "../../machines/proxmox/vms/vm-inventory.ts";
+import { deletionProblem } from "../../machines/proxmox/vms/vm-lock.ts";
 import { describeGuest } from "../../machines/proxmox/vms/vm-ownership.ts";
 import type { VmValues } from "../../machines/proxmox/vms/vm-volumes.ts";
 import type { Deployed } from "../../model/facts.ts";
@@ -80,8 +84,11 @@ export class VmDeletions {
     const found = await observe(() =>
       this.read({ name, vmId, host, config: guest?.config ?? {}, deletesUnreferenced }, deletion),
     );
-    if (found.isKnown) return found.value;
+    const problem = guest && deletionProblem({ vmId, host }, guest.config);
+    const ofVm = refusals(problem && `cannot delete ${name}, because ${problem}`);
+    if (found.isKnown) return [...ofVm, ...found.value];
     return [
+      ...ofVm,
       finding.unknown(
         `cannot check which volumes are deleted with the VM of ${name}: ${found.reason}; fix the cause, then try again`,
       ),

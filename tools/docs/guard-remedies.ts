@@ -49,7 +49,7 @@ export const remedies: Record<GuardName, string> = {
   hazards: "revert the edit, or first take the steps in the message",
   "used-objects": "move your objects first, or list it in `allowDataLoss`",
   storage: "add nodes, or reduce the replica count",
-  disks: "move or reassign the disk first, or refresh",
+  disks: "move or reassign the disk first, fix the VM as the message describes, or refresh",
   "install-disks": "choose another `installDisk`, or wipe the disk",
   "user-volumes": "repair the user volume first",
   "running-nodes": findState,

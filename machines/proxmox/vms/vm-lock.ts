@@ -1,6 +1,7 @@
 /**
- * Proxmox VE does not change, stop or delete a locked VM.
- * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/API2/Qemu.pm and src/PVE/QemuServer.pm (`check_lock`).
+ * Proxmox VE does not change, stop or delete a locked VM, and deletes neither a protected VM nor one of its drives.
+ * Source: github.com/proxmox/qemu-server, 9.2.26: src/PVE/API2/Qemu.pm and src/PVE/QemuServer.pm (`check_lock`,
+ * `check_protection`).
  */
 import { qm } from "../../../config/command-name.ts";
 import { waitUntil } from "../../wait.ts";
@@ -9,12 +10,19 @@ import { pathOf, type VmAddress, type VmConfig } from "./vm-control.ts";
 
 const backupSeconds = 1800;
 
-/** Returns undefined for a VM that cannot be read. Proxmox VE enforces its locks itself, and a lost VM has none. */
-function lockOf(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<string | undefined> {
-  return api.call<VmConfig>("GET", `${pathOf(vm)}/config`).then(
-    (config) => config?.lock?.toString(),
-    () => undefined,
-  );
+/** Returns nothing for a VM that cannot be read. Proxmox VE enforces its locks itself, and a lost VM has none. */
+async function configOf(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<VmConfig> {
+  return (await api.call<VmConfig>("GET", `${pathOf(vm)}/config`).catch(() => undefined)) ?? {};
+}
+
+async function lockOf(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<string | undefined> {
+  return (await configOf(api, vm)).lock?.toString();
+}
+
+export function protectionProblem({ vmId, host }: VmAddress, { protection }: VmConfig): string | undefined {
+  return Number(protection)
+    ? `its VM is protected; run \`${qm()} set ${vmId} --protection 0\` on ${host} first`
+    : undefined;
 }
 
 export function lockProblem({ vmId, host }: VmAddress, lock: string): string {
@@ -44,14 +52,21 @@ export async function requireUnlocked(
   if (lock) throw new Error(`${refusal}, because ${lockProblem(vm, lock)}`);
 }
 
-/** Returns why {@link requireDeletable} would fail without waiting; undefined if it would not. */
-export async function deletionLockProblem(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<string | undefined> {
-  const lock = await lockOf(api, vm);
-  return lock && lock !== "backup" && lock !== "suspended" ? lockProblem(vm, lock) : undefined;
+/**
+ * Returns why Proxmox VE would refuse to delete a VM; undefined if it would not, or only until its backup has ended. It
+ * deletes a hibernated VM despite its lock (`destroy_vm`), and `purge` covers its HA resource and its replication jobs.
+ */
+export function deletionProblem(vm: VmAddress, config: VmConfig): string | undefined {
+  const { lock } = config;
+  return lock && lock !== "backup" && lock !== "suspended"
+    ? lockProblem(vm, String(lock))
+    : protectionProblem(vm, config);
 }
 
-/** Like {@link requireUnlocked}, but Proxmox VE deletes a hibernated VM despite its lock (`destroy_vm`). */
+/** Like {@link requireUnlocked}, but throws for a {@link deletionProblem}. */
 export const requireDeletable: typeof requireUnlocked = async (api, vm, refusal, log) => {
-  const lock = await lockOf(api, vm);
-  if (lock && lock !== "suspended") await requireUnlocked(api, vm, refusal, log);
+  const config = await configOf(api, vm);
+  const problem = deletionProblem(vm, config);
+  if (problem) throw new Error(`${refusal}, because ${problem}`);
+  if (config.lock === "backup") await requireUnlocked(api, vm, refusal, log);
 };

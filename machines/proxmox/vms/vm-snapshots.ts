@@ -13,16 +13,32 @@ export async function snapshotsOf(api: Api, vm: VmAddress): Promise<string[]> {
   return listed.flatMap(({ name }) => (name === "current" ? [] : name)).sort();
 }
 
-/** Returns the snapshots that prevent a live migration, and the hosts to which it is still possible. */
-export async function localSnapshots(
+/** What the local volumes of a running VM allow. */
+interface LocalVolumes {
+  /** Snapshots that prevent a live migration, except to `replicas`. */
+  names: string[];
+  /** Hosts to which it can migrate with these snapshots. */
+  replicas: string[];
+  /** Targets of its replication jobs. If it has any, only root can migrate it to another host (`migrate_vm`). */
+  jobTargets: string[];
+}
+
+export async function localVolumes(
   api: Api,
   { host, vmId }: VmAddress,
   { local_disks: disks = [] }: Preconditions,
-): Promise<{ names: string[]; replicas: string[] }> {
+): Promise<LocalVolumes> {
   const tied = disks.filter((disk) => disk.referenced_in_snapshot && !disk.is_vmstate && !disk.is_cloudinit);
   const names = [...new Set(tied.flatMap((disk) => Object.keys(disk.referenced_in_snapshot ?? {})))].sort();
-  if (tied.length === 0 || tied.some(({ cdrom, replicate }) => cdrom || replicate === 0))
-    return { names, replicas: [] };
-  const jobs = await api.call<{ target: string }[]>("GET", `/nodes/${host}/replication?guest=${vmId}`);
-  return { names, replicas: jobs.map(({ target }) => target) };
+  const jobs = disks.some(({ cdrom }) => !cdrom)
+    ? await api.call<{ target: string }[]>("GET", `/nodes/${host}/replication?guest=${vmId}`)
+    : [];
+  const jobTargets = jobs.map(({ target }) => target);
+  const isReplicated = tied.every(({ cdrom, replicate }) => !cdrom && replicate !== 0);
+  return { names, replicas: isReplicated ? jobTargets : [], jobTargets };
+}
+
+/** Returns the local volumes and CD images that a VM does not own, and with which it cannot migrate. */
+export function foreignVolumes(vmId: number, { local_disks: disks = [] }: Preconditions) {
+  return disks.filter(({ volid }) => !volid.includes(`vm-${vmId}-`));
 }

@@ -1,6 +1,6 @@
 /**
  * Checks a VM in Proxmox VE before it is updated. The update would remove disks and devices that someone else has
- * added, and a lock, a snapshot or a leftover volume can make it fail halfway.
+ * added, and a lock, its protection, a snapshot or a leftover volume can make it fail halfway.
  */
 import { cliWithoutStack, needsRealCluster, orrery, settingsPlace } from "../../../config/command-name.ts";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
@@ -9,8 +9,9 @@ import { removedDisks, shiftProblem } from "../../../machines/proxmox/vms/disk-o
 import { revertedSettings } from "../../../machines/proxmox/vms/manual-settings.ts";
 import { devicesDiffer, isEmptied, mtuProblem } from "../../../machines/proxmox/vms/vm-changes.ts";
 import { type VmAddress, type VmConfig, VmControl } from "../../../machines/proxmox/vms/vm-control.ts";
-import { lockProblem } from "../../../machines/proxmox/vms/vm-lock.ts";
-import { localSnapshots, snapshotsOf } from "../../../machines/proxmox/vms/vm-snapshots.ts";
+import { isBootImage } from "../../../machines/proxmox/vms/vm-drive.ts";
+import { lockProblem, protectionProblem } from "../../../machines/proxmox/vms/vm-lock.ts";
+import { foreignVolumes, localVolumes, snapshotsOf } from "../../../machines/proxmox/vms/vm-snapshots.ts";
 import { pendingUuidProblem, sentUuidProblem } from "../../../machines/proxmox/vms/vm-uuid.ts";
 import {
   addressOf,
@@ -56,6 +57,8 @@ export async function findObstacle(api: Api, update: VmUpdate): Promise<Rejectio
   const snapshots = (action: string) => async () => snapshotProblem(vm, await snapshotsOf(api, vm), action);
   // Proxmox VE has no preconditions for a VM during its backup. `up` checks after it has waited.
   const migrates = old.nodeName !== next.nodeName && old.started !== false && !lock;
+  const removesDisk = !isImported && removedDisks(old, next).length > 0;
+  const losesDrive = removesDisk || moved.includes(cloudInit) || (isEmptied(next) && !isEmptied(old));
   const checks: [part: string, applies: boolean, find: () => Promise<string | undefined>][] = [
     ["UUID", config.isKnown, async () => pendingUuidProblem(vm, await new VmControl(api).settings(vm))],
     ["UUID", next.smbios !== undefined, async () => sentUuidProblem(old, next, read())],
@@ -66,13 +69,14 @@ export async function findObstacle(api: Api, update: VmUpdate): Promise<Rejectio
     ["disks", true, async () => emptyEntryProblem(update)],
     ["disks", changes("disks"), async () => staleDiskProblem(update, read(), refresh)],
     ["disks", changes("disks"), async () => shiftProblem(old, next, refresh)],
-    ["disks", !isImported && removedDisks(old, next).length > 0, snapshots("delete a disk")],
+    ["disks", removesDisk, snapshots("delete a disk")],
     ["NIC", changes("networkDevices"), async () => cardProblem(update, read())],
     ["NIC", changes("networkDevices"), () => bridgeProblem(api, update)],
     ["system disk", isEmptied(old) || isEmptied(next), async () => systemDiskProblem(update, read())],
     ["system disk", isEmptied(old) || isEmptied(next), snapshots("delete its system disk")],
     ["storage", moved.some((name) => name !== cloudInit), snapshots("move its volumes")],
     ["storage", moved.includes(cloudInit), () => driveProblem(api, update, read())],
+    ["disks", losesDrive && config.isKnown, async () => protectionProblem(vm, read())],
     ["host", migrates, () => liveMigrationProblem(api, vm, update)],
   ];
   for (const [part, , find] of checks.filter(([, applies]) => applies)) {
@@ -118,15 +122,29 @@ async function driveProblem(api: Api, { stack, old, next }: VmUpdate, config: Vm
   return left.length > 0 ? `a leftover volume blocks its cloud-init drive; ${freeingHint(left, host)}` : undefined;
 }
 
-async function liveMigrationProblem(api: Api, vm: VmAddress, { next }: VmUpdate): Promise<string | undefined> {
+/**
+ * Leaves out what the update changes before the migration: mapped devices, the boot image and Orrery's HA rule.
+ * Source: github.com/proxmox/qemu-server, 9.2.26: src/PVE/API2/Qemu.pm (`migrate_vm`, `migrate_vm_precondition`).
+ */
+async function liveMigrationProblem(api: Api, vm: VmAddress, { old, next }: VmUpdate): Promise<string | undefined> {
   const target = String(next.nodeName);
   const preconditions = await new VmControl(api).preconditions(vm);
+  const because = (cause: string, remedy: string): string =>
+    `its VM cannot migrate to ${target}, because ${cause}; to leave it there, set \`overrides.${next.name}.host: ${vm.host}\`, or ${remedy}`;
   const devices = preconditions.local_resources?.join(", ");
-  if (devices) {
-    return `its VM cannot migrate to ${target}, because it uses ${devices} of ${vm.host}; to leave it there, set \`overrides.${next.name}.host: ${vm.host}\`, or remove ${devices} in Proxmox VE`;
-  }
-  const { names, replicas } = await localSnapshots(api, vm, preconditions);
-  return replicas.includes(target) ? undefined : snapshotProblem(vm, names, "migrate its local volumes");
+  if (devices) return because(`it uses ${devices} of ${vm.host}`, `remove ${devices} in Proxmox VE`);
+  const ofTarget = preconditions.not_allowed_nodes?.[target] ?? {};
+  const missing = [...storagesOf(old).values()].find((each) => [ofTarget.unavailable_storages].flat().includes(each));
+  if (missing) return because(`that host lacks its storage ${missing}`, "move its disks in a separate `up` first");
+  if (ofTarget["guest-identity-unsupported"])
+    return because(`${vm.host} runs a newer Proxmox VE`, `update ${target} first`);
+  const { names, replicas, jobTargets } = await localVolumes(api, vm, preconditions);
+  const ofSnapshots = replicas.includes(target) ? undefined : snapshotProblem(vm, names, "migrate its local volumes");
+  if (ofSnapshots) return ofSnapshots;
+  if (jobTargets.length > 0 && !jobTargets.includes(target))
+    return because(`${vm.host} only replicates it to ${jobTargets.join(", ")}`, `add a replication job for ${target}`);
+  const foreign = foreignVolumes(vm.vmId, preconditions).find(({ volid }) => !isBootImage(volid));
+  return foreign && because(`it uses ${foreign.volid} on a local storage of ${vm.host}`, "detach that first");
 }
 
 function snapshotProblem({ vmId, host }: VmAddress, names: string[], action: string): string | undefined {

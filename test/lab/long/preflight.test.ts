@@ -59,7 +59,23 @@ describe("the preflight of plain Pulumi", () => {
       site.changeWorld(({ parts }) => Object.assign(parts.proxmox.vms[102021], { lock }));
     setLock("snapshot");
     const program = () => luna({ workers: { wk: { suffixes: [22] } } });
-    await assertRefused(program, /lunawk01 was not removed, because its VM is locked/).finally(setLock);
+    await assertRefused(program, /cannot delete lunawk01, because its VM is locked/).finally(setLock);
+  });
+
+  it("refuses a removal and a destroy while a VM is protected in Proxmox VE", async () => {
+    const protect = (protection?: true) =>
+      site.changeWorld(({ parts }) => Object.assign(parts.proxmox.vms[102021].config, { protection }));
+    const hint = /cannot delete lunawk01, because its VM is protected; run `.*qm set 102021 --protection 0`/;
+    protect(true);
+    try {
+      await assertRefused(() => luna({ workers: { wk: { count: 0 } } }), hint);
+      const mark = site.mark();
+      assert.match(await site.pulumi("destroy", () => luna()), hint);
+      const deletions = site.recordsSince(mark).filter(({ kind }) => /^(vm|node|helm)\./.test(kind));
+      assert.deepEqual([deletions, site.vmCount()], [[], 2]);
+    } finally {
+      protect();
+    }
   });
 
   it("leaves inputs to the hooks if the engine transforms them", async () => {

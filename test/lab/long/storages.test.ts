@@ -171,7 +171,7 @@ describe("VMs on a stock host", () => {
     });
     assert.match(await failure(), /would delete the detached disk unused0 .* added by hand; remove it/);
     byHand(({ volumes }) => delete volumes.unused0);
-    assert.match(await failure(), /^lunawk01 was not removed, because its VM is locked \(snapshot\)/);
+    assert.match(await failure(), /cannot delete lunawk01, because its VM is locked \(snapshot\)/);
     assert.deepEqual(
       actions().filter((kind) => kind === "node.delete"),
       [],

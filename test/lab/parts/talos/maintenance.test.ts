@@ -111,6 +111,14 @@ describe("the maintenance of a host", () => {
     assert.equal((await maintain())[0], "node11: pve02");
   });
 
+  it("only migrates a replicated VM to a target of its replication", async () => {
+    const vm = Object.assign(rig.vmOf("node11"), { volumes: { scsi0: { storage: "local", sizeGiB: 40 } } });
+    for (const target of ["pve02", "pve03"]) {
+      vm.replicas = [target];
+      assert.equal((await plan()).steps.map(text)[0], `node11: ${target}`);
+    }
+  });
+
   it("refuses what would cost the cluster, and changes nothing", async () => {
     const problems = async (migrates = false) => (await plan(migrates)).problems.join("\n");
     rig.vmOf("node12").host = "pve01";

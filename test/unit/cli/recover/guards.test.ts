@@ -102,7 +102,7 @@ describe("the guards of recover", () => {
       assert.deepEqual(changes, isRefused ? [] : ["POST stop", `DELETE ${vmId}`]),
     );
   }
-  testGuard("new-keys-vms", /it is protected/, (isHarmful) => {
+  testGuard("new-keys-vms", /its VM is protected/, (isHarmful) => {
     replies.config = { net0, protection: Number(isHarmful) };
     return remove(isHarmful);
   });

@@ -47,6 +47,19 @@ const wordsFor = async (situation: object) =>
     .map(({ kind }) => ({ refusal: "refused", warning: "warned", unknown: "unknown" })[kind])
     .join();
 
+describe("a VM that Proxmox VE would not delete", () => {
+  for (const cause of ["removal", "deletion"]) {
+    it(`stops a ${cause} if it is protected or locked, but not for a backup or its hibernation`, async () => {
+      const text = async (config: object) => (await findings({ config, cause })).map((each) => each.text).join();
+      assert.match(await text({ protection: 1 }), /^cannot delete wk, because .* `.*qm set 100 --protection 0` on a/);
+      assert.match(await text({ protection: 1, lock: "backup" }), /its VM is protected/);
+      assert.match(await text({ lock: "snapshot" }), /its VM is locked \(snapshot\)/);
+      for (const config of [{ protection: 0 }, { lock: "backup" }, { lock: "suspended" }])
+        assert.equal(await text(config), "");
+    });
+  }
+});
+
 describe("a disk that would be deleted with its VM", () => {
   const moved = { scsi1: ours(0, 100, "tank"), unused0: volume(1) };
   const rows: [

@@ -111,11 +111,47 @@ describe("obstacles to the update of a VM", () => {
 
   it("are local snapshots for a migration to a host without a replica", async () => {
     const replies = {
-      migrate: { local_disks: [{ referenced_in_snapshot: { s: 1 } }] },
+      migrate: { local_disks: [{ volid: "lvm:vm-7-disk-0", referenced_in_snapshot: { s: 1 } }] },
       replication: [{ target: "b" }],
     };
     assert.equal(await find({ nodeName: "b" }, {}, replies), "");
     assert.match(await find({ nodeName: "c" }, {}, replies), /cannot migrate its local volumes/);
+  });
+
+  const local = (volid: string, more = {}) => ({ local_disks: [{ volid, ...more }] });
+  const onTarget = (problems: object) => ({ not_allowed_nodes: { b: problems } });
+  const image = `local:iso/talos-v1.14.1-${"0".repeat(64)}-nocloud-amd64.iso`;
+  for (const [what, migrate, replication, reason] of [
+    ["its own local disk", local("lvm:vm-7-disk-0"), [], /^$/],
+    ["a replica on the target", local("lvm:vm-7-disk-0"), [{ target: "c" }, { target: "b" }], /^$/],
+    ["a replica elsewhere", local("lvm:vm-7-disk-0"), [{ target: "c" }], /only replicates it to c; .* job for b$/],
+    ["a pod's local volume", local("lvm:vm-9999-pvc-1"), [], /uses lvm:vm-9999-pvc-1 on a local storage of a/],
+    ["another CD image", local("local:iso/rescue.iso", { cdrom: 1 }), undefined, /uses local:iso.rescue.iso/],
+    ["the boot image", local(image, { cdrom: 1 }), undefined, /^$/],
+    [
+      "a storage that the target lacks",
+      onTarget({ unavailable_storages: ["lvm"] }),
+      [],
+      /that host lacks its storage lvm/,
+    ],
+    ["the boot image's storage", onTarget({ unavailable_storages: ["local"] }), [], /^$/],
+    ["an older target", onTarget({ "guest-identity-unsupported": "too old" }), [], /update b first$/],
+  ]) {
+    it(`are judged for a migration with ${what}`, async () => {
+      assert.match(await find({ nodeName: "b" }, {}, { migrate, replication }), reason);
+    });
+  }
+
+  it("are the protection of a VM that would lose a drive", async () => {
+    const config = { protection: 1, scsi0: "lvm:vm-7-disk-0,size=40G" };
+    const replies = { snapshot: [], content: [] };
+    const hint = /^its VM is protected; run `.*qm set 7 --protection 0` on a first$/;
+    const drive = { initialization: { datastoreId: "lvm", fileFormat: "raw" } };
+    for (const change of [emptied, drive]) {
+      assert.match(await find(change, config, replies), hint);
+      assert.equal(await find(change, { ...config, protection: 0 }, replies), "");
+    }
+    assert.equal(await find(grown, config, replies), "");
   });
 
   it("are devices of the host for a migration", async () => {
