@@ -124,9 +124,10 @@ export class ClusterTools {
   }
 
   private async talosctl(write: Tools["write"]): Promise<Talosctl> {
-    const { talos, talosconfig } = this.cluster;
+    const { talos, talosconfig, nodes, offline = [] } = this.cluster;
+    const names = [...nodes, ...offline].map(({ name }) => name);
     try {
-      return new Talosctl(talos, await write("talosconfig", await talosconfig()), this.signal);
+      return new Talosctl(talos, await write("talosconfig", await talosconfig()), this.signal, names);
     } catch (error) {
       if (!(error instanceof MissingCredential)) throw error;
       return new MaintenanceTalosctl(talos, await write("talosconfig", noContexts), this.signal);

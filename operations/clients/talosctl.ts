@@ -15,8 +15,10 @@ import {
   ToolTimeout,
 } from "../../machines/tools/run-tool.ts";
 import { commandOf } from "../../machines/tools/tool-errors.ts";
+import { LastingError } from "../../machines/wait.ts";
 import { hostOfEndpoint } from "../../model/endpoint.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { messageOf } from "../../model/message.ts";
 import { failedWith } from "./errors.ts";
 import { type EtcdStatus, etcdStatusIn, isHealthyMember } from "./etcd-status.ts";
 import { type Disk, parseResources, type TalosResource, type TalosType } from "./talos-resources.ts";
@@ -26,6 +28,27 @@ export interface NodeAddress {
   address: string;
   /** Another one of its addresses, which is the only one in maintenance mode. @default `address` */
   leasedAddress?: string;
+  /** A node that is being renamed can report either name. @default none */
+  formerName?: string;
+  /** Whether a request may change any node of the cluster that has the address. @default false */
+  isUnchecked?: boolean;
+}
+
+/** Another node of the cluster has a node's address, for example from DHCP. */
+export class OtherMachine extends LastingError {
+  /** The message without its advice. */
+  readonly problem: string;
+
+  constructor({ name, address }: NodeAddress, found: string) {
+    const problem = `the machine at ${address} is the node ${found}`;
+    super(`${problem}, not ${name}; give each node its own address, then run the command again`);
+    this.problem = problem;
+  }
+}
+
+/** Returns the message of an error, without the advice of an {@link OtherMachine}, for a command that continues. */
+export function problemOf(error: unknown): string {
+  return error instanceof OtherMachine ? error.problem : messageOf(error);
 }
 
 export interface EtcdMember {
@@ -75,6 +98,10 @@ const quick: RunOptions = { timeoutSeconds: 10 };
 /** Requests that only read. Those for etcd are missing, because they hang wherever it does not run. */
 const repeatable = /^(get |version$|list |containers |kubeconfig -$|service \S+$|apply-config .*--dry-run)/;
 
+/** Requests that stop or change the configured machine that gets them. A machine in maintenance mode has no name. */
+const changing =
+  /^(?!.* --(insecure|dry-run)\b)(apply-config|bootstrap|reboot|reset|shutdown|upgrade |service \S+ \w|etcd (defrag|forfeit|leave))/;
+
 /** Time for the download of a snapshot, in seconds. The database has up to 8 GB. */
 const snapshotSeconds = 1800;
 
@@ -83,12 +110,29 @@ export class Talosctl {
   private readonly program: string;
   private readonly talosconfig: string;
   private readonly signal?: AbortSignal;
+  private readonly nodeNames: readonly string[];
 
-  /** @param talos version of the release, which determines the `talosctl` */
-  constructor(talos: string, talosconfig: string, signal?: AbortSignal) {
+  /**
+   * @param talos version of the release, which determines the `talosctl`
+   * @param nodeNames of the cluster's nodes, none of which gets a change that is meant for another. @default none
+   */
+  constructor(talos: string, talosconfig: string, signal?: AbortSignal, nodeNames: readonly string[] = []) {
     this.program = talosctlProgram(talos);
     this.talosconfig = talosconfig;
     this.signal = signal;
+    this.nodeNames = nodeNames;
+  }
+
+  /**
+   * Runs before each request that stops or changes a node. Call it directly to refuse earlier, such as before a drain.
+   * Mutual TLS already excludes other clusters, and a patch can give the node any name that no other one has.
+   * @throws OtherMachine; ToolError if the machine does not report its name
+   */
+  async requireOwnMachine(node: NodeAddress): Promise<void> {
+    const others = this.nodeNames.filter((name) => name !== node.name && name !== node.formerName);
+    if (node.isUnchecked || others.length === 0) return;
+    const found = await this.nodeName(node);
+    if (others.includes(found)) throw new OtherMachine(node, found);
   }
 
   /** Returns the state of a node's etcd service: `Preparing` until it has joined a cluster, then `Running`. */
@@ -385,6 +429,7 @@ export class Talosctl {
 
   /** Like {@link call}, but returns the output regardless of the exit code. A read is repeated once after a timeout. */
   async tryCall(node: NodeAddress, args: string[], options: RunOptions = {}): Promise<ToolResult> {
+    if (changing.test(args.join(" "))) await this.requireOwnMachine(node);
     const target = ["--talosconfig", this.talosconfig, "-n", node.address, "-e", node.address];
     const what = `talosctl ${commandOf(args)} on ${node.name} (${node.address})`;
     const attempt = () =>

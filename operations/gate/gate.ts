@@ -13,7 +13,6 @@ import { Leaders, waitForLeaders } from "../health/leader-election.ts";
 import type { Before } from "../health/node-health.ts";
 import { type GateOptions, type NodeUpdate, RolloutState, type Wait } from "../health/rollout-state.ts";
 import type { ToleranceResult } from "../health/tolerance.ts";
-import { requireOwnMachine } from "../observed/find-machine.ts";
 import { errorBehind, observe } from "../observed/observation.ts";
 import { uncordonAfter } from "./drain.ts";
 import { isHung, isSilent, planEntry } from "./entry-decision.ts";
@@ -81,7 +80,7 @@ export class Gate extends Operation<GateOptions> {
     if (before.isKnown) update.before = before.value;
     else if (!update.cutsPower) throw errorBehind(before);
     // Proxmox VE finds a VM without its address.
-    if (!update.cutsPower) await requireOwnMachine(node, tools, update.formerName);
+    if (!update.cutsPower) await tools.talosctl.requireOwnMachine({ ...node, formerName: update.formerName });
     update.isHung = isHung({ node, update, seen: seen.nodes }, { hasTalosAnswered: before.isKnown });
     this.options.announce?.(`${node.name} ${update.isHung ? "reboots" : "is drained and reboots"}`);
     if (update.isHung) this.options.log(`${node.name} is not drained, because it does not answer`);

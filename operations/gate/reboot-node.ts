@@ -6,7 +6,6 @@ import type { Progress } from "../clients/progress.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import type { NodeUpdate } from "../health/rollout-state.ts";
 import { waitingFor } from "../health/wait-causes.ts";
-import { requireOwnMachine } from "../observed/find-machine.ts";
 import { type Observation, observe } from "../observed/observation.ts";
 
 /** Time for a machine to answer after a reboot, in seconds: `talosctl`'s default. Servers test their hardware. */
@@ -41,10 +40,10 @@ export async function rebootNode(
   { update, configuration, address, healthTimeoutSeconds = 0, viaFirmware, progress }: Permission & RebootChanges,
 ): Promise<void> {
   const { talosctl, write } = tools;
-  await requireOwnMachine(node, tools, update?.formerName);
+  const target = { ...node, formerName: update?.formerName };
   const { bootedAt } = update?.before ?? (await talosctl.machineStatus(node));
-  if (configuration) await talosctl.applyAtNextBoot(node, await write(`${node.name}.yaml`, configuration));
-  await talosctl.reboot(node, viaFirmware || update?.hasWrittenSystem);
+  if (configuration) await talosctl.applyAtNextBoot(target, await write(`${node.name}.yaml`, configuration));
+  await talosctl.reboot(target, viaFirmware || update?.hasWrittenSystem);
   if (address) Object.assign(node, { address, nextAddress: undefined });
   const seconds = Math.max(bootSeconds, healthTimeoutSeconds);
   const missing = await waitForBoot(node, bootedAt, talosctl, progress, seconds);

@@ -12,7 +12,7 @@ import { requireWithin } from "../../machines/wait.ts";
 import { messageOf } from "../../model/message.ts";
 import type { ClusterTools } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
-import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { type NodeAddress, OtherMachine, problemOf, type Talosctl } from "../clients/talosctl.ts";
 import { answerOf } from "../observed/liveness/talos-probe.ts";
 
 interface StopOptions {
@@ -32,7 +32,7 @@ export async function stopVm(node: NodeAddress, vm: ListedGuest, options: StopOp
     withTalos(node, options, work).then(
       () => true,
       (error: unknown) => {
-        log(`Proxmox VE shuts ${node.name} down, and Talos may drain it first: ${messageOf(error)}`);
+        log(`Proxmox VE shuts ${node.name} down, and Talos may drain it first: ${problemOf(error)}`);
         return false;
       },
     );
@@ -50,16 +50,21 @@ export async function stopVm(node: NodeAddress, vm: ListedGuest, options: StopOp
 }
 
 /**
- * Stops a machine without Proxmox VE. Returns false if it is silent or has no configuration.
+ * Stops a machine without Proxmox VE, even if it does not report its name, because the power can be about to fail.
+ * Returns false if it is silent or has no configuration.
  * @throws Error if it may still run
  */
 export function stopWithTalos(node: NodeAddress, options: StopOptions): Promise<boolean> {
-  const { timeoutSeconds } = options;
+  const { timeoutSeconds, log } = options;
   return withTalos(node, options, async (talosctl) => {
     const answer = await answerOf(node, talosctl);
     if (answer.kind === "silent" || answer.kind === "empty") return false;
     if ("reason" in answer) throw new Error(`${answer.reason}; if it still runs, press its power button`);
-    await forceShutdown(node, talosctl);
+    await talosctl.requireOwnMachine(node).catch((error: unknown) => {
+      if (error instanceof OtherMachine) throw new Error(`${error.problem}; press the power button of ${node.name}`);
+      log(`warning: cannot check that the machine at ${node.address} is ${node.name}: ${messageOf(error)}`);
+    });
+    await forceShutdown({ ...node, isUnchecked: true }, talosctl);
     await requireWithin(timeoutSeconds, async () => {
       const now = await answerOf(node, talosctl);
       // Talos stops its API after the pods.

@@ -14,6 +14,7 @@ import { downstreamCluster, managementOf } from "../downstream/running-cluster.t
 import { roleHint } from "../downstream/vm-roles.ts";
 import { stopVm, stopWithTalos } from "../gate/stop-node.ts";
 import { LockedError } from "../guards/cluster-lock.ts";
+import { observe } from "../observed/observation.ts";
 import { downstreamMachines, explainRefusal } from "./downstream-machines.ts";
 import {
   type HostedCluster,
@@ -147,12 +148,17 @@ class Shutdown extends HostOperation {
     return this.lock.release();
   }
 
-  /** A VM that cannot be read passes, because the power can be about to fail. */
+  /** A VM that cannot be read only gets a warning, because the power can be about to fail. */
   async checkUuids(force: boolean): Promise<void> {
     const { vms, log } = this.options;
-    const checks = this.targets.map(async ({ vm, tools }) => {
+    const checks = this.targets.map(async ({ node, vm, tools }) => {
       if (!vm || tools !== this.tools || vm.status === "stopped") return [];
-      return pendingUuidProblem(vm, await vms.settings(vm).catch(() => [])) ?? [];
+      const settings = await observe(() => vms.settings(vm));
+      if (settings.isKnown) return pendingUuidProblem(vm, settings.value) ?? [];
+      log(
+        `warning: cannot check whether the VM of ${node.name} keeps its UUID: ${settings.reason}; a pending change of it takes effect now`,
+      );
+      return [];
     });
     const dangers = (await Promise.all(checks)).flat();
     if (dangers.length > 0 && !force) throw new Error(`no node was shut down: ${dangers.join("\n")}`);

@@ -96,7 +96,8 @@ async function reset(node: GateNode, { timeoutSeconds, log }: Machines, tools: T
   const found = await findMachine(node, tools);
   if (found && found.status.stage !== "maintenance" && found.status.stage !== "resetting") {
     log(`resetting the machine of ${node.name}`);
-    await tools.talosctl.reset(found.at);
+    // All nodes of the cluster are erased, so it does not matter which one has this address.
+    await tools.talosctl.reset({ ...found.at, isUnchecked: true });
   }
   await requireWithin(timeoutSeconds, async () =>
     (await stage()) === "maintenance" ? [] : [await describeMissing(node, tools)],

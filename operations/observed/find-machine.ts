@@ -6,7 +6,6 @@
 
 import { stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
-import { LastingError } from "../../machines/wait.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { RunningCluster, Tools } from "../clients/cluster-tools.ts";
 import type { MachineStatus, NodeAddress } from "../clients/talosctl.ts";
@@ -83,36 +82,6 @@ export function describeDisplaced({ name, address }: NodeAddress, foundAt: strin
 export async function otherNodeProblem(at: NodeAddress, { talosctl }: Asking): Promise<string | undefined> {
   const name = await talosctl.nodeName(at);
   return name === at.name ? undefined : `the machine at ${at.address} is the node ${name}`;
-}
-
-/**
- * Like {@link otherNodeProblem}, but only for a node that stays in the cluster: DHCP can have given it the address of
- * another one. A patch can give the expected node any other name.
- */
-export async function stayingNodeProblem(
-  at: NodeAddress,
-  { nodes, offline = [] }: Pick<RunningCluster, "nodes" | "offline">,
-  { talosctl }: Asking,
-): Promise<string | undefined> {
-  const name = await talosctl.nodeName(at);
-  const stays = name !== at.name && [...nodes, ...offline].some((node) => node.name === name);
-  return stays ? `the machine at ${at.address} is the node ${name}` : undefined;
-}
-
-/**
- * Runs before a reboot, an upgrade or a wipe.
- * @param formerName of a node that is being renamed, which can report either name
- * @throws Error if another node has the address, or if the machine does not report its name
- */
-export async function requireOwnMachine(
-  at: NodeAddress,
-  tools: Pick<Tools, "cluster" | "talosctl">,
-  formerName?: string,
-): Promise<void> {
-  const nodes = tools.cluster.nodes.filter(({ name }) => name !== formerName);
-  const other = await stayingNodeProblem(at, { ...tools.cluster, nodes }, tools);
-  if (other)
-    throw new LastingError(`${other}, not ${at.name}; give each node its own address, then run the command again`);
 }
 
 /** Returns why an empty machine must not take the place of a node: its old machine can still run. */

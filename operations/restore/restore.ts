@@ -29,7 +29,6 @@ import { ClusterLock } from "../guards/cluster-lock.ts";
 import { waitingFor } from "../health/wait-causes.ts";
 import { waitForKubernetes, waitForVoters } from "../nodes/bootstrap.ts";
 import { renewLonghornDisks } from "../nodes/longhorn-disks.ts";
-import { requireOwnMachine } from "../observed/find-machine.ts";
 import { observe } from "../observed/observation.ts";
 import { type Erasure, erasureOf } from "../observed/storage/erased-claims.ts";
 import { readStorageFolders } from "../observed/storage/volume-folders.ts";
@@ -245,7 +244,7 @@ export class Restore extends Operation<RestoreOptions> {
     // Saving can take minutes, in which the cluster can have recovered, or another run can have restored it.
     const working = await this.working(tools);
     if (working.length > 0) throw new Error(`etcd now has a quorum on ${namesOf(working)}, and nothing was deleted`);
-    for (const node of nodes) await requireOwnMachine(node, tools);
+    for (const node of nodes) await tools.talosctl.requireOwnMachine(node);
     for (const node of nodes) {
       log(`deleting the old data of ${node.name}`);
       await talosctl.wipe(node, [node.partition]);

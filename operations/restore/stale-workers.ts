@@ -9,9 +9,8 @@
 import { requireWithin } from "../../machines/wait.ts";
 import { messageOf } from "../../model/message.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
-import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
+import { type NodeAddress, problemOf, type Talosctl } from "../clients/talosctl.ts";
 import { rebootNode } from "../gate/reboot-node.ts";
-import { stayingNodeProblem } from "../observed/find-machine.ts";
 
 export interface RunningWorker extends NodeAddress {
   /** Its boot before the restore; absent if it did not answer. */
@@ -49,7 +48,7 @@ export async function restartWorkers(workers: RunningWorker[], tools: Tools, opt
   const stale: RunningWorker[] = [];
   for (const [index, node] of workers.entries()) {
     const hasAnswered = node.bootedAt !== undefined && boots[index] !== undefined;
-    const other = hasAnswered ? await stayingNodeProblem(node, tools.cluster, tools).catch(messageOf) : undefined;
+    const other = hasAnswered ? await tools.talosctl.requireOwnMachine(node).catch(problemOf) : undefined;
     if (!hasAnswered || other) {
       log(
         `${node.name} has not answered${other ? ` (${other})` : ""}; if it has been running since before the restore, reboot it`,

@@ -11,7 +11,6 @@ import { writeUnchecked } from "../clients/installer.ts";
 import { during } from "../clients/progress.ts";
 import { waitForBoot } from "../gate/reboot-node.ts";
 import { schematicIn, versionsIn } from "../observed/configured-versions.ts";
-import { requireOwnMachine } from "../observed/find-machine.ts";
 import { keptDifference } from "../observed/kept-system.ts";
 import { type RunningSystem, readRunning } from "../observed/running-system.ts";
 import { readKinds, withFirstAlone } from "./machine-kinds.ts";
@@ -65,7 +64,6 @@ async function reinstallNode(node: GateNode, options: ReinstallOptions, tools: T
   const { talosctl } = tools;
   // Only the configuration has the digest of an installer that this run has built.
   const { installer } = versionsIn(await options.machineConfiguration(node.name));
-  await requireOwnMachine(node, tools);
   const { bootedAt } = await talosctl.machineStatus(node);
   await during(`installing Talos on ${node.name}`, options.progress, () => writeUnchecked(talosctl, node, installer));
   const missing = await waitForBoot(node, bootedAt, talosctl, options.progress);

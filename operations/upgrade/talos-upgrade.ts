@@ -21,7 +21,6 @@ import type { Gate } from "../gate/gate.ts";
 import { bootSeconds, rebootNode } from "../gate/reboot-node.ts";
 import { stageOf } from "../health/absence.ts";
 import { runsSystem } from "../observed/configured-versions.ts";
-import { requireOwnMachine } from "../observed/find-machine.ts";
 import { readRunning } from "../observed/running-system.ts";
 import { supplyExtensionFile } from "./extension-files.ts";
 import { withExtensionSettings } from "./extension-settings.ts";
@@ -99,10 +98,7 @@ export class TalosUpgrade {
     let hasBegun = false;
     const restart = gate.restart(node.name, "was upgraded", async (tools, _, update) => {
       hasBegun = true;
-      const install = async (): Promise<string> => {
-        await requireOwnMachine(node, tools);
-        return writeAndReboot(talosctl, node, next.installer);
-      };
+      const install = (): Promise<string> => writeAndReboot(talosctl, node, next.installer);
       if (!isWritten) reason = await during(`installing Talos ${talos} on ${node.name}`, progress, install);
       else await rebootNode(node, tools, { update, viaFirmware: true, progress });
       this.waiting.delete(node.name);
@@ -134,7 +130,7 @@ export class TalosUpgrade {
 
   private async writeOnce(upgrade: UpgradeNode): Promise<boolean> {
     const { node, next, seen } = upgrade;
-    await requireOwnMachine(node, this.tools);
+    await this.tools.talosctl.requireOwnMachine(node);
     await this.stageExtensionSettings(upgrade);
     if (!writesWhileRunning(upgrade) || !seen?.bootId) return false;
     if (seen.pending?.system !== next.installer) {

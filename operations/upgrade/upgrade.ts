@@ -17,7 +17,6 @@ import { during, reporting } from "../clients/progress.ts";
 import { findBroken, findWithoutApi } from "../health/broken-nodes.ts";
 import { waitForLeaders } from "../health/leader-election.ts";
 import { ofNodes, withCauses } from "../health/wait-causes.ts";
-import { requireOwnMachine } from "../observed/find-machine.ts";
 import { bootsSecurely } from "../observed/running-image.ts";
 import { observeEach, observeRunning } from "../observed/running-system.ts";
 import { supplyManifests } from "./bootstrap-manifests.ts";
@@ -231,7 +230,7 @@ async function refuseUnsignedSystems({ waves }: Survey, { talosctl }: Tools): Pr
 /** The answers of another machine would show a node as upgraded, or as due. */
 async function requireOwnMachines({ nodes }: Survey, tools: Tools): Promise<void> {
   const all = nodes.map(({ node }) => node);
-  for (const answer of (await observeEach(all, (node) => requireOwnMachine(node, tools))).values())
+  for (const answer of (await observeEach(all, (node) => tools.talosctl.requireOwnMachine(node))).values())
     if (!answer.isKnown) throw new Error(answer.reason);
 }
 

@@ -7,9 +7,8 @@
 import { pause, requireWithin, tryUntil } from "../../../machines/wait.ts";
 import { messageOf } from "../../../model/message.ts";
 import type { OperationOptions } from "../../clients/cluster-tools.ts";
-import type { NodeAddress, Talosctl } from "../../clients/talosctl.ts";
+import { type NodeAddress, problemOf, type Talosctl } from "../../clients/talosctl.ts";
 import { endpointHostIn, vipsIn } from "../../health/vip.ts";
-import { stayingNodeProblem } from "../../observed/find-machine.ts";
 
 /** Time for which a former member keeps its place in the election for the VIP. */
 const leaseSeconds = 60;
@@ -29,7 +28,7 @@ interface MemberRemoval {
 
 /** Removes members one after another. */
 export class MemberRemovals {
-  private readonly options: Pick<OperationOptions, "cluster" | "healthTimeoutSeconds" | "log">;
+  private readonly options: Pick<OperationOptions, "healthTimeoutSeconds" | "log">;
   private lastLeftMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: MemberRemovals["options"]) {
@@ -38,17 +37,13 @@ export class MemberRemovals {
 
   /** Removes a node from etcd, by itself or through the witness if it is not available. */
   async leave({ node, id, isLearner = false, witness, replacement }: MemberRemoval, talosctl: Talosctl): Promise<void> {
-    const { cluster, healthTimeoutSeconds, log } = this.options;
+    const { healthTimeoutSeconds, log } = this.options;
     let mustRemove = isLearner;
     try {
       if (replacement) throw new Error(`its address now belongs to ${replacement}`);
-      if (!isLearner) {
-        const other = await stayingNodeProblem(node, cluster, { talosctl });
-        if (other) throw new Error(other);
-        await talosctl.leaveEtcd(node);
-      }
+      if (!isLearner) await talosctl.leaveEtcd(node);
     } catch (error) {
-      log(`${node.name} could not leave etcd, so ${witness.name} removes it: ${messageOf(error)}`);
+      log(`${node.name} could not leave etcd, so ${witness.name} removes it: ${problemOf(error)}`);
       mustRemove = true;
     }
     const isMember = async () => (await talosctl.etcdMembers(witness)).some((member) => member.id === id);

@@ -5,10 +5,9 @@ import { tryUntil } from "../../../machines/wait.ts";
 import { messageOf } from "../../../model/message.ts";
 import type { OperationOptions, Tools } from "../../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../../clients/kubernetes-nodes.ts";
-import type { NodeAddress } from "../../clients/talosctl.ts";
+import { type NodeAddress, OtherMachine } from "../../clients/talosctl.ts";
 import { uncordonAfter, waitUntilDetached } from "../../gate/drain.ts";
 import { type DrainOptions, evictPods } from "../../gate/evict-pods.ts";
-import { stayingNodeProblem } from "../../observed/find-machine.ts";
 import { observe } from "../../observed/observation.ts";
 
 type Options = DrainOptions & Pick<OperationOptions, "healthTimeoutSeconds" | "requireReady">;
@@ -64,14 +63,17 @@ export async function deleteFromKubernetes(name: string, options: Options, { kub
  */
 export async function resetMachine(
   node: NodeAddress,
-  { cluster, log, isDestroyed }: Options & Pick<OperationOptions, "cluster"> & { isDestroyed?: boolean },
+  { log, isDestroyed }: Options & { isDestroyed?: boolean },
   { talosctl }: Tools,
 ): Promise<void> {
-  const reset = await observe(async () => {
-    const other = isDestroyed ? undefined : await stayingNodeProblem(node, cluster, { talosctl });
-    if (!other) return talosctl.reset(node);
-    log(`${node.name} was removed but not reset: ${other}; erase its own machine, or it joins again at its next boot`);
-  });
+  const reset = await observe(() =>
+    talosctl.reset({ ...node, isUnchecked: isDestroyed }).catch((error: unknown) => {
+      if (!(error instanceof OtherMachine)) throw error;
+      log(
+        `${node.name} was removed but not reset: ${error.problem}; erase its own machine, or it joins again at its next boot`,
+      );
+    }),
+  );
   if (reset.isKnown) return;
   const stage = await observe(() => talosctl.stage(node));
   // An interrupted run, or the upgrade in this run, has already reset the machine.

@@ -93,6 +93,12 @@ describe("the power of VMs", () => {
     });
   }
 
+  it("warns and continues if it cannot check a VM's UUID", async () => {
+    rig.hosted.vms.settings = () => Promise.reject(new Error("timeout"));
+    assert.deepEqual([await shutDown(), running()], [[], []]);
+    assert.match(rig.logged.join("\n"), /warning: cannot check whether the VM of node21 keeps its UUID: timeout/);
+  });
+
   it("names the VMs that have lost their power", async () => {
     const { power } = rig.lab.talos;
     // Proxmox VE must ask the guest agent of the one, and the other hangs.

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { Reboot } from "../../../../operations/gate/reboot.ts";
 import { rebootNode } from "../../../../operations/gate/reboot-node.ts";
+import { stopVm, stopWithTalos } from "../../../../operations/gate/stop-node.ts";
 import { readWorkers, restartWorkers } from "../../../../operations/restore/stale-workers.ts";
 import { reinstall } from "../../../../operations/upgrade/reinstall.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";
@@ -48,6 +49,42 @@ describe("a node whose address another node has got", () => {
     const log = (message: string) => /^saved an etcd snapshot/.test(message) && swapAddresses();
     await assert.rejects(rig.upgrade({ to: "v1.13.9" }, { log }).run(), taken);
     assert.deepEqual(rig.events("node.upgrade"), ["node.upgrade node11"]);
+  });
+
+  it("passes no request that stops or changes a node on to the other one", () =>
+    withWorker(async (node, { talosctl }) => {
+      swapAddresses();
+      const requests = `apply-config --mode auto --file a, bootstrap, etcd defrag, etcd leave, reboot, reset, shutdown --force,
+        service kubelet restart, upgrade --image a`;
+      for (const request of requests.split(/,\s+/))
+        await assert.rejects(talosctl.call(node, request.split(" ")), taken);
+      assert.equal((await talosctl.service(node, "kubelet")).state, "Running");
+    }));
+
+  describe("in a shutdown or a maintenance", () => {
+    const isOff = (name: string) => rig.machineOf(name).phase === "off";
+    const stopOptions = (tools, vms = {}) => ({ tools, vms, timeoutSeconds: 120, log: rig.options.log });
+
+    it("is stopped by Proxmox VE if it has a VM, and the other node keeps running", async () => {
+      swapAddresses();
+      const stopped: number[] = [];
+      const vms = { isRunning: async () => true, shutdown: async ({ vmId }) => stopped.push(vmId) };
+      const options = stopOptions(new ClusterTools(rig.options.cluster), vms);
+      await stopVm(rig.options.cluster.nodes[1], { vmId: 21 }, options);
+      assert.deepEqual([stopped, rig.machineOf("node22").phase], [[21], "running"]);
+      assert.match(rig.logged.join(), /Proxmox VE shuts node21 down, .* is the node node22$/);
+    });
+
+    it("is otherwise refused, but stopped with a warning if its name is unknown", () =>
+      withWorker(async (node, tools) => {
+        const stop = () => stopWithTalos(node, stopOptions({ use: (work) => work(tools) }));
+        swapAddresses();
+        await assert.rejects(stop(), /is the node node22; press the power button of node21$/);
+        swapAddresses();
+        tools.talosctl.nodeName = () => Promise.reject(new Error("timeout"));
+        assert.deepEqual([await stop(), isOff("node21"), isOff("node22")], [true, true, false]);
+        assert.match(rig.logged.join(), /warning: cannot check that the machine at \S+ is node21: timeout/);
+      }));
   });
 
   it("is only reported after a restore", () =>

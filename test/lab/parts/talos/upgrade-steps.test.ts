@@ -21,7 +21,7 @@ describe("an upgrade of nodes with Talos 1.13", () => {
     rig.lab.world.faults.add({ provider: "kubectl", operation: "drain", kind: "error", message: "error: no", skip });
   const talosctl = (suffix: number, ...args: string[]) =>
     new ClusterTools(rig.options.cluster).use((tools) =>
-      tools.talosctl.call({ name: "node", address: address(suffix) }, args),
+      tools.talosctl.call({ name: `node${suffix}`, address: address(suffix) }, args),
     );
 
   it("installs an image with a digest, which Talos does not find together with its tag", async () => {
