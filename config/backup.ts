@@ -123,6 +123,11 @@ export const clusterBackup = z.strictObject({
    */
   exclude: z.array(excludedName).optional(),
   /**
+   * Volumes whose files are all replaced or mostly deleted between two backups, such as a folder with the latest dump.
+   * Orrery never [doubts their backups](backups.md#if-a-volume-seems-emptied), so it doesn't notice if they are emptied. @default none
+   */
+  changingVolumes: z.array(itemName).optional(),
+  /**
    * Secrets that are generated in the cluster, as `<namespace>/<name>`. `up` and `backup` save them, and only keep their
    * latest values. Those of a volume's Helm release, and `cert-manager/cluster-ca`, need no entry. @default none
    */

@@ -53,6 +53,10 @@ const overrides: Rule[] = [
     applies: (value, _, shared) => value === false && shared?.backup !== undefined,
     allows: "a cluster without backups in the site's bucket",
   },
+  {
+    paths: ["backup.changingVolumes", "downstream.clusters.*.backup.changingVolumes"],
+    allows: "a latest backup without the files of the one before it",
+  },
   { paths: ["backup.startEmpty"], allows: "a start without the data from its backup" },
   { paths: ofRollouts("requireReady"), applies: isFalse, allows: "changes to a node while others are not ready" },
   { paths: ofRollouts("storageChecks"), applies: isFalse, allows: "reboots while Ceph or Longhorn lacks copies" },

@@ -5,7 +5,8 @@ import type { Deployed } from "../../model/facts.ts";
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import { changedObjectsAt } from "../../operations/backup/data/changed-objects.ts";
 import type { Coverage } from "../../operations/backup/data/coverage.ts";
-import { latestOf, unrelatedWarning } from "../../operations/backup/data/folders.ts";
+import { doubtProblem, latestWithRival } from "../../operations/backup/data/doubt.ts";
+import { unrelatedWarning } from "../../operations/backup/data/folders.ts";
 import { linesOf, linesText, twoWritersHint } from "../../operations/backup/data/lines.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { backupsIn, type DataBackups, dataOwner, dataPassword, itemId } from "../../operations/backup/data/record.ts";
@@ -22,7 +23,7 @@ export interface ItemStatus extends Pick<BackupItem, "kind" | "namespace" | "nam
   /** Database or OpenBAO whose backups have the data of this volume. @default none */
   partOf?: string;
   /** True for a volume that needs no backup now. @default false */
-  hasNoData?: true;
+  hasNoData?: true | undefined;
   /** @default none */
   problem?: string;
 }
@@ -155,12 +156,15 @@ async function inBucket(
   const { kind, namespace, name } = item;
   const points = await observe(() => pointsOf(item));
   if (!points.isKnown) return { kind, namespace, name, ...stateOf(item, points, nowMs) };
-  const latest = latestOf(points.value);
+  const latest = latestWithRival(points.value);
   const status = { kind, namespace, name, ...stateOf(item, { isKnown: true, value: latest?.time }, nowMs) };
   const lines = linesOf(points.value);
   if (lines) return { ...status, problem: `${linesText(item, lines)}; ${twoWritersHint(stack)}` };
   const last = points.value.at(-1);
   if (latest && last?.isUnrelated) return { ...status, problem: unrelatedWarning(item, latest) };
+  const doubt = doubtProblem(stack, item, latest);
+  // The volume needs a decision even if it has no files by now.
+  if (doubt) return { ...status, problem: doubt, hasNoData: undefined };
   const reason = backupHint(stack);
   if (last?.isIncomplete) return { ...status, problem: `the last backup of ${itemId(item)} lacks files; ${reason}` };
   if (status.newest && status.newest.ageSeconds <= maxAgeHours * 3600) return status;

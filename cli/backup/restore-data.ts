@@ -2,6 +2,7 @@
 import { orrery, settingsPlace } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../model/message.ts";
+import { requireChosen } from "../../operations/backup/data/doubt.ts";
 import { latestOf } from "../../operations/backup/data/folders.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
 import { commandToRestore, itemId } from "../../operations/backup/data/record.ts";
@@ -40,6 +41,7 @@ export async function restoreData(cluster: string, request: DataRequest, termina
       const backups = await methodOf(item).list(item, context);
       if (at === undefined) return { cluster, item, backups };
       const restored = choosePoint(item, backups, at);
+      requireChosen(cluster, item, restored);
       const consequence =
         item.kind === "secret"
           ? `This replaces the values of ${itemId(item)} with those of ${shownTime(restored)}.`
@@ -70,17 +72,13 @@ export function restoredText({ cluster, item, backups, restored }: RestoredData)
   if (restored) return `restored ${itemId(item)} to ${shownTime(restored)}`;
   if (backups.length === 0) return `${itemId(item)} has no backups; to take one, run ${orrery(`backup ${cluster}`)}`;
   const latest = latestOf(backups);
-  const lineOf = (point: RestorePoint): string => {
-    const note =
-      point === latest
-        ? "latest"
-        : point.isIncomplete
-          ? "lacks files"
-          : point.isUnrelated
-            ? "after it had started empty"
-            : "";
-    return `  ${shownTime(point)}  ${point.id}  ${note}`.trimEnd();
+  const noteOn = (point: RestorePoint): string => {
+    if (point === latest) return backups.at(-1)?.doubt === "open" ? "last good one" : "latest";
+    if (point.isIncomplete) return "lacks files";
+    if (point.doubt) return "seems emptied";
+    return point.isUnrelated ? "after it had started empty" : "";
   };
+  const lineOf = (point: RestorePoint): string => `  ${shownTime(point)}  ${point.id}  ${noteOn(point)}`.trimEnd();
   const what = item.kind === "database" ? "one, or any time between them" : "one";
   return [
     `backups of ${itemId(item)}:`,

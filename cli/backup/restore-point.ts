@@ -1,6 +1,6 @@
 /** The option `--at` of `restore`. */
 import { z } from "zod";
-import { latestOf } from "../../operations/backup/data/folders.ts";
+import { latestWithRival } from "../../operations/backup/data/doubt.ts";
 import { endOfWal } from "../../operations/backup/data/postgres/barman.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem, RestorePoint } from "../../operations/backup/data/types.ts";
@@ -11,7 +11,8 @@ export function shownTime({ time }: RestorePoint): string {
 }
 
 /**
- * Returns the last backup at or before a time. A database is replayed to the time itself.
+ * Returns the last backup at or before a time. A database is replayed to the time itself. Only its ID or its exact time
+ * selects a backup that is in doubt; otherwise, it becomes the `rival` of the last good one.
  * @param at `latest`, an ID or a time
  */
 export function choosePoint(item: BackupItem, points: readonly RestorePoint[], at: string): RestorePoint {
@@ -21,7 +22,9 @@ export function choosePoint(item: BackupItem, points: readonly RestorePoint[], a
     throw new Error(`${itemId(item)} has no backups${item.kind === "volume" ? way : ""}`);
   }
   const listed =
-    at === "latest" ? latestOf(points) : points.findLast((each) => [each.id, each.time, shownTime(each)].includes(at));
+    at === "latest"
+      ? latestWithRival(points)
+      : points.findLast((each) => [each.id, each.time, shownTime(each)].includes(at));
   if (listed) return listed;
   if (at === "latest") throw new UsageError(`all backups of ${itemId(item)} lack files; choose one by its ID`);
   const atMs = timeOf(at);
@@ -31,6 +34,7 @@ export function choosePoint(item: BackupItem, points: readonly RestorePoint[], a
       `--at must not be before the oldest backup of ${itemId(item)}, ${shownTime(oldest)}, got "${at}"`,
     );
   }
+  if (before.doubt === "open") return latestWithRival(points.slice(0, points.indexOf(before) + 1)) ?? before;
   const hasEnded = before.id === endOfWal && before !== points.at(-1);
   return item.kind !== "database" || hasEnded ? before : { ...before, id: "", time: new Date(atMs).toISOString() };
 }

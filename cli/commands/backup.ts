@@ -29,7 +29,8 @@ settings. If etcd has lost quorum, it copies the database from a control plane n
     },
     "accept-data": {
       type: "boolean",
-      description: "make this cluster's data the latest, even if another cluster has later backups of it",
+      description:
+        "make this cluster's data the latest, even if a volume seems emptied or another cluster has later backups",
     },
     policy: { type: "boolean", description: "only print an S3 policy that limits an access key to this cluster" },
     ...commonOptions,

@@ -2,6 +2,7 @@
 import { hintedStack } from "../../config/hint-context.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { discardLost, type ErasedItem, isStillLost, observationsOf } from "../../operations/backup/data/after-loss.ts";
+import { requireChosen } from "../../operations/backup/data/doubt.ts";
 import { readLostCausesWith } from "../../operations/backup/data/lost-causes.ts";
 import { readDataPlaces } from "../../operations/backup/data/places.ts";
 import { backupsIn, itemId } from "../../operations/backup/data/record.ts";
@@ -47,11 +48,17 @@ export async function clearLost(session: Session, running: Running): Promise<voi
 export async function restoreErased(session: Session, running: Running): Promise<void> {
   const { request, terminal } = session;
   const { cluster, note } = running;
-  for (const { item, point, identity } of erasedItems(running)) {
+  // A volume that waits for the user's choice must not keep the others from their restore.
+  const inOrder = erasedItems(running).toSorted(
+    (a, b) => Number(Boolean(a.point.rival)) - Number(Boolean(b.point.rival)),
+  );
+  for (const { item, point, identity } of inOrder) {
     const [observation] = await withKubernetes(session, cluster, (kubeconfig) => observationsOf([item], kubeconfig));
     const named = item.kind === "openbao" ? {} : { [item.kind]: `${item.namespace}/${item.name}` };
-    if (observation && isStillLost(observation, identity))
+    if (observation && isStillLost(observation, identity)) {
+      requireChosen(cluster, item, point);
       await restoreData(cluster, { ...request, ...named, at: point.time, yes: true }, terminal);
+    }
     note({ fates: { ...note().fates, [itemId(item)]: "absent" } });
   }
 }

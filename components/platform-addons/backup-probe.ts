@@ -1,31 +1,78 @@
-/**
- * Finds the restores that would fail because their backups cannot be read from the bucket, before their steps start.
- */
+/** Reads the bucket between the steps of an `up`, which only run if their inputs have changed. */
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { withClusterAccess } from "../../operations/backup/data/context.ts";
+import { keepGoodBackups } from "../../operations/backup/data/doubt.ts";
 import { unreadableItems } from "../../operations/backup/data/hold-step.ts";
+import { methodOf } from "../../operations/backup/data/methods.ts";
+import { dataOwner, itemId } from "../../operations/backup/data/record.ts";
 import type { StepRecord } from "../../operations/backup/data/step-record.ts";
-import type { BackupItem } from "../../operations/backup/data/types.ts";
+import type { BackupItem, DataContext } from "../../operations/backup/data/types.ts";
+import { readKubeconfig } from "../../operations/downstream/connect.ts";
 import { whenRegistered } from "../../operations/hooks/hooks.ts";
-import type { BackupHooksArgs } from "./backup-hooks.ts";
+import { type BackupHooksArgs, warningLog } from "./backup-hooks.ts";
 
-/** Makes no request for the items whose backups are already scheduled in this cluster. */
+type Args = BackupHooksArgs & { scheduled?: StepRecord };
+
+interface Known {
+  uid: string;
+  kubeconfig: KubeconfigText;
+  context: Omit<DataContext, "kubectl">;
+}
+
+/** Finds the restores that would fail. Makes no request for the items whose backups are already scheduled in this cluster. */
 export async function failingRestores(
   cluster: string,
-  args: BackupHooksArgs & { scheduled?: StepRecord },
+  args: Args,
   clusterUid: pulumi.Output<string>,
   hold: pulumi.Resource,
 ): Promise<BackupItem[]> {
-  const { backups, earlierPasswords, scheduled = { items: [] } } = args;
+  const known = await knownAfter(hold, cluster, args, clusterUid);
+  if (!known) return [];
+  const { backups, scheduled = { items: [] } } = args;
+  const next = { items: backups.items, clusterUid: known.uid };
+  return withClusterAccess(known.kubeconfig, known.context, (context) => unreadableItems(next, scheduled, context));
+}
+
+/** Keeps the last good backups of the emptied volumes among those that an earlier run has scheduled in this cluster. */
+export async function keepScheduledBackups(
+  cluster: string,
+  args: Args,
+  clusterUid: pulumi.Output<string>,
+  hold: pulumi.Resource,
+): Promise<void> {
+  const { backups, downstream, scheduled } = args;
+  const owner = downstream ? dataOwner(downstream.management, downstream.name) : cluster;
+  const known = await knownAfter(hold, owner, args, clusterUid);
+  if (!known || known.uid !== scheduled?.clusterUid) return;
+  const kubectl = (): Promise<string> => Promise.reject(new Error("a list of backups must not need the cluster"));
+  const items = backups.items.filter((item) => itemId(item) in (scheduled.present ?? {}) && !item.startEmpty);
+  await keepGoodBackups(items, {
+    stack: downstream ? `${pulumi.getStack()}/${downstream.name}` : pulumi.getStack(),
+    pointsOf: (item) => methodOf(item).list(item, { ...known.context, kubectl }),
+    async withKubectl(work) {
+      const own = downstream ? await readKubeconfig(known.kubeconfig, downstream.name) : known.kubeconfig;
+      await withClusterAccess(own, {}, (access) => work(access.kubectl));
+    },
+    warn: warningLog(downstream),
+  });
+}
+
+async function knownAfter(
+  hold: pulumi.Resource,
+  cluster: string,
+  args: Args,
+  clusterUid: pulumi.Output<string>,
+): Promise<Known | undefined> {
+  const { backups, earlierPasswords } = args;
   // The outputs stay unknown if the engine skips their resources, so this function must not wait for them.
-  let probe = async (): Promise<BackupItem[]> => [];
+  let known: Known | undefined;
   pulumi.all([clusterUid, args.kubeconfig, args.access, args.password]).apply(([uid, kubeconfig, access, password]) => {
-    const rest = { ...backups, cluster, access, password, earlierPasswords, progress() {} };
-    const next = { items: backups.items, clusterUid: uid };
-    if (uid) probe = () => withClusterAccess(kubeconfig, rest, (context) => unreadableItems(next, scheduled, context));
+    const context = { ...backups, cluster, access, password, earlierPasswords, progress() {} };
+    if (uid) known = { uid, kubeconfig, context };
   });
   await whenRegistered([hold]);
   await setImmediate();
-  return probe();
+  return known;
 }

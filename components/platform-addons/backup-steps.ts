@@ -24,7 +24,7 @@ import { liveQuery } from "../../operations/hooks/ends-with-engine.ts";
 import { hookLog, whenRegistered } from "../../operations/hooks/hooks.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { type BackupHooks, type BackupHooksArgs, backupHooks, warningLog } from "./backup-hooks.ts";
-import { failingRestores } from "./backup-probe.ts";
+import { failingRestores, keepScheduledBackups } from "./backup-probe.ts";
 
 export interface BackupStepsArgs extends BackupHooksArgs {
   deployed: DeployedStack;
@@ -110,13 +110,22 @@ export class BackupSteps {
     this.step(
       "schedule",
       items,
-      { hooks: this.hooks.schedule, dependsOn },
+      { hooks: this.hooks.schedule, dependsOn: [...dependsOn, this.keepGoodBackups()] },
       {
         ORRERY_BACKUP_SETTINGS: pulumi.unsecret(digest),
         ...(backups.barmanPlugin && { ORRERY_BARMAN_PLUGIN: "true" }),
         ORRERY_PRESENT_ITEMS: pulumi.jsonStringify(this.present(dependsOn)),
       },
     );
+  }
+
+  /** Returns a resource that the schedule depends on anyway, once the run has checked the backups of the volumes. */
+  private async keepGoodBackups(): Promise<pulumi.Resource> {
+    const { clusterUid, isParked } = this.platform;
+    const keep = liveQuery(undefined, () => keepScheduledBackups(this.name, this.args, clusterUid, this.hold));
+    // The engine reports a failure of the step that it waits for.
+    if (!pulumi.runtime.isDryRun() && !this.args.deployed.isDestroyed && !isParked) await keep().catch(() => {});
+    return this.hold;
   }
 
   private restore(item: BackupItem): Command {
@@ -135,7 +144,7 @@ export class BackupSteps {
   }
 
   /**
-   * The engine starts no step after one has failed. A restore that cannot read the bucket therefore waits for all add-ons
+   * The engine starts no step after one has failed. A restore that is going to fail therefore waits for all add-ons
    * that do not need it. The state does not record this order.
    */
   private async postponeIfFailing(item: BackupItem): Promise<void> {

@@ -48,6 +48,7 @@ export function sealSnapshot(
     files_changed: paths.filter((path) => path in parent && parent[path] !== snapshot.files[path]).length,
     files_unmodified: paths.filter((path) => parent[path] === snapshot.files[path]).length,
     total_files_processed: paths.length,
+    total_bytes_processed: Buffer.byteLength(Object.values(snapshot.files).join("")),
   };
   const content = seal(
     Buffer.concat([Buffer.of(2), zstdCompressSync(JSON.stringify({ time, summary, ...snapshot }))]),

@@ -20,11 +20,13 @@ import { reportPausedApplications } from "../status/paused-applications.ts";
 import { addRemaining } from "../status/pending-settings.ts";
 import { addPlatform } from "../status/platform.ts";
 import { reportTenantIds } from "../status/tenant-ids.ts";
+import { keepGoodBackupsOf } from "./good-backups.ts";
 
 export async function reportResult(run: StackRun, stack: EngineStack): Promise<void> {
   if (run.isShutDown) return;
   reportAbandonedRestore(run);
   await markLostVolumes(run);
+  await keepGoodBackupsOf(run, stack);
   await reportCluster(run, stack);
   await reportPausedApplications(run);
   await reportDownstreamClusters(run, stack);

@@ -36,8 +36,9 @@ export async function backUpItems(
         if ((await methodOf(item).list(item, context)).length === 0) throw error;
         warn(messageOf(error));
       });
-      if (await methodOf(item).protect(acceptsData ? { ...item, startEmpty: true } : item, context)) {
-        if ((await methodOf(item).backUp(item, context)) !== "empty") done.push(itemId(item));
+      const saved: BackupItem = acceptsData ? { ...item, startEmpty: true } : item;
+      if (await methodOf(item).protect(saved, context)) {
+        if ((await methodOf(item).backUp(saved, context)) !== "empty") done.push(itemId(item));
       } else warn(`${itemId(item)} has no new backup, because ${await harmlessAbsence(item, context)}`);
     } catch (error) {
       errors.push(`cannot back up ${itemId(item)}: ${messageOf(error)}`);

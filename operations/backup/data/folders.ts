@@ -129,7 +129,7 @@ export async function listPoints(
 
 /** Returns the backup that a recovery uses. An item that has started empty does not hide the data before it. */
 export function latestOf(points: readonly RestorePoint[]): RestorePoint | undefined {
-  return points.findLast(({ isUnrelated, isIncomplete }) => !isUnrelated && !isIncomplete);
+  return points.findLast(({ isUnrelated, isIncomplete, doubt }) => !isUnrelated && !isIncomplete && !doubt);
 }
 
 /** Notes which backups the last successor replaces. Returns whether the user has accepted the live object as that one. */

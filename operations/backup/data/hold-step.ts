@@ -1,7 +1,8 @@
 /** Decides which items `up` holds for a restore, so that none starts empty unnoticed. */
 import { isDeepStrictEqual } from "node:util";
 import { BucketError } from "../bucket.ts";
-import { latestOf, loadObjects } from "./folders.ts";
+import { latestWithRival } from "./doubt.ts";
+import { loadObjects } from "./folders.ts";
 import { methodOf } from "./methods.ts";
 import { itemId } from "./record.ts";
 import type { StepRecord } from "./step-record.ts";
@@ -72,14 +73,17 @@ function mayBeRebuilt(next: StepRecord, last: StepRecord, hasGitDelivery: boolea
   );
 }
 
-/** Returns the items that may need a restore, and whose backups cannot be read now. It does not query the cluster. */
+/**
+ * Returns the items that may need a restore, and whose backups cannot be read now or are in doubt. It does not query the
+ * cluster.
+ */
 export async function unreadableItems(next: StepRecord, last: StepRecord, context: DataContext): Promise<BackupItem[]> {
   const due = next.items.filter((item) => !item.startEmpty && !item.isOptional && isDue(item, next, last));
   const found = due.map(async (item) => {
     try {
-      const latest = latestOf(await methodOf(item).list(item, context));
+      const latest = latestWithRival(await methodOf(item).list(item, context));
       if (latest) await loadObjects(latest.folder, context);
-      return [];
+      return latest?.rival ? [item] : [];
     } catch (error) {
       return error instanceof BucketError ? [item] : [];
     }

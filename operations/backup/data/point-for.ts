@@ -1,3 +1,4 @@
+import { latestWithRival } from "./doubt.ts";
 import { creationOf, latestOf } from "./folders.ts";
 import { onOneLine } from "./lines.ts";
 import type { BackupItem, DataContext, RestorePoint } from "./types.ts";
@@ -13,10 +14,10 @@ export function pointFor(
   { until, line }: Pick<DataContext, "until" | "line">,
 ): RestorePoint | undefined {
   const points = onOneLine(item, all, line);
-  if (until === undefined) return latestOf(points);
+  if (until === undefined) return latestWithRival(points);
   const isLater = ({ folder, time }: RestorePoint): boolean =>
     Date.parse((item.kind === "secret" && creationOf(folder)) || time) > Date.parse(until);
-  const before = latestOf(points.filter((point) => !isLater(point)));
+  const before = latestWithRival(points.filter((point) => !isLater(point)));
   if (!before) return item.kind === "secret" ? latestOf(points) : undefined;
   const canReplay = item.kind === "database" && points.some((each) => each.folder === before.folder && isLater(each));
   return canReplay ? { ...before, id: "", time: until } : before;

@@ -14,6 +14,8 @@ export interface BackupItem {
   addon?: string;
   /** True if it may start without the data of its backups. @default false */
   startEmpty?: true;
+  /** True for a volume whose files always change, so that its backups are never in doubt. @default false */
+  isChanging?: true;
   /** True if the user has not asked for its backups, so `up` does not need the bucket for it. @default false */
   isOptional?: true;
 }
@@ -72,6 +74,13 @@ export interface RestorePoint {
   isContested?: true;
   /** True if its job could not read all files. Such a backup is never "latest". @default false */
   isIncomplete?: true;
+  /**
+   * Set if its volume seems to have been emptied: `open` until the user decides, and `rejected` after a restore. Such a
+   * backup is never "latest". @default it continues the backup before it, or the user has accepted it
+   */
+  doubt?: "open" | "rejected";
+  /** The newest later backup with an open doubt. A restore must not choose between the two. @default none */
+  rival?: { id: string; time: string };
 }
 
 /**

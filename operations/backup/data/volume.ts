@@ -1,9 +1,11 @@
 /** Backs up the files of a PVC with VolSync and Restic. */
 import { cli } from "../../../config/command-name.ts";
+import { hintedStack } from "../../../config/hint-context.ts";
 import { messageOf } from "../../../model/message.ts";
 import type { ClaimObject } from "../../clients/objects.ts";
 import { erasedAnnotation, isErased } from "../../observed/storage/erased-claims.ts";
 import { returnSecrets } from "./chart-secrets.ts";
+import { keepGoodBackups, requireChosen } from "./doubt.ts";
 import { folderOf, foldersOf, listPoints, warnIfUnrelated } from "./folders.ts";
 import {
   admitSuccessor,
@@ -32,6 +34,7 @@ import {
   resultOf,
   unbound,
 } from "./volsync/claims.ts";
+import { recordDecision } from "./volsync/emptied.ts";
 import { fill, requirePoint } from "./volsync/fill.ts";
 import { endInspection } from "./volsync/inspect-volume.ts";
 import { Mover } from "./volsync/mover.ts";
@@ -56,6 +59,7 @@ async function protect(item: BackupItem, context: DataContext): Promise<boolean>
   const claim = await completeClaim(item, context);
   // A backup of its empty volume would become the latest one.
   if (!claim || isErased(claim)) return false;
+  if (item.startEmpty) await acceptFiles(item, claim, context);
   await warnIfUnrelated(item, await schedule(item, claim, context), await list(item, context), context);
   return true;
 }
@@ -69,7 +73,33 @@ async function backUp(item: BackupItem, context: DataContext): Promise<"empty" |
   const claim = await completeClaim(item, context);
   if (!claim) throw new Error(`cannot back up ${itemId(item)}: the PVC does not exist or is not bound`);
   if (!(await new Mover(item, "backup", context.kubectl).read())) await schedule(item, claim, context);
-  return backUpNow(item, claim, context);
+  const result = await backUpNow(item, claim, context);
+  if (item.startEmpty) await acceptFiles(item, claim, context);
+  await keepGoodBackups([item], {
+    stack: hintedStack(context.cluster),
+    pointsOf: () => list(item, context),
+    withKubectl: (work) => work(context.kubectl),
+    warn: context.warn ?? context.progress,
+  });
+  return result;
+}
+
+async function newestOf(item: BackupItem, claim: ClaimObject, context: DataContext): Promise<RestorePoint | undefined> {
+  return (await snapshotsIn(item, folderOf(item, claim, context), context)).at(-1);
+}
+
+async function acceptFiles(item: BackupItem, claim: ClaimObject, context: DataContext): Promise<void> {
+  const newest = await newestOf(item, claim, context);
+  if (newest?.doubt === "open") await recordDecision(newest, "accepted", context.access);
+}
+
+/** Ends a doubt, and keeps the restored files from raising one. A new PVC has a new folder, and needs no record. */
+async function noteRestore(item: BackupItem, point: RestorePoint, context: DataContext): Promise<void> {
+  const claim = await readClaim(item, context.kubectl);
+  const newest = claim && (await newestOf(item, claim, context));
+  if (!newest) return;
+  if (point.doubt === "open") await recordDecision(point, "accepted", context.access);
+  await recordDecision(newest, "replaced", context.access);
 }
 
 function list(item: BackupItem, context: DataContext): Promise<RestorePoint[]> {
@@ -127,8 +157,11 @@ async function recover(item: BackupItem, context: DataContext): Promise<RestoreP
   const held = await readHold<Restore>(item, context);
   if (!held) return undefined;
   const point = held.point ?? (await lostPoint(item, context));
+  requireChosen(hintedStack(context.cluster), item, point);
   const result = await new VolumeRestore(item, point, await loadSaved(point.folder, context), held, context).run();
-  return result === "restored" ? point : undefined;
+  if (result !== "restored") return undefined;
+  await noteRestore(item, point, context);
+  return point;
 }
 
 async function lostPoint(item: BackupItem, context: DataContext): Promise<RestorePoint> {
@@ -185,7 +218,7 @@ async function rollBack(item: BackupItem, point: RestorePoint, context: RollBack
   // A killed mover would leave its lock in the repository. The backup of a damaged volume can fail.
   if (await source.isRunning()) await source.finish(`the backup of ${itemId(item)}`, context).catch(() => {});
   await requirePoint(item, point, context);
-  const continues = isChecked && held && !successor;
+  const continues = isChecked && held && !held.point?.rival && !successor;
   const note: Restore = continues ? held : { point, replaces: live?.metadata.uid, successor };
   if (!continues) await hold(item, context, note);
   await endInspection(item, context);
@@ -197,6 +230,7 @@ async function rollBack(item: BackupItem, point: RestorePoint, context: RollBack
       { cause: error },
     );
   });
+  await noteRestore(item, point, context);
 }
 
 /** No pod can mount a lost volume, so its PVC is replaced. @throws Error if a new PVC would not get a new volume */
@@ -221,7 +255,7 @@ async function completeClaim(item: BackupItem, context: DataContext): Promise<Cl
   if (!held) return claim;
   if (held.isProvisional)
     throw new Error(`\`up\` has not checked whether ${itemId(item)} needs a restore; run it again`);
-  const command = restoreCommand(item, held.point?.id ?? "latest", context);
+  const command = restoreCommand(item, held.point && !held.point.rival ? held.point.id : "latest", context);
   throw new Error(`the restore of ${itemId(item)} has not finished; run \`${command}\``);
 }
 

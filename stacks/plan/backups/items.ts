@@ -19,8 +19,11 @@ export function planItems(
   if (!bucket) return { problems: config.backup ? [bucketProblem(config)] : [] };
 
   const { volumes = [], databases = [], secrets = [], startEmpty = [], dataEveryHours } = config.backup ?? {};
+  const { changingVolumes = [] } = config.backup ?? {};
   const all = [
-    ...listed("volume", volumes),
+    ...listed("volume", volumes).map(
+      (item): BackupItem => (changingVolumes.includes(placeOf(item)) ? { ...item, isChanging: true } : item),
+    ),
     ...listed("database", databases),
     ...listed("secret", secrets),
     ...addons.flatMap(itemsOf),
@@ -50,6 +53,9 @@ export function planItems(
     problems: [
       ...missing("volumes", volumes, operatorCapabilities.volume, "volsync"),
       ...missing("databases", databases, operatorCapabilities.database, "cloudnative-pg"),
+      ...changingVolumes.flatMap((name, index) =>
+        unknownName(`backup.changingVolumes[${index}]`, name, "entry of backup.volumes", volumes),
+      ),
       ...startEmpty.flatMap((name, index) =>
         unknownName(`backup.startEmpty[${index}]`, name, "volume or database with backups", items.map(placeOf)),
       ),

@@ -23,7 +23,7 @@ describe("the commands restore and drill for the data of applications", () => {
   const writeAndWait = (text: string) =>
     byHand(site, "luna", async ({ api, settle }) => {
       await settle();
-      volumeFiles(api.world)[volume(api)] = { [text]: text };
+      volumeFiles(api.world)[volume(api)] = { note: text };
       dataOf(api, database(api)).rows.push(text);
       api.world.touch();
       await settle();
@@ -97,7 +97,7 @@ describe("the commands restore and drill for the data of applications", () => {
       await settle();
       assert.deepEqual(
         [volumeFiles(api.world)[volume(api)], dataOf(api, database(api)).rows],
-        [{ good: "good" }, ["good"]],
+        [{ note: "good" }, ["good"]],
       );
       assert.equal(database(api).spec.plugins.length, 1);
       assert.deepEqual([api.all("replicationsources").length, api.all("scheduledbackups").length], [1, 1]);

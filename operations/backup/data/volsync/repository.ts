@@ -10,6 +10,7 @@ import { Bucket } from "../../bucket.ts";
 import { passwordOfFolder } from "../folders.ts";
 import type { BackupItem, DataContext, RestorePoint } from "../types.ts";
 import { incompleteAmong, readVerdicts } from "./completeness.ts";
+import { readDoubts } from "./emptied.ts";
 import { readResticFiles } from "./restic-files.ts";
 
 export interface Snapshot extends RestorePoint {
@@ -26,6 +27,7 @@ interface SnapshotFile {
     files_changed: number;
     files_unmodified: number;
     total_files_processed: number;
+    total_bytes_processed?: number;
   };
 }
 
@@ -47,23 +49,23 @@ export async function snapshotsIn(item: BackupItem, folder: string, context: Dat
       const id = key.slice(prefix.length, prefix.length + 8);
       // `restic backup --time` only sets the start.
       const durationMs = Date.parse(backup_end ?? "") - Date.parse(content?.summary?.backup_start ?? "") || 0;
-      return {
-        id,
-        startMs,
-        endMs: startMs + durationMs,
-        files: total_files_processed,
-        continued: files_changed + files_unmodified,
-      };
+      const counts = { files: total_files_processed, continued: files_changed + files_unmodified };
+      const bytes = content?.summary?.total_bytes_processed;
+      const contents = bytes === undefined ? undefined : { ...counts, bytes, unmodified: files_unmodified };
+      return { id, startMs, endMs: startMs + durationMs, ...counts, contents };
     })
     .filter(({ id }) => /^[0-9a-f]{8}$/.test(id))
     .sort((a, b) => a.startMs - b.startMs);
   const incomplete = incompleteAmong(facts, verdicts, Math.min(...locks.map(({ timeMs }) => timeMs)));
+  const judged = item.isChanging ? [] : facts.map((each) => ({ ...each, isIncomplete: incomplete.has(each.id) }));
+  const doubts = await readDoubts(folder, judged, context.access);
   return facts.map(({ id, startMs, endMs }) => ({
     folder,
     id,
     time: new Date(endMs).toISOString(),
     startTime: new Date(startMs).toISOString(),
     ...(incomplete.has(id) && { isIncomplete: true }),
+    ...(doubts.has(id) && { doubt: doubts.get(id) }),
   }));
 }
 

@@ -5,6 +5,7 @@ import type { KubernetesObject } from "../../../../model/facts.ts";
 import { readObject } from "../../../clients/kubectl.ts";
 import type { ClaimObject, SecurityContext } from "../../../clients/objects.ts";
 import { chartSecretsIn, chartSecretsOf } from "../chart-secrets.ts";
+import { retentionInDoubt } from "../doubt.ts";
 import { folderOf, foldersOf, loadObjects, manifestOf, saveObjects } from "../folders.ts";
 import { createMissing, mergeInto, putObject } from "../objects.ts";
 import { itemId } from "../record.ts";
@@ -13,7 +14,7 @@ import { resultOf, snapshotClassFor, unbound } from "./claims.ts";
 import { recordVerdicts } from "./completeness.ts";
 import { apiVersion, cacheFor, isEmptyVolumeLog, Mover } from "./mover.ts";
 import { allowRoot, applicationUser, securityContextOf } from "./mover-user.ts";
-import { removeStaleLocks, repositoryFields, repositorySecret } from "./repository.ts";
+import { removeStaleLocks, repositoryFields, repositorySecret, snapshotsIn } from "./repository.ts";
 
 /** Objects that a restore needs in addition to the files. */
 export interface Saved {
@@ -61,12 +62,14 @@ export async function schedule(item: BackupItem, claim: ClaimObject, context: Da
   // The source ends with its PVC, so an empty PVC of the same name never writes to this folder.
   const owner = { apiVersion: "v1", kind: "PersistentVolumeClaim", name: item.name, uid: claim.metadata.uid };
   const metadata = { ...mover.metadata, ownerReferences: [owner] };
+  const snapshots = await snapshotsIn(item, folderOf(item, claim, context), context);
+  const within = snapshots.some(({ doubt }) => doubt === "open") ? retentionInDoubt : `${keepDays}d`;
   const restic = {
     ...repositoryFields(metadata.name, context),
     copyMethod: snapshotClass ? "Snapshot" : "Direct",
     volumeSnapshotClassName: snapshotClass,
     // Restic counts the days from its newest snapshot. `daily` would drop the earlier snapshots of a day.
-    retain: { within: `${keepDays}d`, last: String(keepAtLeast) },
+    retain: { within, last: String(keepAtLeast) },
     moverSecurityContext,
     ...cacheFor(claim),
   };

@@ -134,6 +134,17 @@ describe("the setting backup", () => {
     ]);
   });
 
+  it("marks the volumes whose files always change, which must have backups", () => {
+    const { backups } = planOf({
+      backup: { volumes: [...volumes, "photos/dumps"], changingVolumes: ["photos/dumps"] },
+    });
+    assert.deepEqual(backups?.items.filter(({ isChanging }) => isChanging).map(itemId), ["volume photos/dumps"]);
+    assert.match(
+      problemsOf({ backup: { volumes, changingVolumes: ["photos/librar"] } }).join(),
+      /did you mean.*library/,
+    );
+  });
+
   it("leaves a cluster its own bucket, secret and generations", () => {
     const settings = { ...ownBackupSettings, endpoint: "https://other.example.net", databases: { generation: 2 } };
     const addons = { ...services, "talos-backup": { settings } };
