@@ -2,5 +2,5 @@
 import { describeTotalLoss } from "../support/stored-suites/total-loss.ts";
 import { describeUnchanged } from "../support/stored-suites/unchanged.ts";
 
-describeUnchanged("c23112dd");
-describeTotalLoss("c23112dd");
+describeUnchanged("d21224e5");
+describeTotalLoss("d21224e5");
