@@ -34,8 +34,8 @@ export async function enterLab(
   const env = {
     ...lab.env,
     // Disables the metadata files next to the state files: they are not needed, and a killed engine can leave them
-    // incomplete.
-    PULUMI_BACKEND_URL: `${pathToFileURL(folders.state).href}?metadata=skip`,
+    // incomplete. A test can give the lab a real backend instead.
+    PULUMI_BACKEND_URL: process.env.ORRERY_LAB_BACKEND_URL ?? `${pathToFileURL(folders.state).href}?metadata=skip`,
     // A language host needs Pulumi's SDK, and a folder with only stack files has no packages.
     NODE_PATH: [process.env.NODE_PATH, packagesFolder].filter(Boolean).join(delimiter),
   };

@@ -1,14 +1,18 @@
-/** Deploys the shipped stacks with the real Kubernetes provider; main.ts describes how to run it. */
+/**
+ * Deploys the shipped stacks with the official Kubernetes provider and the real charts.
+ * @nightly
+ * @needs kubernetes-provider charts
+ */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { keepCheckpoints } from "../../lab/support/kill-engine.ts";
 import { entries, prepareForAll, selectAll } from "../../lab/support/whole-catalogue.ts";
+import { Servers } from "../servers/servers.ts";
 import { Api } from "./support/api.ts";
 import { RealCluster } from "./support/cluster.ts";
-import { refuseUsedCluster } from "./support/kubelet.ts";
+import { startControlPlane } from "./support/control-plane.ts";
 
-const api = new Api(process.env.ORRERY_TEST_KUBECONFIG ?? "");
 const shipped = [
   ["fleet", "luna"],
   ["fleet", "terra"],
@@ -16,14 +20,22 @@ const shipped = [
   ["platform", "sol"],
 ] as const;
 
-describe("with the real Kubernetes provider", () => {
+describe("with the real Kubernetes provider", function () {
+  const servers = new Servers();
+  let api: Api;
+  // Each test continues with the cluster of the previous one.
+  this.bail(true);
   keepCheckpoints();
-  before(() => refuseUsedCluster(api));
+  before(async () => {
+    api = new Api(await startControlPlane(servers));
+  });
+  after(() => servers.stop());
 
   // It is the first one, because the Gateway API of the others refuses its older definitions.
   describe("all add-ons at once", () => {
-    const cluster = new RealCluster(api, "luna");
+    let cluster: RealCluster;
     before(async () => {
+      cluster = new RealCluster(api, "luna");
       prepareForAll(cluster.site, "luna");
       const withFewAddons = cluster.site.read("Pulumi.luna.yaml");
       selectAll(cluster.site, "luna", () => "direct");
@@ -66,8 +78,11 @@ describe("with the real Kubernetes provider", () => {
 
   for (const [example, stack] of shipped) {
     describe(`the cluster ${stack} of examples/${example}`, () => {
-      const cluster = new RealCluster(api, stack, example);
-      before(() => cluster.start());
+      let cluster: RealCluster;
+      before(() => {
+        cluster = new RealCluster(api, stack, example);
+        return cluster.start();
+      });
       after(() => cluster.stop());
 
       it("is deployed", () => cluster.up());

@@ -1,72 +1,62 @@
 /**
- * `npm run test:real:kubernetes -- --kubeconfig <file>` deploys add-ons with the real Kubernetes provider, Helm, charts and
- * Kubernetes API, to find what the lab accepts and they refuse. Proxmox VE, Talos and the kubelets are simulated, so no
- * container starts. The files in ./support write the status that the controllers of add-ons would report.
+ * `npm run test:real:kubernetes` tests Orrery with a real API server, controller manager, scheduler and etcd, the real
+ * Kubernetes provider and Helm, to find what the lab accepts and they refuse. Proxmox VE, Talos and the kubelets are
+ * simulated, so no container starts.
  *
- * Needs kubectl, access to the Internet, and a control plane of Kubernetes 1.33 or newer with IPv4 and IPv6, without
- * nodes, and with client certificates in its kubeconfig. `test/real/kubernetes/kind.sh <file>` creates one with Docker and kind
- * 0.29 or newer, and `kind delete cluster --name orrery` deletes it.
- *
- * The test stops at the first failure, and leaves the cluster and the site for inspection. `commands.log` in the site has
- * the output of all commands. Continue with `--site` and `--grep`, or create a new cluster before the next run.
- * Without the Internet, put the charts' archives and the Gateway API's `standard-install.yaml` into the folder
- * `ORRERY_TEST_SOURCES`.
- *
- * With `--gitops`, the test needs no cluster, but the programs that gitops.test.ts lists.
+ * It installs the servers from conda-forge and builds the provider, so it needs micromamba and Go. The tests then run
+ * in their own namespaces, with only loopback, which needs unshare and ip. A file with the tag `@nightly` needs the
+ * Internet instead, and only runs if you name it.
  */
-import { mkdirSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readdirSync, readFileSync } from "node:fs";
+import { basename, delimiter, join } from "node:path";
 import { parseArgs } from "node:util";
-import Mocha from "mocha";
-import { findHelm } from "../../../machines/tools/helm.ts";
-import { requireTestsIn } from "../../support/named-files.ts";
+import { projectFolder } from "../../../setup/places.js";
+import { installServers, installTestTools, testTool } from "../../../tools/test-tools.js";
+import { kubernetesProvider } from "../programs/kubernetes-provider.ts";
 
-const usage = `usage: npm run test:real:kubernetes -- --kubeconfig <file> [options]
-       npm run test:real:kubernetes -- --gitops [--previous <tarball of 1.3>] [--grep <pattern>]
-  --previous <tarball>  starts with this release, and tests the update from it
-  --site <folder>       keeps the site there, or continues with it
-  --grep <pattern>      only runs the tests with such a title
-  --catalogue           deploys all add-ons and the examples instead
-  --own-flux            deploys examples/own-flux instead
-  --gitops              tests commits with Argo CD and Flux instead, and starts its own control planes`;
+const pathOf = (name: string): string => join(import.meta.dirname, `${name}.test.ts`);
+const isNightly = (name: string): boolean => /^ \* @nightly\b/m.test(readFileSync(pathOf(name), "utf8"));
 
-const text = { type: "string" } as const;
-const flag = { type: "boolean" } as const;
-const {
-  kubeconfig,
-  previous,
-  site,
-  grep,
-  catalogue,
-  gitops,
-  "own-flux": ownFlux,
-} = parseArgs({
-  options: {
-    kubeconfig: text,
-    previous: text,
-    site: text,
-    grep: text,
-    catalogue: flag,
-    gitops: flag,
-    "own-flux": flag,
-  },
-}).values;
-const { program, reason } =
-  kubeconfig === undefined && !gitops ? { program: undefined, reason: usage } : await findHelm();
-if (program === undefined) {
-  console.error(reason);
+const known = readdirSync(import.meta.dirname).flatMap((file) => /^(.+)\.test\.ts$/.exec(file)?.[1] ?? []);
+const { values, positionals } = parseArgs({ options: { grep: { type: "string" } }, allowPositionals: true });
+const named = positionals.map((file) => basename(file, ".test.ts"));
+const names = named.length > 0 ? named : known.filter((name) => !isNightly(name));
+if (names.some((name) => !known.includes(name))) {
+  fail(`usage: npm run test:real:kubernetes -- [--grep <pattern>] [${known.join(" | ")}]...`);
+}
+if (names.length > 1 && names.some(isNightly)) fail(`${names.find(isNightly)} needs the Internet, so name it alone`);
+const isIsolated = !names.some(isNightly);
+
+const { folders, problems } = installServers();
+problems.push(...installTestTools(["conda"]));
+if (problems.length > 0) fail(problems.join("\n"));
+if (isIsolated) await kubernetesProvider();
+
+const mocha = [
+  ...[process.execPath, "node_modules/mocha/bin/mocha.js", "--no-config", "--exit", "--fail-zero", "--forbid-pending"],
+  ...["--timeout", String((isIsolated ? 10 : 60) * 60_000), "--slow", "0"],
+  ...(names.length > 1 ? ["--parallel", "--jobs", "2"] : []),
+  ...(values.grep === undefined ? [] : ["--grep", values.grep]),
+  ...names.map(pathOf),
+];
+// The shell is process 1 of the namespace. It reaps killed engines, and its end also ends every server.
+const isolation = [
+  ...["unshare", "--user", "--map-root-user", "--net", "--pid", "--mount-proc", "--kill-child"],
+  ...["sh", "-ec", 'ip link set lo up; "$@"; exit', "sh"],
+];
+const [program = "", ...args] = [...(isIsolated ? isolation : []), ...mocha];
+const PATH = [...folders, process.env.PATH].join(delimiter);
+// Short-lived engines and tools need no garbage collection.
+const env = { ...process.env, ORRERY_HELM: testTool("helm"), PATH, GOGC: "off", GOMEMLIMIT: "1GiB" };
+const child = spawn(program, args, { cwd: projectFolder, env, stdio: "inherit" });
+// unshare ignores other signals while it waits.
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill("SIGKILL"));
+const [code] = await once(child, "exit").catch((error) => fail(`cannot start ${program}: ${error.message}`));
+process.exitCode = code ?? 1;
+
+function fail(message: string): never {
+  console.error(message);
   process.exit(2);
 }
-process.env.ORRERY_HELM = program;
-for (const [name, path] of Object.entries({ KUBECONFIG: kubeconfig, PREVIOUS: previous, SITE: site })) {
-  if (path) process.env[`ORRERY_TEST_${name}`] = resolve(process.env.INIT_CWD ?? "", path);
-}
-if (process.env.ORRERY_TEST_SITE) mkdirSync(process.env.ORRERY_TEST_SITE, { recursive: true });
-
-// Each test continues with the cluster of the previous one.
-const mocha = new Mocha({ timeout: 0, bail: true, failZero: true, ...(grep === undefined ? {} : { grep }) });
-const withCluster = catalogue ? "catalogue.test.ts" : ownFlux ? "own-flux.test.ts" : "charts.test.ts";
-mocha.addFile(join(import.meta.dirname, gitops ? "gitops.test.ts" : withCluster));
-mocha.rootHooks(requireTestsIn(mocha.files));
-await mocha.loadFilesAsync();
-mocha.run((failures) => process.exit(failures > 0 ? 1 : 0));

@@ -1,16 +1,17 @@
 import assert from "node:assert/strict";
 import { chmodSync } from "node:fs";
-import { join } from "node:path";
-import { findHelm } from "../../../machines/tools/helm.ts";
-import { CommandSite } from "../../real/kubernetes/support/command-site.ts";
+import { delimiter, join } from "node:path";
+import { installServers } from "../../../tools/test-tools.js";
+import { RealApiSite } from "../../real/kubernetes/support/real-api-site.ts";
 
 const [name, deployed, next] = ["cert-manager", "v1.20.3", "v1.21.1"];
 
-/** Counts the calls of Helm in a preview that changes no chart. Needs a new cluster, as test/real/kubernetes/main.ts describes it. */
-export async function countHelmCalls(kubeconfig: string): Promise<number> {
-  const { program, reason } = await findHelm();
-  process.env.ORRERY_HELM = program ?? assert.fail(reason);
-  const site = new CommandSite(kubeconfig);
+/** Counts the calls of Helm in a preview that changes no chart. */
+export async function countHelmCalls(): Promise<number> {
+  const { folders, problems } = installServers();
+  assert.deepEqual(problems, []);
+  process.env.PATH = [...folders, process.env.PATH].join(delimiter);
+  const site = new RealApiSite();
   try {
     await site.start();
     site.setAddons({ [name]: { chart: { version: deployed } } });
@@ -22,11 +23,10 @@ export async function countHelmCalls(kubeconfig: string): Promise<number> {
     return unchangedCalls;
   } finally {
     await site.stop();
-    site.remove();
   }
 }
 
-async function preview(site: CommandSite, version: string): Promise<void> {
+async function preview(site: RealApiSite, version: string): Promise<void> {
   site.setAddons({ [name]: { chart: { version } } });
   const { upToDate, charts = [] } = await site.outcome("preview luna --only");
   assert.ok(!upToDate, "the engine did not run");
@@ -36,7 +36,7 @@ async function preview(site: CommandSite, version: string): Promise<void> {
   );
 }
 
-async function helmCalls(site: CommandSite, version: string): Promise<number> {
+async function helmCalls(site: RealApiSite, version: string): Promise<number> {
   const { ORRERY_HELM } = site.env;
   site.write("counting-helm.calls", "");
   site.write("counting-helm", `#!/bin/sh\necho >> "$0.calls"\nexec '${ORRERY_HELM}' "$@"\n`);

@@ -33,7 +33,7 @@ Options
   --upgrade             only the upgrades of up to 30 nodes; writes no page
   --status              only status, with few and with 5,000 pods; writes no page
   --validate            only validate; writes no page
-  --charts <kubeconfig> only the calls of Helm, in a cluster as for test:real:kubernetes; writes no page
+  --charts              only the calls of Helm, with a real Kubernetes API; writes no page
   --baseline <tarball>  also prints how common commands compare with those of this package
   --compare             only that comparison; writes no page
   --nodes <list>        sizes of one cluster (default 6,30,60)
@@ -53,7 +53,7 @@ const { values } = parseArgs({
     upgrade: { type: "boolean" },
     status: { type: "boolean" },
     validate: { type: "boolean" },
-    charts: { type: "string" },
+    charts: { type: "boolean" },
     baseline: { type: "string" },
     compare: { type: "boolean" },
     recovery: { type: "boolean" },
@@ -81,8 +81,7 @@ if (values.help) {
   process.exitCode = 2;
 } else if (values.charts) {
   const { countHelmCalls } = await import("./charts.ts");
-  const kubeconfig = resolve(process.env.INIT_CWD ?? "", values.charts);
-  console.log(aimsTable([helmLine(await countHelmCalls(kubeconfig))]));
+  console.log(aimsTable([helmLine(await countHelmCalls())]));
 } else {
   await run();
 }

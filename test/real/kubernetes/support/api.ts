@@ -44,7 +44,7 @@ export class Api {
   private readonly server: string;
   private readonly agent: Agent;
 
-  /** @param file with a kubeconfig that contains client certificates, as kind writes it */
+  /** @param file with a kubeconfig that contains client certificates */
   constructor(file: string) {
     this.kubeconfig = readFileSync(file, "utf8");
     const config = parse(this.kubeconfig) as Kubeconfig;
@@ -53,7 +53,7 @@ export class Api {
     const user = config.users.find(({ name }) => name === context?.user)?.user;
     const decoded = (text = "") => Buffer.from(text, "base64");
     if (!cluster?.server || !user?.["client-certificate-data"]) {
-      throw new Error(`${file} has no client certificate; use a kubeconfig such as \`kind get kubeconfig\` prints`);
+      throw new Error(`${file} has no client certificate`);
     }
     this.server = cluster.server;
     this.agent = new Agent({

@@ -26,6 +26,7 @@ export async function startControlPlane(servers: Servers): Promise<string> {
   await servers.startKubernetes([
     // As in Talos. Cilium has a privileged container.
     "--allow-privileged=true",
+    "--service-cluster-ip-range=10.96.0.0/24,fd00:96::/112",
     `--client-ca-file=${certificate}`,
     `--admission-control-config-file=${servers.file("admission.yaml", stringify(admission))}`,
   ]);
@@ -34,9 +35,6 @@ export async function startControlPlane(servers: Servers): Promise<string> {
   servers.start(["kube-scheduler", ...flags]);
   // On a busy machine, the simulated kubelets report late.
   servers.start(["kube-controller-manager", ...flags, "--node-monitor-grace-period=1h"]);
-  // Talos installs its own DNS.
-  servers.kubectl("create deployment coredns --image coredns --namespace kube-system");
-  servers.kubectl("expose deployment coredns --name kube-dns --port 53 --namespace kube-system");
   const encoded = (path: string): string => readFileSync(path, "base64");
   const cluster = { server: servers.endpoint, "certificate-authority-data": encoded(servers.authority) };
   const user = { "client-certificate-data": encoded(certificate), "client-key-data": encoded(key) };

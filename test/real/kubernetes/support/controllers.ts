@@ -68,12 +68,10 @@ export class Controllers {
   /**
    * Starts the nodes of a cluster and all controllers.
    * @param apiServers returns the current configurations of the API servers, by node
-   * @param realGroups API groups whose real controllers run, and which get no stand-in
    */
   async start(
     { nodes, addresses }: Pick<ClusterFacts, "nodes" | "addresses">,
     apiServers: () => Readonly<Record<string, string>>,
-    realGroups: readonly string[] = [],
   ): Promise<void> {
     // Talos registers this kind for pods that use its API.
     await this.api.create(definitions, definitionOf("talos.dev/v1alpha1", "ServiceAccount", "Namespaced"));
@@ -81,9 +79,7 @@ export class Controllers {
     await keepNodes(this.api, nodes, this.stopped.signal);
     this.watch(pods, async (_, pod) => this.runPod(pod));
     this.repeat(checkMs, async () => showApiServers(this.api, apiServers()));
-    for (const [path, reaction] of reactions) {
-      if (!realGroups.some((group) => path.startsWith(`/apis/${group}/`))) this.add(path, reaction);
-    }
+    for (const [path, reaction] of reactions) this.add(path, reaction);
     for (const [path, name, groups] of registrars) {
       this.add(path, async (_, { metadata }) => {
         if (name.test(metadata.name)) await this.register(groups);

@@ -1,4 +1,8 @@
 import type { Bag } from "../../../../catalogue/charts/chart-files.ts";
+import { pluralOf } from "../../../../lab/kubernetes/kinds.ts";
+
+/** The API server requires this for Kubernetes' own groups. */
+const annotations = { "api-approved.kubernetes.io": "unapproved, a stand-in" };
 
 /** Returns a CRD that accepts all fields, unless it gets those of `spec`. */
 export function definitionOf(
@@ -8,7 +12,7 @@ export function definitionOf(
   fields?: string[],
 ): Bag {
   const [group, name] = apiVersion.split("/");
-  const plural = `${kind.toLowerCase().replace(/y$/, "ie")}s`;
+  const plural = pluralOf(kind);
   const properties = Object.fromEntries((fields ?? []).map((field) => [field, { type: "string" }]));
   const content = fields
     ? { properties: { spec: { type: "object", properties } } }
@@ -17,7 +21,7 @@ export function definitionOf(
   return {
     apiVersion: "apiextensions.k8s.io/v1",
     kind: "CustomResourceDefinition",
-    metadata: { name: `${plural}.${group}` },
+    metadata: { name: `${plural}.${group}`, ...(group?.endsWith(".k8s.io") && { annotations }) },
     spec: { group, scope, names: { kind, plural }, versions: [{ name, served: true, storage: true, schema }] },
   };
 }

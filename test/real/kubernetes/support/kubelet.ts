@@ -6,9 +6,6 @@ import { disableWebhooks } from "./reactions.ts";
 const pods = "/api/v1/pods";
 const nodes = "/api/v1/nodes";
 
-/** Label of the nodes that this file creates. */
-const ownLabel = "orrery/test";
-
 /** Time between two status reports of a node. Kubernetes evicts pods from nodes that stop reporting. */
 const reportMs = 10_000;
 
@@ -18,19 +15,6 @@ export interface TestNode {
   role: "controlplane" | "worker";
 }
 
-/**
- * Rejects clusters with existing nodes.
- * @throws Error that names the first node of another origin
- */
-export async function refuseUsedCluster(api: Api): Promise<void> {
-  const foreign = (await api.list(nodes)).find(({ metadata }) => metadata.labels?.[ownLabel] === undefined);
-  if (foreign) {
-    throw new Error(
-      `the test deletes everything in its cluster, and this one has the node ${foreign.metadata.name}; use a cluster without nodes, as described in test/real/kubernetes/main.ts`,
-    );
-  }
-}
-
 /** Replaces the nodes of an earlier test, and reports the new ones as ready until the signal is aborted. */
 export async function keepNodes(api: Api, all: readonly TestNode[], signal: AbortSignal): Promise<void> {
   for (const node of await api.list(nodes)) {
@@ -38,7 +22,6 @@ export async function keepNodes(api: Api, all: readonly TestNode[], signal: Abor
   }
   for (const { name, role } of all) {
     const labels = {
-      [ownLabel]: "true",
       "kubernetes.io/arch": "amd64",
       "kubernetes.io/hostname": name,
       "kubernetes.io/os": "linux",

@@ -1,7 +1,9 @@
 /** Reads Helm releases with `helm` and `kubectl`, without the code under test. */
+import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
+import type { Drift } from "../../../../cli/drift/find-drift.ts";
 import type { ApiObject } from "./api.ts";
-import type { CommandSite } from "./command-site.ts";
+import type { RealApiSite } from "./real-api-site.ts";
 
 /** Objects by `<kind>/<namespace>/<name>`. */
 export type Objects = Map<string, ApiObject>;
@@ -11,13 +13,20 @@ export function keyOf({ kind, namespace, name }: { kind: string; namespace?: str
 }
 
 /** Returns the revision of each deployed release. */
-export async function revisions(site: CommandSite): Promise<Record<string, number>> {
+export async function revisions(site: RealApiSite): Promise<Record<string, number>> {
   const records = await site.api.list("/api/v1/secrets?labelSelector=owner=helm,status=deployed");
   return Object.fromEntries(records.map(({ metadata: { labels } }) => [labels?.name, Number(labels?.version)]));
 }
 
+/** Runs `drift`, and asserts its exit code. */
+export async function driftOf(site: RealApiSite, code: number): Promise<string[]> {
+  const found: Drift = JSON.parse((await site.orrery("drift luna --json", code)).stdout);
+  assert.deepEqual(found.failures, []);
+  return found.drift;
+}
+
 /** Returns the live objects of a release, without the fields that Kubernetes changes by itself. */
-export async function liveObjects(site: CommandSite, release: string, namespace: string): Promise<Objects> {
+export async function liveObjects(site: RealApiSite, release: string, namespace: string): Promise<Objects> {
   const manifest = await site.tool(`helm get manifest ${release} --namespace ${namespace}`);
   const kinds = new Set(manifest.match(/(?<=^kind: )\w+/gm));
   const { items } = JSON.parse(await site.tool(`kubectl get ${[...kinds].join(",")} --all-namespaces --output json`));

@@ -10,7 +10,7 @@ spec:
   template:
     metadata: { labels: { app: {{ .Values.app }} } }
     spec:
-      containers: [{ name: web, image: "registry.example.net/web:1" }]
+      containers: [{ name: web, image: "registry.example.net/web:{{ .Values.tag }}" }]
 ---
 apiVersion: v1
 kind: Service
@@ -45,7 +45,9 @@ data: { text: {{ .Values.settings | quote }} }
 export function setShop(site: CommandSite, values?: object, spec: object = { size: "small" }): void {
   const [apiVersion, fields] = ["example.net/v1", Object.keys(spec)];
   site.write("charts/shop/Chart.yaml", stringify({ apiVersion: "v2", name: "shop", version: `0.${fields.length}.0` }));
-  site.write("charts/shop/values.yaml", stringify({ app: "web", serviceType: "ClusterIP", persistence: true }));
+  site.write("charts/shop/values.yaml", stringify({ app: "web", tag: 1, serviceType: "ClusterIP", persistence: true }));
+  const properties = { limits: { type: "object", additionalProperties: false, properties: { orders: {} } } };
+  site.write("charts/shop/values.schema.json", JSON.stringify({ type: "object", properties }));
   site.write("charts/shop/templates/all.yaml", template);
   site.write("charts/shop/crds/widgets.yaml", stringify(definitionOf(apiVersion, "Widget", "Namespaced", fields)));
   const manifests = [{ apiVersion, kind: "Widget", metadata: { name: "first", namespace: "shop" }, spec }];
