@@ -51,9 +51,9 @@ describe(".ci/run", () => {
   }
 
   it("counts the tests of all suites, and a suite that stops early as a failure", async () => {
-    assert.equal((await run()).result, "0: 6 passed, 0 failed");
+    assert.equal((await run()).result, "0: 8 passed, 0 failed");
     mochaReports({ b: 1 }, 'echo "  1 passing"; exit 1');
-    assert.equal((await run()).result, "1: 5 passed, 1 failed");
+    assert.equal((await run()).result, "1: 7 passed, 1 failed");
   });
 
   it("gives the new user's tests the full number of random histories", async () => {
@@ -135,9 +135,9 @@ describe(".ci/run", () => {
 
   it("builds the website with `all`, and fails with it", async () => {
     program("npm", 'echo "  2 passing (1s)"; [ "$2" != website ]');
-    assert.equal((await run()).result, "0: 6 passed, 0 failed");
+    assert.equal((await run()).result, "0: 8 passed, 0 failed");
     const { output, result } = await run(["all"]);
-    assert.equal(result, "1: 8 passed, 1 failed");
+    assert.equal(result, "1: 10 passed, 1 failed");
     assert.match(output, /failed: npm run website/);
   });
 
@@ -148,7 +148,7 @@ describe(".ci/run", () => {
       for (const part of parts) output += (await run(part ? [part] : [])).output;
       return output.match(/(?<=^run --silent )test:real.*/gm);
     };
-    const real = ["test:real --"];
+    const real = ["test:real --", "test:real:kubernetes"];
     for (const parts of [[""], ["real"], jobs.test.strategy.matrix.part])
       assert.deepEqual(await commandsOf(parts), real);
     assert.deepEqual(await commandsOf(["all"]), [...real, "test:real -- --slow"]);
@@ -159,7 +159,7 @@ describe(".ci/run", () => {
     const suites = `printf '%s\\n' "FAILED   servers/login" "  5 passing" "  1 failing"; exit 1`;
     program("npm", `[ "$3" != test:real ] || { ${suites}; }; echo "  2 passing (1s)"`);
     const { output, result } = await run();
-    assert.equal(result, "1: 9 passed, 1 failed");
+    assert.equal(result, "1: 11 passed, 1 failed");
     assert.match(output.split("== result")[1], /^FAILED {3}servers\/login$/m);
   });
 
@@ -171,9 +171,9 @@ describe(".ci/run", () => {
   it("fails if the core, and only the core, runs the engine too often, or if nothing was counted", async () => {
     const budget = Number(/used 1 of its (\d+) runs/.exec((await run(["core"])).output)[1]);
     mochaReports({ b: budget - 1, "parts/h": 1, h: 5 });
-    assert.equal((await run(["all"])).result, "0: 8 passed, 0 failed");
+    assert.equal((await run(["all"])).result, "0: 10 passed, 0 failed");
     mochaReports({ b: budget, "parts/h": 1 });
-    assert.equal((await run()).result, "1: 6 passed, 1 failed");
+    assert.equal((await run()).result, "1: 8 passed, 1 failed");
     mochaReports({});
     assert.equal((await run(["core"])).result, "1: 2 passed, 1 failed");
   });
