@@ -24,7 +24,7 @@ const nodeList = z.object({
 });
 
 /** A deployed node, with the configuration of its VM in Proxmox VE. */
-export type ComparedNode = Pick<StoredNode, "name" | "size" | "isOffline"> & {
+type ComparedNode = Pick<StoredNode, "name" | "size" | "isOffline"> & {
   /** @default the VM cannot be read */
   config?: VmConfig;
 };

@@ -10,7 +10,7 @@
 import { Bucket, type BucketAccess } from "../../bucket.ts";
 import type { RestorePoint } from "../types.ts";
 
-export interface Contents {
+interface Contents {
   files: number;
   bytes: number;
   /** Number of the files whose path the previous snapshot has too. */
