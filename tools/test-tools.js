@@ -32,6 +32,7 @@ const condaPackages = {
 
 /** Each entry downloads the package lists again, so there are few. */
 const debianPackages = {
+  "debian-bootstrap": ["debian-archive-keyring", "mmdebstrap"],
   "debian-servers": ["busybox", "pdns-backend-pgsql", "pdns-recursor", "pdns-server", "prometheus"],
   "debian-networks": [
     "bird2",

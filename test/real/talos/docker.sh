@@ -36,7 +36,10 @@ create() {
 exists() { docker container inspect "$container" >/dev/null 2>&1; }
 
 case ${1-} in
-  describe) echo '{ "kubernetes": ["1.33.4", "1.34.3"], "canReboot": false, "machine": { "dnsServers": ["1.1.1.1"] } }' ;;
+  describe)
+    docker info >/dev/null
+    echo '{ "kubernetes": ["1.35.12", "1.36.8"], "canReboot": false, "machine": { "dnsServers": ["1.1.1.1"] } }'
+    ;;
   start)
     exists || create "${@:2}"
     docker start "$container"

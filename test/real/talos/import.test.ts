@@ -6,13 +6,16 @@ import { parse } from "yaml";
 import { talosctlPath } from "../../../machines/tools/required-tools.ts";
 import { secretsBundleOf } from "../../../operations/import/secrets-bundle.ts";
 import type { RealCluster } from "./support/cluster.ts";
-import { driver } from "./support/driver.ts";
+import { describeDriver, driver } from "./support/driver.ts";
 import { controlPlane, createPlainCluster, inSite, plainNodes, registryPassword } from "./support/plain-cluster.ts";
 import { realCluster } from "./support/suite.ts";
 
 const { address } = controlPlane;
 
-for (const talos of ["v1.14.1", "v1.13.9"]) {
+// A driver that builds Talos has one version.
+const { release } = await describeDriver();
+
+for (const talos of release.talos ? [release.talos] : ["v1.14.1", "v1.13.9"]) {
   describe(`a cluster from plain talosctl on real Talos ${talos}`, () => {
     let cluster: RealCluster;
     let folder: string;

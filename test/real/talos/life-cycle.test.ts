@@ -9,7 +9,6 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { killEngines } from "../../../lab/world/kill-engines.ts";
-import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { pause } from "../../../machines/wait.ts";
 import { credentialsIn } from "../../../operations/rotation/certificates.ts";
 import { addProgram } from "../../support/add-program.ts";
@@ -25,11 +24,7 @@ const [oldKubernetes, newKubernetes] = cluster.driver.kubernetes;
 const names = ["lunacp01", "lunawk01"];
 const up = "up --yes --stack luna";
 
-async function succeed(line: string): Promise<string> {
-  const { ok, output } = await cluster.dataCenter.pulumi(line);
-  assert.ok(ok, `pulumi ${line} has failed`);
-  return output;
-}
+const succeed = (line: string) => cluster.pulumi(line);
 
 async function orrery(line: string): Promise<void> {
   const result = await cluster.dataCenter.command(line);
@@ -80,17 +75,6 @@ async function killUpgrade(): Promise<void> {
   assert.ok(!(await upgrade).ok);
 }
 
-/** Asserts the version of both kubelets, and of the three pods of the control plane. */
-function assertKubernetes(version: string): Promise<void> {
-  return within(120, async () => {
-    const kubelets = Object.values(await cluster.nodes()).map(({ status }) => status.nodeInfo.kubeletVersion);
-    const path = "jsonpath={..spec..image}";
-    const images = await cluster.kubectl("get", "pods", "-A", "-l", "tier=control-plane", "-o", path);
-    const pods = images.split(" ").map((image) => image.split(":").at(-1));
-    assert.deepEqual([...kubelets, ...pods], Array(5).fill(`v${version}`));
-  });
-}
-
 /** Asserts that both kubelets have reported since their boot. In a restored etcd, lost nodes are still ready. */
 async function assertRejoined(): Promise<void> {
   const reported = Object.values(await cluster.nodes()).map(({ status }) => status.nodeInfo.bootID);
@@ -101,11 +85,6 @@ async function assertRejoined(): Promise<void> {
 async function assertNoChanges(): Promise<void> {
   const { result, changes } = await cluster.succeed("preview luna --only --refresh");
   assert.deepEqual({ result, changes }, { result: "unchanged", changes: [] });
-}
-
-async function vms(): Promise<string[]> {
-  const api = new ProxmoxApi({ insecure: false }, cluster.dataCenter.env);
-  return (await api.call<{ name: string }[]>("GET", "/cluster/resources?type=vm")).map(({ name }) => name).sort();
 }
 
 describe("the life cycle of a cluster on real Talos", () => {
@@ -130,14 +109,14 @@ describe("the life cycle of a cluster on real Talos", () => {
 
   it("has both nodes after the first up, and no further changes", async () => {
     await cluster.assertComplete();
-    await assertKubernetes(oldKubernetes);
+    await cluster.assertKubernetes(oldKubernetes);
     await assertNoChanges();
     await cluster.createSecret("before");
   });
 
   it("adds a control plane node and a worker", async () => {
     await deployWithoutReboot({ controlPlanes: { count: 2, allowEvenCount: true }, workers: { wk: { count: 2 } } });
-    assert.deepEqual(await vms(), ["lunacp01", "lunacp02", "lunawk01", "lunawk02"]);
+    assert.deepEqual(await cluster.vms(), ["lunacp01", "lunacp02", "lunawk01", "lunawk02"]);
   });
 
   it("changes the labels and the kubelet of one node", async () => {
@@ -153,7 +132,7 @@ describe("the life cycle of a cluster on real Talos", () => {
 
   it("removes the added nodes from etcd, Kubernetes and Proxmox VE", async () => {
     await deployWithoutReboot({ ...smallCluster, overrides: undefined });
-    assert.deepEqual(await vms(), names);
+    assert.deepEqual(await cluster.vms(), names);
     await succeed("preview --expect-no-changes --stack luna");
   });
 
@@ -186,7 +165,7 @@ describe("the life cycle of a cluster on real Talos", () => {
     await assertExcludeIsRefused();
     assert.match(await succeed(up), /luna-upgrade updated/);
     await cluster.assertComplete();
-    await assertKubernetes(newKubernetes);
+    await cluster.assertKubernetes(newKubernetes);
     assert.deepEqual(await cluster.boots(), before);
     assert.deepEqual(await cluster.secrets(), ["before"]);
     await succeed("preview --expect-no-changes --stack luna");
@@ -218,21 +197,21 @@ describe("the life cycle of a cluster on real Talos", () => {
     const before = await authorities();
     for (const name of ["state", ".orrery"]) rmSync(join(folder, name), { recursive: true, force: true });
     await cluster.loseHosts();
-    assert.deepEqual(await vms(), []);
+    assert.deepEqual(await cluster.vms(), []);
     cluster.dataCenter.env.ORRERY_BACKUP_SECRET_KEY = cluster.site.read("secret.txt");
     await orrery(`recover luna --etcd latest --key ${join(folder, "key.txt")} --yes`);
     assert.deepEqual(await authorities(), before);
     await assertRejoined();
     await cluster.assertComplete();
-    await assertKubernetes(cluster.facts.release.kubernetes);
+    await cluster.assertKubernetes(cluster.facts.release.kubernetes);
     assert.deepEqual(await cluster.secrets(), ["before"]);
     await succeed("preview --expect-no-changes --stack luna");
   });
 
   it("has no VMs and no running nodes after destroy", async () => {
-    assert.deepEqual(await vms(), names);
+    assert.deepEqual(await cluster.vms(), names);
     await cluster.succeed("destroy --yes");
-    assert.deepEqual(await vms(), []);
+    assert.deepEqual(await cluster.vms(), []);
     for (const name of names) await within(60, () => assert.rejects(cluster.bootOf(name)));
   });
 });

@@ -161,33 +161,27 @@ remove() {
   if rmdir "$folder/nodes" 2>/dev/null; then remove_network; fi
 }
 
-digest() {
-  local path=${1#*/} types=application/vnd.oci.image.index.v1+json,application/vnd.oci.image.manifest.v1+json hash
-  types+=,application/vnd.docker.distribution.manifest.list.v2+json,application/vnd.docker.distribution.manifest.v2+json
-  hash=$(fetch --header "Accept: $types" "$factory/v2/${path%:*}/manifests/${path##*:}" | sha256sum)
-  echo "sha256:${hash%% *}"
-}
-
 describe() {
+  as_root env PATH="$PATH:/usr/sbin" bash -c 'hash qemu-system-x86_64 genisoimage dnsmasq iptables ip curl'
+  ls "$firmware" >/dev/null
   cat <<END
-{ "kubernetes": ["${kubernetes/,/\", \"}"], "canReboot": true, "canRunCilium": true, "factory": "$factory",
+{ "kubernetes": ["${kubernetes/,/\", \"}"], "canReboot": true, "factory": "$factory",
   "slowdown": $(if has_kvm; then echo 1; else echo 5; fi), "machine": { "dnsServers": ["$subnet.254"] } }
 END
 }
 
 usage() {
   echo "usage: $0 describe | start <node> <MAC address> <addresses> <gateways> <schematic> <Talos version> [<extras>]" \
-    "| stop <node> | remove <node> | digest <installer>" >&2
+    "| stop <node> | remove <node>" >&2
   exit 2
 }
 
 # The name of a node becomes that of a folder.
-[[ ${1-} == describe || ${1-} == digest || $name =~ ^[a-z0-9][a-z0-9-]*$ ]] || usage
+[[ ${1-} == describe || $name =~ ^[a-z0-9][a-z0-9-]*$ ]] || usage
 case $1/$# in
   describe/1) describe ;;
   start/[78]) start "${@:3}" ;;
   stop/2) terminate "$node/qemu.pid" ;;
   remove/2) remove ;;
-  digest/2) digest "$2" ;;
   *) usage ;;
 esac

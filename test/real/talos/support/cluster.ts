@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { StackOutcome } from "../../../../cli/summary/outcome.ts";
 import { newestDefaults } from "../../../../config/defaults.ts";
 import { readStackFiles } from "../../../../config/load.ts";
+import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
 import { talosctlPath } from "../../../../machines/tools/required-tools.ts";
 import { run } from "../../../../machines/tools/run-tool.ts";
 import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
@@ -33,7 +34,7 @@ export class RealCluster {
       return;
     }
     this.editRelease((release) => {
-      release.kubernetes = driver.kubernetes[0];
+      Object.assign(release, driver.release, { kubernetes: driver.kubernetes[0] });
       if (driver.factory) release.image.url = driver.factory;
       // A container has no extensions, so a refresh would plan its upgrade.
       else release.extensions = [];
@@ -87,6 +88,13 @@ export class RealCluster {
     return outcome;
   }
 
+  /** Runs the Pulumi CLI, which must succeed. Returns its output. */
+  async pulumi(line: string): Promise<string> {
+    const { ok, output } = await this.dataCenter.pulumi(line);
+    assert.ok(ok, `pulumi ${line} has failed`);
+    return output;
+  }
+
   /** Runs the Orrery CLI, which must fail. Returns its reasons. */
   async fail(line: string): Promise<string> {
     const { failure } = await this.dataCenter.orrery(line);
@@ -122,10 +130,20 @@ export class RealCluster {
   async kubectl(...args: string[]): Promise<string> {
     let output = "";
     await within(180, async () => {
-      const options = ["--kubeconfig", join(this.site.folder, "kubeconfig"), "--request-timeout=10s"];
-      output = await this.output("kubectl", [...options, ...args]);
+      output = await this.kubectlOnce(...args);
     });
     return output;
+  }
+
+  kubectlOnce(...args: string[]): Promise<string> {
+    const options = ["--kubeconfig", join(this.site.folder, "kubeconfig"), "--request-timeout=10s"];
+    return this.output("kubectl", [...options, ...args]);
+  }
+
+  /** Returns the names of the VMs in Proxmox VE. */
+  async vms(): Promise<string[]> {
+    const api = new ProxmoxApi({ insecure: false }, this.dataCenter.env);
+    return (await api.call<{ name: string }[]>("GET", "/cluster/resources?type=vm")).map(({ name }) => name).sort();
   }
 
   /** Returns the nodes in Kubernetes, by name. */
@@ -203,6 +221,18 @@ export class RealCluster {
         return `${name}${isReady ? "" : " (not ready)"}${spec.unschedulable ? " (cordoned)" : ""}`;
       });
       assert.deepEqual(states.sort(), names);
+    });
+  }
+
+  /** Asserts the version of all kubelets, and of the three pods of each control plane node. */
+  assertKubernetes(version: string): Promise<void> {
+    const count = this.facts.nodes.reduce((sum, { role }) => sum + (role === "controlplane" ? 4 : 1), 0);
+    return within(120, async () => {
+      const kubelets = Object.values(await this.nodes()).map(({ status }) => status.nodeInfo.kubeletVersion);
+      const path = "jsonpath={..spec..image}";
+      const images = await this.kubectl("get", "pods", "-A", "-l", "tier=control-plane", "-o", path);
+      const pods = images.split(" ").map((image) => image.split(":").at(-1));
+      assert.deepEqual([...kubelets, ...pods], Array(count).fill(`v${version}`));
     });
   }
 

@@ -39,8 +39,9 @@ export async function openDataCenter(folder: string, talos: string, extras: read
     PULUMI_BACKEND_URL: pathToFileURL(state).href,
     PULUMI_CONFIG_PASSPHRASE: "test",
   };
-  const { factory } = await describeDriver();
-  const mirror = factory ? await openFactoryMirror(factory, lab) : undefined;
+  const { factory, registry, kubernetesProvider } = await describeDriver();
+  const installers = factory ?? registry;
+  const mirror = installers ? await openFactoryMirror(installers, lab, !factory) : undefined;
   if (mirror) env.ORRERY_IMAGE_MIRROR = mirror.url;
   else env.ORRERY_TOOLS = linkTools(join(folder, "wrapped-tools"));
   const runsAddons = extras.includes("cilium") || extras.includes("addons");
@@ -56,7 +57,9 @@ export async function openDataCenter(folder: string, talos: string, extras: read
   const attachments = providers.flatMap((provider, index) => {
     const [attachment, home] = [served[index]?.attachment ?? "", env.PULUMI_HOME ?? ""];
     const isRequired = runsAddons && provider.name === "kubernetes";
-    const program = (isRequired || ["talos", "command"].includes(provider.name)) && installedPlugin(provider);
+    const program = isRequired
+      ? (kubernetesProvider ?? installedPlugin(provider))
+      : ["talos", "command"].includes(provider.name) && installedPlugin(provider);
     if (isRequired && !program) throw new Error(`run: pulumi plugin install resource kubernetes ${provider.version}`);
     if (!program) return [attachment];
     console.log(`The ${provider.name} provider is ${program}.`);
@@ -67,10 +70,12 @@ export async function openDataCenter(folder: string, talos: string, extras: read
   env.PULUMI_DEBUG_PROVIDERS = attachments.join(",");
   const power = new Power(lab.world, extras);
   let isClosed = false;
-  /** Runs the Orrery CLI, and returns its JSON. Its progress goes to the terminal. */
+  /** Runs the Orrery CLI, the site's own if it has one, and returns its JSON. Its progress goes to the terminal. */
   async function runCommand(line: string) {
-    const args = [...nodeFlags, cliMain, ...line.split(" "), "--json", "--folder", folder];
-    const child = spawn(process.execPath, args, {
+    const installed = join(folder, "node_modules/.bin/orrery");
+    const cli = existsSync(installed) ? [installed] : [...nodeFlags, cliMain];
+    const child = spawn(process.execPath, [...cli, ...line.split(" "), "--json", "--folder", folder], {
+      cwd: existsSync(installed) ? folder : undefined,
       env: { ...process.env, ...env },
       stdio: ["ignore", "pipe", "inherit"],
     });

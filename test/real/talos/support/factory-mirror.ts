@@ -12,14 +12,15 @@ const direct = { mirror: "", timeoutMs: 30 * 60_000 };
 /**
  * Starts a server for `ORRERY_IMAGE_MIRROR`. Manifests of installers come from the factory, so that the program records
  * their real digests. Boot images come from the lab, whose Proxmox VE verifies their checksums.
+ * @param isRegistry whether that server has installers for all schematics, so that none must be registered
  */
-export function openFactoryMirror(factory: string, { world, env }: Lab): Promise<LoopbackServer> {
+export function openFactoryMirror(factory: string, { world, env }: Lab, isRegistry: boolean): Promise<LoopbackServer> {
   return serveHttp(async ({ url = "" }, response) => {
     const path = url.slice(url.indexOf("/", 1));
     const id = schematicOfUrl(`https:/${url}`) ?? "";
     const schematic = world.state.parts.talos?.schematics[id];
     try {
-      if (schematic) await register(factory, id, schematic);
+      if (schematic && !isRegistry) await register(factory, id, schematic);
       if (schematic && path.startsWith("/v2/")) response.end(await getManifest(factory + path, direct));
       else response.writeHead(307, { location: env.ORRERY_IMAGE_MIRROR + url }).end();
     } catch (error) {

@@ -2,6 +2,7 @@
 import { setTimeout } from "node:timers/promises";
 import { DataCenter } from "../../../../lab/proxmox/datacenter.ts";
 import { detectedHardware, macAddresses } from "../../../../lab/proxmox/vm-config.ts";
+import { killEngines } from "../../../../lab/world/kill-engines.ts";
 import type { WorldRecord } from "../../../../lab/world/state.ts";
 import type { World } from "../../../../lab/world/world.ts";
 import { driver, type Extra } from "./driver.ts";
@@ -28,6 +29,8 @@ export class Power {
     this.next = world.state.records.length;
     for (const { vmId, config } of Object.values(this.dataCenter.state.vms)) this.nodes.set(`vm/${vmId}`, config.name);
     this.following = this.follow(world.state.records);
+    // Otherwise, the deployment would wait for a node that never starts. `close` throws the reason.
+    this.following.catch(() => killEngines());
   }
 
   /** Stops following the VMs. The nodes keep running. */

@@ -62,11 +62,7 @@ export function talosForRealNodes(lab: LabProvider, talos: string): LabProvider 
       ...lab.resources,
       [applyToken]: {
         ...applies,
-        async create(inputs) {
-          const outputs = await apply(inputs);
-          if (process.env.ORRERY_TALOS_LOSE_ANSWERS) throw new Error("the answer was lost");
-          return { id: "machine_configuration_apply", outputs };
-        },
+        create: async (inputs) => ({ id: "machine_configuration_apply", outputs: await apply(inputs) }),
         update: (_id, _oldInputs, _oldOutputs, news) => apply(news),
       },
       [kubeconfigToken]: { ...kubeconfigs, create: fetchKubeconfig },

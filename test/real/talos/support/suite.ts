@@ -54,7 +54,10 @@ export function removeAfterSuite(cluster: RealCluster, otherNodes: string[] = []
   after(async function () {
     await cluster.dataCenter.close();
     if (process.env.ORRERY_TALOS_KEEP || this.test?.parent?.tests.some((test) => test.isFailed())) {
-      console.log(`The nodes keep running; ORRERY_TALOS_SITE=${cluster.site.folder} continues with them.`);
+      // The nodes of the sandbox end with it.
+      if (process.env.ORRERY_TALOS_KEEP || !process.env.ORRERY_TALOS_SANDBOX) {
+        console.log(`The nodes keep running; ORRERY_TALOS_SITE=${cluster.site.folder} continues with them.`);
+      }
       return;
     }
     for (const node of [...cluster.dataCenter.nodes(), ...otherNodes]) await driver("remove", node);

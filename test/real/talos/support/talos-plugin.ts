@@ -1,7 +1,6 @@
 /**
  * The engine starts this program in place of the real Talos provider, and it passes all calls on to that provider. There
- * are three exceptions: schematics go to the lab, patches are adapted if the nodes are containers, and the answers to first
- * configurations are dropped with `ORRERY_TALOS_LOSE_ANSWERS`.
+ * are two exceptions: schematics go to the lab, and patches are adapted if the nodes are official containers.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -49,12 +48,8 @@ for (const [name, { path, requestDeserialize, requestStream, responseStream }] o
     const message = requestDeserialize(call.request);
     const urn: string = message.getUrn?.() ?? "";
     const target = urn.includes("/schematic:Schematic::") ? lab : real;
-    const isFirst = name === "create" && urn.includes(":ConfigurationApply::") && !message.getPreview();
-    const isLost = isFirst && process.env.ORRERY_TALOS_LOSE_ANSWERS;
     const request = name === "invoke" ? await withAdaptedPatches(call.request) : call.request;
-    const passed = target.makeUnaryRequest(path, same, same, request, (error, reply) =>
-      answer(error ?? (isLost ? new Error("the answer was lost") : null), reply),
-    );
+    const passed = target.makeUnaryRequest(path, same, same, request, answer);
     call.on("cancelled", () => passed.cancel());
   };
   server.register(path, passOn, same, same, "unary");
