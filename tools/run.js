@@ -20,14 +20,14 @@ if (entry === cliEntry) {
   // npm changes to the project folder, but paths on the command line refer to the user's.
   if (process.env.INIT_CWD) process.chdir(process.env.INIT_CWD);
   await launch(entry, args);
-} else if (entry === "test/real/spare-host/main.ts") {
-  // Its site installs the tools that it needs, after the user has agreed.
+} else if (["test/real/spare-host/main.ts", "test/real/talos/main.ts"].includes(entry)) {
+  // They install their own tools, after the user has agreed or the machine has passed its check.
   await launch(entry, args);
 } else {
-  const [isMocha, isOnTalos] = [entry.includes("mocha"), entry === "test/real/talos/main.ts"];
-  const needs = needsOf(isOnTalos ? ["test/real/talos"] : isMocha ? args : []);
+  const isMocha = entry.includes("mocha");
+  const needs = needsOf(isMocha ? args : []);
   for (const problem of installTestTools(needs)) console.error(`set-up: ${problem}; the tests that need it will fail`);
-  const forLab = !isOnTalos && !needs.includes("talosctl for real nodes");
+  const forLab = !needs.includes("talosctl for real nodes");
   const needsOlder = isMocha && needs.includes("older talosctl");
   const isShortTest = entry === "tools/check.js" || (isMocha && !needsOlder);
   // Tests and benchmarks use the examples, in addition to the user's stack files.
@@ -36,7 +36,7 @@ if (entry === cliEntry) {
   if (needsOlder) folders.push(...olderTalosFolders);
   await launch(entry, args, folders, forLab, {
     ...(isMocha ? { [inTests]: "1" } : {}),
-    ...(isMocha || isOnTalos ? { ORRERY_HELM: helmForTests(needs) } : {}),
+    ...(isMocha ? { ORRERY_HELM: helmForTests(needs) } : {}),
     ...(isShortTest ? { ORRERY_TOOLS: basicTools(folders, process.env) } : {}),
   });
 }

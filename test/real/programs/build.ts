@@ -51,7 +51,9 @@ export async function buildPrograms(recipes: Recipe[], signal = new AbortControl
 
 /** Returns the folder with the source of one of the recipe's Go modules, which also has its charts and CRDs. */
 export async function sourceFolder({ name }: Recipe, module: string): Promise<string> {
-  return JSON.parse(await go(join(import.meta.dirname, name), "mod", "download", "-json", module)).Dir;
+  const pinned = join(import.meta.dirname, name);
+  await go(pinned, "mod", "download", module);
+  return (await go(pinned, "list", "-m", "-f", "{{.Dir}}", module)).trim();
 }
 
 function missingPrograms(recipe: Recipe): [string, string][] {

@@ -87,7 +87,7 @@ for (const talos of release.talos ? [release.talos] : ["v1.14.1", "v1.13.9"]) {
     after(async function () {
       await cluster.dataCenter.close();
       if (process.env.ORRERY_TALOS_KEEP || this.test?.parent?.tests.some((test) => test.isFailed())) {
-        console.log(`The nodes keep running; their site is ${folder}.`);
+        if (!process.env.ORRERY_TALOS_SANDBOX) console.log(`The nodes keep running; their site is ${folder}.`);
         return;
       }
       for (const { name } of plainNodes) await driver("remove", name);

@@ -2,7 +2,6 @@
  * A small cluster from its first `up` to `destroy`, with plain `pulumi` wherever Pulumi does the job.
  *
  * `ORRERY_TALOS_PREVIOUS` is the path of an installed checkout of an earlier release, which then creates the cluster.
- * With `ORRERY_TALOS_SITE`, `--grep` repeats single tests.
  * @needs ip openssl
  */
 import assert from "node:assert/strict";
@@ -19,7 +18,6 @@ import { within } from "./support/wait.ts";
 const cluster = await realCluster(smallCluster);
 const itWithReboot = cluster.driver.canReboot ? it : it.skip;
 const { ORRERY_TALOS_PREVIOUS: previous } = process.env;
-const itWithPrevious = previous ? it : it.skip;
 const [oldKubernetes, newKubernetes] = cluster.driver.kubernetes;
 const names = ["lunacp01", "lunawk01"];
 const up = "up --yes --stack luna";
@@ -98,14 +96,15 @@ describe("the life cycle of a cluster on real Talos", () => {
     }
   });
 
-  itWithPrevious("is updated from the earlier release without a reboot", async () => {
-    await cluster.assertComplete();
-    const before = await cluster.boots();
-    addProgram(cluster.site.folder);
-    await succeed("up --yes --stack shared");
-    await succeed(up);
-    assert.deepEqual(await cluster.boots(), before);
-  });
+  if (previous)
+    it("is updated from the earlier release without a reboot", async () => {
+      await cluster.assertComplete();
+      const before = await cluster.boots();
+      addProgram(cluster.site.folder);
+      await succeed("up --yes --stack shared");
+      await succeed(up);
+      assert.deepEqual(await cluster.boots(), before);
+    });
 
   it("has both nodes after the first up, and no further changes", async () => {
     await cluster.assertComplete();

@@ -13,12 +13,16 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { globSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { basename, delimiter, dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { messageOf } from "../../../model/message.ts";
+import { setUpTools } from "../../../setup/index.js";
+import { exampleFolder, projectFolder } from "../../../setup/places.js";
 import { nodeFlags } from "../../../tools/node-flags.js";
+import { helmForTests, installTestTools, needsOf } from "../../../tools/test-tools.js";
+import { realFiles } from "../../tools/suites/files.ts";
 import { buildNodes } from "./namespaces/prepare.ts";
 import { requireMachine } from "./namespaces/requirements.ts";
 import { runInSandbox } from "./namespaces/sandbox.ts";
@@ -27,10 +31,32 @@ import { installPackage } from "./support/installed-package.ts";
 
 const mainJob = "cilium-cluster";
 
-function fileOf(name: string): string {
-  const all = globSync("*.test.ts", { cwd: import.meta.dirname }).map((file) => file.slice(0, -".test.ts".length));
-  if (!all.includes(name)) throw new Error(`a test file must be one of ${all.sort().join(", ")}, got "${name}"`);
-  return join(import.meta.dirname, `${name}.test.ts`);
+/** @param hasOfficialImages whether the driver can also run the files of the nightly workflow */
+function fileOf(name: string, hasOfficialImages: boolean): string {
+  const all = realFiles(projectFolder)
+    .filter((file) => file.name.startsWith("talos/") && (hasOfficialImages || file.command !== "nightly"))
+    .map((file) => basename(file.name));
+  if (all.includes(name)) return join(import.meta.dirname, `${name}.test.ts`);
+  const others = hasOfficialImages ? "" : "; the files of the nightly workflow need ORRERY_TALOS_DRIVER";
+  throw new Error(`a test file must be one of ${all.join(", ")}, got "${name}"${others}`);
+}
+
+function parseArguments() {
+  try {
+    return parseArgs({ options: { grep: { type: "string" }, prepare: { type: "boolean" } }, allowPositionals: true });
+  } catch {
+    throw new Error("usage: npm run test:real:talos -- [<file>...] [--grep <part of a title>] [--prepare]");
+  }
+}
+
+/** Installs Pulumi, `talosctl` and the programs from conda-forge, and lets later processes find them. */
+async function installTools(signal: AbortSignal): Promise<void> {
+  const needs = needsOf([import.meta.dirname]);
+  const [problem] = installTestTools(needs);
+  if (problem) throw new Error(problem);
+  const env = await setUpTools(process.env, signal, [exampleFolder], false);
+  const helm = helmForTests(needs);
+  Object.assign(process.env, env, { ORRERY_HELM: helm, PATH: [dirname(helm), env.PATH].join(delimiter) });
 }
 
 async function runHere([program = "", ...args]: string[], signal: AbortSignal): Promise<boolean> {
@@ -39,29 +65,19 @@ async function runHere([program = "", ...args]: string[], signal: AbortSignal): 
 }
 
 async function main(signal: AbortSignal): Promise<boolean> {
-  const { values, positionals } = parseArgs({
-    options: { grep: { type: "string" }, prepare: { type: "boolean" } },
-    allowPositionals: true,
-  });
-  const names = positionals.length > 0 ? positionals : [mainJob];
-  const grep = values.grep === undefined ? [] : [`--grep=${values.grep}`];
-  const command = [
-    process.execPath,
-    ...nodeFlags,
-    join(import.meta.dirname, "run-files.ts"),
-    ...names.map(fileOf),
-    ...grep,
-  ];
-
+  const { values, positionals } = parseArguments();
   const { ORRERY_TALOS_DRIVER: driver } = process.env;
-  if (driver) {
-    // Plugins also run the driver, in other folders.
-    if (driver.includes("/")) process.env.ORRERY_TALOS_DRIVER = resolve(driver);
-    await describeDriver();
-  } else {
-    requireMachine();
-    await buildNodes(signal);
-  }
+  const names = positionals.length > 0 ? positionals : [mainJob];
+  const files = names.map((name) => fileOf(name, Boolean(driver)));
+  const grep = values.grep === undefined ? [] : [`--grep=${values.grep}`];
+  const command = [process.execPath, ...nodeFlags, join(import.meta.dirname, "run-files.ts"), ...files, ...grep];
+
+  // Plugins also run the driver, in other folders.
+  if (driver?.includes("/")) process.env.ORRERY_TALOS_DRIVER = resolve(driver);
+  if (driver) await describeDriver();
+  else requireMachine();
+  await installTools(signal);
+  if (!driver) await buildNodes(signal);
 
   using cleanUp = new DisposableStack();
   // With `--prepare`, the installation only fills npm's cache.

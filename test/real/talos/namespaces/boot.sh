@@ -55,4 +55,5 @@ cat /proc/sys/kernel/random/uuid >run/sysctl/kernel/random/boot_id
 for folder in kernel vm fs user; do mount --bind "run/sysctl/$folder" "proc/sys/$folder"; done
 
 pivot_root . mnt
+: >/machine/booted
 exec env -i PLATFORM=container /bin/sh -c 'umount --lazy /mnt && mount -o remount,bind,ro / && exec /sbin/init'

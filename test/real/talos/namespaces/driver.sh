@@ -29,7 +29,22 @@ create() {
   echo "$5" >"$node/schematic"
 }
 
-# machine.sh holds the lock while the node has power.
+# machine.sh holds the lock while the node has power. The arguments are passed on to it.
+power_on() {
+  exec 9>"$node/power"
+  flock --nonblock 9 || return 0
+  rm -f "$node/machine/booted"
+  setsid --fork "$(dirname "$0")/machine.sh" "$@" </dev/null >>"$run/logs/$1.log" 2>&1
+  exec 9>&-
+  until [[ -e $node/machine/booted ]]; do
+    if flock --nonblock "$node/power" true; then
+      tail "$run/logs/$1.log" >&2
+      exit 1
+    fi
+    sleep 0.1
+  done
+}
+
 power_off() {
   touch "$node/off"
   until flock --nonblock "$node/power" true; do
@@ -44,8 +59,7 @@ case ${1-} in
   describe) cat "$run/description.json" ;;
   start)
     [[ -d $node ]] || create "${@:2}"
-    setsid --fork flock --nonblock --close "$node/power" "$(dirname "$0")/machine.sh" "${@:2:4}" \
-      </dev/null >>"$run/logs/$2.log" 2>&1
+    power_on "${@:2:4}"
     ;;
   stop) power_off "$2" ;;
   remove)

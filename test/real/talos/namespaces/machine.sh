@@ -48,7 +48,7 @@ until [[ -e $node/off ]]; do
   (
     echo "$BASHPID" >"$cgroup/cgroup.procs"
     exec nsenter --net="/run/netns/$name" unshare --cgroup --ipc --mount --pid --uts --kill-child "$(dirname "$0")/boot.sh" "$name"
-  ) || status=$?
+  ) 9>&- || status=$?
   disconnect
 
   if [[ -e $node/machine/installer ]]; then

@@ -11,7 +11,7 @@ import {
   kubernetesVersions,
 } from "../../programs/kubernetes.ts";
 import { kubernetesProvider } from "../../programs/kubernetes-provider.ts";
-import { containerd, talos, talosVersion } from "../../programs/talos.ts";
+import { containerd, talos, talosModule, talosVersion } from "../../programs/talos.ts";
 import { debianFolder, installDebian } from "./debian.ts";
 import { writeImages } from "./images.ts";
 import { writeRootFiles } from "./root-files.ts";
@@ -20,6 +20,7 @@ import { writeRootFiles } from "./root-files.ts";
 export const routerAddress = "192.0.2.1";
 export const registryUrl = `http://${routerAddress}:5000`;
 
+const gatewayApiModule = "sigs.k8s.io/gateway-api";
 const registries = ["docker.io", "factory.talos.dev", "ghcr.io", "quay.io", "registry.k8s.io"];
 
 /** Only this step needs the package registries. */
@@ -27,6 +28,9 @@ export async function buildNodes(signal: AbortSignal): Promise<void> {
   await installDebian(signal);
   await buildPrograms([talos, containerd, ...kubernetesVersions.map(kubernetes), cilium, coredns], signal);
   await kubernetesProvider();
+  // A run also reads files from these modules, which Go's cache can have lost since the build.
+  for (const module of [talosModule, `${talosModule}/pkg/machinery`]) await sourceFolder(talos, module);
+  for (const module of [ciliumModule, gatewayApiModule]) await sourceFolder(cilium, module);
 }
 
 /** Writes what driver.sh and inside.ts read. */
@@ -58,7 +62,7 @@ export async function assemble(run: string): Promise<void> {
  */
 async function linkCharts(folder: string): Promise<string> {
   symlinkSync(join(await sourceFolder(cilium, ciliumModule), "install/kubernetes/cilium"), join(folder, "cilium"));
-  const gatewayApi = await sourceFolder(cilium, "sigs.k8s.io/gateway-api");
+  const gatewayApi = await sourceFolder(cilium, gatewayApiModule);
   const standard = join(gatewayApi, "config/crd/standard");
   const texts = readdirSync(standard).map((name) => readFileSync(join(standard, name), "utf8"));
   writeFileSync(join(folder, "standard-install.yaml"), texts.join("---\n"));

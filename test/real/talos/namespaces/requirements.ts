@@ -1,10 +1,11 @@
 /** Checks what the driver needs from this machine, before anything is built or started. */
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, mkdtempSync, rmdirSync } from "node:fs";
+import { join } from "node:path";
 import { findOnPath } from "../../../../setup/programs.js";
 import { SetupError } from "../../../../setup/run-quietly.js";
 
-const programs = ["flock", "go", "ip", "nsenter", "setpriv", "tar", "unshare"];
+const programs = ["apt-get", "flock", "go", "ip", "nsenter", "perl", "setpriv", "tar", "tc", "unshare"];
 
 /** Commands that only succeed with a feature. Each runs in namespaces of its own. */
 const features = {
@@ -12,6 +13,7 @@ const features = {
   bridges: "ip link add test type bridge",
   veth: "ip link add test type veth",
   IPv6: "ip link set lo up && ip address add fd00::1/64 dev lo",
+  "BPF programs on links": "tc qdisc add dev lo clsact",
   "the BPF file system": "mount -t bpf bpf /sys/fs/bpf",
   overlayfs: "mount -t tmpfs tmpfs /mnt && cd /mnt && mkdir a b c && mount -t overlay -o lowerdir=a:b overlay c",
 };
@@ -20,6 +22,15 @@ const features = {
 export function cgroupRoot(): string {
   const { stdout } = spawnSync("findmnt", ["-nf", "-t", "cgroup2", "-o", "TARGET"], { encoding: "utf8" });
   return stdout?.trim() ?? "";
+}
+
+function canCreateCgroups(): boolean {
+  const root = cgroupRoot();
+  if (!root || spawnSync("test", ["-w", root]).status !== 0) return false;
+  const probe = mkdtempSync(join(root, "orrery-probe-"));
+  const canKill = existsSync(join(probe, "cgroup.kill"));
+  rmdirSync(probe);
+  return canKill;
 }
 
 /** @throws SetupError with everything that is missing */
@@ -36,6 +47,6 @@ export function requireMachine(): void {
   refuse([
     ...Object.entries(features).flatMap(([name, command]) => (lacks(command) ? `a kernel with ${name}` : [])),
     ...(existsSync("/sys/kernel/btf/vmlinux") ? [] : ["a kernel with BTF"]),
-    ...(cgroupRoot() ? [] : ["a mount of cgroup v2"]),
+    ...(canCreateCgroups() ? [] : ["a writable mount of cgroup v2, on Linux 5.14 or newer"]),
   ]);
 }

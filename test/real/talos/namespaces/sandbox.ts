@@ -36,6 +36,8 @@ export async function runInSandbox(command: string[], signal: AbortSignal): Prom
     TMPDIR: join(run, "tmp"),
     ORRERY_TALOS_DRIVER: join(import.meta.dirname, "driver.sh"),
     ORRERY_TALOS_SANDBOX: run,
+    // The nodes of an earlier run have ended with its sandbox.
+    ORRERY_TALOS_SITE: undefined,
     ORRERY_TEST_SOURCES: join(run, "sources"),
   };
   const unshare = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"];

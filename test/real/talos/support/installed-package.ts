@@ -1,5 +1,5 @@
 /** Orrery as a site gets it: packed from this checkout, and installed by npm. */
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { entryText, projectText } from "../../../../cli/init/templates.ts";
 import manifest from "../../../../package.json" with { type: "json" };
@@ -18,9 +18,11 @@ export async function installPackage(folder: string, signal: AbortSignal): Promi
     return runQuietly(file, rest, { cwd, env: userShell, signal, what: `npm ${args[0]}` });
   };
   const pack = async (): Promise<string> => {
-    await npm(projectFolder, "pack", "--pack-destination", folder).finally(() =>
-      rmSync(join(projectFolder, "dist"), { recursive: true, force: true }),
-    );
+    // Packing writes `dist`. A checkout keeps its own, because a site can link to it.
+    const dist = join(projectFolder, "dist");
+    using cleanUp = new DisposableStack();
+    if (!existsSync(dist)) cleanUp.defer(() => rmSync(dist, { recursive: true, force: true }));
+    await npm(projectFolder, "pack", "--pack-destination", folder);
     return join(folder, `orrery-${manifest.version}.tgz`);
   };
   const run = async (report: (step: string) => void): Promise<void> => {

@@ -55,7 +55,7 @@ export function removeAfterSuite(cluster: RealCluster, otherNodes: string[] = []
     await cluster.dataCenter.close();
     if (process.env.ORRERY_TALOS_KEEP || this.test?.parent?.tests.some((test) => test.isFailed())) {
       // The nodes of the sandbox end with it.
-      if (process.env.ORRERY_TALOS_KEEP || !process.env.ORRERY_TALOS_SANDBOX) {
+      if (!process.env.ORRERY_TALOS_SANDBOX) {
         console.log(`The nodes keep running; ORRERY_TALOS_SITE=${cluster.site.folder} continues with them.`);
       }
       return;
