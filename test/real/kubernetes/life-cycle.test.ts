@@ -77,7 +77,8 @@ describe("the life of luna with plain pulumi and a real Kubernetes API", functio
     assert.ok(await site.api.get(deployment("kube-system", "coredns")));
     assert.equal(await imageOf(web), "registry.example.net/web:1");
     assert.match(String(await imageOf(deployment("cert-manager", "cert-manager"))), /:v1\.21\.1$/);
-    assert.deepEqual(await revisions(site), { ...before, "cert-manager": 4, coredns: 2, shop: 2 });
+    // Single objects are restored without Helm, because an upgrade would run the hooks of their chart.
+    assert.deepEqual(await revisions(site), { ...before, "cert-manager": 4 });
     assert.deepEqual(await driftOf(site, 0), []);
   });
 
