@@ -44,7 +44,8 @@ function watchRequests(): void {
 export function withStepOptions(hook: pulumi.ResourceHookFunction): pulumi.ResourceHookFunction {
   watchRequests();
   return (args) => {
-    const sent = parsed?.getUrn() === args.urn ? (parsed.getNewOptions?.() ?? parsed.getOldOptions?.()) : undefined;
+    const request = parsed?.getUrn() === args.urn ? parsed : undefined;
+    const sent = request?.getNewOptions?.() ?? request?.getOldOptions?.();
     parsed = undefined;
     if (!sent) return hook(args);
     const options: StepOptions = { provider: sent.getProvider(), retainOnDelete: sent.getRetainOnDelete() };
