@@ -71,7 +71,7 @@ const users = {
     "test/lab/long/parts/s3/attacked-bucket.test.ts",
     "test/lab/long/parts/s3/backup-ping.test.ts",
   ],
-  restic: ["test/lab/long/single-file.test.ts"],
+  restic: ["test/lab/long/single-file.test.ts", "test/lab/long/parts/s3/emptied-volumes.test.ts"],
   ssh: ["test/lab/long/parts/cli/git-servers.test.ts", "test/lab/long/push-servers.test.ts"],
   chromium: ["test/lab/long/report.test.ts", "test/real/website"],
   "Crossplane's functions": ["test/lab/long"],
