@@ -19,7 +19,7 @@ import { withResticKey } from "./restic-format.ts";
 import { withSchema } from "./schema.ts";
 import type { ClusterState } from "./state.ts";
 
-/** What a deletion does with the dependents of an object. */
+/** The propagation policy for the dependents of a deleted object. */
 export type Propagation = "background" | "foreground" | "orphan";
 
 /** API of a cluster: an object store that validates kinds, namespaces and names. */

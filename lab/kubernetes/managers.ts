@@ -33,7 +33,7 @@ export function withManagers(api: ClusterApi, object: KubernetesObject): Kuberne
   return { ...object, metadata: { managedFields, ...object.metadata } };
 }
 
-/** Returns the fields of the provider's last write that it still manages. Whoever changes a field takes it over. */
+/** Returns the fields of the provider's last write that it still manages. A manager that changes a field takes it over. */
 export function managedFields(live: KubernetesObject, inputs: Properties): Properties {
   return unchanged(withoutSecrets(inputs as KubernetesObject), live);
 }

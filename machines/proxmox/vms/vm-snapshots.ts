@@ -13,7 +13,7 @@ export async function snapshotsOf(api: Api, vm: VmAddress): Promise<string[]> {
   return listed.flatMap(({ name }) => (name === "current" ? [] : name)).sort();
 }
 
-/** What the local volumes of a running VM allow. */
+/** Operations that the local volumes of a running VM allow. */
 interface LocalVolumes {
   /** Snapshots that prevent a live migration, except to `replicas`. */
   names: string[];

@@ -1,4 +1,4 @@
-/** What happens while the backups of a volume are in doubt: Orrery keeps all of them, and leaves the choice to the user. */
+/** Handles the backups of a volume that are in doubt: Orrery keeps all of them, and leaves the choice to the user. */
 import { orrery } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
 import type { Kubectl } from "../../clients/kubectl.ts";

@@ -27,7 +27,7 @@ export interface PlannedObject {
   provider?: string;
 }
 
-/** What the guards need from the plan of the cluster. */
+/** The parts of the cluster's plan that the guards need. */
 interface PlanOfCluster {
   addons: readonly { name: string; namespace: string }[];
   allowDataLoss: readonly string[];

@@ -30,7 +30,7 @@ import {
   uidOf,
 } from "./resource-objects.ts";
 
-/** What the state and the run tell about a creation. */
+/** Facts about a creation, from the state and the run. */
 interface StoredOwners {
   /** Returns false for a resource that only uses its object. */
   isOwner: (urn: string) => boolean;

@@ -1,4 +1,4 @@
-/** What a preview says about a chart, from the API server's dry runs. Each test continues with the previous one's cluster. */
+/** The review of a chart in a preview, from the API server's dry runs. Each test continues with the previous one's cluster. */
 import assert from "node:assert/strict";
 import { chmodSync } from "node:fs";
 import { RealApiSite, useSite } from "./support/real-api-site.ts";

@@ -1,4 +1,4 @@
-/** What Kubernetes, its provider and Helm do, in short scenarios. */
+/** Short scenarios with the behavior of Kubernetes, its provider and Helm. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { CustomResourceDefinition } from "@pulumi/kubernetes/apiextensions/v1/customResourceDefinition.js";
@@ -12,7 +12,7 @@ import type { CustomResourceOptions } from "@pulumi/pulumi";
 import { packChart } from "../../../../catalogue/charts/archive.ts";
 import { definitionOf } from "./definitions.ts";
 
-/** What a user or another tool does in the scenario's namespace. */
+/** Actions of a user or another tool in the scenario's namespace. */
 export interface Hands {
   kubectl(line: string): Promise<string>;
   apply(object: object): Promise<void>;

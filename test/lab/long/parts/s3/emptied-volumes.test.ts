@@ -40,7 +40,7 @@ describe("the backups of an emptied volume", () => {
     await backUpItems({ nodes: [] }, [item], rig.context, errors, rules);
     assert.deepEqual(errors, []);
   };
-  /** Lets VolSync take its nightly backup. */
+  /** Runs the nightly backup of VolSync. */
   const night = async (content: object) => {
     write(content);
     await rig.world.clock.sleep(86_500_000);

@@ -63,7 +63,7 @@ const valuesOf = (each) => (typeOf(each) === types.helmRelease ? { ...each.metad
 /** A resource of the program or of the state. */
 const resource = (name: string, of, more = {}) => ({ name, of, type: typeOf(of), cluster: "here", opts: {}, ...more });
 
-/** Answers the requests of the guards. @param clusters objects or an error, by the text of a kubeconfig */
+/** Returns replies to the guards' requests. @param clusters objects or an error, by the text of a kubeconfig */
 function serve(clusters): () => void {
   return replaceTools((_, args) => {
     const flag = (name: string) => (args.includes(name) ? args[args.indexOf(name) + 1] : undefined);

@@ -19,7 +19,7 @@ describe("an account without a group", () => {
       argocd: { settings: { repository: { url: "https://git.example.net/a.git" }, login }, values },
       "kube-prometheus-stack": { settings: { login: { ...login } } },
     };
-    // The Zitadel of these defaults needs a decision of its own.
+    // The Zitadel of these defaults needs a separate decision.
     site.release({ defaults: "v1.8", imageTags: { zitadel: "v4.23.2" } });
     site.cluster("a", { domain: "a.example.net", addons });
   };
