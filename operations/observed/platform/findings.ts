@@ -105,7 +105,7 @@ function problemOf(
   const [node] = nodes;
   // Prefer the pod's own error to that of its node, because a failing network plugin is what makes a node not ready.
   const hasOwnError = found?.state === "failed" && !/^(Node|Network)NotReady/.test(found.reason);
-  if (node && !hasOwnError && downNodes(objects).has(node))
+  if (node && !hasOwnError && downNodes(objects, evidence.pod).has(node))
     return { ...own, reason: `its node ${node} is not ready`, isOnDownNode: true };
   const problem = found && own.state === "failed" ? failed(found.reason) : (found ?? own);
   return object.kind === "Job" && problem.state === "pending" && !isInstalling ? undefined : problem;

@@ -125,7 +125,13 @@ export function nodeProblems(node: SeenObject): string[] {
   });
 }
 
-export function downNodes(objects: readonly SeenObject[]): Set<string> {
-  const down = objects.filter((each) => isNode(each) && !conditionOf(each, "Ready", "True"));
+/**
+ * Returns the nodes that are not ready.
+ * @param pod if it uses the host's network, as the agent of a CNI does, a node that only lacks its CNI can run it
+ */
+export function downNodes(objects: readonly SeenObject[], pod?: SeenObject): Set<string> {
+  const canRunPod = (node: SeenObject): boolean =>
+    pod?.spec?.hostNetwork === true && /NetworkPluginNotReady/.test(conditionOf(node, "Ready", "False")?.message ?? "");
+  const down = objects.filter((each) => isNode(each) && !conditionOf(each, "Ready", "True") && !canRunPod(each));
   return new Set(down.map(({ metadata }) => metadata.name));
 }

@@ -398,6 +398,18 @@ describe("an add-on that a run has changed", () => {
     assert.deepEqual(await failures((seconds) => (seconds < 30 ? [workload("a")] : broken)), ["Deployment n/a"]);
   });
 
+  it("is awaited if it is the CNI, although its node is not ready without it", async () => {
+    const withoutCni = { type: "Ready", status: "False", message: "NetworkPluginNotReady" };
+    const crashesLater = (condition: object, spec: object) =>
+      failures((seconds) => [
+        ...[node("a", condition), workload("a")],
+        pod("a", seconds < 30 ? waiting("PodInitializing") : crashing, spec),
+      ]);
+    assert.deepEqual(await crashesLater(withoutCni, { hostNetwork: true }), ["Deployment n/a"]);
+    assert.deepEqual(await crashesLater(withoutCni, {}), []);
+    assert.deepEqual(await crashesLater(silent, { hostNetwork: true }), []);
+  });
+
   it("has its whole timeout to recover if it is new", async () => {
     const at = (seconds: number): Open[] => (seconds < 300 ? broken : [workload("a", running)]);
     assert.deepEqual([await failures(at), await failures(at, { isNew: true })], [["Deployment n/a"], []]);
