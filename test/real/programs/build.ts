@@ -43,10 +43,9 @@ export function programsFolder(recipe: Recipe): string {
   return join(toolsFolder(process.env), "test", "programs", `${recipe.name}-${id}`);
 }
 
-/** Builds the programs that are missing, and shows the progress. */
-export async function buildPrograms(recipes: Recipe[], signal = new AbortController().signal): Promise<void> {
-  const tasks = recipes.filter((recipe) => missingPrograms(recipe).length > 0).map(taskOf);
-  if (tasks.length > 0) await runTasks(tasks, process.stderr, signal);
+/** Builds the missing programs of a recipe, and shows the progress. */
+export async function buildPrograms(recipe: Recipe, signal = new AbortController().signal): Promise<void> {
+  if (missingPrograms(recipe).length > 0) await runTasks([taskOf(recipe)], process.stderr, signal);
 }
 
 /** Returns the folder with the source of one of the recipe's Go modules, which also has its charts and CRDs. */

@@ -66,7 +66,7 @@ const recipe: Recipe = {
 
 /** Builds the provider unless it exists, and returns its path. It reports the version that the SDK asks for. */
 export async function kubernetesProvider(): Promise<string> {
-  await buildPrograms([recipe]);
+  await buildPrograms(recipe);
   return join(programsFolder(recipe), program);
 }
 

@@ -26,7 +26,10 @@ const registries = ["docker.io", "factory.talos.dev", "ghcr.io", "quay.io", "reg
 /** Only this step needs the package registries. */
 export async function buildNodes(signal: AbortSignal): Promise<void> {
   await installDebian(signal);
-  await buildPrograms([talos, containerd, ...kubernetesVersions.map(kubernetes), cilium, coredns], signal);
+  // One at a time, so that the line with the progress shows the build that runs.
+  for (const recipe of [talos, containerd, ...kubernetesVersions.map(kubernetes), cilium, coredns]) {
+    await buildPrograms(recipe, signal);
+  }
   await kubernetesProvider();
   // A run also reads files from these modules, which Go's cache can have lost since the build.
   for (const module of [talosModule, `${talosModule}/pkg/machinery`]) await sourceFolder(talos, module);
