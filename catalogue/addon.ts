@@ -215,6 +215,8 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
    * @default none
    */
   values?: (facts: ClusterFacts, settings: z.output<Settings>, overrides?: Values) => Values;
+  /** Top-level lists in its chart values that a stack file extends, instead of replacing them. @default none */
+  extendedLists?: readonly string[];
   /** Paths of chart values, such as `ipam.mode`, that the stack file cannot change, because the cluster would lose its network. @default none */
   fixedValues?: readonly string[];
   /**

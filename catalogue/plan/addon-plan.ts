@@ -215,8 +215,12 @@ function contentFor(
     ];
     const all = own.map(withoutUndefined).reduce(mergeValues);
     const catalogueValues = omitValues ? withoutPaths(all, omitValues) : all;
+    const extended = (addon.extendedLists ?? []).map((key) => [
+      key,
+      [catalogueValues[key] ?? [], values[key] ?? []].flat(),
+    ]);
     const content = {
-      values: mergeValues(catalogueValues, values),
+      values: { ...mergeValues(catalogueValues, values), ...Object.fromEntries(extended) },
       objectsBefore: withBackups(addon.objectsBefore?.(facts, settings)),
       objects: withBackups(addon.objects?.(facts, settings, platform)),
     };

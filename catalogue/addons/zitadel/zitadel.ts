@@ -14,7 +14,7 @@ import { postgresCluster } from "../../postgres.ts";
 import { gatewayNeeds, gatewayReference, parentOf } from "../../routes.ts";
 import { chartVersionOf } from "../../versions/chart-version.ts";
 import { imagePaths } from "../../versions/image-values.ts";
-import { closeRegistration, closesRegistration } from "./close-registration.ts";
+import { closeRegistration } from "./close-registration.ts";
 
 const settings = z.strictObject({
   /** Host name for users and applications, which use it as issuer. @default auth.<domain of the cluster> */
@@ -64,12 +64,8 @@ export default defineAddon({
   check: ({ domain }, { host }) =>
     problemIf(!host && !domain, { ...missingHost("host"), hint: "or give the cluster a domain" }),
   values,
-  warnings: (_facts, _settings, _platform, planned) =>
-    planned && !closesRegistration(planned.values)
-      ? [
-          'values.extraManifests replaces the job that keeps strangers from registering an organization; move your objects to manifests, or check that "Organization Registration allowed" is disabled in Zitadel\'s console',
-        ]
-      : [],
+  // It has the job that closes the registration.
+  extendedLists: ["extraManifests"],
   objectsBefore: (facts, { database: wanted }) => [
     postgresCluster(facts, {
       ...wanted,

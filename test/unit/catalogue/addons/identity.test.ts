@@ -53,10 +53,12 @@ describe("catalogue: zitadel", () => {
     });
   }
 
-  it("warns if the stack file's extraManifests replace the job that closes the registration", () => {
-    const warnings = (values: object) => String(planned("luna", "zitadel", { values }, others).warnings ?? "");
-    assert.equal(warnings({}), "");
-    assert.match(warnings({ extraManifests: [] }), /replaces the job .* "Organization Registration allowed"/);
+  it("keeps the job that closes the registration beside the stack file's extraManifests", () => {
+    const kinds = (values: object) =>
+      planned("luna", "zitadel", { values }, others).values.extraManifests.map(({ kind }) => kind);
+    const own = { apiVersion: "v1", kind: "Secret", metadata: { name: "smtp" } };
+    assert.deepEqual(kinds({ extraManifests: [own] }), ["ConfigMap", "Job", "Secret"]);
+    for (const extraManifests of [[], null]) assert.deepEqual(kinds({ extraManifests }), ["ConfigMap", "Job"]);
   });
 
   it("describes the full login name of its first user", () => {
