@@ -201,6 +201,8 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     const next = await machineConfiguration(name);
     const trial = new UplinkTrial(node, this.options, tools);
     const running = await trial.afterEarlierTrial(await this.runningConfiguration(node, tools));
+    // The provider sends the configuration itself, so the client's check does not cover it.
+    await tools.talosctl.requireOwnMachine(node).catch((error) => Promise.reject(refusal(this.options, name, error)));
     refuseIf(name, await configurationProblem(node, running, next, cluster, tools.talosctl));
     await this.options.prepare(node, running, next, tools);
 

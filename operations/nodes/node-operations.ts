@@ -18,7 +18,6 @@ import type { Gate } from "../gate/gate.ts";
 import { type ChangeGuards, gateOnly, NodeChanges } from "../gate/node-changes.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
 import type { Created } from "../health/absence.ts";
-import { answerOf } from "../observed/liveness/talos-probe.ts";
 import { SetAside } from "../offline/isolate.ts";
 import { Readmission } from "../offline/readmission.ts";
 import { CatchUp, type PlannedSystems } from "../upgrade/catch-up.ts";
@@ -38,7 +37,7 @@ import { rolloutWaves } from "./rollout.ts";
 import type { EndOperations } from "./rollout-end.ts";
 import { createdIn } from "./running-cluster.ts";
 import { BootImages } from "./vms/boot-images.ts";
-import { FirstBoots } from "./vms/first-boot.ts";
+import { FirstBoots, probeOwnMachine } from "./vms/first-boot.ts";
 import { stopEmptied } from "./vms/stop-replaced-vm.ts";
 import type { VmOperations } from "./vms/update-hooks.ts";
 import { VolumeCordon } from "./volume-cordon.ts";
@@ -185,7 +184,8 @@ function createFirstBoots(
 ): FirstBoots {
   return new FirstBoots({
     ...{ healthTimeoutSeconds, log, progress },
-    withProbe: (work) => new ClusterTools(cluster).use(({ talosctl }) => work((node) => answerOf(node, talosctl))),
+    withProbe: (work) =>
+      new ClusterTools(cluster).use(({ talosctl }) => work((node) => probeOwnMachine(node, talosctl))),
     newVms: deployedStack.newVms,
     vms: new VmControl(proxmox),
     vmOf: (name) => {

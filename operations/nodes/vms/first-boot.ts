@@ -9,9 +9,9 @@ import type { VmAddress, VmControl } from "../../../machines/proxmox/vms/vm-cont
 import { type Unmet, waitUntil } from "../../../machines/wait.ts";
 import { messageOf } from "../../../model/message.ts";
 import { type Progress, reporting } from "../../clients/progress.ts";
-import type { NodeAddress } from "../../clients/talosctl.ts";
+import type { NodeAddress, Talosctl } from "../../clients/talosctl.ts";
 import type { NewVms } from "../../guards/deployed-stack.ts";
-import type { Answer } from "../../observed/liveness/talos-probe.ts";
+import { type Answer, answerOf } from "../../observed/liveness/talos-probe.ts";
 
 interface FirstBootOptions {
   /** Runs `work` with a function that asks the Talos API of a node. */
@@ -30,6 +30,14 @@ interface FirstBootOptions {
 const hangSeconds = 300;
 /** Time for which the Talos provider tries to send a configuration. */
 const providerSeconds = 600;
+
+/** The provider also sends a first configuration to a node that has one. @throws OtherMachine if that is another node */
+export async function probeOwnMachine(node: NodeAddress, talosctl: Talosctl): Promise<Answer> {
+  const answer = await answerOf(node, talosctl);
+  // A machine that is still being installed can lack a name.
+  if (answer.kind === "running" && answer.status.stage === "running") await talosctl.requireOwnMachine(node);
+  return answer;
+}
 
 export class FirstBoots {
   private readonly options: FirstBootOptions;

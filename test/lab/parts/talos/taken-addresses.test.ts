@@ -3,6 +3,7 @@ import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { Reboot } from "../../../../operations/gate/reboot.ts";
 import { rebootNode } from "../../../../operations/gate/reboot-node.ts";
 import { stopVm, stopWithTalos } from "../../../../operations/gate/stop-node.ts";
+import { probeOwnMachine } from "../../../../operations/nodes/vms/first-boot.ts";
 import { readWorkers, restartWorkers } from "../../../../operations/restore/stale-workers.ts";
 import { reinstall } from "../../../../operations/upgrade/reinstall.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";
@@ -49,6 +50,16 @@ describe("a node whose address another node has got", () => {
     const log = (message: string) => /^saved an etcd snapshot/.test(message) && swapAddresses();
     await assert.rejects(rig.upgrade({ to: "v1.13.9" }, { log }).run(), taken);
     assert.deepEqual(rig.events("node.upgrade"), ["node.upgrade node11"]);
+  });
+
+  it("gets no configuration from the provider, neither a changed one nor its first", async () => {
+    const labeled = { machine: { nodeLabels: { tier: "web" } } };
+    swapAddresses();
+    await assert.rejects(rig.change("node21", labeled), taken);
+    await withWorker((node, { talosctl }) => assert.rejects(probeOwnMachine(node, talosctl), taken));
+    swapAddresses();
+    await rig.change("node21", labeled);
+    assert.equal((await withWorker((node, { talosctl }) => probeOwnMachine(node, talosctl))).kind, "running");
   });
 
   it("passes no request that stops or changes a node on to the other one", () =>
