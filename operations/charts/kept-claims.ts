@@ -59,14 +59,22 @@ export async function keepClaims(kubeconfig: KubeconfigText, releases: readonly 
   const objects = [...claims, ...used, ...owners, ...(await definitionsOf(kubeconfig, owners))];
   for (const object of new Map(objects.map((each) => [idOf(each), each])).values()) {
     const release = releases.find((each) => isPartOf(each, object));
-    if (!release || isKeptBy(release, object)) continue;
-    const options = [object.metadata.annotations?.[argoOptions], "Prune=false"].filter(Boolean).join(",");
-    const annotations = release.application
-      ? { [argoOptions]: options }
-      : { [helmPolicy]: "keep", [keptInUpgrades]: "true" };
-    const type = [object.kind.toLowerCase(), groupOf(object.apiVersion)].filter(Boolean).join(".");
-    await patchObject(kubeconfig, { ...object.metadata, type }, { metadata: { annotations } });
+    if (release && !isKeptBy(release, object)) await keepObject(kubeconfig, release, object);
   }
+}
+
+/** Annotates a live object, so that no upgrade of its release deletes it. @throws Error with the output of kubectl */
+export async function keepObject(
+  kubeconfig: KubeconfigText,
+  release: ReleaseOwner,
+  object: KubernetesObject,
+): Promise<void> {
+  const options = [object.metadata.annotations?.[argoOptions], "Prune=false"].filter(Boolean).join(",");
+  const annotations = release.application
+    ? { [argoOptions]: options }
+    : { [helmPolicy]: "keep", [keptInUpgrades]: "true" };
+  const type = [object.kind.toLowerCase(), groupOf(object.apiVersion)].filter(Boolean).join(".");
+  await patchObject(kubeconfig, { ...object.metadata, type }, { metadata: { annotations } });
 }
 
 async function definitionsOf(

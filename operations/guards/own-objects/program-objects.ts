@@ -2,12 +2,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
-import { types } from "../../../model/resource-types.ts";
-import { nameOf } from "../../../model/urn.ts";
+import { isOfFamily, types } from "../../../model/resource-types.ts";
+import { chainOf, fullTypeOf, nameOf } from "../../../model/urn.ts";
 import { kubeconfigOfProvider, type ProviderSettings } from "../../clients/provider-kubeconfig.ts";
 import type { Step } from "../../hooks/guard-hooks.ts";
 import type { State } from "../../hooks/read-state.ts";
 import type { StepOptions } from "../../sdk-patches/step-options.ts";
+import { oldestSdk } from "../../sdk-patches/supported-sdk.ts";
 
 /** A resource of the program that owns an object. Its optional fields are set as soon as they are known. */
 export interface PlannedObject {
@@ -54,6 +55,17 @@ export class ProgramObjects {
     return this.planned.some(({ isOwn }) => isOwn);
   }
 
+  /** Like {@link hasOwn}, but also knows the resources that a chart or a callback only constructs later in the run. */
+  hasOwnWith(state: State): boolean {
+    return this.hasOwn || Object.keys(state).some((urn) => this.isOwn(urn));
+  }
+
+  /** Returns whether a URN is that of one of the user's Kubernetes resources. */
+  isOwn(urn: string): boolean {
+    const isOutside = !chainOf(urn).some((type) => type === types.platformAddons || type === types.downstreamClusters);
+    return isOfFamily(fullTypeOf(urn), "kubernetes") && (isOutside || this.planned.some((each) => each.urn === urn));
+  }
+
   /**
    * Returns the kubeconfig of a provider; undefined if it has no cluster, or a preview does not know it yet.
    * @param reference @default the default provider
@@ -96,8 +108,10 @@ function isDefault(providerUrn: string): boolean {
 
 /** @throws Error if the SDK has changed, because nothing is then known about the step */
 export function optionsOf({ options }: Step): StepOptions {
-  if (!options) throw new Error("this version of Pulumi does not tell hooks the provider of their resource");
-  return options;
+  if (options) return options;
+  throw new Error(
+    `this version of Pulumi does not tell hooks the provider of their resource; use version ${oldestSdk} of its CLI and of @pulumi/pulumi`,
+  );
 }
 
 const ofRuns = new WeakMap<object, ProgramObjects>();

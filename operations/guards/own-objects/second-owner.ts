@@ -159,7 +159,7 @@ export async function deletionProblem(
  * Returns the add-on or the Helm release of this stack whose chart contains a live object.
  * @param candidates objects of resources, of which only the Helm releases count
  */
-async function chartWith(
+export async function chartWith(
   objects: ProgramObjects,
   kubeconfig: KubeconfigText,
   live: KubernetesObject,
@@ -176,7 +176,7 @@ async function chartWith(
   return owner && (!origin.release || (await releaseContaining(live, kubeconfig))) ? owner : undefined;
 }
 
-async function storedObjects({ state }: ProgramObjects): Promise<StoredObject[]> {
+export async function storedObjects({ state }: ProgramObjects): Promise<StoredObject[]> {
   return Object.entries(await state).flatMap(([urn, { type, outputs }]) => {
     const object = isOfFamily(type, "kubernetes") && !isPatch(type, outputs) && objectOf(type, placeIn(type, outputs));
     return object ? { urn, object, uid: uidOf(outputs) } : [];

@@ -12,7 +12,9 @@ import {
 } from "../../../operations/guards/own-objects/program-objects.ts";
 import { isPatch, isSameObject, objectIn } from "../../../operations/guards/own-objects/resource-objects.ts";
 import { creationProblem, deletionProblem } from "../../../operations/guards/own-objects/second-owner.ts";
+import { keepSharedObjects } from "../../../operations/guards/own-objects/shared-objects.ts";
 import { refusalHook, type Step } from "../../../operations/hooks/guard-hooks.ts";
+import { hookLog } from "../../../operations/hooks/hooks.ts";
 import { passedRefusals } from "../../../operations/hooks/passed-refusals.ts";
 import { readOwnState, type State } from "../../../operations/hooks/read-state.ts";
 import { clusterOutputsIn } from "../../read/cluster-outputs.ts";
@@ -67,12 +69,20 @@ export function guardOwnResources(folder: string, state: Promise<State> = readOw
   const scaleDown = refusalHook("own-namespace", "own-scale-down", (step) => scaleDownProblem(objects, step));
   const upgrade = upgradeHook(folder, objects);
 
-  watchObjects(objects, (type, props) => {
+  const warn = hookLog("warn");
+  const sharedUpgrade = refusalHook("second-owner", "own-object-upgrade", async (step) => {
+    await keepSharedObjects(objects, step, { isPreview, warn });
+    return undefined;
+  });
+
+  watchObjects(objects, (type, props, isOwn) => {
+    // Orrery's resources have their own guards.
+    if (!isOwn) return type === types.helmRelease ? { beforeUpdate: [sharedUpgrade] } : {};
     const ofChange = /^kubernetes:apps\/v1:StatefulSet(Patch)?$/.test(type) ? [scaleDown] : [];
     if (isPatch(type, props)) return { beforeCreate: ofChange, beforeUpdate: ofChange };
     return {
       beforeCreate: [sharedCreation, replacement, ...ofChange],
-      beforeUpdate: type === types.helmRelease ? [upgrade] : ofChange,
+      beforeUpdate: type === types.helmRelease ? [upgrade, sharedUpgrade] : ofChange,
       beforeDelete: [sharedDeletion, deletion],
     };
   });

@@ -12,7 +12,8 @@ export function hasStoredHooks(state: State): boolean {
 }
 
 /** Returns outputs for the deletion guard. */
-export function storedHooksRecord({ hasOwn }: ProgramObjects, state: State): { hasObjectHooks?: true } {
+export function storedHooksRecord(objects: ProgramObjects, state: State): { hasObjectHooks?: true } {
+  const hasOwn = objects.hasOwnWith(state);
   // New hooks change no resource, so `orrery up` would end after its preview.
   if (hasOwn && !hasStoredHooks(state)) sendReport({ kind: "outdated-records" });
   return hasOwn ? { hasObjectHooks: true } : {};

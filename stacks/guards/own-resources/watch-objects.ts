@@ -12,8 +12,8 @@ import { ownTransform } from "../../../operations/sdk-patches/engine-transforms.
 
 type Event = "beforeCreate" | "beforeUpdate" | "beforeDelete";
 
-/** Returns the hooks that a resource of the user gets, which run before its own. */
-type HooksOf = (type: string, props: pulumi.Inputs) => Partial<Record<Event, pulumi.ResourceHook[]>>;
+/** Returns the hooks that a resource gets, which run before its own. @param isOwn false for one of Orrery's */
+type HooksOf = (type: string, props: pulumi.Inputs, isOwn: boolean) => Partial<Record<Event, pulumi.ResourceHook[]>>;
 
 /** Calls back if a value arrives. The engine reports failed inputs and registrations. */
 function when<T>(value: Promise<T>, use: (value: T) => unknown): void {
@@ -50,8 +50,8 @@ export function watchObjects(objects: ProgramObjects, hooksOf: HooksOf): void {
     when(stored, (keys) => (entry.exists ||= keys.has(type + name)));
   };
 
-  const withHooks = (type: string, props: pulumi.Inputs, hooks: pulumi.ResourceHookBinding = {}) => {
-    const added = Object.entries(hooksOf(type, props)).map(([event, first]) => {
+  const withHooks = (type: string, props: pulumi.Inputs, hooks: pulumi.ResourceHookBinding = {}, isOwn = true) => {
+    const added = Object.entries(hooksOf(type, props, isOwn)).map(([event, first]) => {
       // The program can construct further children of a component, which then have the hooks already.
       const others = (hooks[event as Event] ?? []).filter((hook) => !first.some(({ name }) => name === hook.name));
       return [event, [...first, ...others]];
@@ -108,12 +108,9 @@ export function watchObjects(objects: ProgramObjects, hooksOf: HooksOf): void {
         },
       };
     if (!isOfFamily(type, "kubernetes") || !(resource instanceof pulumi.CustomResource)) return undefined;
-    // Orrery's resources have their own hooks.
-    if (objects.isInComponent) {
-      add({ type, name, isOwn: false, exists: true, isOwner: !isKeptNamespaceResource(name) }, props, constructed);
-      return undefined;
-    }
-    if (!isPatch(type, props)) {
+    const isOwn = !objects.isInComponent;
+    if (!isOwn) add({ type, name, isOwn, exists: true, isOwner: !isKeptNamespaceResource(name) }, props, constructed);
+    else if (!isPatch(type, props)) {
       const entry: PlannedObject = { type, name, isOwn: true, exists: false };
       add(entry, props, constructed);
       when(
@@ -125,7 +122,7 @@ export function watchObjects(objects: ProgramObjects, hooksOf: HooksOf): void {
         (id) => id && Object.assign(entry, { exists: true, object: objectOf(type, placeOfId(id)) }),
       );
     }
-    return { props, opts: { ...opts, hooks: withHooks(type, props, opts.hooks) } };
+    return { props, opts: { ...opts, hooks: withHooks(type, props, opts.hooks, isOwn) } };
   });
 }
 

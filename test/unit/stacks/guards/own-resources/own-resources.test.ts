@@ -5,11 +5,12 @@ import { gzipSync } from "node:zlib";
 import * as pulumi from "@pulumi/pulumi";
 import { types } from "../../../../../model/resource-types.ts";
 import { urnOf } from "../../../../../model/urn.ts";
-import { programObjects } from "../../../../../operations/guards/own-objects/program-objects.ts";
+import { ProgramObjects, programObjects } from "../../../../../operations/guards/own-objects/program-objects.ts";
 import { deletionProblem } from "../../../../../operations/guards/own-objects/second-owner.ts";
 import { passedRefusals } from "../../../../../operations/hooks/passed-refusals.ts";
 import { hasEngineTransforms } from "../../../../../operations/sdk-patches/engine-transforms.ts";
 import { guardOwnResources } from "../../../../../stacks/guards/own-resources/own-resources.ts";
+import { storedHooksRecord } from "../../../../../stacks/guards/own-resources/stored-hooks.compat.ts";
 import { testGuard, withHooks } from "../../../../support/guards.ts";
 import { processOf, replaceTools } from "../../../../support/processes.ts";
 import { table } from "../../../../support/tables.ts";
@@ -64,8 +65,9 @@ const valuesOf = (each) => (typeOf(each) === types.helmRelease ? { ...each.metad
 const resource = (name: string, of, more = {}) => ({ name, of, type: typeOf(of), cluster: "here", opts: {}, ...more });
 
 /** Returns replies to the guards' requests. @param clusters objects or an error, by the text of a kubeconfig */
-function serve(clusters): () => void {
+function serve(clusters, patched: string[]): () => void {
   return replaceTools((_, args) => {
+    if (args[2] === "patch") patched.push(args[4]);
     const flag = (name: string) => (args.includes(name) ? args[args.indexOf(name) + 1] : undefined);
     const objects = clusters[readFileSync(flag("--kubeconfig"), "utf8").trim()];
     if (objects instanceof Error) return processOf({ code: 1, stdout: "", stderr: objects.message });
@@ -86,7 +88,7 @@ function serve(clusters): () => void {
 
 /**
  * Runs a program, and then calls the hooks of the engine's steps in their order.
- * @returns `allowed`, unless a hook throws
+ * @returns `allowed` and the names of the patched objects, unless a hook throws
  */
 async function run({ planned = [], stored = [], steps, here = [], there = undefined, ...options }): Promise<string> {
   const { isUpdate = true, refusal, addons = [], hasHooks = true, isPreview = false } = options;
@@ -96,10 +98,11 @@ async function run({ planned = [], stored = [], steps, here = [], there = undefi
       urn(types.kubernetesProvider, name),
       { type: types.kubernetesProvider, outputs: { kubeconfig: `${name}\n` } },
     ]),
-    ...stored.map(({ name, type, of }) => [urn(type, name), { type, outputs: valuesOf(of) }]),
+    ...stored.map(({ name, type, of, parents = [] }) => [urn(type, name, ...parents), { type, outputs: valuesOf(of) }]),
     [urn(types.deletionGuard, "guard"), { type: types.deletionGuard, outputs: { hasObjectHooks: hasHooks } }],
   ]);
-  const restore = serve(clusters);
+  const patched: string[] = [];
+  const restore = serve(clusters, patched);
   const program = async (): Promise<void> => {
     Object.assign(passedRefusals(), { isUpdate: () => isUpdate, destroyProblem: async () => refusal });
     pulumi.runtime._setIsDryRun(isPreview);
@@ -108,7 +111,9 @@ async function run({ planned = [], stored = [], steps, here = [], there = undefi
     const objects = programObjects();
     objects.plan.resolve({ addons: addons.map((name) => ({ name, namespace: "shop" })), allowDataLoss: [] });
     const hooks = new Map();
-    pulumi.runtime.registerStackTransformation(({ type, opts }) => void (opts.hooks && hooks.set(type, opts.hooks)));
+    pulumi.runtime.registerStackTransformation(
+      ({ type, opts }) => void (opts.hooks?.beforeUpdate && hooks.set(type, opts.hooks)),
+    );
     const providers = Object.fromEntries(
       Object.keys(clusters).map((name) => [
         name,
@@ -130,16 +135,17 @@ async function run({ planned = [], stored = [], steps, here = [], there = undefi
       const { isSkipped, isUnregistered } = planned.find((each) => each.name === name);
       Object.assign(entry, { object }, isSkipped && { exists: false }, isUnregistered && { urn: undefined });
     }
-    for (const { event, name, type, of, before, cluster, retainOnDelete = false, isOfAddon } of steps) {
+    for (const { event, name, type, of, before, cluster, retainOnDelete = false, isOfAddon, ...rest } of steps) {
       const values = valuesOf(of);
       const inputs =
         event === "beforeDelete" ? { oldInputs: values, oldOutputs: values } : { newInputs: values, oldInputs: before };
       const step = {
-        urn: urn(type, name),
+        urn: urn(type, name, ...(rest.parents ?? [])),
         name,
         type,
         ...inputs,
-        options: { provider: providerOf(cluster), retainOnDelete },
+        ...(event === "beforeUpdate" && { oldOutputs: values }),
+        ...(!rest.hasNoOptions && { options: { provider: providerOf(cluster), retainOnDelete } }),
       };
       const problem = isOfAddon && (await deletionProblem(objects, step, "addon"));
       if (problem) throw new Error(problem);
@@ -147,7 +153,7 @@ async function run({ planned = [], stored = [], steps, here = [], there = undefi
     }
   };
   await withHooks(program, "none").finally(restore);
-  return "allowed";
+  return ["allowed", ...patched].join(" ");
 }
 
 const step =
@@ -253,6 +259,11 @@ describe("the Kubernetes resources of the user's program", () => {
       "by a retained one, if the old one has no hooks",
       { ...rename, hasHooks: false, steps: [create("x", login, retained)] },
       /already has it/,
+    ],
+    [
+      "if Pulumi does not name their provider",
+      { steps: [create("x", login, { hasNoOptions: true })] },
+      /does not tell hooks the provider of their resource; use version 3.\d+.0 of its CLI and of @pulumi\/pulumi$/,
     ],
     ["without an answer", { ...rename, here: new Error("connection refused") }, /^error: .*connection refused/],
   ]);
@@ -393,6 +404,67 @@ describe("the Kubernetes resources of the user's program", () => {
       "allowed",
     ],
   ]);
+
+  const ofAddon = { parents: [types.platformAddons] };
+  const web = resource("web", release());
+  const upgrade = { here: [inChart, record([login])], stored: [web, old], steps: [update("web", release())] };
+  const ofAddonUpgrade = {
+    ...upgrade,
+    stored: [{ ...web, ...ofAddon }, old],
+    planned: [{ ...web, isOfAddon: true }],
+    steps: [update("web", release(), ofAddon)],
+  };
+  const inBlog = [object("v1", "Secret", "shop/login", ofRelease("blog")), record([login]), record([login], "blog")];
+  const withShop = { ...upgrade, here: [shop, record([shop])] };
+  table("keep their object in the upgrade of a chart that has it too", run, [
+    ["of the program", upgrade, "allowed login"],
+    ["of an add-on", ofAddonUpgrade, "allowed login"],
+    ["if an add-on's resource has it", { ...upgrade, stored: [web, { ...old, ...ofAddon }] }, "allowed login"],
+    ["if an add-on's chart has it", { ...upgrade, here: inBlog, stored: [web], addons: ["blog"] }, "allowed login"],
+    [
+      "if another release has it",
+      { ...upgrade, here: inBlog, stored: [web, resource("blog", release("blog"))] },
+      "allowed login",
+    ],
+    ["with its namespace", withShop, "allowed shop"],
+    ["with several providers", { ...upgrade, there: [] }, "allowed login"],
+    ["but not in a preview", { ...upgrade, isPreview: true }, "allowed"],
+    [
+      "but only once",
+      { ...upgrade, here: [object("v1", "Secret", "shop/login", ofRelease("web", keep)), record([login])] },
+      "allowed",
+    ],
+    ["not without a second owner", { ...upgrade, stored: [web], addons: ["web"] }, "allowed"],
+    ["not for a patch", { ...upgrade, stored: [web, { ...old, ...asPatch(login) }] }, "allowed"],
+    ["not for the release's own namespace", { ...withShop, stored: [web] }, "allowed"],
+    [
+      "not for a namesake in another cluster",
+      { ...upgrade, there: [], stored: [web, resource("login", object("v1", "Secret", "shop/login", { uid: "2" }))] },
+      "allowed",
+    ],
+    [
+      "not among add-ons",
+      { ...ofAddonUpgrade, here: inBlog, addons: ["blog"], stored: [{ ...old, ...ofAddon }, resource("db", database)] },
+      "allowed",
+    ],
+    [
+      "without a request if the program has no objects",
+      { ...ofAddonUpgrade, here: new Error("connection refused"), stored: [{ ...web, ...ofAddon }] },
+      "allowed",
+    ],
+    ["and fail without an answer", { ...ofAddonUpgrade, here: new Error("connection refused") }, /^error: .*refused/],
+  ]);
+
+  table(
+    "are known before the program has constructed them",
+    (stored) => storedHooksRecord(new ProgramObjects(), stored),
+    [
+      ["in a chart", { [urn(old.type, "login", "kubernetes:helm.sh/v3:Chart")]: old }, { hasObjectHooks: true }],
+      ["not in an add-on", { [urn(old.type, "login", types.platformAddons)]: old }, {}],
+      ["not in a downstream cluster", { [urn(old.type, "login", types.downstreamClusters)]: old }, {}],
+      ["not as a provider", { [urn(types.kubernetesProvider, "here")]: old }, {}],
+    ],
+  );
 
   const deleting = (of, here: object[], more = {}) => ({ here: [of, ...here], steps: [remove("x", of, more)] });
   const ofDatabase = claim("shop/data", ownedBy(database));
