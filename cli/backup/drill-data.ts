@@ -23,7 +23,7 @@ export type DrilledItem = Pick<BackupItem, "kind" | "namespace" | "name"> & Outc
 export async function drillData(found: ClusterCommand, only: readonly string[]): Promise<DrilledItem[]> {
   const results = await withDataContext(found, async (context) => {
     const drilled: DrilledItem[] = [];
-    for (const item of chosen(context.items, only)) {
+    for (const item of chosenItems(context.items, only)) {
       const { kind, namespace, name } = item;
       const outcome = await drillItem(hintedStack(found.clusterState.stack.name), item, context).catch((error) => ({
         error: messageOf(error),
@@ -32,7 +32,7 @@ export async function drillData(found: ClusterCommand, only: readonly string[]):
     }
     return drilled;
   });
-  if (!results) chosen([], only);
+  if (!results) chosenItems([], only);
   return results ?? [];
 }
 
@@ -42,7 +42,8 @@ export function drilledText(item: DrilledItem): string {
   return `${itemId(item)}: restored ${item.contents} from ${item.time} in ${item.seconds} s`;
 }
 
-function chosen(items: readonly BackupItem[], only: readonly string[]): BackupItem[] {
+/** @param only values of `--item`; none selects all. @throws UsageError for an unknown one */
+export function chosenItems(items: readonly BackupItem[], only: readonly string[]): BackupItem[] {
   const nameOf = ({ namespace, name }: BackupItem): string => `${namespace}/${name}`;
   const unknown = only.find((name) => !items.map(nameOf).includes(name));
   if (unknown === undefined) return items.filter((item) => only.length === 0 || only.includes(nameOf(item)));

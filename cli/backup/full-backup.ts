@@ -14,6 +14,7 @@ import type { Terminal } from "../progress/terminal.ts";
 import { usableFiles } from "../project/usable-files.ts";
 import { backUp } from "./commands.ts";
 import { markLostVolumes, withDataContext } from "./data-context.ts";
+import { chosenItems } from "./drill-data.ts";
 import { hasSiteBackup, type SaveRequest, saveRecoveryFile } from "./recovery-file.ts";
 
 interface FullBackup {
@@ -24,10 +25,17 @@ interface FullBackup {
   recoveryFile?: string;
 }
 
+interface Acceptance {
+  /** Whether the current data replaces all that was backed up before. @default false */
+  acceptsData?: boolean;
+  /** Limits that to these items. @default all */
+  item?: readonly string[];
+}
+
 /** @param cluster undefined only saves the recovery file */
 export async function fullBackup(
   cluster: string | undefined,
-  request: SaveRequest & { acceptsData?: boolean },
+  request: SaveRequest & Acceptance,
   terminal: Terminal,
 ): Promise<FullBackup> {
   if (isRehearsal()) throw new UsageError(`${rehearsalText}, so it takes no backups`);
@@ -43,7 +51,7 @@ export async function fullBackup(
   };
   const etcd = await backUp(cluster, request, terminal).catch(failed);
   // The first part has printed the warnings about the cluster.
-  const ofData = (found: ClusterCommand) => backUpData({ ...found, log: terminal.log }, errors, request.acceptsData);
+  const ofData = (found: ClusterCommand) => backUpData({ ...found, log: terminal.log }, errors, request);
   const data = await withStoredCluster(cluster, request, { ...terminal, log() {} }, ofData).catch(failed);
   const recoveryFile = await saveRecoveryFile(request).catch((error: unknown): undefined => {
     if (request.to || hasSiteBackup(request)) failed(error);
@@ -55,14 +63,18 @@ export async function fullBackup(
   throw new Error([...new Set(errors)].join("\n"));
 }
 
-/** @param acceptsData whether the data of this cluster replaces all that other clusters or objects have backed up */
-function backUpData(found: ClusterCommand, errors: string[], acceptsData = false): Promise<string[] | undefined> {
+function backUpData(
+  found: ClusterCommand,
+  errors: string[],
+  { acceptsData, item = [] }: Acceptance,
+): Promise<string[] | undefined> {
   errors.push(...undeployedItems(found));
   const downstream = found.downstream && { name: found.downstream.cluster };
-  const rules = { acceptsData, acceptRisks: settingsOf(found)?.acceptRisks, downstream };
+  const rules = { acceptRisks: settingsOf(found)?.acceptRisks, downstream };
   return withDataContext(found, async (context) => {
+    const accepted = acceptsData ? chosenItems(context.items, item) : [];
     await markLostVolumes(found, context);
-    return backUpItems(found.cluster, context.items, context, errors, rules);
+    return backUpItems(found.cluster, context.items, context, errors, { ...rules, accepted });
   });
 }
 

@@ -32,11 +32,18 @@ settings. If etcd has lost quorum, it copies the database from a control plane n
       description:
         "make this cluster's data the latest, even if a volume seems emptied or another cluster has later backups",
     },
+    item: {
+      type: "string",
+      value: "namespace/name",
+      multiple: true,
+      description: "limit --accept-data to this volume or database",
+    },
     policy: { type: "boolean", description: "only print an S3 policy that limits an access key to this cluster" },
     ...commonOptions,
   },
-  check({ names, options: { to, "public-key": key, "accept-data": acceptsData, policy } }) {
+  check({ names, options: { to, "public-key": key, "accept-data": acceptsData, item, policy } }) {
     if (acceptsData && names.length === 0) throw new UsageError("--accept-data requires a cluster");
+    if (item.length > 0 && !acceptsData) throw new UsageError("--item requires --accept-data");
     if (policy && (names.length === 0 || to !== undefined))
       throw new UsageError("--policy requires a cluster, and excludes --to");
     if (to === "") throw new UsageError("--to must be the path of a new file or of a folder");

@@ -11,8 +11,8 @@ import type { BackupItem, DataContext } from "./types.ts";
 import { readClaim } from "./volsync/claims.ts";
 
 interface BackupRules extends TenantKeyRules {
-  /** Whether the data of this cluster replaces all that other clusters or objects have backed up. @default false */
-  acceptsData?: boolean;
+  /** Items whose current data replaces all that was backed up before, also by other clusters. @default none */
+  accepted?: readonly BackupItem[];
 }
 
 /** Returns the items with a new backup, and adds the failures of the others to `errors`. */
@@ -21,7 +21,7 @@ export async function backUpItems(
   items: readonly BackupItem[],
   context: DataContext,
   errors: string[],
-  { acceptsData, ...rules }: BackupRules,
+  { accepted = [], ...rules }: BackupRules,
 ): Promise<string[]> {
   const done: string[] = [];
   const { warn = context.progress } = context;
@@ -36,7 +36,7 @@ export async function backUpItems(
         if ((await methodOf(item).list(item, context)).length === 0) throw error;
         warn(messageOf(error));
       });
-      const saved: BackupItem = acceptsData ? { ...item, startEmpty: true } : item;
+      const saved: BackupItem = accepted.includes(item) ? { ...item, startEmpty: true } : item;
       if (await methodOf(item).protect(saved, context)) {
         if ((await methodOf(item).backUp(saved, context)) !== "empty") done.push(itemId(item));
       } else warn(`${itemId(item)} has no new backup, because ${await harmlessAbsence(item, context)}`);

@@ -33,7 +33,7 @@ export function doubtProblem(stack: string, item: BackupItem, good: RestorePoint
   if (!good?.rival) return undefined;
   return (
     `${describeDoubt(item, good, good.rival)}; to get the earlier files back, run \`${commandToRestore(stack, item, good.id)}\`; ` +
-    `to keep the current files of all volumes, run \`${orrery(`backup ${stack} --accept-data`)}\`; ` +
+    `to keep the current files, run \`${orrery(`backup ${stack} --accept-data --item ${item.namespace}/${item.name}`)}\`; ` +
     "if its files always change like this, add it to backup.changingVolumes"
   );
 }

@@ -99,7 +99,7 @@ async function noteRestore(item: BackupItem, point: RestorePoint, context: DataC
   const newest = claim && (await newestOf(item, claim, context));
   if (!newest) return;
   if (point.doubt === "open") await recordDecision(point, "accepted", context.access);
-  await recordDecision(newest, "replaced", context.access);
+  await recordDecision(newest, `replaced-by-${point.id}`, context.access);
 }
 
 function list(item: BackupItem, context: DataContext): Promise<RestorePoint[]> {

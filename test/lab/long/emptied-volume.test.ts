@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { retentionInDoubt } from "../../../operations/backup/data/doubt.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";
+import { runInLab } from "../support/lab-command.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
 import { deployShop, readShop, writeShop } from "../support/shop-site.ts";
 import { TestSite } from "../support/site.ts";
@@ -23,18 +24,21 @@ describe("a volume that was emptied outside of Orrery", function () {
     return within;
   }
 
-  before(async () => {
-    await deployShop(site);
-    await writeShop(site, "saved");
-    await runCommand(site, 0, "backup", "luna");
-    await runCommand(site, 0, "up", "luna", "--only", "--yes");
-    await byHand(site, "luna", async ({ api, settle }) => {
+  const empty = () =>
+    byHand(site, "luna", async ({ api, settle }) => {
       const { volumeName } = api.get("v1", "PersistentVolumeClaim", "files", "shop").spec;
       api.world.state.parts.volumeFiles[volumeName] = { "index.db": "new" };
       api.world.touch();
       await api.world.clock.sleep(86_400_000);
       await settle();
     });
+
+  before(async () => {
+    await deployShop(site);
+    await writeShop(site, "saved");
+    await runCommand(site, 0, "backup", "luna");
+    await runCommand(site, 0, "up", "luna", "--only", "--yes");
+    await empty();
   });
   after(() => site.remove());
 
@@ -57,6 +61,18 @@ describe("a volume that was emptied outside of Orrery", function () {
     const [, good] = /for the earlier files, run `[^`]* --at (\w+)/.exec(refusal) ?? assert.fail(refusal);
     await restore(0, good);
     assert.equal((await readShop(site)).volume, "saved");
+    await runCommand(site, 0, "status", "luna", "--strict");
+  });
+
+  it("is only accepted by the command in the hint, and not with another item", async () => {
+    await empty();
+    const accept = (item: string) => runCommand(site, 0, "backup", "luna", "--accept-data", "--item", item);
+    const typo = await runInLab(site.folder, ["backup", "luna", "--accept-data", "--item", "shop/typo"]);
+    assert.match(typo.stderr, /--item "shop\/typo" has no backups; available: /);
+    await accept("shop/orders");
+    const status = JSON.stringify(await runCommand(site, 1, "status", "luna", "--strict"));
+    const [, item] = /backup luna --accept-data --item ([\w/]+)/.exec(status) ?? assert.fail(status);
+    await accept(item);
     await runCommand(site, 0, "status", "luna", "--strict");
   });
 });

@@ -415,6 +415,7 @@ export const groups: Group[] = [
       "operations/guards/own-objects/deleted-claims.ts",
       "operations/guards/own-objects/resource-objects.ts",
       "operations/guards/own-objects/second-owner.ts",
+      "operations/guards/own-objects/shared-objects.ts",
       "stacks/guards/own-resources/lost-claims.ts",
       "stacks/guards/own-resources/own-resources.ts",
       "stacks/guards/own-resources/own-releases.ts#upgradeProblem,valuesOf",
@@ -475,6 +476,15 @@ export const groups: Group[] = [
       "stacks/guards/owners/findings.ts#findForeign,isAllowedStep,stepBefore",
     ],
     tests: ["test/unit/stacks/guards/owners/conflicts.test.ts"],
+  },
+  {
+    name: "the backups of an emptied volume",
+    guards: [],
+    sources: [
+      "operations/backup/data/volsync/emptied.ts#doubtsAmong,seemsEmptied",
+      "operations/backup/data/doubt.ts#latestWithRival",
+    ],
+    tests: ["test/unit/operations/backup/data/emptied.test.ts"],
   },
   {
     name: "backups and their keys",

@@ -2,7 +2,7 @@
  * Finds the snapshots of a volume that seems to have been emptied, whatever the cause. Such a snapshot and its successors
  * are in doubt until the user decides, which a file in the repository records:
  *
- *     <folder>/decisions/<ID of a snapshot>.<accepted|replaced>
+ *     <folder>/decisions/<ID of a snapshot>.<accepted|replaced-by-<ID>>
  *
  * Source: github.com/restic/restic, v0.18.1: internal/archiver/archiver.go (`trackItem` compares each path with the
  * previous snapshot; a file is only unmodified if its inode, its times and its device are the same too).
@@ -26,8 +26,8 @@ interface JudgedSnapshot {
   isIncomplete?: boolean;
 }
 
-/** `accepted`: the user keeps the files of this snapshot. `replaced`: a restore has replaced them afterwards. */
-type Decision = "accepted" | "replaced";
+/** `accepted`: the user keeps the files of this snapshot. `replaced-by`: a restore of another one has replaced them. */
+type Decision = "accepted" | `replaced-by-${string}`;
 
 type Doubts = Map<string, NonNullable<RestorePoint["doubt"]>>;
 
@@ -40,8 +40,7 @@ export async function readDoubts(
   snapshots: readonly JudgedSnapshot[],
   access: BucketAccess,
 ): Promise<Doubts> {
-  // A decision only ever ends a doubt, so most repositories need no request.
-  if (doubtsAmong(snapshots, []).size === 0) return new Map();
+  if (snapshots.length < 2) return new Map();
   const prefix = `${folder}/decisions/`;
   const decisions = (await new Bucket(access).list(prefix)).map(({ key }) => key.slice(prefix.length));
   return doubtsAmong(snapshots, decisions);
@@ -51,7 +50,8 @@ export function recordDecision({ folder, id }: RestorePoint, decision: Decision,
   return new Bucket(access).write(`${folder}/decisions/${id}.${decision}`, decision);
 }
 
-function doubtsAmong(snapshots: readonly JudgedSnapshot[], decisions: readonly string[]): Doubts {
+/** @param decisions names of their files */
+export function doubtsAmong(snapshots: readonly JudgedSnapshot[], decisions: readonly string[]): Doubts {
   const doubts: Doubts = new Map();
   let open: string[] = [];
   let good: Contents | undefined;
@@ -62,11 +62,12 @@ function doubtsAmong(snapshots: readonly JudgedSnapshot[], decisions: readonly s
     good = whole ?? good;
     previous = contents ?? previous;
     if (decisions.includes(`${id}.accepted`)) open = [];
-    if (decisions.includes(`${id}.replaced`)) {
-      for (const each of open.splice(0)) doubts.set(each, "rejected");
-      // Restic compares the restored files with those that they have replaced.
-      good = undefined;
-    }
+    if (!decisions.some((each) => each.startsWith(`${id}.replaced-by-`))) continue;
+    for (const each of open.splice(0)) doubts.set(each, "rejected");
+    // The cause of the loss can empty the volume again. Restic still compares its files with the replaced ones.
+    const restored = snapshots.filter((each) => decisions.includes(`${id}.replaced-by-${each.id}`));
+    good = restored.length === 1 ? restored[0]?.contents : undefined;
+    previous = undefined;
   }
   for (const each of open) doubts.set(each, "open");
   return doubts;
@@ -76,7 +77,7 @@ function doubtsAmong(snapshots: readonly JudgedSnapshot[], decisions: readonly s
  * The first sign is that almost no file is left. A database that starts empty creates the same paths again, so the second
  * sign is that every file is new or rewritten, and that they have become smaller. Neither half of that is enough: a
  * compaction leaves some files alone, and `fsGroup` or a new VolumeSnapshot changes the metadata of all.
- * @param isParent whether Restic has compared it with `good`, instead of with a snapshot that lacks files
+ * @param isParent whether Restic has compared it with `good`, instead of with a snapshot that lacks files or was replaced
  */
 function seemsEmptied(next: Contents, good: Contents, isParent: boolean): boolean {
   if (good.files > 0 && (isParent ? next.continued : next.files) <= good.files / 10) return true;

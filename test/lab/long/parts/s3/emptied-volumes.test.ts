@@ -82,19 +82,19 @@ describe("the backups of an emptied volume", () => {
   });
 
   it("continue, and all stay, until the user accepts the files", async () => {
-    await backUp();
+    await backUp({ accepted: [{ ...item, name: "other" }] });
     assert.deepEqual([await doubts(), retained()], ["good,open,open,open", { within: retentionInDoubt, last: "7" }]);
     assert.equal(rig.warnings.filter((text) => text.includes("seems to have been emptied")).length, 1);
-    await backUp({ acceptsData: true });
+    await backUp({ accepted: [item] });
     assert.deepEqual([await problem(), retained()], [undefined, { within: "14d", last: "7" }]);
     await night({ other: "file" });
     assert.equal(await doubts(), "good,good,good,good,good,open");
   });
 
   it("include the one that `backup --accept-data` takes itself", async () => {
-    await backUp({ acceptsData: true });
+    await backUp({ accepted: [item] });
     write(photos);
-    await backUp({ acceptsData: true });
+    await backUp({ accepted: [item] });
     assert.deepEqual([await problem(), retained().within], [undefined, "14d"]);
   });
 
@@ -117,6 +117,15 @@ describe("the backups of an emptied volume", () => {
       assert.deepEqual([await doubts(), await problem()], [expected, undefined]);
     });
   }
+
+  it("are in doubt again if the restored volume is emptied before its next backup", async () => {
+    const [good] = await points();
+    await method.rollBack(item, good, rig.context);
+    write(emptied);
+    await backUp();
+    assert.match(await doubts(), /^good,rejected,rejected(,open)+$/);
+    assert.match(await problem(), RegExp(`--at ${good.id}`));
+  });
 
   it("stop the restore of a lost volume, which stays held until the user has chosen", async () => {
     const [good, , last] = await points();
