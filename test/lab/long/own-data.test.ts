@@ -33,6 +33,15 @@ describe("the data in a component and in a Helm release of the user's own progra
       volumeClaimTemplates: [{ metadata: { name: "disk" }, spec: claim("disk").spec }],
     },
   };
+  // Helm adopts an object with these marks.
+  const shared = {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: {
+      ...{ name: "shared", namespace: "default", labels: { "app.kubernetes.io/managed-by": "Helm" } },
+      annotations: { "meta.helm.sh/release-name": "shop", "meta.helm.sh/release-namespace": "default" },
+    },
+  };
   const program =
     ({ group = "files", objs = [claim("files")], opts = {}, values = {}, protect = false, added = "" } = {}) =>
     () => {
@@ -64,6 +73,7 @@ describe("the data in a component and in a Helm release of the user's own progra
       "values.yaml": "{}",
       "templates/claim.yaml": JSON.stringify(claim("{{ .Values.claim }}")),
       "templates/set.yaml": JSON.stringify(set),
+      "templates/shared.yaml": `{{ if .Values.shared }}\n${JSON.stringify(shared)}\n{{ end }}`,
     };
     writeFileSync(chart, packChart(name, version, files));
     await site.deploy("shared");
@@ -96,6 +106,16 @@ describe("the data in a component and in a Helm release of the user's own progra
       assert.equal(await site.pulumi(verb, program({ values: { color: "blue" } }), { onOutput }), "");
     assert.deepEqual(warnings, []);
     assert.deepEqual(claims(), ["data", "files"]);
+  });
+
+  it("keeps an object that the chart drops while the component has it too", async () => {
+    const objs = [claim("files"), shared];
+    const has = () => JSON.stringify(site.world().parts.kubernetes?.clusters).includes('"name":"shared"');
+    for (const values of [{ color: "blue" }, { shared: true }, {}])
+      assert.equal(await site.pulumi("up", program({ objs, values })), "");
+    assert.ok(has());
+    assert.equal(await site.pulumi("up", program()), "");
+    assert.ok(!has());
   });
 
   it("does not stop a refresh, or an update that skips a new component", async () => {
