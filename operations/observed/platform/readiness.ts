@@ -8,7 +8,7 @@ import { unmetBy } from "./argocd-status.ts";
 import { conditionOf, failed, pending, type Unready, unread, wordsOf } from "./conditions.ts";
 import { controllerProblem } from "./controller-status.ts";
 import { type ClusterSummary, progressOf } from "./sveltos-status.ts";
-import type { ObjectName, SeenObject } from "./types.ts";
+import type { ObjectName, SeenObject, SeenPod } from "./types.ts";
 
 export function labelOf({ kind, metadata: { name, namespace } }: Omit<ObjectName, "apiVersion">): string {
   return `${kind} ${namespace ? `${namespace}/` : ""}${name}`;
@@ -129,7 +129,7 @@ export function nodeProblems(node: SeenObject): string[] {
  * Returns the nodes that are not ready.
  * @param pod if it uses the host's network, as the agent of a CNI does, a node that only lacks its CNI can run it
  */
-export function downNodes(objects: readonly SeenObject[], pod?: SeenObject): Set<string> {
+export function downNodes(objects: readonly SeenObject[], pod?: SeenPod): Set<string> {
   const canRunPod = (node: SeenObject): boolean =>
     pod?.spec?.hostNetwork === true && /NetworkPluginNotReady/.test(conditionOf(node, "Ready", "False")?.message ?? "");
   const down = objects.filter((each) => isNode(each) && !conditionOf(each, "Ready", "True") && !canRunPod(each));

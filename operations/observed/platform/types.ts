@@ -99,6 +99,7 @@ export interface SeenPod {
   metadata: SeenObject["metadata"];
   spec: {
     nodeName?: string;
+    hostNetwork?: boolean;
     initContainers?: ContainerSpec[];
     containers?: ContainerSpec[];
     volumes?: { persistentVolumeClaim?: { claimName: string } }[];
