@@ -261,6 +261,8 @@ export const guardGroups = {
       "deletions",
       "changing or deleting an HA rule that an administrator has added a guest to",
     ),
+    "configuration-replacement": ends(atStep, "other", "`--replace` for the configuration of a node"),
+    "partial-creation": ends(atStep, "other", "creating a cluster with `--target` or `--exclude`"),
     "record-replacement": ends(atStep, "deletions", "`--replace` for the deletion guard, the firewall or the SDN"),
     "object-replacement": warns(
       atStep,

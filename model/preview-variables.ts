@@ -1,5 +1,7 @@
-/** Environment variables that change a preview. */
+/** Decides how a preview differs from `up`, from the command and the user's variables. Pure functions. */
+import { type EngineCommand, isReview } from "./engine-command.ts";
 import { waitsForGit } from "./guards.ts";
+import { isPartial } from "./selection.ts";
 import { type ReportedVerdict, stopsRun } from "./verdict.ts";
 
 /** Selects the refusals that fail a preview. */
@@ -11,7 +13,7 @@ export const afterSharedVariable = "ORRERY_AFTER_SHARED";
 /** With `certain`, a preview passes if a repair by `up`, or the push that precedes it, can resolve the refusal. */
 export type FailingRefusals = "none" | "certain" | "all";
 
-export function isEnabled(variable: string, env: NodeJS.ProcessEnv = process.env): boolean {
+function isEnabled(variable: string, env: NodeJS.ProcessEnv = process.env): boolean {
   return !["", "0", "false"].includes(env[variable] ?? "");
 }
 
@@ -20,6 +22,34 @@ export function failingRefusals(env: NodeJS.ProcessEnv = process.env): FailingRe
   if (!env[strictVariable]) return undefined;
   if (env[strictVariable] === "certain") return "certain";
   return isEnabled(strictVariable, env) ? "all" : "none";
+}
+
+/**
+ * Returns the refusals that fail a preview of Pulumi. The one inside `up` usually leaves that to the preflight, but
+ * only the engine knows the steps of a selection. With `--refresh`, the guards see an outdated state, which only the
+ * update corrects.
+ */
+export function failingRefusalsOf(command: EngineCommand, env: NodeJS.ProcessEnv = process.env): FailingRefusals {
+  const { verb, selection, refreshes } = command;
+  const hasSelection = isPartial(selection) || selection.replaces.length > 0;
+  return (
+    failingRefusals(env) ?? (isReview(command) || (verb === "up" && hasSelection && !refreshes) ? "certain" : "none")
+  );
+}
+
+/** Returns whether a preview plans with the releases that the stack `shared` has not published yet. */
+export function includesEdits(
+  command: EngineCommand,
+  hasNewRelease: boolean,
+  env: NodeJS.ProcessEnv = process.env,
+): boolean {
+  // The preview before a question must show what the answer starts.
+  if (command.verb !== undefined && command.verb !== "preview") return false;
+  if (env[afterSharedVariable]) return isEnabled(afterSharedVariable, env);
+  // This flag asks about the cluster's next `up`, which reads the deployed `shared`.
+  if (isReview(command)) return !command.expectsNoChanges;
+  // A new release has no other plan: `up` refuses it before any change, and so does a preview that must fail for refusals.
+  return hasNewRelease && (failingRefusals(env) ?? "none") === "none";
 }
 
 export function failsPreview(verdict: ReportedVerdict, failing: FailingRefusals = "none"): boolean {

@@ -6,7 +6,7 @@ import { parseArgs } from "node:util";
 
 export type Verb = "up" | "preview" | "refresh" | "destroy";
 
-interface PulumiArguments {
+export interface PulumiArguments {
   /** The command, followed by the other words that are not flags. */
   words: string[];
   /** The command without its alias. @default it runs no engine */
@@ -54,6 +54,10 @@ const ofOperations: Options = {
   config: { ...text, short: "c" },
   parallel: { ...text, short: "p" },
   refresh: { type: "boolean", short: "r" },
+  client: text,
+  "exec-agent": text,
+  "exec-kind": text,
+  replace: text,
   "save-plan": text,
   "target-replace": text,
 };
@@ -62,6 +66,10 @@ export function pulumiArguments(args: readonly string[]): PulumiArguments {
   const call = parsed(args, common);
   const verb = verbs.get(call.words[0] ?? "");
   return verb ? { ...parsed(args, ofOperations), verb } : call;
+}
+
+export function hasSeveralVerbs(words: readonly string[]): boolean {
+  return new Set(words.flatMap((word) => verbs.get(word) ?? [])).size > 1;
 }
 
 /** Returns the last value of a flag, or else that of its variable. */

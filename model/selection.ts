@@ -1,45 +1,71 @@
 /**
- * The resources that the user has selected with `--target` or `--exclude`. The engine does not tell the program, so they
- * are only known if `orrery exec` has passed them on, or if they come from Pulumi's own variables.
- * Source: github.com/pulumi/pulumi, v3.280.0: pkg/cmd/pulumi/pulumi.go (`declareFlagsAsEnvironmentVariables`), and
- * pkg/resource/deploy/deployment.go (`UrnTargets`).
+ * The resources that the user has selected with Pulumi's flags or their variables. Pure functions.
+ * Source: github.com/pulumi/pulumi, v3.280.0: pkg/cmd/pulumi/pulumi.go (`declareFlagsAsEnvironmentVariables`),
+ * pkg/resource/deploy/deployment.go (`UrnTargets`), and step_generator.go (`isIncludedInOperation`).
  */
-import { isTrue, optionVariable, pulumiArguments } from "./pulumi-arguments.ts";
+import { flagValue, isTrue, optionVariable, type PulumiArguments } from "./pulumi-arguments.ts";
+import { types } from "./resource-types.ts";
+import { stackOf, urnOf } from "./urn.ts";
 
 export interface Selection {
   /** URNs and patterns. Without any, all resources are targets. */
-  targets: string[];
-  excludes: string[];
+  targets: readonly string[];
+  excludes: readonly string[];
+  replaces: readonly string[];
   /** Whether the resources that depend on a target or on an excluded one are treated like it. */
   withDependents: boolean;
+  /** Whether a destroy leaves out the protected resources. A program cannot read which ones these are. */
+  excludesProtected: boolean;
 }
 
-/** Contains the flags of the command line that select resources, as JSON. */
-const flagsVariable = "ORRERY_PULUMI_SELECTION";
+export const everyResource: Selection = {
+  targets: [],
+  excludes: [],
+  replaces: [],
+  withDependents: false,
+  excludesProtected: false,
+};
 
-const selecting = ["target", "target-replace", "exclude", "target-dependents", "exclude-dependents"] as const;
-
-type Flag = (typeof selecting)[number];
-
-/** Returns the variable that tells the program which resources these arguments of Pulumi select. */
-export function selectionVariables(args: readonly string[]): NodeJS.ProcessEnv {
-  const { flags } = pulumiArguments(args);
-  const given = selecting.filter((flag) => flags[flag]).map((flag) => [flag, flags[flag]]);
-  return { [flagsVariable]: given.length > 0 ? JSON.stringify(Object.fromEntries(given)) : undefined };
-}
-
-/** A flag takes precedence over its variable. */
-export function selectionIn(env: NodeJS.ProcessEnv): Selection {
-  const flags: Partial<Record<Flag, string[]>> = JSON.parse(env[flagsVariable] || "{}");
-  const valuesOf = (flag: Flag): string[] => flags[flag] ?? fieldsOf(env[optionVariable(flag)] ?? "");
-  const targets = [...valuesOf("target"), ...valuesOf("target-replace")];
-  const dependents = valuesOf(targets.length > 0 ? "target-dependents" : "exclude-dependents").at(-1);
-  return { targets, excludes: valuesOf("exclude"), withDependents: isTrue(dependents) };
+/** A flag takes precedence over its variable, and a command ignores the variables of flags that it does not have. */
+export function selectionIn(call: PulumiArguments, env: NodeJS.ProcessEnv): Selection {
+  const valuesOf = (flag: string): string[] => call.flags[flag] ?? fieldsOf(env[optionVariable(flag)] ?? "");
+  const ofUpdate = (flag: string): string[] =>
+    call.verb === "destroy" || call.verb === "refresh" ? [] : valuesOf(flag);
+  const isSet = (flag: string): boolean => isTrue(flagValue(call, flag, env));
+  const targets = [...valuesOf("target"), ...ofUpdate("target-replace")];
+  const excludes = valuesOf("exclude");
+  const excludesDependents = excludes.length > 0 && call.verb !== "destroy" && isSet("exclude-dependents");
+  return {
+    targets,
+    excludes,
+    replaces: [...ofUpdate("replace"), ...ofUpdate("target-replace")],
+    withDependents: targets.length > 0 ? isSet("target-dependents") : excludesDependents,
+    excludesProtected: call.verb === "destroy" && isSet("exclude-protected"),
+  };
 }
 
 /** Returns the fields of a line of CSV. */
 function fieldsOf(line: string): string[] {
   return [...line.matchAll(/"((?:[^"]|"")*)"|[^,]+/g)].map(([field, quoted]) => quoted?.replaceAll('""', '"') ?? field);
+}
+
+/** Returns whether the user has passed `--target` or `--exclude`. */
+export function isPartial({ targets, excludes }: Selection): boolean {
+  return targets.length + excludes.length > 0;
+}
+
+/** Returns whether a run contains a resource; undefined if its dependencies decide, which a program cannot read. */
+export function includes({ targets, excludes, withDependents }: Selection, urn: string): boolean | undefined {
+  if (targets.length === 0) return matchesAny(excludes, urn) ? false : withDependents ? undefined : true;
+  if (matchesAny(targets, urn)) return true;
+  if (!withDependents) return false;
+  const name = stackOf(urn);
+  return matchesAny(targets, urnOf(name, [types.stack], `${name.project}-${name.stack}`)) || undefined;
+}
+
+/** Returns whether a run is certain to replace a resource of the state. */
+export function replaces(selection: Selection, urn: string): boolean {
+  return matchesAny(selection.replaces, urn) && includes(selection, urn) === true;
 }
 
 /** In a pattern, `**` matches any text, and `*` any text without a colon. */

@@ -12,6 +12,7 @@ import { apiOfRun } from "../operations/hooks/run-api.ts";
 import { commandRun } from "./command-run.ts";
 import { guardCheckout } from "./guards/checkout/checkout-guard.ts";
 import { ConditionGuard } from "./guards/condition-guard.ts";
+import { checkFlags } from "./guards/flags/check-flags.ts";
 import { reportOverrides } from "./guards/overrides.ts";
 import { keepNodesUnchanged } from "./guards/running-import.ts";
 import { ignoredSettings } from "./guards/settings/ignored-settings.ts";
@@ -34,11 +35,12 @@ export interface OpenedStack {
   resources: ReturnType<typeof collectResources>;
 }
 
-/** @throws pulumi.RunError if an older checkout, a wrong endpoint or a condition of the cluster forbids the run */
+/** @throws pulumi.RunError if a flag, an older checkout, a wrong endpoint or a condition of the cluster forbids the run */
 export async function openStack(stack: string, files: StackFiles, options: ProgramOptions): Promise<OpenedStack> {
   const { folder, destroying = false, importing, own } = options;
   warnOfSettings(stack, folder);
   const state = await readOwnState();
+  await checkFlags(stack, state, options);
   const resources = collectResources(Object.keys(state));
   // The checks can need what the component depends on.
   if (own) await whenRegistered([own.component]);

@@ -40,7 +40,7 @@ export interface RecoveryRun {
 }
 
 export interface Purpose {
-  /** Whether the program runs to destroy the stack. Pulumi does not provide this information. @default false */
+  /** Whether the run is known to destroy the whole stack. @default false */
   destroying?: boolean;
   /**
    * Whether the stack `shared` is deployed first, so that a preview must use its file instead of its outputs. @default

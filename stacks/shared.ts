@@ -52,12 +52,17 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
   const recoveryFile = await RecoveryFileSaver.open(stack, files, options);
   const opened = await openStack(stack, files, options);
   const { state, proxmox } = opened;
+  const storedOutputs = Object.values(state).find(({ type }) => type === types.stack)?.outputs ?? {};
   const destroyProblem = async () =>
     (await problemOfUsers(files.clusters, proxmox)) ?? foreignUsersProblem(files.shared, { api: proxmox.api, state });
   const guard = await guardStack(opened, {
     destroyProblem,
     protect: () => false,
     record: () => ({}),
+    keptOutputs: () => {
+      const { [backupSecretKey]: secret, ...plain } = storedOutputs;
+      return { ...plain, ...(secret !== undefined && { [backupSecretKey]: pulumi.secret(secret) }) };
+    },
     isIndivisible: false,
     isRunning: !isEmpty(state),
     storedKubeconfig: undefined,
@@ -83,7 +88,7 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     if (!destroying) {
       registerReleases(config.releases);
       const next = Object.fromEntries(plainOutputs.map((name) => [name, outputs[name]]));
-      registerOutputChanges(state, next, Object.values(state).find(({ type }) => type === types.stack)?.outputs ?? {});
+      registerOutputChanges(state, next, storedOutputs);
     }
     return outputs;
   });

@@ -1,4 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
+import { engineCommand } from "../operations/hooks/engine-command.ts";
+import { reportOnce } from "../operations/sdk-patches/failed-calls.ts";
+import { inlineRun } from "../operations/sdk-patches/run-store.ts";
 import { runCluster } from "./cluster.ts";
 import { withShortFirstPreview } from "./first-preview.ts";
 import { sharedStack } from "./names.ts";
@@ -13,9 +16,13 @@ import { claimStack } from "./stack-claim.ts";
  * resulting plan against what runs, and passes it to `compose`.
  */
 export async function program(site: SiteOptions = {}): Promise<Outputs> {
-  const outputs =
+  const running =
     pulumi.getStack() === sharedStack
-      ? await runInSite(runShared, site)
-      : await runInSite(runCluster, site, claimStack("program()"));
+      ? runInSite(runShared, site)
+      : runInSite(runCluster, site, claimStack("program()"));
+  const outputs = await running.catch((error: unknown) => {
+    if (pulumi.RunError.isInstance(error) && inlineRun() && engineCommand().caller === "script") reportOnce();
+    throw error;
+  });
   return withShortFirstPreview(outputs);
 }

@@ -10,13 +10,17 @@ import type { StackFiles } from "../config/load.ts";
 import { withoutTools } from "../machines/tools/run-tool.ts";
 import { messageOf } from "../model/message.ts";
 import { programObjects } from "../operations/guards/own-objects/program-objects.ts";
+import { engineCommand } from "../operations/hooks/engine-command.ts";
+import { readOwnState } from "../operations/hooks/read-state.ts";
 import { acceptHooksInMocks, isMocked } from "../operations/sdk-patches/mock-monitor.ts";
+import { hideOwnFrames } from "../operations/sdk-patches/source-frames.ts";
 import { checkSdk, sdkWarnings } from "../operations/sdk-patches/supported-sdk.ts";
 import { registerAllResources } from "../operations/sdk-patches/whole-program.ts";
 import { nodeProblem } from "../setup/node-features.js";
 import { commandRun } from "./command-run.ts";
 import { requireRehearsalBackend } from "./guards/backups/rehearsal-isolation.ts";
 import { refuseDefaultKubernetes } from "./guards/default-provider.ts";
+import { destroysAll } from "./guards/flags/flag-problems.ts";
 import { guardOwnResources } from "./guards/own-resources/own-resources.ts";
 import { sharedStack } from "./names.ts";
 import type { Outputs, OwnProgram, ProgramOptions, SiteOptions } from "./options.ts";
@@ -42,9 +46,11 @@ export async function runInSite(
   if (isMocked()) await prepareMocks();
   else checkNode();
   const prepared = prepareSite(site, own);
-  const checkProviders = prepared.destroying ? undefined : refuseDefaultKubernetes();
+  const checkProviders =
+    prepared.destroying || engineCommand().verb === "destroy" ? undefined : refuseDefaultKubernetes();
   const options = { ...prepared, own, signal, compose: site.compose, checkProviders };
   checkSdk();
+  hideOwnFrames();
   for (const warning of sdkWarnings()) void pulumi.log.warn(warning);
   if (!isMocked()) requireRehearsalBackend(options.folder);
   if (!isMocked()) guardOwnResources(options.folder);
@@ -79,9 +85,14 @@ function readAndRun(
       const files = isMocked() ? written : await readExistingImages(stack, written, options.folder);
       onRead?.(files);
       if (stack === sharedStack) plan.resolve(noCluster);
-      return runStack(stack, files, options);
+      const destroying = options.destroying || (!isMocked() && (await isWholeDestroy()));
+      return runStack(stack, files, { ...options, destroying });
     }),
   ).finally(() => plan.resolve(noCluster));
+}
+
+async function isWholeDestroy(): Promise<boolean> {
+  return destroysAll(engineCommand(), Object.keys(await readOwnState()));
 }
 
 /** Returns the options of the run. They come from the command `orrery` if that has started the engine. */

@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { type DeployedStack, ifLost } from "../../operations/guards/deployed-stack.ts";
-import { refusalHook } from "../../operations/hooks/guard-hooks.ts";
+import { refusalHook, type Step } from "../../operations/hooks/guard-hooks.ts";
 import type { AddonPlan } from "../addon.ts";
 import { isNetworkObject } from "../plan/network-installers.ts";
 import { objectResourceName } from "./object-names.ts";
@@ -20,8 +20,9 @@ export function networkResources(cluster: string, addons: readonly AddonPlan[]):
 
 /** Creates a hook that rejects the replacement of these resources, which can begin with the creation or the deletion. */
 export function keepNetworkHook(name: string, kept: ReadonlySet<string>, deployed: DeployedStack): pulumi.ResourceHook {
-  return refusalHook("network-replacement", name, async ({ name: resource }) => {
+  const problemOf = async ({ name: resource }: Step) => {
     if (!kept.has(resource) || !deployed.isReplaced() || !deployed.has(resource)) return undefined;
     return `cannot replace ${resource}: Pulumi would delete a part of the running network plugin; to do it anyway, set allowNetworkPluginChange: true; ${ifLost}`;
-  });
+  };
+  return refusalHook("network-replacement", name, problemOf, "preflight");
 }

@@ -3,7 +3,7 @@
  * Source: github.com/pulumi/pulumi, v3.280.0: pkg/cmd/pulumi/operations, and sdk/go/common/env/env.go (`RunProgram`).
  */
 import { flagValue, isTrue, pulumiArguments, type Verb } from "../../model/pulumi-arguments.ts";
-import { selectionIn, selectionVariables } from "../../model/selection.ts";
+import { selectionIn } from "../../model/selection.ts";
 
 export interface Operation {
   verb: Verb;
@@ -27,14 +27,14 @@ export function operationOf(
   if (!verb || isTrue(flag("help")) || isTrue(flag("remote"))) return undefined;
   const refresh = flag("refresh");
   const refreshes = verb === "refresh" || (refresh ? isTrue(refresh) : refreshOption === "always");
-  const { targets, excludes } = selectionIn({ ...env, ...selectionVariables(args) });
+  const { targets, excludes } = selectionIn(call, env);
   const selects = targets.length > 0 ? "target" : excludes.length > 0 ? "exclude" : undefined;
   return { verb, refreshes, ...(selects && { selects }) };
 }
 
 /** Returns whether `exec` must read the state of the stack before an operation. */
 export function dependsOnState({ verb, refreshes, selects }: Operation): boolean {
-  return (verb === "up" && selects !== undefined) || (verb !== "destroy" && refreshes && selects !== "target");
+  return verb !== "destroy" && refreshes && selects !== "target";
 }
 
 /** Returns the variable that is the default of `--run-program`, so that the flag still takes precedence. */

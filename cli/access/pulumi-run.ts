@@ -1,6 +1,6 @@
 /**
  * Gives the commands of `exec pulumi` the precautions of Orrery's own, where the program can't: a refresh comes before
- * it, and the engine doesn't tell it about targets. A refresh with `--target` is left as it is.
+ * it. A refresh with `--target` is left as it is.
  */
 import { cli } from "../../config/command-name.ts";
 import { truncateList } from "../../model/truncate-list.ts";
@@ -41,12 +41,7 @@ export async function prepareOperation(
   const files = usableFiles(engine.folders);
   if (name !== sharedStack && !files.stacks.includes(name)) return { args: [] };
   const stack = await engine.open(name);
-  if (!stack || resourcesOf(stack.opened).length === 0) {
-    if (operation.verb !== "up" || !operation.selects || name === sharedStack) return { args: [] };
-    throw new RefusedError(
-      `cluster ${name} cannot be created in part, because its resources need each other; first run \`up\` without --target and --exclude`,
-    );
-  }
+  if (!stack || resourcesOf(stack.opened).length === 0) return { args: [] };
   // The program would only see the time of the refresh.
   if (operation.verb === "up") await requireLatestState(engine, name);
   if (!operation.refreshes || operation.selects === "target" || !files.shared) return { args: [] };

@@ -3,7 +3,9 @@
  * machine, so the Orrery CLI adds that to each update as its user agent.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/cmd/pulumi/stack/stack_history.go, pkg/cmd/pulumi/metadata/metadata.go.
  */
+
 import { hostname } from "node:os";
+import { ownAgent } from "../../model/engine-command.ts";
 
 interface Update {
   kind: string;
@@ -17,7 +19,7 @@ interface HistoryEntry extends Omit<Update, "origin"> {
   environment?: Record<string, string> | null;
 }
 
-export const userAgent = `orrery/${hostname()}/${process.pid}`;
+export const userAgent = `${ownAgent}${hostname()}/${process.pid}`;
 
 /** @param history output of `pulumi stack history --json`, newest first */
 export function updateInProgress(history: string): Update | undefined {

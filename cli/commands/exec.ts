@@ -8,14 +8,12 @@ import { readYaml } from "../../config/yaml-text.ts";
 import { withTemporaryFolder } from "../../machines/tools/private-folder.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
 import { pulumiArguments } from "../../model/pulumi-arguments.ts";
-import { selectionVariables } from "../../model/selection.ts";
 import { compileCacheFolder } from "../../setup/places.js";
 import { requiredVersions } from "../../setup/talosctl.js";
 import { sharedStack } from "../../stacks/names.ts";
 import { labProgram } from "../access/lab-programs.ts";
 import { keepingSettings, labArguments, type PulumiCall } from "../access/lab-pulumi.ts";
 import { dependsOnState, operationOf, runProgramVariables } from "../access/pulumi-operation.ts";
-import { reviewVariables } from "../access/pulumi-review.ts";
 import { screenVariables } from "../access/pulumi-screen.ts";
 import { checkLocalBackend, createLocalStack } from "../backend/local-backend.ts";
 import { hasLogin } from "../backend/login.ts";
@@ -94,8 +92,6 @@ runs in that folder.`,
         ...(lab && { KUBECONFIG: join(folders.root, "kubeconfig"), TALOSCONFIG: join(folders.root, "talosconfig") }),
         ...(lab && { ORRERY_LAB_WORK: folders.work }),
         ...(isPulumi && screenVariables(pulumiCall(args).command, args)),
-        ...(isPulumi && selectionVariables(args)),
-        ...(isPulumi && reviewVariables(args)),
         ...variables,
         ...(stack && { PULUMI_STACK: stack }),
         PATH,

@@ -11,6 +11,7 @@ import type { RunningNode } from "../../operations/import/running-node.ts";
 import { secretsBundleOf } from "../../operations/import/secrets-bundle.ts";
 import type { Survey } from "../../operations/import/survey.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import { userAgent } from "../backend/cloud-locks.ts";
 import type { EngineStack, OperationOptions } from "../engine/engine.ts";
 import {
   type DeploymentResource,
@@ -47,7 +48,7 @@ export interface Import {
   step: <T>(phase: string, work: (options: OperationOptions) => Promise<T>) => Promise<T>;
 }
 
-const quiet = { color: "never", suppressOutputs: true } as const;
+const quiet = { color: "never", suppressOutputs: true, userAgent } as const;
 
 /** Starts from the beginning, whatever an interrupted import has left. @returns warnings */
 export async function buildState(run: Import): Promise<string[]> {

@@ -1,4 +1,5 @@
 /** Refreshes and deploys a stack during a recovery, whether its stack file or a program defines it. */
+
 import { orrery } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { groupVariables } from "../../machines/proxmox/credentials.ts";
@@ -8,6 +9,7 @@ import { types } from "../../model/resource-types.ts";
 import { nameOf } from "../../model/urn.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { runCli } from "../backend/cli.ts";
+import { userAgent } from "../backend/cloud-locks.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { variablesOf } from "../engine/proxmox.ts";
 import { deleteRecord } from "../recovery-file/records.ts";
@@ -55,7 +57,7 @@ function deployProgram(
     const pulumi = async (...args: string[]) => {
       terminal.log(`${name}: running pulumi ${args[0]}`);
       return runCli(
-        [...args, "--yes", "--skip-preview", "--stack", name],
+        [...args, "--yes", "--skip-preview", "--stack", name, "--exec-agent", userAgent],
         settings.lab ? folders.work : folders.project,
         {
           ...(await engine.connect()),

@@ -31,7 +31,9 @@ interface DeletionGuardArgs {
   record?: Promise<pulumi.Inputs>;
 }
 
-const partialDestroy = (): string =>
+export const guardReplacement = "the deletion guard cannot be replaced";
+
+export const partialDestroy = (): string =>
   "a cluster can only be destroyed as a whole, without --target, --exclude and --exclude-protected; " +
   `to delete a node or an add-on, remove it from ${settingsPlace()} and run \`up\``;
 
@@ -51,11 +53,7 @@ export class DeletionGuard extends pulumi.ComponentResource {
       return reason;
     };
     // A replacement also deletes the old resource, and the rest of that `up` would pass for a destroy.
-    const keep = deployed.refuseReplacement(
-      "record-replacement",
-      "keep-guard",
-      () => "the deletion guard cannot be replaced",
-    );
+    const keep = deployed.refuseReplacement("record-replacement", "keep-guard", () => guardReplacement);
     super(
       types.deletionGuard,
       // A fixed name, so that a renamed stack keeps the resource: without its hook, the engine could not delete the old
@@ -83,7 +81,7 @@ export class DeletionGuard extends pulumi.ComponentResource {
 
   /**
    * Creates the resource that is deleted before the guard, and whose deletion fails unless the whole stack is destroyed.
-   * Pulumi does not tell programs or hooks which resources a destroy includes. But it only runs the `delete` command if
+   * The command line can be unknown, or leave that to dependencies and `protect`. But Pulumi only runs the `delete` command if
    * the resource in `deletedWith` stays, and the stack's own resource stays as long as any of its children does.
    * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step.go, `DeleteStep.Apply`; step_generator.go,
    * `getTargetDependents` and `getExcludeDependencies`.

@@ -13,7 +13,7 @@ import type { Preflight } from "./preflight.ts";
 export const ifLost = "if `--refresh` has found that it no longer exists, run `up` again to create it";
 
 /** Returns whether the state has a deletion guard. The first `up` creates it last. */
-function hasGuard(urns: readonly string[]): boolean {
+export function hasGuard(urns: readonly string[]): boolean {
   return urns.some((urn) => fullTypeOf(urn) === types.deletionGuard);
 }
 
@@ -25,7 +25,7 @@ function hasGuard(urns: readonly string[]): boolean {
  * updates an existing object).
  */
 export class DeployedStack {
-  /** True while the whole stack is being destroyed; the hook of the deletion guard sets it. */
+  /** True while the whole stack is being destroyed. Unless the command shows that, the deletion guard's hook sets it. */
   isDestroyed: boolean;
   /** @default the run is not an update of a deployed stack */
   preflight?: Preflight;
@@ -41,20 +41,25 @@ export class DeployedStack {
   /** False until an `up` has succeeded. */
   readonly hasGuard: boolean;
   private readonly urns: ReadonlySet<string>;
+  private readonly knowsVerb: boolean;
 
-  /** @param urns of all resources in the state */
-  constructor(urns: readonly string[] = [], isDestroyed = false) {
+  /**
+   * @param urns of all resources in the state
+   * @param knowsVerb whether the command line would have shown a destroy
+   */
+  constructor(urns: readonly string[] = [], isDestroyed = false, knowsVerb = false) {
+    this.knowsVerb = knowsVerb;
     this.isDestroyed = isDestroyed;
     this.urns = new Set(urns.map(withoutCluster));
     this.hasGuard = hasGuard(urns);
   }
 
   /**
-   * Returns whether the deletion of a planned resource is part of its replacement. Without a guard, it can also be a
-   * destroy.
+   * Returns whether the deletion of a planned resource is part of its replacement. Without the command line and a
+   * guard, it can also be a destroy.
    */
   isReplaced(): boolean {
-    return this.hasGuard && !this.isDestroyed;
+    return (this.knowsVerb || this.hasGuard) && !this.isDestroyed;
   }
 
   /** Returns whether the state has a resource with this name. */
@@ -64,16 +69,16 @@ export class DeployedStack {
 
   /**
    * Creates a `beforeCreate` hook that rejects the replacement of a resource.
-   * @param reasonOf returns the reason and an alternative for the resource's inputs
+   * @param reasonOf returns the reason and an alternative for the resource's inputs and name
    */
   refuseReplacement(
-    guard: "object-replacement" | "record-replacement",
+    guard: "object-replacement" | "record-replacement" | "configuration-replacement",
     name: string,
-    reasonOf: (inputs: Record<string, unknown>) => string,
+    reasonOf: (inputs: Record<string, unknown>, name: string) => string,
   ): pulumi.ResourceHook {
-    const problemOf = async ({ urn, newInputs }: Step) =>
-      this.urns.has(withoutCluster(urn)) ? reasonOf((newInputs ?? {}) as Record<string, unknown>) : undefined;
-    return refusalHook(guard, name, problemOf);
+    const problemOf = async ({ urn, name: resource, newInputs }: Step) =>
+      this.urns.has(withoutCluster(urn)) ? reasonOf((newInputs ?? {}) as Record<string, unknown>, resource) : undefined;
+    return refusalHook(guard, name, problemOf, "preflight");
   }
 }
 

@@ -9,6 +9,7 @@ import { messageOf } from "../../model/message.ts";
 import { errorOf, stopsRun } from "../../model/verdict.ts";
 import { hookLog, sendReport } from "../hooks/hooks.ts";
 import { type PassedRefusal, passedRefusals } from "../hooks/passed-refusals.ts";
+import { waitsForStep } from "../hooks/strict-preview.ts";
 import { failAfterPlan } from "../sdk-patches/late-failure.ts";
 import { previewsWholeUpdate, rejectUnlessDestroyed, warnOfEarlyEnd } from "./rejection.ts";
 
@@ -39,11 +40,12 @@ export class PlanVerdicts {
 
   private record(guard: GuardName, { verdict, causes }: Conclusion): void {
     if (verdict.kind === "allowed") return;
+    const isLimited = causes.every(({ prefixes }) => prefixes);
+    const prefixes = isLimited ? causes.flatMap((each) => each.prefixes ?? []) : undefined;
     if (stopsRun(verdict) && !(this.isPreview && guards[guard].preview === "warns")) {
-      const isLimited = causes.every(({ prefixes }) => prefixes);
-      const prefixes = isLimited ? causes.flatMap((each) => each.prefixes ?? []) : undefined;
       this.refusals.push({ ...verdict, guard, prefixes });
     } else {
+      if (stopsRun(verdict) && waitsForStep(guard)) passedRefusals().add([{ ...verdict, guard, prefixes }]);
       const effects = [meaningOf(verdict), ...causes].flatMap((each) => each.effects ?? []);
       this.warn(verdict.text, { verdict, effects: [...new Set(effects)] });
     }

@@ -2,13 +2,18 @@
  * Asks the guards before the first change of an update. The engine only calls a hook when it reaches its step, and
  * deletes last. A preview does not replace this: `pulumi up` continues after warnings, and the Automation API runs none.
  */
+
 import * as pulumi from "@pulumi/pulumi";
+import { annotateErrorsIn } from "../../config/annotations.ts";
 import { whileAnswering } from "../../machines/tools/idle-timeout.ts";
+import { isUsersUpdate } from "../../model/engine-command.ts";
 import { reasonsIn } from "../../model/guards.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
+import { includes, matchesAny, replaces } from "../../model/selection.ts";
 import { stopsRun, type Verdict } from "../../model/verdict.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
+import { engineCommand } from "../hooks/engine-command.ts";
 import { type Guard, preflightGuardsOf, type Step, verdictOf } from "../hooks/guard-hooks.ts";
 import type { State } from "../hooks/read-state.ts";
 import { abandonRegistrations } from "../sdk-patches/whole-program.ts";
@@ -30,6 +35,8 @@ export class Preflight {
   private readonly planned = new Map<string, pulumi.ResourceTransformationArgs>();
   private readonly ofDeletions: Guard[] = [];
   private readonly ofCreations: Guard[] = [];
+  private readonly ofTargets: (() => Promise<Verdict>)[] = [];
+  private readonly selection = engineCommand().selection;
   private readonly needed: Promise<unknown>[] = [];
   private readonly held = new HeldResources();
 
@@ -67,6 +74,11 @@ export class Preflight {
     this.ofCreations.push(guard);
   }
 
+  /** Adds a guard for an update with `--target` as a whole. */
+  beforeTargets(guard: () => Promise<Verdict>): void {
+    if (this.selection.targets.length > 0) this.ofTargets.push(guard);
+  }
+
   /** Names a value that guards need, and that can take longer than their time limit. It must not wait for held resources. */
   needs(value: Promise<unknown>): void {
     this.needed.push(value);
@@ -78,14 +90,17 @@ export class Preflight {
   }
 
   /**
-   * Must be called when all resources are constructed. Fails an update that a guard refuses. A destroy, a refresh and
-   * an update with `--target` continue, because they may not contain the refused step.
+   * Must be called when all resources are constructed. Fails an update that contains a step that a guard refuses.
+   * A destroy and a refresh continue.
    */
   async run(): Promise<void> {
     await Promise.all(this.needed);
     const verdicts = await endsWithEngine(() => this.verdicts())();
     const problems = reasonsIn(verdicts.filter(stopsRun));
-    if (problems && this.args.isReplacing) throw new pulumi.RunError(problems);
+    if (problems && (this.args.isReplacing || isUsersUpdate(engineCommand()))) {
+      annotateErrorsIn(problems);
+      throw new pulumi.RunError(problems);
+    }
     if (problems) await rejectUnlessDestroyed(rejection, problems);
     await this.held.run();
   }
@@ -100,12 +115,21 @@ export class Preflight {
     const stored = storedSteps(this.args.state);
     const early = { storedKubeconfig: this.args.storedKubeconfig };
     const found: Verdict[][] = [];
+    const { selection } = this;
+    // A new resource has no URN yet. If it is a target, its hooks decide.
+    const isAsked = ({ urn }: Step): boolean =>
+      selection.targets.length > 0
+        ? urn !== "" && includes(selection, urn) === true
+        : !matchesAny(selection.excludes, urn);
     const ask = (guards: Guard[], step: Step): Promise<Verdict[]> =>
-      Promise.all(guards.map((guard) => verdictOf(guard, { ...step, early })));
+      Promise.all(guards.filter(() => isAsked(step)).map((guard) => verdictOf(guard, { ...step, early })));
     const changes = [...this.planned].map(([key, resource]) => async (): Promise<Verdict[]> => {
       const { beforeCreate, beforeUpdate } = resource.opts.hooks ?? {};
       const old = stored.get(key);
-      const guards = old ? preflightGuardsOf(beforeUpdate) : [...this.ofCreations, ...preflightGuardsOf(beforeCreate)];
+      const isReplaced = old && replaces(selection, old.urn);
+      const ofStep = preflightGuardsOf(old && !isReplaced ? beforeUpdate : beforeCreate);
+      const guards = old ? ofStep : [...this.ofCreations, ...ofStep];
+      if (isReplaced) return ask(guards, { ...(await plannedStep(resource)), urn: old.urn });
       return guards.length > 0 ? ask(guards, await plannedStep(resource, old)) : [];
     });
     // As in the engine, a chart comes before its Secrets and its namespace, so that a refusal names the add-on.
@@ -120,9 +144,11 @@ export class Preflight {
       );
     await whileAnswering(() =>
       Promise.all(
-        [...changes, ...deletions].map(async (judge, index) => {
-          found[index] = await judge();
-        }),
+        [...changes, ...deletions, ...this.ofTargets.map((guard) => async () => [await guard()])].map(
+          async (judge, index) => {
+            found[index] = await judge();
+          },
+        ),
       ),
     );
     return found.flat();

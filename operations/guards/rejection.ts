@@ -1,7 +1,9 @@
 import { Command } from "@pulumi/command/local/command.js";
 import { RunError, runtime } from "@pulumi/pulumi";
 import { annotateErrorsIn } from "../../config/annotations.ts";
+import { isUsersUpdate } from "../../model/engine-command.ts";
 import { probePrefix } from "../../model/guards.ts";
+import { engineCommand } from "../hooks/engine-command.ts";
 import { hookLog, resourceHook, whenKnown } from "../hooks/hooks.ts";
 import { refusalNote } from "../sdk-patches/whole-program.ts";
 
@@ -11,13 +13,24 @@ export function warnOfEarlyEnd(): void {
   if (runtime.isDryRun()) hookLog("warn")(earlyEnd);
 }
 
+/** Returns whether the command line shows an update without `--target`, so that no probe is needed. */
+function isWholeUpdate(): boolean {
+  const command = engineCommand();
+  return isUsersUpdate(command) && command.selection.targets.length === 0;
+}
+
 /**
- * Fails an `up` or a preview. Returns during a destroy with the Pulumi CLI, which the program cannot detect: a destroy
- * creates no resources, and therefore calls no hook for this one.
+ * Fails an `up` or a preview, but returns during a destroy, a refresh and an update with `--target`. If the command line
+ * does not decide, a probe does: these runs create no new resource, and therefore call no hook for it.
  * Source: github.com/pulumi/pulumi, v3.259.0: pkg/resource/deploy/step_generator.go (`destroyMode`).
  * @param name of the resource, which is never created
  */
 export async function rejectUnlessDestroyed(name: string, problem: string): Promise<void> {
+  if (isWholeUpdate()) {
+    annotateErrorsIn(problem);
+    warnOfEarlyEnd();
+    throw new RunError(problem);
+  }
   let isRejected = false;
   const note = refusalNote();
   const warn = runtime.isDryRun() ? hookLog("warn") : undefined;
@@ -37,11 +50,12 @@ export async function rejectUnlessDestroyed(name: string, problem: string): Prom
 
 /**
  * Returns whether this previews a whole update, which {@link rejectUnlessDestroyed} would fail, and not a destroy or an
- * update with `--target`. It registers a probe resource, and checks whether Pulumi plans to create it. After `true`,
- * the caller must fail the preview, because the plan now contains the probe. A component would not work as the probe,
- * because a destroy also creates components.
+ * update with `--target`. If needed, it registers a probe resource, and checks whether Pulumi plans to create it. After
+ * `true`, the caller must fail the preview, because the plan can contain the probe. A component would not work as the
+ * probe, because a destroy also creates components.
  */
 export async function previewsWholeUpdate(name: string): Promise<boolean> {
+  if (isWholeUpdate()) return true;
   let isCreated = false;
   const note = (): void => {
     isCreated = true;

@@ -12,13 +12,25 @@ import type { DeployedStack } from "./deployed-stack.ts";
 
 export function keepSecrets(cluster: string, { hasSecrets, nodes }: Deployed): pulumi.ResourceHook {
   const problemOf = async () => {
-    if (hasSecrets) {
-      return `the secrets of cluster ${cluster} cannot be replaced, because its nodes accept no others; to get new ones, run ${orrery(`recover ${hintedStack(cluster)} --new-keys --key <file>`)}`;
-    }
+    if (hasSecrets) return replacedSecrets(cluster);
     if ([...nodes.values()].every(({ address }) => address === undefined)) return undefined;
     return `the secrets of cluster ${cluster} are missing from the state, and its nodes accept no others; restore the state from its backup: ${cli("pulumi")} stack import`;
   };
   return refusalHook("secrets", `${cluster}-keep-secrets`, problemOf);
+}
+
+export function replacedSecrets(cluster: string): string {
+  return `the secrets of cluster ${cluster} cannot be replaced, because its nodes accept no others; to get new ones, run ${orrery(`recover ${hintedStack(cluster)} --new-keys --key <file>`)}`;
+}
+
+/** The engine runs the hooks of a new node for a replacement, and those have no gate. */
+export function keepConfigurations(cluster: string, stack: DeployedStack): pulumi.ResourceHook {
+  const reasonOf = (_: unknown, node: string): string => replacedConfiguration(node);
+  return stack.refuseReplacement("configuration-replacement", `${cluster}-keep-configuration`, reasonOf);
+}
+
+export function replacedConfiguration(node: string): string {
+  return `the configuration of ${node} cannot be replaced, because that would skip its health checks; \`up\` applies a changed one without --replace or a taint`;
 }
 
 export function replacedMachine(name: string): string {

@@ -1,13 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
+import { engineCommand } from "./engine-command.ts";
 
 /** Returns a value that only `up` can know, such as its time. It is unknown in a preview, so a saved plan accepts any. */
 export function afterUp<T>(value: T): T | string {
   return pulumi.runtime.isDryRun() ? pulumi.runtime.unknownValue : value;
 }
 
-/** Returns whether this is a preview with `--save-plan`. Pulumi does not tell the program, so the user sets a variable. */
+/** Returns whether this is a preview with `--save-plan`. If the command line is unknown, the user sets a variable. */
 export function savesPlan(): boolean {
-  return pulumi.runtime.isDryRun() && Boolean(process.env.ORRERY_SAVE_PLAN);
+  return pulumi.runtime.isDryRun() && (engineCommand().savesPlan || Boolean(process.env.ORRERY_SAVE_PLAN));
 }
 
 /** Returns the value of an output. @throws Error with this message if a preview does not know it */

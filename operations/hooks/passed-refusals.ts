@@ -1,7 +1,9 @@
 /**
- * The refusals of a plan that a run has passed. The program cannot tell a destroy from an update with `--target`, and
- * does not know the targets. So both continue, and the update is refused at each step that a refusal is about.
+ * The refusals of a plan that a run has passed. Only the engine knows which targets of an update have a change, and
+ * without its command line the run can also be a destroy. So both continue, and the update is refused at each step that
+ * a refusal is about.
  */
+import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
 import { everything, type GuardName, guards, type Operation } from "../../model/guards.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
@@ -9,6 +11,7 @@ import { chainOf, fullTypeOf, nameOf, resourceOf } from "../../model/urn.ts";
 import { errorOf, type Refused } from "../../model/verdict.ts";
 import { isMocked } from "../sdk-patches/mock-monitor.ts";
 import { hookLog, resourceHook } from "./hooks.ts";
+import { failForRefusals } from "./strict-preview.ts";
 
 export interface PassedRefusal extends Refused {
   guard: GuardName;
@@ -36,7 +39,7 @@ class PassedRefusals {
   /** Types and names of the resources since {@link watch}. */
   private readonly planned = new Set<string>();
   private readonly isPreview = pulumi.runtime.isDryRun();
-  private warn?: (text: string) => void;
+  private warn?: (text: string, refusals: readonly Refused[]) => void;
 
   add(refusals: readonly PassedRefusal[]): void {
     if (this.isReplacing) return;
@@ -48,7 +51,11 @@ class PassedRefusals {
   watch(): void {
     // Mocks call no hooks.
     if (this.warn || isMocked()) return;
-    this.warn = hookLog("warn");
+    const warn = hookLog("warn");
+    this.warn = AsyncResource.bind((text: string, refusals: readonly Refused[]) => {
+      warn(text);
+      failForRefusals(refusals);
+    });
     const hookOf = (operation: Operation): pulumi.ResourceHook =>
       resourceHook(`refused-${operation}`, ({ urn }) => this.enforce(operation, urn), { onDryRun: true });
     const [create, update] = [hookOf("create"), hookOf("update")];
@@ -71,7 +78,7 @@ class PassedRefusals {
     if (refusals.length === 0) return;
     const text = `${resourceOf(urn)} was not ${operation}d: ${refusals.map(errorOf).join("\n")}`;
     if (!this.isPreview || refusals.some(({ guard }) => guards[guard].preview !== "warns")) throw new Error(text);
-    this.warn?.(text);
+    this.warn?.(text, refusals);
   }
 }
 

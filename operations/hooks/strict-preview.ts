@@ -1,11 +1,14 @@
-/** Fails a preview of plain Pulumi for its refusals, if `exec` or the user requests that. */
+/** Fails a preview of plain Pulumi for its refusals, if its command or the user requests that. */
+
 import * as pulumi from "@pulumi/pulumi";
 import { verdictOfChange, verdictsOfUpgrade } from "../../model/effects.ts";
-import { failingRefusals, failsPreview } from "../../model/preview-variables.ts";
+import { type GuardName, guards } from "../../model/guards.ts";
+import { failingRefusalsOf, failsPreview } from "../../model/preview-variables.ts";
 import type { Report } from "../../model/reports.ts";
 import { type ReportedVerdict, refused } from "../../model/verdict.ts";
 import { failAfterPlan } from "../sdk-patches/late-failure.ts";
 import { currentRun, type RunStore } from "../sdk-patches/run-store.ts";
+import { engineCommand } from "./engine-command.ts";
 
 const strictRuns = new WeakSet<RunStore>();
 
@@ -14,13 +17,22 @@ const strictRuns = new WeakSet<RunStore>();
  * The Orrery CLI must not call this: it evaluates the verdicts itself, and its `up` also begins with a preview.
  */
 export function watchRefusals(): void {
-  if ((failingRefusals() ?? "none") !== "none" && pulumi.runtime.isDryRun()) strictRuns.add(currentRun());
+  if (pulumi.runtime.isDryRun() && failingRefusalsOf(engineCommand()) !== "none") strictRuns.add(currentRun());
 }
 
 export function failIfStrict(report: Report): void {
-  const isFailing = verdictsIn(report).some((verdict) => failsPreview(verdict, failingRefusals()));
+  if (strictRuns.has(currentRun())) failForRefusals(verdictsIn(report).filter(({ guard }) => !waitsForStep(guard)));
+}
+
+export function failForRefusals(verdicts: readonly ReportedVerdict[]): void {
+  const isFailing = verdicts.some((verdict) => failsPreview(verdict, failingRefusalsOf(engineCommand())));
   if (isFailing && strictRuns.delete(currentRun()))
     failAfterPlan("`up` would refuse a change; the other messages have the reasons");
+}
+
+/** Returns whether the refusal of a guard only stops this run if one of its targets has an affected step. */
+export function waitsForStep(guard?: string): boolean {
+  return engineCommand().selection.targets.length > 0 && guards[guard as GuardName]?.affects !== undefined;
 }
 
 function verdictsIn(report: Report): ReportedVerdict[] {

@@ -43,6 +43,8 @@ interface MoveOptions extends OperationOptions {
   deployed: MaybeObserved;
   gate: Gate;
   changes: NodeChanges;
+  /** Nodes that Pulumi's flags leave out. @default none */
+  spared?: ReadonlySet<string>;
   /** Restores absent nodes first. */
   rejoin: (change: "configurations") => Promise<void>;
 }
@@ -55,9 +57,9 @@ export class AddressMoves extends Operation<MoveOptions> {
    * them. Skips those whose configuration would still select no port.
    */
   moveDisplaced(): Promise<void> {
-    const { cluster, deployed, machineConfiguration } = this.options;
+    const { cluster, deployed, machineConfiguration, spared } = this.options;
     this.displaced ??= this.tools.use(async ({ talosctl }) => {
-      for (const node of cluster.nodes.filter(({ name }) => deployed.nodes.get(name)?.foundAt)) {
+      for (const node of cluster.nodes.filter(({ name }) => deployed.nodes.get(name)?.foundAt && !spared?.has(name))) {
         if (!(await linkProblem(node, "", await machineConfiguration(node.name), talosctl))) await this.move(node.name);
       }
     });

@@ -8,7 +8,7 @@ const answerSeconds = 90;
 
 interface EndpointOptions extends OperationOptions, Pick<AddressPlan, "endpoint" | "vip"> {
   /** Rejects runs that are not updates, such as a destroy. */
-  beforeRepair: () => Promise<void>;
+  beforeRepair: (nodes: readonly string[]) => Promise<void>;
 }
 
 /** Checks that a changed endpoint leads to the cluster. Other checks would fall back to the control planes' own addresses. */
@@ -31,7 +31,7 @@ export class NewEndpoint extends Operation<EndpointOptions> {
 
   /** Runs after the rollout. */
   async after(): Promise<void> {
-    await this.options.beforeRepair();
+    await this.options.beforeRepair([]);
     await this.tools.use((tools) => this.require("the rollout has ended, but", tools));
   }
 

@@ -27,10 +27,11 @@ import { ClusterTools } from "../clients/cluster-tools.ts";
 import { previewInstallation } from "../configuration/first-configuration.ts";
 import type { PublicValues } from "../configuration/public-values.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
-import { replacedMachine } from "../guards/replacement-hooks.ts";
+import { keepConfigurations, replacedMachine } from "../guards/replacement-hooks.ts";
 import { vipHolder } from "../health/vip.ts";
 import { requireKnown, savesPlan } from "../hooks/after-up.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
+import { engineCommand } from "../hooks/engine-command.ts";
 import { guardHook, type Step } from "../hooks/guard-hooks.ts";
 import {
   deletionLog,
@@ -50,7 +51,7 @@ import { locateNodes } from "./address-moves.ts";
 import { unknownChange } from "./configuration-preview.ts";
 import { createOperations, type NodeOperations } from "./node-operations.ts";
 import { addNodeGuards } from "./node-preflight.ts";
-import { Repairs } from "./repairs.ts";
+import { Repairs, sparedNodes } from "./repairs.ts";
 import { type PlannedRepairs, RolloutEnd } from "./rollout-end.ts";
 import { RolloutLock } from "./rollout-lock.ts";
 import { runningCluster, withSystems } from "./running-cluster.ts";
@@ -140,7 +141,8 @@ export class NodeHooks {
     const situation = { isNewCluster, hasEtcdPair: deployed.isBootstrapped && !args.awaitsEtcd && names.size === 2 };
     const cluster = withSystems(runningCluster(facts, talosconfig), facts, args.systems.nodes, situation);
     this.lock = new RolloutLock({ cluster, command: "up", progress });
-    this.repairs = new Repairs(component, name, deployed.lastRepair);
+    const spared = sparedNodes(engineCommand().selection, deployed.urns);
+    this.repairs = new Repairs(component, name, deployed.lastRepair, spared);
     this.upgradeTimes = deployed.upgradeTimes;
     const reportUpgrade = upgradeLog(component);
     const values = { publicOf: args.publicValues, report: valuesLog(args.resourceOf) };
@@ -148,7 +150,7 @@ export class NodeHooks {
     this.operations = once(
       AsyncResource.bind(async () =>
         createOperations({
-          ...{ ...args, log, announce, report, progress, lock: this.lock, proxmox: this.proxmox },
+          ...{ ...args, log, announce, report, progress, lock: this.lock, proxmox: this.proxmox, spared },
           cluster: await locateNodes(cluster, deployed),
           machineConfiguration: (node) => {
             const text = configurations.get(node) ?? pulumi.output("");
@@ -162,7 +164,7 @@ export class NodeHooks {
             password: () => whenKnown(snapshots.password),
             store: async () => backupStore && whenKnown(backupStore),
           },
-          beforeRepair: () => this.repairs.requireUpdate(),
+          beforeRepair: (nodes) => this.repairs.requireUpdate(nodes),
           beforeUpgrade: () => this.upgrade.requireWhole(),
           measured: (times) => {
             this.upgradeTimes = { ...this.upgradeTimes, ...times };
@@ -172,9 +174,11 @@ export class NodeHooks {
     );
     this.beforeChanges = once(args.beforeChanges);
     this.upgrade = new UpgradeHooks(component, name, { ...args, upgradeBefore: (node) => this.upgradeBefore(node) });
+    args.deployedStack.preflight?.beforeTargets(() => this.upgrade.verdictOnTargets());
     this.machine = this.withErasure(this.withPreviewedSteps("machine", this.machineHooks()));
     const configuration = this.withPreviewedSteps("configuration", this.configurationHooks());
-    this.configuration = this.withUpgrade(this.withFirstBoot(configuration));
+    const { beforeCreate = [], ...others } = this.withUpgrade(this.withFirstBoot(configuration));
+    this.configuration = { ...others, beforeCreate: [keepConfigurations(name, args.deployedStack), ...beforeCreate] };
     this.beforeBootstrap = resourceHook(`${name}-installed`, () =>
       this.step(async ({ end: { arrival } }) => {
         await arrival.beforeBootstrap();

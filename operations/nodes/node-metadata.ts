@@ -43,7 +43,7 @@ interface NodeMetadataOptions extends Pick<OperationOptions, "cluster" | "log" |
   /** Whether to also restore what a user has removed, or what a node without a record lacks. */
   isRefreshed: boolean;
   /** Runs before the end of a rollout changes a node, and can reject that. */
-  beforeRepair: () => Promise<void>;
+  beforeRepair: (nodes: readonly string[]) => Promise<void>;
 }
 
 interface DueNode {
@@ -124,7 +124,7 @@ export class NodeMetadata extends Operation<NodeMetadataOptions> {
     await this.tools.use(async (tools) => {
       const due = await this.findDue(nodes, tools).catch(failed);
       if (due.length === 0) return;
-      await beforeRepair();
+      await beforeRepair(due.map(({ object }) => object.metadata.name));
       if (!cluster.isNew) await lock.hold();
       for (const { object, wanted } of due) {
         const change = changeOf(object, wanted);

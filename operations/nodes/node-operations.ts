@@ -61,8 +61,10 @@ interface NodeOperationsArgs
   /** Logs what the user should see without a warning. */
   report: (message: string) => void;
   reportUpgrade: (upgrade: PlannedUpgrade) => void;
+  /** Nodes that Pulumi's flags leave out. @default none */
+  spared?: ReadonlySet<string>;
   /** Runs before an absent node is changed, and can reject that. */
-  beforeRepair: () => Promise<void>;
+  beforeRepair: (nodes: readonly string[]) => Promise<void>;
   /** Runs before anything starts the upgrade, and can reject that. */
   beforeUpgrade: () => Promise<void>;
   /** Receives the durations of an upgrade that was not interrupted. */
@@ -107,7 +109,11 @@ export function createOperations(args: NodeOperationsArgs): NodeOperations {
   const firstBoots = createFirstBoots(args, options);
   const repairs = createRepairs(args, options, created, firstBoots);
   const removal = new Removal({ ...options, leaving, joining: [...created.configurations] });
-  const quota = new LargerQuota({ ...options, leaving: leaving.concat(args.emptiedNode ?? []) });
+  const quota = new LargerQuota({
+    ...options,
+    leaving: leaving.concat(args.emptiedNode ?? []),
+    beforeRepair: args.spared?.size ? args.beforeRepair : undefined,
+  });
   const warnOfManifests = manifestsWarner(options);
   const guards: ChangeGuards = {
     rejoin: (change) => repairs.setAside.run().then(() => repairs.rejoin.runBefore(change)),
@@ -151,8 +157,8 @@ export function createOperations(args: NodeOperationsArgs): NodeOperations {
     configurations: {
       ...{ isUpgrade, firstBoots, changes, removal, preview, newEndpoint: repairs.newEndpoint },
       // It leaves out the nodes whose versions change.
-      repairFirst: new RepairFirst({ ...changeOptions, upgrade: gateOnly.upgrade }),
-      moves: new AddressMoves({ ...options, deployed, gate, changes, rejoin }),
+      repairFirst: new RepairFirst({ ...changeOptions, upgrade: gateOnly.upgrade, spared: args.spared }),
+      moves: new AddressMoves({ ...options, deployed, gate, changes, rejoin, spared: args.spared }),
       renaming: (node) => renamingOf(node, args, { ...options, gate, removal }),
     },
     vms: {

@@ -72,7 +72,7 @@ import { Arrival } from "./wait-for-install.ts";
 interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "requireReady"> {
   created: Created;
   /** Runs before a node is changed, and can reject that. */
-  beforeRepair: () => Promise<void>;
+  beforeRepair: (nodes: readonly string[]) => Promise<void>;
   /** Returns whether this run starts the VM of a node. */
   isStarted: (node: string) => boolean;
   bootImages: Pick<BootImages, "findIdle" | "boot">;
@@ -219,7 +219,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       }
       if (remedy === "wipe" || remedy === "wipe-etcd")
         throw new RunError(describeAbsence({ node, remedy }, cluster.name));
-      await this.options.beforeRepair();
+      await this.options.beforeRepair([node.name]);
       // The node can be absent because of another run.
       await this.options.lock.hold();
       // The lock can take a minute, in which the node can have arrived.
@@ -320,7 +320,7 @@ export class Rejoin extends Operation<RejoinOptions> {
           "ensure that the other control plane nodes run, then run `up` again",
       );
     }
-    await this.options.beforeRepair();
+    await this.options.beforeRepair(lost.map(({ node }) => node.name));
     // The quorum is lost too. A snapshot can only be restored on configured control planes.
     await this.configureLost(lost, tools);
     // The engine can mask a name or a command that contains a secret, so only this part identifies the failure.
@@ -368,7 +368,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     const { bootImages, cluster, healthTimeoutSeconds, log } = this.options;
     const vm = await this.idleVm(node, tools, idleSeconds.update);
     if (!vm) return false;
-    await this.options.beforeRepair();
+    await this.options.beforeRepair([node.name]);
     log(describeAbsence({ node, remedy: "boot" }, cluster.name));
     const failure = (reason: string) =>
       new RunError(

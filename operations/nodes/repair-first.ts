@@ -24,7 +24,12 @@ interface Repair {
   next: string;
 }
 
-export class RepairFirst extends Operation<NodeChangesOptions> {
+interface RepairOptions extends NodeChangesOptions {
+  /** Nodes that Pulumi's flags leave out. @default none */
+  spared?: ReadonlySet<string>;
+}
+
+export class RepairFirst extends Operation<RepairOptions> {
   private started?: Promise<void>;
 
   /**
@@ -56,6 +61,7 @@ export class RepairFirst extends Operation<NodeChangesOptions> {
 
   /** Returns nothing for a node that does not answer, has no change, or whose change the engine must handle or refuse. */
   private async repairOf(node: GateNode, tools: Tools): Promise<Repair[]> {
+    if (this.options.spared?.has(node.name)) return [];
     const { talosctl } = tools;
     const active = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 }).catch(() => undefined);
     if (active === undefined || node.nextAddress) return [];

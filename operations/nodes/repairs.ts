@@ -1,17 +1,41 @@
 /**
  * Limits repairs of nodes to updates. The program also runs for `destroy --run-program` and `refresh --run-program`, and
- * Pulumi does not tell it why it runs. But only an update calls the hooks before a creation or an update.
+ * cannot always read its command line. But only an update calls the hooks before a creation or an update.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step_generator.go (`refreshMode`, `destroyMode`).
  */
+
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
-import { resourceHook, whenRegistered } from "../hooks/hooks.ts";
+import { types } from "../../model/resource-types.ts";
+import { includes, type Selection } from "../../model/selection.ts";
+import { joinTruncated } from "../../model/truncate-list.ts";
+import { isPartOf, nameOf } from "../../model/urn.ts";
+import { hookLog, resourceHook, whenRegistered } from "../hooks/hooks.ts";
 import { repairedKey } from "./bootstrap-request.ts";
 
 export class NoUpdate extends Error {}
 
+class SparedNode extends NoUpdate {}
+
+/**
+ * Returns the deployed nodes that a run must leave alone: one of their resources can be excluded, or none is a target.
+ * @param urns of all resources in the state
+ */
+export function sparedNodes(selection: Selection, urns: readonly string[]): Set<string> {
+  const parts = urns.filter((urn) =>
+    [types.vm, types.configurationApply].some((type) => isPartOf(urn, types.talosCluster, type)),
+  );
+  const isLeftOut = (urn: string): boolean => !includes(selection, urn);
+  const isSpared = (own: string[]): boolean =>
+    selection.targets.length > 0 ? own.every(isLeftOut) : own.some(isLeftOut);
+  return new Set([...Map.groupBy(parts, nameOf)].flatMap(([node, own]) => (isSpared(own) ? node : [])));
+}
+
 /** Tells updates from other runs. The resource for that only exists in clusters that have needed it. */
 export class Repairs {
+  /** Nodes that Pulumi's flags leave out. */
+  readonly spared: ReadonlySet<string>;
+  private readonly warn = hookLog("warn");
   private readonly time = Promise.withResolvers<string>();
   private readonly register: () => pulumi.Resource;
   private readonly last?: string;
@@ -19,7 +43,13 @@ export class Repairs {
   private isUpdate = false;
 
   /** @param last time of the last repair in the state */
-  constructor(component: pulumi.Resource, cluster: string, last: string | undefined) {
+  constructor(
+    component: pulumi.Resource,
+    cluster: string,
+    last: string | undefined,
+    spared: ReadonlySet<string> = new Set(),
+  ) {
+    this.spared = spared;
     this.last = last;
     this.register = () => {
       const hook = resourceHook(`${cluster}-repair`, () => this.noteUpdate());
@@ -43,6 +73,9 @@ export class Repairs {
     if (this.last !== undefined) this.resource ??= this.register();
     try {
       return await work();
+    } catch (error) {
+      if (error instanceof SparedNode) this.warn(error.message);
+      throw error;
     } finally {
       this.time.resolve(this.last ?? "");
     }
@@ -55,8 +88,16 @@ export class Repairs {
     this.time.resolve(pulumi.runtime.unknownValue);
   }
 
-  /** @throws NoUpdate in a destroy, a refresh, and an update that targets other resources */
-  async requireUpdate(): Promise<void> {
+  /**
+   * @param nodes that the repair changes. @default it can change any
+   * @throws NoUpdate in a destroy, a refresh, and an update that leaves out one of these nodes or targets other resources
+   */
+  async requireUpdate(nodes: readonly string[] = [...this.spared]): Promise<void> {
+    const spared = nodes.filter((node) => this.spared.has(node));
+    if (spared.length > 0) {
+      const text = `the nodes need a repair, but --target or --exclude leaves out ${joinTruncated(spared, 6)}; run \`up\` without these options`;
+      throw new SparedNode(text);
+    }
     if (this.isUpdate) return;
     this.resource ??= this.register();
     this.time.resolve(new Date().toISOString());

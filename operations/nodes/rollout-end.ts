@@ -96,6 +96,8 @@ export class RolloutEnd {
       return {};
     }
     if (this.args.isPreview) {
+      // The other repairs need all nodes.
+      if (this.args.repairs.spared.size > 0) return { absent: await this.describeAbsent(operations) };
       const nodesOf = async (...steps: Promise<string[]>[]) => [...new Set((await Promise.all(steps)).flat())];
       const [absent, pending] = await Promise.all([
         nodesOf(this.describeNodes(operations), this.finishVms(operations)),
@@ -281,7 +283,8 @@ export class RolloutEnd {
   }
 
   private async describeAbsent({ rejoin, options }: EndOperations): Promise<string[]> {
-    const absent = await whileAnswering(async () => rejoin.preview().catch((): Absence[] => []));
+    const found = await whileAnswering(async () => rejoin.preview().catch((): Absence[] => []));
+    const absent = found?.filter(({ node }) => !this.args.repairs.spared.has(node.name));
     if (!absent)
       options.log(uncheckedNodes, {
         verdict: unknown(uncheckedNodes),

@@ -10,11 +10,11 @@ import type { ClusterFacts, Deployed } from "../../model/facts.ts";
 import { decided } from "../../model/guards.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { types } from "../../model/resource-types.ts";
-import { selectionIn } from "../../model/selection.ts";
 import { describeUpgradeInputs, type UpgradeInputs, upgradeInputs, upgradeName } from "../../model/upgrade-inputs.ts";
 import { chainOf, isUpgradeStep, nameOf, stackOf, urnOf } from "../../model/urn.ts";
 import { allowed, enforce, refusedIf, type Verdict } from "../../model/verdict.ts";
 import { knownValue } from "../hooks/after-up.ts";
+import { engineCommand } from "../hooks/engine-command.ts";
 import { verdictLog, withPreflight } from "../hooks/guard-hooks.ts";
 import { previewHook, resourceHook, whenKnown, whenRegistered } from "../hooks/hooks.ts";
 import { failAfterPlan } from "../sdk-patches/late-failure.ts";
@@ -51,6 +51,7 @@ export class UpgradeHooks {
   /** Names of the resources that the engine has planned or begun to change. */
   private readonly reached = new Set<string>();
   private readonly report = verdictLog();
+  private readonly selection = engineCommand().selection;
   private resource?: pulumi.Resource;
   private isRegistered = false;
   private running?: Promise<void>;
@@ -135,6 +136,11 @@ export class UpgradeHooks {
     enforce(this.verdictOn({ isStarted, skipped: this.unreached([]) }));
   }
 
+  /** Judges targets before the engine reaches one. With their dependents, it is not certain that the upgrade starts. */
+  async verdictOnTargets(): Promise<Verdict> {
+    return this.selection.withDependents ? allowed : this.verdictOnSelection();
+  }
+
   /** Fails a preview whose plan only contains a part of the upgrade. A destroy and a refresh contain none. */
   async checkPreview(): Promise<void> {
     const { deployed, resourceOf, correctsState } = this.args;
@@ -164,8 +170,10 @@ export class UpgradeHooks {
     if (nodes.length === 0 || this.args.correctsState) return allowed;
     const cluster = await whenKnown(this.component.urn);
     const urn = urnOf(stackOf(cluster), [...chainOf(cluster), types.localCommand], upgradeName(this.cluster));
-    const upgrade = { urn, isChanged: this.isChanged, cluster, nodes, stored: this.args.deployed.urns };
-    return this.verdictOn(selectedParts(selectionIn(process.env), upgrade));
+    const { deployed, facts } = this.args;
+    const leaving = [...deployed.nodes.keys()].filter((name) => !facts.nodes.some((node) => node.name === name));
+    const upgrade = { urn, isChanged: this.isChanged, cluster, nodes, leaving, stored: deployed.urns };
+    return this.verdictOn(selectedParts(this.selection, upgrade));
   }
 
   private verdictOn(parts: UpgradeParts): Verdict {

@@ -13,7 +13,7 @@ import type { VolumeCordon } from "./volume-cordon.ts";
 interface ArrivalOptions extends InstallationOptions, Pick<OperationOptions, "cluster"> {
   created: Created;
   /** Runs before a node that an earlier run has configured is awaited, and can reject that. */
-  beforeRepair: () => Promise<void>;
+  beforeRepair: (nodes: readonly string[]) => Promise<void>;
   /** @default no node is cordoned */
   volumeCordon?: Pick<VolumeCordon, "check">;
 }
@@ -81,7 +81,7 @@ export class Arrival extends Operation<ArrivalOptions> {
       for (const { name, address } of earlier.filter((node) => !unfinished.includes(node) && !stageOf(node))) {
         log(`${name} has not joined cluster ${cluster.name}, and does not answer at ${address}: check its console`);
       }
-      if (unfinished.length > 0) await beforeRepair();
+      if (unfinished.length > 0) await beforeRepair(unfinished.map(({ name }) => name));
       const awaited = [...absent.filter(({ name }) => isNew(name)), ...unfinished];
       if (awaited.length === 0) return;
       const unjoined = async (): Promise<Awaited[]> => {

@@ -5,7 +5,7 @@
  * Delete this file when the SDK reports such a failure once, as a message.
  * Upstream: https://github.com/pulumi/pulumi/issues/8236
  */
-import { RunError } from "@pulumi/pulumi";
+import { RunError, runtime } from "@pulumi/pulumi";
 import { withSourcePositions } from "../../machines/tools/source-positions.ts";
 import { messageOf } from "../../model/message.ts";
 
@@ -21,6 +21,15 @@ export function withoutStackTrace(reason: unknown, message = causeOf(reason)): u
 /** The SDK adds a prefix for each resource that a rejected output has reached. */
 function causeOf(reason: unknown): string {
   return messageOf(reason).replace(/^(error serializing property "[^"]*": )+/, "");
+}
+
+/**
+ * Must be called before an inline program throws. The engine reports its error, and the SDK would also log it, because it
+ * rejects two private promises of the stack's outputs.
+ */
+export function reportOnce(): void {
+  const stack = runtime.getStackResource() as { outputs?: Partial<Record<"isKnown" | "isSecret", Promise<unknown>>> };
+  for (const rejected of [stack?.outputs?.isKnown, stack?.outputs?.isSecret]) rejected?.catch(() => {});
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Refuses a run that contains only a part of an upgrade. An upgrade cannot spare a node: `upgrade-k8s` changes all
- * kubelets, and the engine does not say which resources it skips. Pure functions.
+ * kubelets. Pure functions.
  */
 
 import { types } from "../../model/resource-types.ts";
@@ -25,6 +25,8 @@ interface PendingUpgrade {
   cluster: string;
   /** Nodes that get other versions. */
   nodes: readonly string[];
+  /** Nodes that have left the plan, which the upgrade removes first. @default none */
+  leaving?: readonly string[];
   /** URNs in the state. */
   stored: readonly string[];
 }
@@ -41,20 +43,29 @@ export function partialUpgradeProblem(cluster: string, { isStarted, skipped }: U
 /** Returns the parts of an upgrade that a selection contains. A dependency that is not certain counts against it. */
 export function selectedParts(
   { targets, excludes, withDependents }: Selection,
-  { urn, isChanged, cluster, nodes, stored }: PendingUpgrade,
+  { urn, isChanged, cluster, nodes, leaving = [], stored }: PendingUpgrade,
 ): UpgradeParts {
   const own = stored.filter((each) => isPartOf(each, types.talosCluster));
   const configurations = own.filter((each) => fullTypeOf(each) === types.configurationApply);
   const parts = [...(isChanged ? [urn] : []), ...configurations.filter((each) => nodes.includes(nameOf(each)))];
+  const removed = configurations.filter((each) => leaving.includes(nameOf(each)));
   if (targets.length > 0) {
     const isWhole = withDependents && matchesAny(targets, cluster);
-    const skipped = isWhole ? [] : parts.filter((each) => !matchesAny(targets, each));
-    return { isStarted: withDependents || skipped.length < parts.length, skipped: skipped.map(nameOf) };
+    const skipped = isWhole ? [] : [...parts, ...removed].filter((each) => !matchesAny(targets, each));
+    return {
+      isStarted: withDependents || parts.some((each) => matchesAny(targets, each)),
+      skipped: skipped.map(nameOf),
+    };
   }
   // Excluding its VM is meant to spare a node too. A node depends on those before it.
   const spared = own.filter((each) =>
-    fullTypeOf(each) === types.vm ? nodes.includes(nameOf(each)) : withDependents && configurations.includes(each),
+    fullTypeOf(each) === types.vm
+      ? [...nodes, ...leaving].includes(nameOf(each))
+      : withDependents && configurations.includes(each),
   );
   const isExcluded = (each: string): boolean => matchesAny(excludes, each);
-  return { isStarted: !parts.every(isExcluded), skipped: [...parts, ...spared].filter(isExcluded).map(nameOf) };
+  return {
+    isStarted: !parts.every(isExcluded),
+    skipped: [...parts, ...removed, ...spared].filter(isExcluded).map(nameOf),
+  };
 }

@@ -185,7 +185,7 @@ interface Target {
   confirmed?: Confirmed;
 }
 
-/** Pulumi does not announce a destroy to the program. Only a destroy continues after a refusal, which reveals it. */
+/** Without its command line, a destroy arrives here too. It continues after a refusal, which reveals it. */
 async function targetOf(
   stack: string,
   files: StackFiles,

@@ -9,10 +9,11 @@ import { describe } from "../../config/problems.ts";
 import { keptInstaller } from "../../machines/config/kept-nodes.ts";
 import type { Deployed, SharedFacts } from "../../model/facts.ts";
 import { onlineNodes } from "../../model/offline.ts";
-import { afterSharedVariable, failingRefusals, isEnabled } from "../../model/preview-variables.ts";
+import { includesEdits } from "../../model/preview-variables.ts";
 import { joinTruncated } from "../../model/truncate-list.ts";
 import { wrapLongLists } from "../../model/wrap-list.ts";
 import { savesPlan } from "../../operations/hooks/after-up.ts";
+import { engineCommand } from "../../operations/hooks/engine-command.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { isSameInstaller } from "../../operations/observed/configured-versions.ts";
 import { storedSystem } from "../../operations/observed/running-differences.ts";
@@ -34,22 +35,13 @@ export function outputsAfterShared(outputs: SharedFacts, shared: SharedConfig): 
   };
 }
 
-/**
- * Returns whether a preview plans with the edited releases. That takes a variable, because the program cannot tell a
- * review from the preview inside `pulumi up`, which must show what that `up` does. But a new release has no other plan:
- * `up` refuses it before any change, and so does a preview that must fail for refusals.
- */
-export function includesEdits(hasNewRelease: boolean, env: NodeJS.ProcessEnv = process.env): boolean {
-  if (env[afterSharedVariable]) return isEnabled(afterSharedVariable, env);
-  return hasNewRelease && (failingRefusals(env) ?? "none") === "none";
-}
-
 /** Returns whether a preview of plain Pulumi plans with the edited releases, and says so. */
 export function reviewsPendingReleases(stack: string, { shared, clusters }: StackFiles, outputs: SharedFacts): boolean {
   const config = clusters[stack];
   if (!config || !pulumi.runtime.isDryRun() || savesPlan()) return false;
   const pending = unpublishedReleases(config, shared, outputs);
-  if (pending.length === 0 || !includesEdits(pending.some(({ changes }) => changes.length === 0))) return false;
+  const hasNewRelease = pending.some(({ changes }) => changes.length === 0);
+  if (pending.length === 0 || !includesEdits(engineCommand(), hasNewRelease)) return false;
   const lines = pending.map(({ name, changes }) => `release ${name}: ${changes.join(", ") || "new"}`);
   const note = `stack "${sharedStack}" has not published these edits, so run \`${deployCommand(sharedStack)}\` first; this preview includes them:`;
   hookLog("warn")(wrapLongLists([note, ...lines].join("\n")), { reason: "pending-release" });

@@ -38,6 +38,30 @@ export function recordOf(outputs: Outputs): Outputs {
   return Object.fromEntries(known.map(([name, value]) => [name, secret.includes(name) ? pulumi.secret(value) : value]));
 }
 
+/** Outputs that report no change as deployed: credentials, the findings of a preview, and text for the user to apply. */
+const current = [
+  "kubeconfig",
+  "talosconfig",
+  "snapshotPassword",
+  "backupPassword",
+  "earlierBackupPasswords",
+  "absentNodes",
+  "pendingNodes",
+  "routerConfiguration",
+  "tenantClusters",
+];
+
+/** Returns the outputs of a run with the stored values instead of those that describe its plan. */
+export function withStoredPlan(planned: Outputs, stored: Outputs): Outputs {
+  const isOfPlan = ([name]: [string, unknown]): boolean => outputNames.includes(name) && !current.includes(name);
+  const kept = Object.fromEntries(Object.entries(stored).filter(isOfPlan));
+  return {
+    ...Object.fromEntries(Object.entries(planned).filter((each) => !isOfPlan(each))),
+    ...kept,
+    ...recordOf(kept),
+  };
+}
+
 /** Returns the recorded outputs that are known before the nodes change, without secrets. Absent ones are undefined. */
 export function plannedRecords(outputs: Outputs): Outputs {
   const names = plain.filter((name) => name !== "upgradeTimes" && name !== "canaries");

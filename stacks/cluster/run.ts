@@ -14,8 +14,10 @@ import { openStack } from "../open-stack.ts";
 import type { ProgramOptions, Purpose } from "../options.ts";
 import type { ConnectedGroup, ProxmoxGroups } from "../proxmox-groups.ts";
 import type { ProxmoxProvider } from "../proxmox-provider.ts";
+import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 import { deployedIn, scriptsIn } from "../read/deployed.ts";
 import { Protection } from "./protection.ts";
+import { withStoredPlan } from "./record.ts";
 import { vnetUsersProblem } from "./vnet-users.ts";
 
 type ClusterPurpose = Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">> &
@@ -74,6 +76,7 @@ export async function beginClusterRun(
       ...run.ruleLists?.outputs("vm"),
       vmRecords: ownVms.recordsAtEnd(),
     }),
+    keptOutputs: (planned) => withStoredPlan(planned, clusterOutputsIn(state)),
     isIndivisible: true,
     isRunning: deployed.isBootstrapped === true,
     storedKubeconfig: deployed.kubeconfig,

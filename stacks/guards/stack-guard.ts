@@ -8,6 +8,7 @@ import { DeletionGuard } from "../../operations/guards/deletion-guard.ts";
 import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { programObjects } from "../../operations/guards/own-objects/program-objects.ts";
 import { Preflight } from "../../operations/guards/preflight.ts";
+import { engineCommand } from "../../operations/hooks/engine-command.ts";
 import { whenRegistered } from "../../operations/hooks/hooks.ts";
 import { passedRefusals } from "../../operations/hooks/passed-refusals.ts";
 import { recordOf } from "../cluster/record.ts";
@@ -15,6 +16,7 @@ import type { OpenedStack } from "../open-stack.ts";
 import type { Outputs } from "../options.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 import { isEmpty } from "../read/deployed.ts";
+import { watchOmissions } from "./flags/kept-outputs.ts";
 import { guardSettingsRecord } from "./older-releases.compat.ts";
 import { retainedRecord } from "./own-resources/retained-record.ts";
 import { storedHooksRecord } from "./own-resources/stored-hooks.compat.ts";
@@ -26,6 +28,8 @@ interface Protection {
   protect: () => boolean;
   /** Returns further outputs of the deletion guard, at the same time. */
   record: () => Outputs;
+  /** Returns the outputs of a run that leaves out some resources. */
+  keptOutputs: (planned: Outputs) => Outputs;
   /** Whether a destroy of only some resources is refused. */
   isIndivisible: boolean;
   /** Whether an update changes something that runs, and so needs a preflight. */
@@ -56,7 +60,7 @@ export async function guardStack(opened: OpenedStack, protection: Protection): P
   if (refusal !== undefined) throw new pulumi.RunError(refusal);
 
   const urns = Object.keys(state);
-  const deployed = new DeployedStack(urns, destroying);
+  const deployed = new DeployedStack(urns, destroying, engineCommand().verb !== undefined);
   deployed.checkout = opened.checkout;
   const passed = passedRefusals();
   passed.isUpdate = () => deployed.isReplaced();
@@ -66,6 +70,7 @@ export async function guardStack(opened: OpenedStack, protection: Protection): P
     const storedKubeconfig = protection.storedKubeconfig?.();
     deployed.preflight = new Preflight({ state, storedKubeconfig, isReplacing: emptiedNode !== undefined });
   }
+  const keepsOutputs = await watchOmissions(state, options.own);
   return {
     apiContext: { api: proxmox.api, state, deployed },
     leftovers: new Leftovers(isEmpty(state) ? [] : urns, proxmox.api, protection.beforeVmDeletion),
@@ -74,7 +79,7 @@ export async function guardStack(opened: OpenedStack, protection: Protection): P
         deployed.preflight?.abandon();
         throw error;
       });
-      return withDeletionGuard(outputs, opened, protection, deployed);
+      return withDeletionGuard(outputs, opened, protection, deployed, keepsOutputs());
     },
   };
 }
@@ -82,11 +87,14 @@ export async function guardStack(opened: OpenedStack, protection: Protection): P
 async function withDeletionGuard(
   { nodeChanges, ...others }: Outputs,
   { options: { own }, state, checkout, guardSettings, resources }: OpenedStack,
-  { destroyProblem, protect, record: further, isIndivisible }: Protection,
+  { destroyProblem, protect, record: further, keptOutputs, isIndivisible }: Protection,
   deployed: DeployedStack,
+  keepsOutputs: boolean,
 ): Promise<Outputs> {
   // Nothing can be registered after the nodes have changed, because the engine may have stopped in the meantime.
-  const all = Promise.resolve(nodeChanges as Outputs | undefined).then((late) => ({ ...others, ...late }));
+  const all = Promise.resolve(nodeChanges as Outputs | undefined)
+    .then((late) => ({ ...others, ...late }))
+    .then((planned) => (keepsOutputs ? keptOutputs(planned) : planned));
   // An own program has its own outputs, and the next run needs those of the cluster.
   const ofCluster = own && all.then(recordOf, () => recordOf(clusterOutputsIn(state)));
   const ofProtection = further();

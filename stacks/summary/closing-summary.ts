@@ -10,6 +10,7 @@ import { encodeReport } from "../../model/reports.ts";
 import { types } from "../../model/resource-types.ts";
 import { chainOf } from "../../model/urn.ts";
 import { withoutColorTags } from "../../operations/hooks/chart-report.ts";
+import { engineCommand } from "../../operations/hooks/engine-command.ts";
 import { type PreviewRecord, startRecord } from "../../operations/hooks/preview-record.ts";
 import { readOwnState } from "../../operations/hooks/read-state.ts";
 import { aroundDeletions } from "../../operations/sdk-patches/end-of-plan.ts";
@@ -34,11 +35,12 @@ export async function withClosingSummary(
   program: (onRead: (files: StackFiles) => void) => Promise<Outputs>,
 ): Promise<Outputs> {
   const record = startRecord();
+  const { verb } = engineCommand();
   const steps = new PlannedSteps();
   let comparison: Comparison | undefined;
   const show = async (): Promise<void> => {
     const isDestroy = [...record.deletions].some((urn) => chainOf(urn).includes(types.deletionGuard));
-    if (isDestroy) return;
+    if (isDestroy || verb === "destroy") return;
     const plan = planOf(stack, record, steps.changes(record.deletions), comparison);
     const review: Reports["review"] = { comparison, overrides: plan.overrides, moves: plan.moves };
     void pulumi.log.debug(encodeReport({ kind: "review", review }));

@@ -68,6 +68,8 @@ export const remedies: Record<GuardName, string> = {
   machines: "use `replace`",
   "vm-ownership": correctState,
   "ha-rules": "move your guests to their own rule",
+  "configuration-replacement": "run `up` without `--replace`",
+  "partial-creation": "run `up` without these options",
   "record-replacement": "run `up` without `--replace`",
   "object-replacement": "run `up` without `--replace`; for new downstream machines, change `renewal`",
   "network-replacement": "run `up` without `--replace`, or set `allowNetworkPluginChange`",

@@ -39,6 +39,8 @@ interface PlannedMember extends Member {
 interface LargerQuotaOptions extends OperationOptions {
   /** Nodes that this run removes or replaces. @default none */
   leaving?: string[];
+  /** Can reject the reboots of these nodes. @default they are allowed */
+  beforeRepair?: ((nodes: readonly string[]) => Promise<void>) | undefined;
 }
 
 export class LargerQuota extends Operation<LargerQuotaOptions> {
@@ -56,6 +58,7 @@ export class LargerQuota extends Operation<LargerQuotaOptions> {
       if (!alarm) return;
       const members = await this.plan(state);
       if (!members) throw alarm;
+      await this.options.beforeRepair?.(controlPlanesOf(this.options.cluster.nodes).map(({ name }) => name));
       await this.repair(members, tools).catch((error: unknown) => {
         throw new AlarmError(
           `the repair of etcd's NOSPACE alarm has stopped: ${messageOf(error)}`,

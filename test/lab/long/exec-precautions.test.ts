@@ -69,6 +69,6 @@ describe("the precautions of `exec pulumi`", function () {
 
   it("don't create a part of a cluster", async () => {
     for (const flag of ["--target", "--exclude"])
-      assert.match(await pulumi(`up -s x ${flag} **::xwk01`), /^1 error: cluster x cannot be created in part/);
+      assert.match(await pulumi(`up -s x ${flag} **::xwk01`), /^[^0].*cluster x cannot be created in part/s);
   });
 });

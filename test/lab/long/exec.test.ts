@@ -79,8 +79,7 @@ describe("exec in a site that has deployed nothing", function () {
     assert.match(text, /^1 .*talosctl v1\.14\.99/s);
   });
 
-  it("reads the site's backend before pulumi creates a part of a cluster, or refreshes", () => {
-    assert.match(orrery("exec pulumi up -s luna --target **::a"), /^1 error: cluster luna cannot be created in part/);
+  it("reads the site's backend before pulumi refreshes", () => {
     assert.match(orrery("exec pulumi refresh -s luna --yes --skip-preview"), /^0 /);
   });
 

@@ -93,10 +93,9 @@ describe("the data in a component and in a Helm release of the user's own progra
     const guarded = program({ objs: first, protect: true });
     assert.match(await site.pulumi("destroy", guarded), /protect/);
     assert.deepEqual(claims(), ["data", "empty", "files"]);
-    // The engine then deletes the children of a component, although the deletion guard depends on it.
+    // After the hook of the deletion guard, the engine would still delete the children of a component.
     assert.match(await site.pulumi("destroy", guarded, { continueOnError: true }), /protect/);
-    assert.deepEqual(claims(), ["data", "files"]);
-    assert.equal(await site.pulumi("up", program({ objs: first })), "");
+    assert.deepEqual(claims(), ["data", "empty", "files"]);
   });
 
   it("does not stop harmless changes", async () => {
@@ -159,11 +158,11 @@ describe("the data in a component and in a Helm release of the user's own progra
     assert.deepEqual(claims(), ["data", "files", "other"]);
   });
 
-  it("is kept if the component is renamed, and does not stop a destroy", async () => {
+  it("is kept if the component is renamed, and does not stop a destroy, even of an edited program", async () => {
     assert.equal(await site.pulumi("up", program({ group: "store", opts: { aliases: [{ name: "files" }] } })), "");
     assert.match(await site.pulumi("up", program({ group: "depot" })), /default\/files: .* already has it/);
     assert.deepEqual(claims(), ["data", "files"]);
-    assert.equal(await site.pulumi("destroy", program({ group: "store", added: "news" })), "");
+    assert.equal(await site.pulumi("destroy", program({ group: "depot", added: "news" })), "");
     assert.equal(site.vmCount(), 0);
   });
 });

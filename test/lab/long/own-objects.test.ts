@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { CustomResource } from "@pulumi/kubernetes/apiextensions/customResource.js";
 import { CustomResourceDefinition } from "@pulumi/kubernetes/apiextensions/v1/customResourceDefinition.js";
 import { Secret } from "@pulumi/kubernetes/core/v1/secret.js";
+import { types } from "../../../model/resource-types.ts";
 import { Cluster } from "../../../stacks/public.ts";
 import { byHand } from "../support/by-hand.ts";
 import { ProgramSite } from "../support/program-site.ts";
@@ -92,5 +93,21 @@ describe("the objects of the user's own program", () => {
     assert.equal(await site.pulumi("up", program({ secrets: {} })), "");
     assert.ok(has("Secret", "login"));
     assert.ok(!site.resources().some(({ urn }) => urn.endsWith("login")));
+  });
+
+  it("keep their PVCs without the deletion guard, which only a successful `up` creates", async () => {
+    await site.withEngine("luna", async (stack) => {
+      const state = await stack.state.read();
+      const { deployment } = state;
+      deployment.resources = deployment.resources.filter(({ urn }) => !urn.includes(types.deletionGuard));
+      await stack.state.replace(await stack.state.read(), state);
+    });
+    assert.match(await site.pulumi("up", program({ secrets: {}, db: "" })), /1 claim would lose its volume/);
+    assert.ok(has("PersistentVolumeClaim", "orders-0"));
+  });
+
+  it("do not stop the destroy of a program whose edit was never deployed", async () => {
+    assert.equal(await site.pulumi("destroy", program({ secrets: {}, db: "" })), "");
+    assert.equal(site.vmCount(), 0);
   });
 });

@@ -41,7 +41,7 @@ describe("a destroy of some resources of a cluster in the lab", () => {
       assert.match((await destroy(selection())).join("\n"), refusal);
       assert.deepEqual(urns(), before);
       const deletions = site.recordsSince(mark).filter(({ kind }) => /delete|uninstall/.test(kind));
-      assert.deepEqual(new Set(deletions.map(({ kind }) => kind)), new Set(["command.delete"]));
+      assert.deepEqual(deletions, []);
     });
   }
 

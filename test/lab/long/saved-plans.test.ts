@@ -18,7 +18,6 @@ describe("`pulumi preview --save-plan`, followed by `pulumi up --plan`", () => {
   };
   before(() => set({ controlPlanes: { count: 1 }, workers: { wk: { count: 1 } }, addons: {} }));
   after(() => {
-    delete process.env.ORRERY_SAVE_PLAN;
     site.remove();
   });
 
@@ -36,7 +35,6 @@ describe("`pulumi preview --save-plan`, followed by `pulumi up --plan`", () => {
   });
 
   it("repairs a node, with the resource that the preview has announced", async () => {
-    process.env.ORRERY_SAVE_PLAN = "1";
     const options = { display: () => silent, stop: neverStopped, faults: [{ operation: "uncordon", kind: "error" }] };
     for (const operation of ["create", "update"]) {
       await rebootNodes({ cluster: "luna", nodes: ["lunawk01"], lab: true, folder: site.folder }, options, () => {});
@@ -45,11 +43,9 @@ describe("`pulumi preview --save-plan`, followed by `pulumi up --plan`", () => {
       await deploy("luna");
       assert.equal(site.recordsSince(mark, "node.uncordon").length, 1);
     }
-    delete process.env.ORRERY_SAVE_PLAN;
   });
 
   it("adds and upgrades a bare-metal node, whose installers get digests", async () => {
-    process.env.ORRERY_SAVE_PLAN = "1";
     const node = { role: "worker", suffix: 31, maintenanceAddress: "10.102.0.131", installDisk: "/dev/nvme0n1" };
     set({ metal: [node] });
     await deploy("luna");
@@ -58,7 +54,6 @@ describe("`pulumi preview --save-plan`, followed by `pulumi up --plan`", () => {
     });
     await deploy("shared");
     await deploy("luna");
-    delete process.env.ORRERY_SAVE_PLAN;
     await deploy("luna");
   });
 

@@ -63,7 +63,7 @@ describe("the upgrade resource of a cluster in the lab", () => {
   });
 
   it("refuses a node as the target without a preview", async () => {
-    assert.match((await up({ target: ["**::lunawk01"] })).join("\n"), refusal("luna-upgrade"));
+    assert.match((await up({ target: ["**::lunawk01"] })).join("\n"), refusal("luna-upgrade, lunacp01"));
     assertUntouched();
   });
 
@@ -123,7 +123,7 @@ describe("an upgrade that begins with Cilium", () => {
   const up = (more) => withPulumi(site, "luna", (stack, options) => stack.up({ ...options, ...more }));
   after(() => site.remove());
 
-  it("is refused without it, even if the program sees no flags, and runs with it", async () => {
+  it("is refused without it, and runs with it", async () => {
     select({ kubernetes: "1.33.4", cilium: "1.18.4" });
     await site.deploy("luna");
     select({ kubernetes: "1.34.1", cilium: "1.19.2" });

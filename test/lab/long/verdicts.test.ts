@@ -81,15 +81,20 @@ describe("verdicts of guards in the lab", () => {
     }
   });
 
-  it("fail a preview for a refused deletion, unless it can be part of `pulumi up`", async () => {
+  it("fail a preview for a refused deletion, unless a script has started it, or it can be part of `pulumi up`", async () => {
     edit({ addons: { openebs } });
     assert.equal((await runInLab(site.folder, ["preview", "x", "--only"])).code, 1);
-    for (const value of ["", "certain"]) {
+    for (const [value, isHidden, fails] of [
+      ["", false, true],
+      ["", true, false],
+      ["certain", true, true],
+    ]) {
       const env = (lab) => ({ ...lab, ORRERY_FAIL_ON_REFUSAL: value });
-      const { code, diagnostics } = await pulumiCli(site, ["preview", "--stack", "x"], { env });
+      const { code, diagnostics } = await pulumiCli(site, ["preview", "--stack", "x"], { env, isHidden });
       assert.match(diagnostics, /cannot delete add-on seaweedfs/);
-      assert.equal(code !== 0, value === "certain", diagnostics);
+      assert.equal(code !== 0, fails, diagnostics);
     }
+    assert.deepEqual(await withPulumi(site, "x", (stack, options) => stack.preview(options)), []);
   });
 
   it("show a refusal of the plan beside one of a step, and only stop a destroy for a disk of the user", async () => {

@@ -1,12 +1,13 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { withEngine } from "../../../cli/context/with-engine.ts";
 import type { Engine } from "../../../cli/engine/engine.ts";
 import { readStackFiles } from "../../../config/load.ts";
 import type { FaultRule } from "../../../lab/world/faults.ts";
+import { findOnPath } from "../../../setup/programs.js";
 import { testedFile } from "../../support/built-package.ts";
 import type { TestSite } from "./site.ts";
 import { checkOutput } from "./unexpected-output.ts";
@@ -19,6 +20,8 @@ interface CliOptions {
   interruptAt?: RegExp;
   /** Arguments of commands that run first. */
   prepare?: string[][];
+  /** Whether the engine runs under another name, so that the program cannot find its command line. @default false */
+  isHidden?: boolean;
   /** Changes the environment of the lab. */
   env?: (lab: Record<string, string>) => Record<string, string | undefined>;
 }
@@ -29,7 +32,13 @@ export function pulumiCli(site: TestSite, args: string[], { faults, ...options }
   return withEngine({ lab: true, folder: site.folder }, { files, faults }, (engine) => run(engine, args, options));
 }
 
-async function run(engine: Engine, args: string[], { prepare = [], env, interruptAt, entry }: CliOptions) {
+/** The script that counts the runs would start the CLI under its usual name. */
+function uncountedCli(): string {
+  const folders = process.env.PATH?.split(delimiter).filter((folder) => !/\/counter-\d+$/.test(folder));
+  return findOnPath("pulumi", { PATH: folders?.join(delimiter) }) ?? "pulumi";
+}
+
+async function run(engine: Engine, args: string[], { prepare = [], env, interruptAt, entry, isHidden }: CliOptions) {
   const { work } = engine.folders;
   const runtime = { name: "nodejs", options: { typescript: false } };
   writeFileSync(join(work, "Pulumi.yaml"), JSON.stringify({ name: "orrery", runtime, main: "cli.js" }));
@@ -42,7 +51,8 @@ export default () => program({ folder: import.meta.dirname });`,
   );
   const variables = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "1", ...env?.(await engine.connect()) };
   for (const each of prepare) await promisify(execFile)("pulumi", each, { cwd: work, env: variables });
-  const child = spawn("pulumi", [...args, "--non-interactive", "--color", "never"], {
+  const child = spawn(isHidden ? uncountedCli() : "pulumi", [...args, "--non-interactive", "--color", "never"], {
+    ...(isHidden && { argv0: "engine" }),
     cwd: work,
     env: variables,
     stdio: ["ignore", "pipe", "pipe"],

@@ -246,8 +246,16 @@ export const groups: Group[] = [
   {
     name: "the destroy of a cluster",
     guards: ["destroy", "secrets", "machines"],
-    sources: ["stacks/cluster/protection.ts", "operations/guards/replacement-hooks.ts"],
-    tests: ["test/unit/stacks/protection.test.ts", "test/unit/guards/steps.test.ts"],
+    sources: [
+      "stacks/cluster/protection.ts",
+      "operations/guards/replacement-hooks.ts",
+      "stacks/guards/flags/flag-problems.ts",
+    ],
+    tests: [
+      "test/unit/stacks/protection.test.ts",
+      "test/unit/guards/steps.test.ts",
+      "test/unit/stacks/guards/flags/flag-problems.test.ts",
+    ],
   },
   {
     name: "the archiving of a database",

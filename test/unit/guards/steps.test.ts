@@ -11,13 +11,14 @@ import { removalHooks } from "../../../components/downstream-clusters/deletion-h
 import { SdnResources } from "../../../components/network/sdn-resources.ts";
 import { ImageFiles } from "../../../components/talos-image/image-files.ts";
 import { serveHttp } from "../../../lab/loopback.ts";
+import { engineCommandOf } from "../../../model/engine-command.ts";
 import { types } from "../../../model/resource-types.ts";
 import { urnOf } from "../../../model/urn.ts";
 import { stopsRun } from "../../../model/verdict.ts";
 import { fixedSecretsHook } from "../../../operations/addons/fixed-secrets.ts";
 import { DeletionGuard } from "../../../operations/guards/deletion-guard.ts";
 import { DeployedStack } from "../../../operations/guards/deployed-stack.ts";
-import { keepSecrets, machineGuard } from "../../../operations/guards/replacement-hooks.ts";
+import { keepConfigurations, keepSecrets, machineGuard } from "../../../operations/guards/replacement-hooks.ts";
 import { preflightGuardsOf } from "../../../operations/hooks/guard-hooks.ts";
 import { ConfigurationPreview } from "../../../operations/nodes/configuration-preview.ts";
 import { addNodeGuards } from "../../../operations/nodes/node-preflight.ts";
@@ -25,6 +26,7 @@ import { Removal } from "../../../operations/nodes/removal.ts";
 import { UpgradeHooks } from "../../../operations/nodes/upgrade-hooks.ts";
 import { vmHooks } from "../../../operations/nodes/vms/update-hooks.ts";
 import { guardEmptyData } from "../../../stacks/guards/backups/empty-data.ts";
+import { checkFlags } from "../../../stacks/guards/flags/check-flags.ts";
 import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
@@ -97,6 +99,18 @@ describe("the guards of single steps", () => {
     testGuard("machines", /is protected/, (isProtected) => deleteVm("xcp01", { isProtected }));
     testGuard("machines", /only deleted with its whole cluster/, (isHarmful) =>
       deleteVm("xcp01", { stack: Object.assign(stackWith(), { isDestroyed: !isHarmful }) }),
+    );
+
+    testGuard("configuration-replacement", /configuration of xcp01 cannot be replaced/, (isHarmful) => {
+      const of = (name: string) => urn(name, types.talosCluster, types.configurationApply);
+      const name = isHarmful ? "xcp01" : "xwk01";
+      return callHook(() => keepConfigurations("x", stackWith(of("xcp01"))), { name, urn: of(name) });
+    });
+
+    testGuard("partial-creation", /cannot be created in part/, (isHarmful) =>
+      runMocked(() =>
+        checkFlags("x", {}, {}, engineCommandOf(["up", ...(isHarmful ? ["--target", "**::xcp01"] : [])])),
+      ),
     );
 
     testGuard("vm-changes", /cannot add a TPM/, (isHarmful) =>

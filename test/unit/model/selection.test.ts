@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
-import { matchesAny, selectionIn, selectionVariables } from "../../../model/selection.ts";
+import { engineCommandOf } from "../../../model/engine-command.ts";
+import { matchesAny } from "../../../model/selection.ts";
 
 describe("the resources that a user selects for Pulumi", () => {
-  const all = { targets: [], excludes: [], withDependents: false };
+  const all = { targets: [], excludes: [], replaces: [], withDependents: false, excludesProtected: false };
   const cases = [
     ["up --yes -s luna", {}, {}],
     ["up -stest -m x", {}, {}],
     ["up --target a -t b -tc -t=d --target=e -yt f", {}, { targets: ["a", "b", "c", "d", "e", "f"] }],
-    ["up --target-replace a --replace b", {}, { targets: ["a"] }],
+    ["up --target-replace a --replace b", {}, { targets: ["a"], replaces: ["b", "a"] }],
     ["up --target a,b", {}, { targets: ["a,b"] }],
     ["up --target a --target-dependents", {}, { targets: ["a"], withDependents: true }],
     ["up --target a --target-dependents=false", {}, { targets: ["a"] }],
@@ -17,15 +18,21 @@ describe("the resources that a user selects for Pulumi", () => {
     [
       "up",
       { PULUMI_OPTION_TARGET_REPLACE: "a", PULUMI_OPTION_TARGET_DEPENDENTS: "1" },
-      { targets: ["a"], withDependents: true },
+      { targets: ["a"], replaces: ["a"], withDependents: true },
     ],
     ["up", { PULUMI_OPTION_TARGET: "" }, {}],
     ["up --exclude a", { PULUMI_OPTION_EXCLUDE: "b" }, { excludes: ["a"] }],
-    ["up", selectionVariables(["up", "--exclude", "of an outer call"]), {}],
+    ["up --exclude-dependents -m --target=a", {}, {}],
+    ["up --target a --exec-agent orrery/laptop/1", {}, {}],
+    ["up", { PULUMI_OPTION_EXCLUDE_PROTECTED: "true" }, {}],
+    ["destroy --exclude-protected", { PULUMI_OPTION_TARGET_REPLACE: "a" }, { excludesProtected: true }],
+    ["destroy -x a", { PULUMI_OPTION_EXCLUDE_DEPENDENTS: "true" }, { excludes: ["a"] }],
+    // The command line is unknown.
+    ["", { PULUMI_OPTION_EXCLUDE: "a" }, { excludes: ["a"] }],
   ];
   for (const [line, env, expected] of cases) {
     it(`are read from ${line} with ${JSON.stringify(env)}`, () => {
-      assert.deepEqual(selectionIn({ ...env, ...selectionVariables(line.split(" ")) }), { ...all, ...expected });
+      assert.deepEqual(engineCommandOf(line.split(" "), env).selection, { ...all, ...expected });
     });
   }
 

@@ -3,7 +3,7 @@ import { repositoryObjects } from "../../../components/downstream-clusters/clust
 import { deployedDownstream } from "../../../components/downstream-clusters/deployed.ts";
 import { types } from "../../../model/resource-types.ts";
 import { describeReboots } from "../../../operations/upgrade/upgrade-preview.ts";
-import { includesEdits, outputsAfterShared, pendingReleaseWarning } from "../../../stacks/cluster/pending-release.ts";
+import { outputsAfterShared, pendingReleaseWarning } from "../../../stacks/cluster/pending-release.ts";
 import { releaseWarnings } from "../../../stacks/plan/guards/upgrades/version-changes.ts";
 import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { deployedIn } from "../../../stacks/read/deployed.ts";
@@ -12,21 +12,6 @@ import { planLines } from "../../../stacks/summary/plan-text.ts";
 import { testCluster, testShared } from "../../support/site.ts";
 
 const old = { talos: "v1.13.8", kubernetes: "1.34.3", cilium: "1.19.5", image: { source: "factory" } };
-
-describe("a preview of plain Pulumi plans with the file of shared", () => {
-  for (const [hasNewRelease, env, expected] of [
-    [false, {}, false],
-    [true, {}, true],
-    [false, { ORRERY_AFTER_SHARED: "1", ORRERY_FAIL_ON_REFUSAL: "certain" }, true],
-    [true, { ORRERY_AFTER_SHARED: "0" }, false],
-    [true, { ORRERY_FAIL_ON_REFUSAL: "certain" }, false],
-    [true, { ORRERY_FAIL_ON_REFUSAL: "0" }, true],
-  ]) {
-    it(`${expected}, for ${hasNewRelease ? "a new" : "an edited"} release with ${JSON.stringify(env)}`, () => {
-      assert.equal(includesEdits(hasNewRelease, env), expected);
-    });
-  }
-});
 
 describe("the warning about a release that is not published", () => {
   function warning(edits, writeAs = "cluster-api", settings = {}, state = {}): string[] {

@@ -1,0 +1,47 @@
+/**
+ * The meaning of the command that has started Pulumi's engine. Pure functions.
+ * Source: github.com/pulumi/pulumi, v3.280.0: pkg/cmd/pulumi/operations, and sdk/nodejs/automation/stack.ts (`execKind`).
+ */
+import { flagValue, isTrue, pulumiArguments, type Verb } from "./pulumi-arguments.ts";
+import { everyResource, type Selection, selectionIn } from "./selection.ts";
+
+/** Begins the user agent of Orrery's own calls. */
+export const ownAgent = "orrery/";
+
+export interface EngineCommand {
+  /** @default the command line is unknown, so the guards must infer it from the engine's steps */
+  verb?: Verb;
+  /** `script` is the Automation API. @default unknown */
+  caller?: "user" | "script" | "orrery";
+  /** The user's selection. Orrery's commands have checked their own. */
+  selection: Selection;
+  refreshes: boolean;
+  savesPlan: boolean;
+  expectsNoChanges: boolean;
+}
+
+/** @param args @default only the variables are known */
+export function engineCommandOf(args: readonly string[] = [], env: NodeJS.ProcessEnv = {}): EngineCommand {
+  const call = pulumiArguments(args);
+  const { verb } = call;
+  const flag = (name: string): string => flagValue(call, name, env) ?? "";
+  const isScript = flag("exec-kind").startsWith("auto.");
+  const caller = flag("exec-agent").startsWith(ownAgent) ? "orrery" : isScript ? "script" : "user";
+  return {
+    ...(verb && { verb, caller }),
+    selection: caller === "orrery" ? everyResource : selectionIn(call, env),
+    refreshes: isTrue(flag("refresh")),
+    savesPlan: verb === "preview" && flag("save-plan") !== "",
+    expectsNoChanges: isTrue(flag("expect-no-changes")),
+  };
+}
+
+/** Returns whether the user has started `up` or its preview, so that all of its flags are known. */
+export function isUsersUpdate({ verb, caller }: EngineCommand): boolean {
+  return caller !== "orrery" && (verb === "up" || verb === "preview");
+}
+
+/** Returns whether the user has typed `pulumi preview`. The Automation API only fails a preview on request. */
+export function isReview({ verb, caller }: EngineCommand): boolean {
+  return verb === "preview" && caller === "user";
+}

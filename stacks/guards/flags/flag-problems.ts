@@ -1,0 +1,78 @@
+/** Decides which of Pulumi's flags a stack refuses, from its command and the URNs in its state. Pure functions. */
+import type { EngineCommand } from "../../../model/engine-command.ts";
+import { isOfFamily, types } from "../../../model/resource-types.ts";
+import { includes, isPartial, replaces, type Selection } from "../../../model/selection.ts";
+import { chainOf, fullTypeOf, isPartOf, nameOf } from "../../../model/urn.ts";
+import { guardReplacement, partialDestroy } from "../../../operations/guards/deletion-guard.ts";
+import { hasGuard } from "../../../operations/guards/deployed-stack.ts";
+import {
+  replacedConfiguration,
+  replacedMachine,
+  replacedSecrets,
+} from "../../../operations/guards/replacement-hooks.ts";
+
+/** Returns whether a resource is one of Orrery's components, or inside one. */
+export function isOfOrrery(urn: string): boolean {
+  return chainOf(urn).some((type) => isOfFamily(type, "orrery"));
+}
+
+/**
+ * Returns whether the command line shows that the run deletes all resources. Targets never do: they miss the components
+ * that the program creates during the destroy, and the engine then writes an invalid state.
+ */
+export function destroysAll({ verb, selection }: EngineCommand, urns: readonly string[]): boolean {
+  return verb === "destroy" && !selection.excludesProtected && namesNone(selection, urns);
+}
+
+function namesNone(selection: Selection, urns: readonly string[]): boolean {
+  return selection.targets.length === 0 && urns.every((urn) => includes(selection, urn));
+}
+
+/** Refuses a destroy of a part of a cluster. If dependencies or `protect` decide, the deletion guard finds out. */
+export function partialDestroyProblem(command: EngineCommand, urns: readonly string[]): string | undefined {
+  const { verb, selection } = command;
+  if (verb !== "destroy" || destroysAll(command, urns)) return undefined;
+  const mayBeWhole = namesNone(selection, urns);
+  const own = urns.filter(isOfOrrery).map((urn) => (mayBeWhole ? undefined : includes(selection, urn)));
+  const isRefused = own.includes(true) || (own.includes(undefined) && !hasGuard(urns));
+  return isRefused ? `nothing was deleted: ${partialDestroy()}` : undefined;
+}
+
+export function partialCreationProblem(cluster: string, { verb, selection }: EngineCommand): string | undefined {
+  return verb === "up" && isPartial(selection)
+    ? `cluster ${cluster} cannot be created in part, because its resources need each other; first run \`up\` without --target and --exclude`
+    : undefined;
+}
+
+interface ReplacementProblem {
+  guard: "secrets" | "machines" | "configuration-replacement" | "record-replacement";
+  text: string;
+}
+
+/** Returns the refusals of `--replace` that need no more than a URN. Hooks have the others, and cover `state taint`. */
+export function replacementProblems(
+  cluster: string,
+  selection: Selection,
+  urns: readonly string[],
+): ReplacementProblem[] {
+  return urns
+    .filter((urn) => replaces(selection, urn))
+    .flatMap((urn): ReplacementProblem[] => {
+      const isOfCluster = (type: string): boolean => isPartOf(urn, types.talosCluster, type);
+      if (isOfCluster(types.secrets)) return [{ guard: "secrets", text: replacedSecrets(cluster) }];
+      if (isOfCluster(types.vm)) return [{ guard: "machines", text: replacedMachine(nameOf(urn)) }];
+      if (isOfCluster(types.configurationApply))
+        return [{ guard: "configuration-replacement", text: replacedConfiguration(nameOf(urn)) }];
+      const isGuard = fullTypeOf(urn) === types.deletionGuard || isPartOf(urn, types.deletionGuard);
+      return isGuard ? [{ guard: "record-replacement", text: guardReplacement }] : [];
+    });
+}
+
+/**
+ * Returns whether a run can leave out a change of these resources. The engine always includes providers.
+ * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step_generator.go (`isImplicitlyTargetedResource`).
+ */
+export function leavesOut(command: EngineCommand, urns: readonly string[]): boolean {
+  if (command.verb === "refresh" && command.caller !== "orrery") return true;
+  return urns.some((urn) => !isOfFamily(fullTypeOf(urn), "pulumi") && !includes(command.selection, urn));
+}

@@ -1,0 +1,39 @@
+/**
+ * Keeps the outputs of a stack if a run leaves out some of its resources, like those of a failed run. They are derived
+ * from the plan, so other stacks and the next run would treat the skipped changes as deployed.
+ */
+import * as pulumi from "@pulumi/pulumi";
+import { isPartial } from "../../../model/selection.ts";
+import { chainOf, urnOf } from "../../../model/urn.ts";
+import { engineCommand } from "../../../operations/hooks/engine-command.ts";
+import { whenKnown } from "../../../operations/hooks/hooks.ts";
+import type { State } from "../../../operations/hooks/read-state.ts";
+import { sharedStack } from "../../names.ts";
+import type { OwnProgram } from "../../options.ts";
+import { isOfOrrery, leavesOut } from "./flag-problems.ts";
+
+/**
+ * Must be called before the stack's resources are constructed.
+ * @returns a function for afterwards, which returns whether the outputs must keep their values, and says so
+ */
+export async function watchOmissions(state: State, own?: OwnProgram): Promise<() => boolean> {
+  const command = engineCommand();
+  const stack = { project: pulumi.getProject(), stack: pulumi.getStack() };
+  const chains = new Map<pulumi.Resource | undefined, string[]>();
+  const urns = Object.keys(state);
+  if (isPartial(command.selection)) {
+    if (own) chains.set(own.component, chainOf(await whenKnown(own.component.urn)));
+    pulumi.runtime.registerStackTransformation(({ resource, type, name, opts }) => {
+      const chain = [...(chains.get(opts.parent) ?? []), type];
+      chains.set(resource, chain);
+      urns.push(urnOf(stack, chain, name));
+      return undefined;
+    });
+  }
+  return () => {
+    const isKept = leavesOut(command, stack.stack === sharedStack ? urns : urns.filter(isOfOrrery));
+    if (isKept && command.verb === "up")
+      void pulumi.log.info("the stack's outputs keep their values until you run `up` without --target and --exclude");
+    return isKept;
+  };
+}
