@@ -19,6 +19,8 @@ export const types = {
   release: "orrery:index:Release",
   /** Is updated whenever the outputs of its stack change. */
   outputs: "orrery:index:Outputs",
+  /** Has the time of the state's last deployment. */
+  serial: "orrery:index:Serial",
   /** Is in a state until a rotation has finished. */
   rotation: "orrery:index:Rotation",
   /** Is in a state once the cluster has got new keys. */

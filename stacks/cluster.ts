@@ -59,6 +59,10 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
     const outputs = clusterOutputs(plan, composed);
     const { state } = run.apiContext;
     if (!plan.destroying) registerOutputChanges(state, plannedRecords(outputs), clusterOutputsIn(state));
-    return { ...outputs, nodeChanges: outputsAfterNodes(plan, composed) };
+    const nodeChanges = outputsAfterNodes(plan, composed).then(async (late) => {
+      await run.deployment?.end(composed.talos.kubeconfig);
+      return late;
+    });
+    return { ...outputs, nodeChanges };
   });
 }

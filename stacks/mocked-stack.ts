@@ -68,6 +68,7 @@ export async function mockedCluster(
     leftovers: new Leftovers([], apiContext.api, () => {}),
     ownVms: new OwnVms(apiContext.api, deployed, []),
     ruleLists: undefined,
+    deployment: undefined,
     checkComposed: undefined,
     conditions: new ConditionGuard(stack, {}, { destroying: false }),
     protection: new Protection(stack, planned.config.protect, options),

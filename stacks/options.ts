@@ -53,6 +53,8 @@ export interface Purpose {
   isRefreshed?: boolean;
   /** Whether the caller corrects the state before it deploys. Plain Pulumi does not. @default false */
   correctsState?: boolean;
+  /** Whether the caller could not compare the state with the latest recovery file. @default false */
+  isUncompared?: boolean;
   /** Whether the caller reports the settings that are not in effect after an update. @default the program does */
   reportsRemaining?: boolean;
   /** Whether the caller checks that a new repository, branch or folder has the files of the old one. @default false */

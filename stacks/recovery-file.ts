@@ -24,6 +24,8 @@ export interface SaveResult {
   obstacle?: string;
   /** Why the state must not be deployed. @default it is not older than the saved one */
   refusal?: string;
+  /** Whether the saved state was not readable. @default false */
+  isUncompared?: boolean;
 }
 
 const script = join(projectFolder, "cli", `save-recovery-file.${isCompiled ? "js" : "ts"}`);
@@ -41,7 +43,7 @@ export class RecoveryFileSaver {
 
   /**
    * Saves the first file, which also shows whether the state is older than the saved one. Call it before any resource is
-   * registered or read, and before any other refusal: the engine then gives the state a new time, which hides its age.
+   * registered or read: the engine then gives the state a new time, which decides between states with the same serial.
    * @returns undefined in a preview, without a bucket, and if a command of `orrery` saves the file itself
    * @throws pulumi.RunError if the state is older
    */
@@ -57,6 +59,11 @@ export class RecoveryFileSaver {
     saver.first = await saver.save();
     if (saver.first.refusal) enforceFindings("state", refusals(saver.first.refusal), pulumi.RunError);
     return saver;
+  }
+
+  /** Whether the first file could not show that the state is current. */
+  get isUncompared(): boolean {
+    return this.first.isUncompared === true || this.first.obstacle !== undefined;
   }
 
   /**

@@ -1,4 +1,5 @@
 /** The stack `shared`. */
+
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { backupSecretKey } from "../catalogue/addons/talos-backup/backup-store.ts";
@@ -36,6 +37,7 @@ import { imagesToKeep, otherFactories, type PreviousImages } from "./shared/imag
 import { keyOutputs } from "./shared/key-outputs.ts";
 import { pinnedImages } from "./shared/published-images.ts";
 import { evpnZone } from "./shared/sdn.ts";
+import { StateSerial } from "./state-serial.ts";
 
 /** All outputs except the secret of the bucket, which has its own resource. */
 const plainOutputs = ["releases", "retiredReleases", "images", "sdn", "orreryDefaults", "publicKeys", "retiredKeys"];
@@ -82,6 +84,13 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
 
     // Build the resources.
     const keys = destroying ? {} : await keyOutputs(state, files);
+    const serial = new StateSerial(state, guard.apiContext.deployed);
+    // An older copy must not overtake the current state while the bucket cannot tell them apart.
+    const keepsSerial = destroying || importing || options.isUncompared || recoveryFile?.isUncompared;
+    const recordDeployment = (): Promise<void> => (keepsSerial ? serial.keep() : serial.raise());
+    const { preflight } = guard.apiContext.deployed;
+    if (preflight) preflight.thenRequire(recordDeployment);
+    else await recordDeployment();
     const stored = { urns: Object.keys(state), builds: scriptsIn(state) };
     const project = { ...stored, folder, destroying, usedFiles, isImport: importing !== undefined };
     const outputs = { ...(await shared(config, proxmox, project, guard.apiContext)), ...keys };

@@ -43,7 +43,7 @@ export async function prepareOperation(
   const stack = await engine.open(name);
   if (!stack || resourcesOf(stack.opened).length === 0) return { args: [] };
   // The program would only see the time of the refresh.
-  if (operation.verb === "up") await requireLatestState(engine, name);
+  if (operation.verb === "up") await requireLatestState(stack);
   if (!operation.refreshes || operation.selects === "target" || !files.shared) return { args: [] };
 
   const { proxmox } = files.shared;

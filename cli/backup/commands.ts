@@ -1,4 +1,5 @@
 /** The commands `backup`, `restore` and `drill`, without their command lines. */
+
 import { resolve } from "node:path";
 import { exampleKey, exampleKeyProblem } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { describe } from "../../config/problems.ts";
@@ -13,6 +14,7 @@ import { pauseInSnapshot } from "../../operations/downstream/paused-snapshot.ts"
 import { restoreDownstream } from "../../operations/downstream/restore-cluster.ts";
 import { Restore, type RestoreOptions } from "../../operations/restore/restore.ts";
 import { restoreRecordIn } from "../../operations/restore/restore-record.ts";
+import { publishSerial } from "../cluster-state/last-deployment.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { type ClusterCommand, notDeployed, withCluster, withStoredCluster } from "../context/with-cluster.ts";
 import type { Terminal } from "../progress/terminal.ts";
@@ -84,6 +86,8 @@ export async function restore(
       const { continued, paused = [] } = await restoreEtcd(found, options, checkSnapshot);
       // The mark only improves the messages of `drift`, so its failure must not fail a finished restore.
       if (!found.downstream) await markRestored(found.clusterState.stack).catch(() => {});
+      // The snapshot has the serial of its time, which older copies of the state would pass.
+      if (!found.downstream) await publishSerial(found.clusterState.stack);
       return {
         snapshot: snapshot?.name ?? noSnapshot,
         ...(continued && { continued }),

@@ -12,13 +12,16 @@ import { RefusedError } from "../conditions/condition-reader.ts";
 import { type ClusterCommand, withStoredCluster } from "../context/with-cluster.ts";
 import type { Terminal } from "../progress/terminal.ts";
 import { usableFiles } from "../project/usable-files.ts";
+import { acceptStates } from "./accept-states.ts";
 import { backUp } from "./commands.ts";
 import { markLostVolumes, withDataContext } from "./data-context.ts";
 import { chosenItems } from "./drill-data.ts";
-import { hasSiteBackup, type SaveRequest, saveRecoveryFile } from "./recovery-file.ts";
+import { hasSiteBackup, type SaveRequest, saveRecoveryFile, withSite } from "./recovery-file.ts";
 
 interface FullBackup {
   cluster?: string;
+  /** Stacks whose older states are now the current ones. */
+  accepted?: string[];
   snapshot?: string;
   /** Volumes, databases and other items with a new backup. */
   data?: string[];
@@ -39,9 +42,11 @@ export async function fullBackup(
   terminal: Terminal,
 ): Promise<FullBackup> {
   if (isRehearsal()) throw new UsageError(`${rehearsalText}, so it takes no backups`);
+  const older = request.acceptsStates ? await withSite(request, (engine) => acceptStates(engine, cluster)) : [];
+  const accepted = older.length > 0 ? older : undefined;
   if (cluster === undefined) {
     const recoveryFile = await saveRecoveryFile(request);
-    if (recoveryFile) return { recoveryFile };
+    if (recoveryFile || accepted) return { accepted, recoveryFile };
     throw new NotDeployed("the site has no bucket or no deployed stack; name a cluster, or add --to <path>");
   }
   const errors: string[] = [];
@@ -57,7 +62,7 @@ export async function fullBackup(
     if (request.to || hasSiteBackup(request)) failed(error);
     else terminal.log(`warning: no new recovery file: ${messageOf(error)}`);
   });
-  const result = { ...etcd, data, recoveryFile };
+  const result = { ...etcd, accepted, data, recoveryFile };
   if (errors.length === 0) return result;
   for (const line of backupLines(result)) terminal.log(line);
   throw new Error([...new Set(errors)].join("\n"));
@@ -98,8 +103,9 @@ function undeployedItems(found: ClusterCommand): string[] {
     );
 }
 
-export function backupLines({ snapshot, data = [], recoveryFile }: FullBackup): string[] {
+export function backupLines({ accepted = [], snapshot, data = [], recoveryFile }: FullBackup): string[] {
   return [
+    ...accepted.map((stack) => `accepted the older state of stack ${stack}`),
     ...data.map((item) => `backed up ${item}`),
     ...(recoveryFile ? [`saved the recovery file as ${recoveryFile}`] : []),
     ...(snapshot ? [`saved an etcd snapshot as ${snapshot}`] : []),

@@ -25,7 +25,7 @@ settings. If etcd has lost quorum, it copies the database from a control plane n
     },
     "accept-states": {
       type: "boolean",
-      description: "make this recovery file the latest, even if it is older or has stacks missing",
+      description: "make these states and their recovery file the latest, even if they are older or stacks are missing",
     },
     "accept-data": {
       type: "boolean",

@@ -19,6 +19,7 @@ import { NotDeployed } from "../backend/missing-stack.ts";
 import type { ClusterCommand } from "../cluster-state/cluster-command.ts";
 import { storeOf } from "../cluster-state/cluster-files.ts";
 import { downstreamCommand } from "../cluster-state/downstream-command.ts";
+import { requireLastDeployed } from "../cluster-state/last-deployment.ts";
 import { readClusterStates } from "../cluster-state/many-stacks.ts";
 import { emptyFileHint, withoutSettings } from "../cluster-state/program-clusters.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
@@ -81,9 +82,11 @@ export async function withStoredCluster<T>(
   return downstream ? withDownstream(downstream, request, terminal, work) : withStack(name, request, terminal, work);
 }
 
-/** An older checkout can still make a backup, and issue credentials. */
+/** An older checkout or state can still make a backup, and issue credentials. */
 async function requireCurrentFor(action: ClusterRequest["action"], stack: EngineStack): Promise<void> {
-  if (action && action !== "backup" && action !== "credentials") await requireCurrent(stack, action === "restore");
+  if (!action || action === "backup" || action === "credentials") return;
+  await requireCurrent(stack, action === "restore");
+  await requireLastDeployed(stack);
 }
 
 function withDownstream<T>(

@@ -2,6 +2,7 @@
 
 import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import { inventoryFor, placedNodes } from "../../operations/hosts/hosted-cluster.ts";
+import { requireLastDeployed } from "../cluster-state/last-deployment.ts";
 import { requireCurrent } from "../conditions/checkout.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
 import type { FoundCluster } from "./hosted-clusters.ts";
@@ -25,5 +26,6 @@ export async function requireMaintainable(
     const nodes = placed.map(({ node }) => node.name);
     requireAllowed(action, others, nodes);
     await requireCurrent(cluster.clusterState?.stack);
+    await requireLastDeployed(cluster.clusterState?.stack);
   }
 }

@@ -9,6 +9,7 @@ import { offlineNames, onlineNodes } from "../../model/offline.ts";
 import { Reboot } from "../../operations/gate/reboot.ts";
 import { type HostedNode, inventoryFor, nodesOf, vmOfNode } from "../../operations/hosts/hosted-cluster.ts";
 import type { StoredNode } from "../../operations/observed/stored-state.ts";
+import { requireLastDeployed } from "../cluster-state/last-deployment.ts";
 import { select } from "../cluster-state/stack-selection.ts";
 import { isBadInput, type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { requireCurrent } from "../conditions/checkout.ts";
@@ -86,6 +87,7 @@ export async function rebootNodes(
       const affected = targets.filter(({ names }) => names.length > 0);
       for (const { each } of cluster ? [] : affected) requireAllowed("reboot", await each.conditions());
       for (const { each } of affected) await requireCurrent(each.clusterState?.stack);
+      for (const { each } of affected) await requireLastDeployed(each.clusterState?.stack);
       if (host !== undefined) {
         const lists = affected.map(({ each, names }) => `  ${each.cluster.name}: ${names.join(", ")}`);
         await confirmCommand(request, options, [

@@ -20,6 +20,7 @@ import {
   withResources,
   withValues,
 } from "../state/format.ts";
+import { withNextSerial } from "../state/serial.ts";
 import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";
 import { completed } from "./completed-state.ts";
 import {
@@ -61,7 +62,10 @@ export async function buildState(run: Import): Promise<string[]> {
     planned.filter((each) => !isOnlyRecorded(each) && !cluster?.foreign?.has(each)),
   );
   await recordGuards(run);
-  await stack.state.edit((current) => completed(current, cluster?.survey.nodes ?? [], planned, cluster?.plan.config));
+  // The cluster can have the serial of a lost state.
+  await stack.state.edit((current) =>
+    withNextSerial(completed(current, cluster?.survey.nodes ?? [], planned, cluster?.plan.config)),
+  );
   await completeFrozenInputs(stack, cluster?.plan.facts.nodes ?? []);
   delete stack.purpose.importing;
   return warnings;

@@ -7,7 +7,7 @@ import type { NodeRemains, Remains } from "../../operations/restore/surviving-no
 import { noSnapshot } from "../backup/commands.ts";
 import type { DataList, Journal } from "../recovery-file/records.ts";
 import { removalHint } from "../recovery-file/stale-state.ts";
-import { isDestroyed, versionOf } from "../recovery-file/versions.ts";
+import { compareAge, isDestroyed, versionOf } from "../recovery-file/versions.ts";
 import { deployedOf } from "../state/deployed.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
 import { shortList } from "./file-warnings.ts";
@@ -24,8 +24,8 @@ export function stateStep(savedState: ExportedState, ownState: ExportedState = {
     const isBare = resourcesOf(ownState).every(({ custom, type }) => !custom || isOfFamily(type, "pulumi"));
     return isBare && deployedOf(savedState).hasSecrets ? "replace" : "unrelated";
   }
-  if (own.timeMs === saved.timeMs) return "current";
-  return own.timeMs < saved.timeMs ? "replace" : "newer";
+  if (compareAge(own, saved) === 0) return "current";
+  return compareAge(own, saved) < 0 ? "replace" : "newer";
 }
 
 /** @param file location of the recovery file */

@@ -1,4 +1,5 @@
 /** Brings one cluster back: removes from its state what is gone, gives it an etcd, and deploys it. `up` restores the data. */
+
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { withPrivateFolder } from "../../machines/tools/private-folder.ts";
@@ -23,6 +24,7 @@ import { saveInBucket } from "../recovery-file/save.ts";
 import { deployedOf } from "../state/deployed.ts";
 import type { ExportedState } from "../state/format.ts";
 import { asSecret } from "../state/secrets.ts";
+import { withNextSerial } from "../state/serial.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 import { readNotes, withNotes, writeNotes } from "../state-repair/pending-creations.ts";
 import type { RecoveryInputs } from "./assess.ts";
@@ -137,7 +139,8 @@ async function correctState(stack: EngineStack, { etcd, loss, journal, access, h
     const rest = withoutLost(journal.etcd === noSnapshot ? unordered : withoutRestoreSteps(unordered), loss);
     return hasMoved ? withOutputs(rest, (outputs) => ({ ...outputs, backupStore: asSecret(access) })) : rest;
   };
-  const next = corrected(stack.opened);
+  // The snapshot can be from a later deployment than the recovery file.
+  const next = corrected(etcd && etcd !== noSnapshot ? withNextSerial(stack.opened) : stack.opened);
   if (isDeepStrictEqual(next, stack.opened)) return;
   await breakStaleLocks(stack);
   // An import discards the operations of a killed run. Those on what is gone need no search.

@@ -9,10 +9,11 @@ import { usableFiles } from "../project/usable-files.ts";
 import { resourcesOf } from "../state/format.ts";
 import { backendName } from "./backend-states.ts";
 import { failureText, saveInBucket, UnrelatedStates } from "./save.ts";
-import { stalenessOf, staleText } from "./stale-state.ts";
+import { ageOf, staleText } from "./stale-state.ts";
 
 /** @param lab whether the environment is that of an open lab */
 export async function saveDuringRun(project: string, lab: boolean, stack: string): Promise<SaveResult> {
+  let isUncompared = false;
   try {
     const folders = foldersOf(projectFolder({ folder: project }), lab);
     // In the lab, the run itself uses the copies.
@@ -20,16 +21,14 @@ export async function saveDuringRun(project: string, lab: boolean, stack: string
     const engine = new Engine(folders, { lab: lab ? { env: {}, secretsProvider: "" } : undefined });
     const state = await engine.readState(stack);
     if (!state) return { obstacle: `the backend ${backendName(engine)} has no stack ${stack}` };
-    const staleness = await stalenessOf(engine, stack);
-    if (staleness) {
-      await saveInBucket(engine, { running: stack, staleness }).catch(() => {});
-      return { refusal: staleText(stack) };
-    }
+    const age = await ageOf(engine, stack);
+    if (age === "older") return { refusal: staleText(stack) };
+    isUncompared = age === "unknown";
     // Until a destroy has ended, its state looks like a lost one.
     if (resourcesOf(state).length > 0) await saveInBucket(engine, { running: stack });
-    return {};
+    return { isUncompared };
   } catch (error) {
     const isOfBucket = error instanceof BucketError || error instanceof UnrelatedStates;
-    return isOfBucket ? { warning: failureText(error) } : { obstacle: messageOf(error) };
+    return isOfBucket ? { warning: failureText(error), isUncompared } : { obstacle: messageOf(error) };
   }
 }

@@ -9,7 +9,7 @@ import type { Engine } from "../engine/engine.ts";
 import { readStates } from "./backend-states.ts";
 import { type BucketChoice, bucketUrl, type Choices, choicesOf, uncoveredStacks } from "./coverage.ts";
 import { openClusterStore } from "./destination.ts";
-import { type RecoveryStore, withoutRefusals } from "./store.ts";
+import type { RecoveryStore } from "./store.ts";
 
 export interface Exposure {
   message: string;
@@ -43,7 +43,7 @@ async function exposuresIn(store: RecoveryStore, bucket: BucketChoice, choices: 
   const [patterns, others, saved] = [[] as string[], new Set<string>(), new Set<string>()];
   const isOfSite = choices.site && bucketUrl(choices.site) === bucketUrl(bucket);
   // All files of a series have the same key and the same stacks.
-  const allSeries = Map.groupBy(withoutRefusals(await store.list()), ({ series }) => series);
+  const allSeries = Map.groupBy(await store.list(), ({ series }) => series);
   for (const [series, files] of allSeries) {
     const summary = await store.summaryOf(files.at(-1));
     // Other keys in the site's bucket are its current and earlier ones.

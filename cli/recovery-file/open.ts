@@ -19,7 +19,7 @@ import { DamagedFile, type RecoveryFile, unseal } from "./archive.ts";
 import { choicesOf, coverageGap } from "./coverage.ts";
 import { destinationOf, openRecoveryStore, siteName } from "./destination.ts";
 import { hasEarlierPassphrase, withPassphrase } from "./earlier-passphrase.ts";
-import { latestFile, withoutRefusals } from "./store.ts";
+import { latestFile } from "./store.ts";
 import type { Conflict, Versions } from "./versions.ts";
 
 interface FileSource {
@@ -59,8 +59,7 @@ async function download(engine: Engine, { from, identities }: FileSource): Promi
     );
   }
   const store = await openRecoveryStore(engine, destination);
-  const listed = await store.list();
-  const files = withoutRefusals(listed);
+  const files = await store.list();
   if (files.length === 0)
     throw new Error(`${store.location} has no recovery file; if you have one elsewhere, add --from <file>`);
   const found =
@@ -84,7 +83,7 @@ async function download(engine: Engine, { from, identities }: FileSource): Promi
   return {
     ...content,
     location,
-    conflictWith: found === latestFile(files) ? (own) => store.conflictOrDoubt(listed, own) : undefined,
+    conflictWith: found === latestFile(files) ? (own) => store.conflictOrDoubt(files, own) : undefined,
     warnings: [
       ...(gap ? [`this file can be outdated: ${gap}`] : []),
       ...newer.map(({ name }) => `the bucket has a newer recovery file; --from ${name} selects it`),

@@ -21,7 +21,7 @@ import { type Recipients, recipientsOf } from "./recipients.ts";
 import { wasRefused } from "./stale-state.ts";
 import { conflictHint, lastExport, missingHint, recordExport } from "./status.ts";
 import { latestFile } from "./store.ts";
-import { type Conflict, changedStacks, duringRun, hasSameResources, versionOf } from "./versions.ts";
+import { changedStacks, duringRun, hasSameResources, versionOf } from "./versions.ts";
 
 /** The states were saved, but the file does not replace the latest one. */
 export class UnrelatedStates extends Error {}
@@ -50,14 +50,12 @@ interface SaveOptions {
   acceptsStates?: boolean;
   /** Stack that plain Pulumi is deploying. @default none */
   running?: string;
-  /** Why the state of that stack is outdated. Only the refusal is then saved. @default it is not */
-  staleness?: Conflict;
 }
 
 /** Returns the location of the new file; undefined without a bucket for all clusters, or if there is nothing to save. */
 export async function saveInBucket(
   engine: Engine,
-  { isRequested, acceptsStates, running, staleness }: SaveOptions = {},
+  { isRequested, acceptsStates, running }: SaveOptions = {},
 ): Promise<string | undefined> {
   const isCovered = (choices: Choices): boolean => {
     const gap = coverageGap(choices);
@@ -80,11 +78,6 @@ export async function saveInBucket(
   const [before, readMs] = [{ ...stacks }, {} as Record<string, number>];
   for (const [name, { opened, openedMs }] of engine.changed)
     [before[name], readMs[name]] = [versionOf(await usedState(engine, name, opened)), openedMs];
-  if (running && staleness) {
-    stacks[running] = { ...duringRun(states[running] ?? {}), timeMs: Date.now() };
-    await store.addRefusal(files, { stacks, publicKey, conflict: staleness });
-    return undefined;
-  }
   // The other stacks of a refused `up` can have changed, and a new cluster's keys are then only in this file.
   const isUnchanged = ([name, { opened }]: [string, EngineStack]) => hasSameResources(opened, states[name] ?? {});
   if (wasRefused(engine) && [...engine.changed].every(isUnchanged)) return undefined;

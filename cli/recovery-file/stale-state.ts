@@ -2,47 +2,62 @@
 import { cliWithoutStack, orrery } from "../../config/command-name.ts";
 import { enforceFindings, refusals } from "../../model/findings.ts";
 import { isRehearsal } from "../../operations/backup/rehearsal.ts";
-import type { Engine } from "../engine/engine.ts";
+import type { Engine, EngineStack } from "../engine/engine.ts";
 import { destinationOf, openRecoveryStore } from "./destination.ts";
-import { type Conflict, versionOf } from "./versions.ts";
+import { latestFile } from "./store.ts";
+import { conflictOf, type Versions, versionOf } from "./versions.ts";
 
-/** A command lists the files once, so that it waits only once for a bucket that does not answer. */
-const listings = new WeakMap<Engine, ReturnType<typeof listFiles>>();
+/** A command reads them once, so that it waits only once for a bucket that does not answer. */
+const savedVersions = new WeakMap<Engine, Promise<Versions>>();
 
 const refused = new WeakSet<Engine>();
 
-async function listFiles(engine: Engine) {
+async function readVersions(engine: Engine): Promise<Versions> {
   const destination = isRehearsal() ? undefined : destinationOf(engine);
   const store = destination && (await openRecoveryStore(engine, destination));
-  return store && { store, files: await store.list() };
+  return (await store?.summaryOf(latestFile(await store.list())))?.stacks ?? {};
 }
 
-/** Returns undefined if the states cannot be compared: `up` can be the repair of the bucket. Saving the file reports that. */
-export async function stalenessOf(engine: Engine, stack: string): Promise<Conflict | undefined> {
-  if (!listings.has(engine)) listings.set(engine, listFiles(engine));
+function savedVersionsOf(engine: Engine): Promise<Versions> {
+  const versions = savedVersions.get(engine) ?? readVersions(engine);
+  savedVersions.set(engine, versions);
+  return versions;
+}
+
+/** Returns 0 if the bucket has no state of the stack, or does not answer. */
+export async function savedSerialOf(engine: Engine, stack: string): Promise<number> {
+  return (await savedVersionsOf(engine).catch(() => undefined))?.[stack]?.serial ?? 0;
+}
+
+/** An `unknown` age does not stop `up`, which can be the repair of the bucket. Saving the file reports the cause. */
+export async function ageOf(engine: Engine, stack: string): Promise<"older" | "current" | "unknown"> {
   try {
-    const listed = await listings.get(engine);
+    const saved = (await savedVersionsOf(engine))[stack];
     // In this order, the file of a concurrent command cannot be newer than the state.
-    const state = listed && (await engine.readState(stack));
-    return state && (await listed?.store.staleness(listed.files, stack, versionOf(state)));
+    const state = saved && (await engine.readState(stack));
+    return saved && state && conflictOf({ [stack]: saved }, { [stack]: versionOf(state) })?.staleStack
+      ? "older"
+      : "current";
   } catch {
-    return undefined;
+    return "unknown";
   }
 }
 
 export function staleText(stack: string): string {
   return (
     `the state of stack ${stack} lacks changes that the latest recovery file has, so \`up\` could undo them; nothing was changed; ` +
-    `deploy from the backend that has them; or, ${removalHint(stack)}, then ${orrery("recover --state-only --key <file>")}; ` +
+    `deploy from the backend that has them, or get them with ${orrery("recover --state-only --key <file>")}; ` +
     `if this state is the right one, run ${orrery("backup --accept-states")}`
   );
 }
 
-/** Must run before anything writes the state, which gives it a new time. @throws Error if the state is stale */
-export async function requireLatestState(engine: Engine, stack: string): Promise<void> {
-  if (!(await stalenessOf(engine, stack))) return;
+/** @throws Error if the state is older */
+export async function requireLatestState({ engine, name, purpose }: EngineStack): Promise<void> {
+  const age = await ageOf(engine, name);
+  purpose.isUncompared = age === "unknown";
+  if (age !== "older") return;
   refused.add(engine);
-  enforceFindings("state", refusals(staleText(stack)));
+  enforceFindings("state", refusals(staleText(name)));
 }
 
 /** Returns whether a command has refused a stale state. */

@@ -1,14 +1,18 @@
 /** Compares states without their secrets. */
+
 import { z } from "zod";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import { types } from "../../model/resource-types.ts";
 import { type ExportedState, resourcesOf } from "../state/format.ts";
+import { serialOf } from "../state/serial.ts";
 
 export const versionSchema = z.object({
   /** Time of the stack's first `up`. A stack that is deployed again from nothing gets another one. Absent if it is empty. */
   origin: z.string().optional(),
   /** Time of the last operation or rotation, which an import keeps. */
   timeMs: z.number(),
+  /** Absent if it is unknown, and in the summaries of version 2.0 or earlier. */
+  serial: z.number().optional(),
   digest: z.string(),
   /** Set if a run has saved its own state: until when the engine can write that state again, with a later time. */
   endsByMs: z.number().optional(),
@@ -39,6 +43,7 @@ export function versionOf(state: ExportedState): Version {
   return {
     ...(resources.length > 0 && { origin: String(created ?? "imported") }),
     timeMs,
+    serial: serialOf(state),
     digest: sha256(JSON.stringify([timeMs, state.deployment?.secrets_providers, entries])),
   };
 }
@@ -83,17 +88,24 @@ export function changedStacks(saved: Versions, current: Versions): string[] {
  * @param readMs when each state was read. Another command can have saved a later version since. @default now
  */
 export function conflictOf(saved: Versions, own: Versions, readMs: Record<string, number> = {}): Conflict | undefined {
-  for (const [name, { origin, timeMs, digest }] of Object.entries(saved)) {
+  for (const [name, version] of Object.entries(saved)) {
+    const { origin, timeMs, digest } = version;
     const state = own[name];
     const isConcurrent = timeMs >= (readMs[name] ?? Number.POSITIVE_INFINITY) && timeMs <= Date.now();
     if (!origin || isConcurrent || state?.digest === digest) continue;
     if (!state?.origin && !isDestroyed(state, timeMs)) return { reason: `the backend has no state of stack ${name}` };
     if (state?.origin && state.origin !== origin)
       return { reason: `the state of stack ${name} is from another deployment` };
-    if (state && state.timeMs < timeMs)
+    if (state?.origin && compareAge(state, version) < 0)
       return { reason: `the state of stack ${name} comes from an older one than the saved state`, staleStack: name };
   }
   return undefined;
+}
+
+/** Returns a negative number if the first state is older. The time only decides if neither has deployed since the other. */
+export function compareAge(one: Version, other: Version): number {
+  const ofSerials = one.serial === undefined || other.serial === undefined ? 0 : one.serial - other.serial;
+  return ofSerials || one.timeMs - other.timeMs;
 }
 
 /** Returns whether a stack was destroyed after a time. */

@@ -14,6 +14,7 @@ import { readNodes, requireLost, requireStartable } from "../../operations/rotat
 import { type Api, apiNames, flagsOf, type RotationRecord, type Step } from "../../operations/rotation/record.ts";
 import type { StepOptions } from "../../operations/rotation/steps.ts";
 import { TalosSteps } from "../../operations/rotation/talos-steps.ts";
+import { publishSerial } from "../cluster-state/last-deployment.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { confirmCommand } from "../confirmations/before-command.ts";
 import { NotConfirmed } from "../confirmations/not-confirmed.ts";
@@ -72,8 +73,10 @@ export async function rotate(cluster: string, given: RotateRequest, terminal: Te
         if (!stored.record) {
           await requireStartable(options, [...stored.deployed.nodes.keys()], apis.includes("kubernetes"));
           await stored.save(newRecord(apis, 0));
+          await publishSerial(found.clusterState.stack);
         }
         while (stored.record) await finish(stored.record, stored, request, { ...options, lock });
+        await publishSerial(found.clusterState.stack);
       });
     } catch (error) {
       if (error instanceof UsageError || error instanceof NotConfirmed) throw error;

@@ -1,4 +1,5 @@
 /** Keeps the progress of a rotation in the state of its stack, so that any machine can continue it. */
+
 import { isDeepStrictEqual } from "node:util";
 import type { Deployed } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
@@ -19,6 +20,7 @@ import {
   withResources,
 } from "../state/format.ts";
 import { authorityIn, recordIn, withAuthority, withClient, withRecord } from "../state/key-edits.ts";
+import { withNextSerial } from "../state/serial.ts";
 import { breakStaleLocks } from "../state-repair/locks.ts";
 
 export class StoredRotation {
@@ -88,7 +90,7 @@ export class StoredRotation {
       if (!isDeepStrictEqual(progressIn(resources), progressIn(this.resources))) throw this.stack.state.conflict();
       return withResources(current, withRecord(resources.map(edit), record));
     };
-    this.state = await this.stack.state.edit((state) => dated(change(state)), { showSecrets: true });
+    this.state = await this.stack.state.edit((state) => dated(withNextSerial(change(state))), { showSecrets: true });
     writeClusterFiles(this.stack.engine.folders, this.stack.name, revealed(outputsIn(this.state)));
   }
 }

@@ -61,7 +61,7 @@ export class Leases {
   }
 }
 
-/** Returns the current time for a lease. The API only accepts times with microseconds. */
-export function leaseTime(): string {
-  return new Date().toISOString().replace("Z", "000Z");
+/** Returns a time for a lease. The API only accepts times with microseconds. */
+export function leaseTime(timeMs = Date.now()): string {
+  return new Date(timeMs).toISOString().replace("Z", "000Z");
 }

@@ -71,6 +71,11 @@ export class ClusterLock {
     });
   }
 
+  /** False while the Kubernetes API does not answer. */
+  protected get isHeld(): boolean {
+    return this.renewal !== undefined;
+  }
+
   /** Runs `work` with the lock. @throws LockedError if another run has it */
   async use<T>(work: () => Promise<T>): Promise<T> {
     await this.hold();

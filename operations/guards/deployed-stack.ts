@@ -34,6 +34,8 @@ export class DeployedStack {
    * a string: Pulumi's placeholder for an unknown value.
    */
   checkout?: Checkout | string;
+  /** Fails if the cluster, which was down when the run began, shows that the state is an older copy. @default no check */
+  requireLatestState?: () => Promise<void>;
   /** @default the run does not record which VMs it creates */
   newVms?: NewVms;
   /** Inputs that VMs keep because of devices that were added by hand, by the name of the VM. */

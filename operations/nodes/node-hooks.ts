@@ -141,6 +141,7 @@ export class NodeHooks {
     const situation = { isNewCluster, hasEtcdPair: deployed.isBootstrapped && !args.awaitsEtcd && names.size === 2 };
     const cluster = withSystems(runningCluster(facts, talosconfig), facts, args.systems.nodes, situation);
     this.lock = new RolloutLock({ cluster, command: "up", progress });
+    this.lock.check = () => args.deployedStack.requireLatestState?.();
     const spared = sparedNodes(engineCommand().selection, deployed.urns);
     this.repairs = new Repairs(component, name, deployed.lastRepair, spared);
     this.upgradeTimes = deployed.upgradeTimes;

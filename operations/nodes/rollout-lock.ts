@@ -7,6 +7,13 @@ import { ClusterLock } from "../guards/cluster-lock.ts";
 export class RolloutLock extends ClusterLock {
   private steps = 0;
   private isOver = false;
+  /** Runs whenever the lock is confirmed, and can refuse the step. */
+  check?: () => Promise<void> | undefined;
+
+  override async hold(): Promise<void> {
+    await super.hold();
+    if (this.isHeld) await this.check?.();
+  }
 
   /** Runs a step that can take the lock. */
   async step<T>(work: () => Promise<T>): Promise<T> {

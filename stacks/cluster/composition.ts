@@ -31,6 +31,7 @@ export async function composeCluster(
 ): Promise<Composed> {
   const { name } = plan.facts;
   const held = plan.deployedStack.preflight ?? new HeldResources();
+  if (plan.deployment) held.thenRequire(plan.deployment.begin(plan.deployedStack));
   const place = await placementOf(name, plan, held.hold);
   const calls = new ComposeCalls(plan);
   const wiring = new ComponentWiring({ stack: pulumi.getStack(), plan, available, place, held, calls });

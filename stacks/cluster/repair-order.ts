@@ -14,7 +14,8 @@ export function areAddonsFirst({ cilium, netboot }: ForNodes): boolean {
 
 /**
  * Returns what the add-ons wait for. While Kubernetes is down, that includes the repair of the nodes. A changed add-on
- * would fail at once, and end the run before it has repaired them or has prepared them for a snapshot.
+ * would fail at once, and end the run before it has repaired them or has prepared them for a snapshot. A cluster that
+ * was down must also accept the state first.
  * @param forNodes what the nodes wait for themselves
  */
 export function beforeAddons(
@@ -23,9 +24,13 @@ export function beforeAddons(
   forNodes: ForNodes,
 ): pulumi.Input<pulumi.Resource> {
   const { kubeconfig } = plan.deployed;
-  if (!kubeconfig || pulumi.runtime.isDryRun() || keepsNodes(plan) || areAddonsFirst(forNodes)) return talos.ready;
-  return whileAnswering(() => isKubernetesReady(kubeconfig())).then(async (isReady) => {
-    if (!isReady) await talos.lifecycle.whenSettled;
+  if (pulumi.runtime.isDryRun() || keepsNodes(plan)) return talos.ready;
+  const repaired = async (): Promise<void> => {
+    if (!kubeconfig || areAddonsFirst(forNodes)) return;
+    if (!(await whileAnswering(() => isKubernetesReady(kubeconfig())))) await talos.lifecycle.whenSettled;
+  };
+  return repaired().then(async () => {
+    await plan.deployment?.retry(talos.kubeconfig);
     return talos.ready;
   });
 }

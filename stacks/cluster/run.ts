@@ -16,6 +16,7 @@ import type { ConnectedGroup, ProxmoxGroups } from "../proxmox-groups.ts";
 import type { ProxmoxProvider } from "../proxmox-provider.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 import { deployedIn, scriptsIn } from "../read/deployed.ts";
+import { DeploymentRecord } from "./deployment-record.ts";
 import { Protection } from "./protection.ts";
 import { withStoredPlan } from "./record.ts";
 import { vnetUsersProblem } from "./vnet-users.ts";
@@ -35,6 +36,8 @@ export interface ClusterRun extends ClusterPurpose {
   /** State of the stack, for hooks that must detect replacements. */
   deployedStack: DeployedStack;
   conditions: ConditionGuard;
+  /** Undefined with mocks. */
+  deployment: DeploymentRecord | undefined;
   protection: Protection;
   /** Provider of resources that belong to no host. */
   providers: ProxmoxProvider;
@@ -99,6 +102,7 @@ export async function beginClusterRun(
     apiContext,
     deployedStack: apiContext.deployed,
     conditions,
+    deployment: new DeploymentRecord(stack, state, Boolean(options.importing || options.recovery?.awaitsEtcd)),
     protection,
     providers: proxmox.groups[0] ? { proxmoxve: proxmox.groups[0].provider } : {},
     groups: proxmox.groups,

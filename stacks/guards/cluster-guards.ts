@@ -93,7 +93,7 @@ type GuardContext = Omit<CheckContext, "warn">;
 type PlanGuard = (context: GuardContext, releases: ReleaseGuard) => Finding[] | Promise<Finding[]>;
 
 const planGuards = {
-  state: ({ plan, deployed, guests }) => checkState(plan, deployed, guests),
+  state: checkOwnState,
   conditions: ({ run, plan, canaries, deployed }) => run.conditions.check({ ...plan, canaries }, deployed),
   "open-decisions": checkDecisions,
   rehearsal: ({ plan }) => refusals(rehearsalProblem(plan)),
@@ -181,6 +181,15 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
   return (
     postponed && ((hasOwnResources) => verdicts.ask("chart-changes", () => postponed(hasOwnResources)).then(conclude))
   );
+}
+
+/** The findings of the nodes say more about a state than its serial. */
+async function checkOwnState({ plan, deployed, guests, run }: GuardContext): Promise<Finding[]> {
+  const [ofNodes, ofSerial] = await Promise.all([
+    checkState(plan, deployed, guests),
+    run.deployment?.check(deployed, run.destroying) ?? [],
+  ]);
+  return ofNodes.length > 0 ? ofNodes : ofSerial;
 }
 
 /** A repair does not wait for the decisions. */

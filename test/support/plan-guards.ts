@@ -7,6 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { archivePath, packChart } from "../../catalogue/charts/archive.ts";
 import { writeAtomically } from "../../machines/tools/write-atomically.ts";
 import { OwnVms } from "../../operations/nodes/vms/own-vms.ts";
+import { DeploymentRecord } from "../../stacks/cluster/deployment-record.ts";
 import { checkPlan } from "../../stacks/guards/cluster-guards.ts";
 import { ConditionGuard } from "../../stacks/guards/condition-guard.ts";
 import { apiWith } from "./guards.ts";
@@ -35,6 +36,7 @@ export async function checkUp(
       ownVms: new OwnVms(apiWith(api), deployed, []),
       groups: [],
       apiContext: { api: apiWith(api), state },
+      deployment: new DeploymentRecord("x", state, false),
       conditions: new ConditionGuard("x", {}, {}),
       // Helm is not installed for the short tests.
       chartChecks: chartChecksWith([]),

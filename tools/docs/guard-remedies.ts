@@ -27,7 +27,7 @@ export const remedies: Record<GuardName, string> = {
   "reused-vms": "give the node an unused `vmId`, or remove it",
   "lost-vms": "set the node's `vmId` and `host`, or remove it",
   "canary-pause": "change or remove `rollout.canaries`",
-  state: "log in to the backend that has the current state, or restore that state",
+  state: "log in to the backend that has the current state, restore that state, or accept this one",
   conditions: "clear the condition",
   "unfinished-keys": "run `recover --new-keys` again",
   "open-decisions": "set the lines of one answer",

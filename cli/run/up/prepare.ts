@@ -1,8 +1,10 @@
 /** The steps of `up` before the engine runs. */
+
 import { reasonsIn } from "../../../model/guards.ts";
 import { stopsRun } from "../../../model/verdict.ts";
 import { CheckMemory } from "../../../stacks/guards/charts/check-memory.ts";
 import type { RecoveryRun } from "../../../stacks/options.ts";
+import { requireLastDeployed } from "../../cluster-state/last-deployment.ts";
 import { compareWithState } from "../../conditions/checkout.ts";
 import { requireAllowed } from "../../conditions/condition-reader.ts";
 import type { EngineStack } from "../../engine/engine.ts";
@@ -33,7 +35,10 @@ export async function readStack(run: StackRun): Promise<EngineStack> {
  * @param isRecovery accepts older files, because commits can be lost too
  */
 export async function checkCheckout(run: StackRun, stack: EngineStack, { isRecovery = false } = {}): Promise<void> {
-  if (!isRecovery) await requireLatestState(stack.engine, stack.name);
+  if (!isRecovery) {
+    await requireLatestState(stack);
+    await requireLastDeployed(stack);
+  }
   const comparison = await compareWithState(stack, isRecovery);
   run.hasUnrecordedFiles = comparison?.needsRecord ?? false;
   const verdicts = comparison?.verdicts.filter(stopsRun) ?? [];

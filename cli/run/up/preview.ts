@@ -9,9 +9,10 @@ import { decisionsProblem } from "../../../stacks/plan/guards/open-decisions.ts"
 import { vmsOf } from "../../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { hasClusterFiles, writeClusterFiles } from "../../cluster-state/cluster-files.ts";
+import { requireLastDeployed } from "../../cluster-state/last-deployment.ts";
 import { readSiteDefaults } from "../../cluster-state/stored-defaults.ts";
 import { requireCurrent } from "../../conditions/checkout.ts";
-import type { EngineStack, StackOutputs } from "../../engine/engine.ts";
+import { EngineStack, type StackOutputs } from "../../engine/engine.ts";
 import { deployedOf } from "../../state/deployed.ts";
 import { resourcesOf } from "../../state/format.ts";
 import { plainOutputs } from "../../state/secrets.ts";
@@ -89,6 +90,7 @@ export async function checkClusters({ context }: StackRun): Promise<void> {
     Object.keys(files.clusters).map(async (stack) => {
       const state = (await engine.readState(stack)) ?? {};
       if (plans[stack]) await requireCurrent({ name: stack, engine, opened: state });
+      if (plans[stack]) await requireLastDeployed(new EngineStack(engine, stack, state));
       const own = withoutMisreadVms(state, files.shared.proxmox) ?? state;
       const deployed = deployedOf(plans[stack] ? await withEditedVmIds(engine, stack, own, files) : own);
       const next = plans[stack]?.facts.release;

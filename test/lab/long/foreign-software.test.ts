@@ -90,7 +90,11 @@ describe("an imported cluster that already runs Flux and Longhorn", function () 
 
   it("checks before the first object if Kubernetes did not answer during planning", async () => {
     // The plan asks for existing namespaces, and then for takeovers.
-    const faults = [{ kind: "error", provider: "kubectl", operation: "get", times: 2 } as const];
+    const get = { kind: "error", provider: "kubectl", operation: "get" } as const;
+    const faults = [
+      { ...get, argument: "orrery-state" },
+      { ...get, times: 2 },
+    ];
     const { stacks } = await site.run("up home --only", undefined, { faults });
     const [{ resource, message }] = stacks[0].failure?.causes ?? assert.fail();
     assert.equal(resource, "Namespace home-namespace-longhorn-system");

@@ -30,7 +30,7 @@ describe("an older copy of a state", function () {
     await orrery(0, "up shared --yes");
     [file = ""] = globSync(join(site.folder, ".orrery/lab/*/.pulumi/stacks/*/shared.json"));
     copy = readFileSync(file, "utf8");
-    await orrery(0, "up shared --yes --refresh");
+    await orrery(0, plainUp);
   });
   beforeEach(() => writeFileSync(file, copy));
   after(() => site.remove());
@@ -48,14 +48,10 @@ describe("an older copy of a state", function () {
   it("stays refused after plain Pulumi has dated it, until the saved state is back", async () => {
     assert.match(await orrery(1, plainUp), refusal);
     assert.match(await orrery(1, plainUp), refusal);
-    const recovered = await orrery(0, `recover --state-only --key ${key}`);
-    assert.match(recovered, /has changed since; .* stack rm shared/);
-    assert.doesNotMatch(recovered, /newer recovery file/);
+    await orrery(0, "exec pulumi refresh --yes --skip-preview -s shared");
+    assert.match(await orrery(1, "up shared --yes"), /lacks changes .*recover --state-only/);
     assert.deepEqual(unrelatedFiles(), []);
-    const output = await orrery(1, "up shared --yes");
-    const [, removal] = /(pulumi stack rm [^`]*)`, then .*recover --state-only/.exec(output) ?? assert.fail(output);
-    await orrery(0, `exec ${removal} --yes`);
-    await orrery(0, `recover --state-only --key ${key}`);
+    assert.doesNotMatch(await orrery(0, `recover --state-only --key ${key} --yes`), /has changed since|newer recovery/);
     await orrery(0, "up shared --yes --refresh");
   });
 

@@ -10,7 +10,14 @@ import { type Bucket, BucketError } from "../../../../operations/backup/bucket.t
 import { Store } from "../../../../operations/backup/store.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
 
-const at = (timeMs: number, origin = "first"): Version => ({ origin, timeMs, digest: `${origin} ${timeMs}` });
+const at = (timeMs: number, origin = "first"): Version => ({
+  origin,
+  timeMs,
+  serial: 2,
+  digest: `${origin} ${timeMs}`,
+});
+/** A copy from before the last deployment, which Pulumi has written at this time. */
+const copyAt = (timeMs: number): Version => ({ ...at(timeMs), serial: 1 });
 
 describe("the archive of a recovery file", () => {
   async function reopen(stack: string): Promise<RecoveryFile> {
@@ -81,16 +88,17 @@ describe("the recovery files in a bucket", () => {
     assert.deepEqual(await times(), [3, 4, 5, 6, 8, 9, 10]);
   });
 
-  for (const [before, origin, conflict] of [
-    [{}, "second", "the backend has no state of stack luna"],
-    [{ luna: at(4) }, "first", "the state of stack luna comes from an older one than the saved state"],
-    [{ luna: at(6, "second") }, "second", "the state of stack luna is from another deployment"],
+  const secondAt = (timeMs: number) => at(timeMs, "second");
+  for (const [before, otherAt, conflict] of [
+    [{}, secondAt, "the backend has no state of stack luna"],
+    [{ luna: copyAt(4) }, copyAt, "the state of stack luna comes from an older one than the saved state"],
+    [{ luna: secondAt(6) }, secondAt, "the state of stack luna is from another deployment"],
   ] as const) {
     it(`are neither hidden nor expired if ${conflict}`, async () => {
       await save({}, { luna: at(5) });
       const [good] = await store.list();
-      assert.equal(await save(before, { luna: at(7, origin) }), conflict);
-      for (const time of [8, 9, 10]) await save({ luna: at(time - 1, origin) }, { luna: at(time, origin) });
+      assert.equal(await save(before, { luna: otherAt(7) }), conflict);
+      for (const time of [8, 9, 10]) await save({ luna: otherAt(time - 1) }, { luna: otherAt(time) });
       assert.deepEqual(latestFile(await store.list()), good);
       assert.equal(await save({ luna: at(5) }, { luna: at(11) }), undefined, "the right state continues");
     });
@@ -98,19 +106,22 @@ describe("the recovery files in a bucket", () => {
 
   it("are not hidden by a stale state after the right machine has saved another file", async () => {
     await save({}, { luna: at(5) });
-    assert.ok(await save({ luna: at(4) }, { luna: at(7) }));
+    assert.ok(await save({ luna: copyAt(4) }, { luna: copyAt(7) }));
     assert.equal(await save({ luna: at(5) }, { luna: at(5) }), undefined);
-    assert.ok(await save({ luna: at(7) }, { luna: at(8) }));
+    assert.ok(await save({ luna: copyAt(7) }, { luna: copyAt(8) }));
   });
 
   it("are saved while a summary is unreadable, which does not let a stale state through", async () => {
     await save({}, { luna: at(5) });
-    const stale = await save({ luna: at(4) }, { luna: at(7) });
+    const stale = await save({ luna: copyAt(4) }, { luna: copyAt(7) });
     unreadable = latestFile(await store.list())?.name ?? "";
-    assert.equal(await save({ luna: at(7) }, { luna: at(8) }), "their states cannot be compared: InternalError");
+    assert.equal(
+      await save({ luna: copyAt(7) }, { luna: copyAt(8) }),
+      "their states cannot be compared: InternalError",
+    );
     unreadable = "";
     assert.deepEqual(await times(), [5, 7, 8]);
-    assert.equal(await save({ luna: at(8) }, { luna: at(9) }), stale);
+    assert.equal(await save({ luna: copyAt(8) }, { luna: copyAt(9) }), stale);
     assert.equal(await save({ luna: at(5) }, { luna: at(10) }), undefined);
     unreadable = (await store.list()).at(-2)?.name ?? "";
     assert.equal(await save({ luna: at(10) }, { luna: at(11) }), undefined);
@@ -127,31 +138,21 @@ describe("the recovery files in a bucket", () => {
   });
 
   for (const [name, own, isStale] of [
-    ["an older state", at(4), true],
+    ["a state with a lower serial, although it was written later", copyAt(6), true],
+    ["a state from before the first serial", { ...at(6), serial: 0 }, true],
+    ["the rest of a destroy, which has deleted the serial", { ...at(6), serial: undefined }, false],
+    ["an earlier state with the same serial", at(4), true],
     ["the saved state", at(5), false],
     ["an edit with the same time", { ...at(5), digest: "edited" }, false],
-    ["a newer state", at(6), false],
+    ["a later state", at(6), false],
+    ["a state with a higher serial, from a machine whose clock is behind", { ...at(4), serial: 3 }, false],
     ["another deployment", at(4, "second"), false],
     ["an empty state", { timeMs: 0, digest: "" }, false],
   ] as const) {
-    it(`${isStale ? "stop" : "allow"} \`up\` with ${name}, whatever other stacks have`, async () => {
-      assert.equal(await store.staleness([], "luna", own), undefined);
-      await save({}, { sol: at(9), luna: at(5) });
-      assert.equal((await store.staleness(await store.list(), "luna", own))?.staleStack, isStale ? "luna" : undefined);
-      assert.equal(await store.staleness(await store.list(), "new", own), undefined);
+    it(`${isStale ? "stop" : "allow"} \`up\` with ${name}`, () => {
+      assert.equal(conflictOf({ luna: at(5) }, { luna: own })?.staleStack, isStale ? "luna" : undefined);
     });
   }
-
-  it("stop `up` with a stale state that a run has dated, until it is accepted", async () => {
-    const isStale = async (name: string, time: number) => !!(await store.staleness(await store.list(), name, at(time)));
-    await save({}, { sol: at(5), luna: at(5), mars: at(5) });
-    await save({ sol: at(5), luna: at(4), mars: at(5) }, { sol: at(5), luna: at(7), mars: at(7) });
-    await save({ sol: at(4) }, { sol: at(8) });
-    const found = [isStale("luna", 7), isStale("sol", 9), isStale("luna", 6), isStale("luna", 5), isStale("mars", 9)];
-    assert.deepEqual(await Promise.all(found), [true, true, false, false, false]);
-    await store.add(await store.list(), Buffer.from("x"), { stacks: { luna: at(7) }, publicKey: "key" });
-    assert.equal(await isStale("luna", 8), false);
-  });
 
   it("continue once a missing state is back", async () => {
     await save({}, { shared: at(1), luna: at(2) });

@@ -42,6 +42,7 @@ describe("a recovery", () => {
   });
   const secrets = resource([types.talosCluster, types.secrets], "x", { custom: true });
   const provider = resource([types.proxmoxProvider], "x", { custom: true });
+  const serial = (value: number) => resource([types.serial], "serial", { outputs: { serial: value } });
   table("decides about a state:", ([own, saved = stateAt(5, "a", secrets)]) => stateStep(saved, own), [
     ["an empty backend gets the saved one", [], "restore"],
     ["so does one that was emptied before", [stateAt(4)], "restore"],
@@ -49,6 +50,12 @@ describe("a recovery", () => {
     ["an older one is replaced", [stateAt(4, "a")], "replace"],
     ["the same one stays", [stateAt(5, "a")], "current"],
     ["a newer one stays", [stateAt(6, "a")], "newer"],
+    [
+      "an older copy that was refreshed is replaced",
+      [stateAt(6, "a", serial(1)), stateAt(5, "a", serial(2))],
+      "replace",
+    ],
+    ["a later deployment stays, whatever its time", [stateAt(4, "a", serial(3)), stateAt(5, "a", serial(2))], "newer"],
     ["another deployment stays", [stateAt(4, "b", provider, secrets)], "unrelated"],
     [
       "one that has created nothing is replaced",

@@ -1,0 +1,26 @@
+/**
+ * The serial of a state is the time of its last deployment, in milliseconds, and never falls. Pulumi's own time of a state
+ * cannot tell copies apart, because a refresh or a refused run renews it. Unlike a count, a time also puts an imported or
+ * a recovered state above all earlier ones while its cluster is down.
+ */
+import { types } from "./resource-types.ts";
+
+export const serialName = "serial";
+
+/**
+ * Returns 0 for a state from before the first serial. Returns undefined for one that cannot be compared: an import only
+ * stores the serial at its end, and a destroy that has left other resources can have deleted it with the deletion guard.
+ */
+export function serialIn(
+  resources: readonly { type: string; outputs?: Record<string, unknown> }[],
+): number | undefined {
+  const serial = resources.find(({ type }) => type === types.serial)?.outputs?.serial;
+  if (typeof serial === "number") return serial;
+  const has = (wanted: string): boolean => resources.some(({ type }) => type === wanted);
+  return has(types.deletionGuard) && !has(types.unfinishedImport) ? 0 : undefined;
+}
+
+/** Returns a serial above the given ones, even if the clock of another machine is ahead. */
+export function nextSerial(...earlier: (number | undefined)[]): number {
+  return Math.max(Date.now(), ...earlier.map((serial = 0) => serial + 1));
+}

@@ -1,0 +1,24 @@
+/**
+ * Waits until the engine has got the outputs of a component. It answers after it has written the checkpoint, but
+ * `registerOutputs` does not return that answer, so this file wraps the call.
+ * Delete this file when `registerOutputs` returns a promise.
+ * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step_executor.go (`executeRegisterResourceOutputs`).
+ */
+import * as pulumi from "@pulumi/pulumi";
+
+interface Monitor {
+  registerResourceOutputs(request: { getUrn(): string }, answer: (...result: unknown[]) => void): void;
+}
+
+/** Call it before `registerOutputs`. It also resolves if the call fails, which the SDK reports. */
+export function whenOutputsRegistered(urn: string): Promise<void> {
+  const monitor = pulumi.runtime.getMonitor() as unknown as Monitor;
+  const register = monitor.registerResourceOutputs.bind(monitor);
+  return new Promise((resolve) => {
+    monitor.registerResourceOutputs = (request, answer) =>
+      register(request, (...result) => {
+        answer(...result);
+        if (request.getUrn() === urn) resolve();
+      });
+  });
+}

@@ -1,0 +1,173 @@
+/** A cluster shows that another copy of its state has deployed it. This site has no bucket. */
+
+import assert from "node:assert/strict";
+import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { generateIdentity, identityToRecipient } from "age-encryption";
+import { serialIn } from "../../../model/serial.ts";
+import { oneNodeSite } from "../support/common-sites.ts";
+import { hooksEnded, keepCheckpoints } from "../support/kill-engine.ts";
+import { runInLab } from "../support/lab-command.ts";
+import { stopVms, withLab } from "../support/outside-pulumi.ts";
+import { runPulumi } from "../support/plain-pulumi.ts";
+
+describe("an older copy of a cluster's state", function () {
+  this.timeout(900_000);
+  keepCheckpoints();
+  const site = oneNodeSite();
+  const refusal = /the state of stack luna is an older copy: another one has deployed the cluster from \S+ at 2\d{3}-/;
+  const plain = (args: string) => `exec pulumi ${args} -s luna`;
+  const plainUp = plain("up --yes --skip-preview");
+  const leaseFault = { provider: "kubectl", argument: "orrery-state", kind: "error" } as const;
+  let [file, older, current] = ["", "", ""];
+
+  async function orrery(expected: number, line: string): Promise<string> {
+    const { code, stdout, stderr } = await runInLab(site.folder, line.split(" "));
+    assert.equal(Math.min(code, 1), expected, stdout + stderr);
+    return stdout + stderr;
+  }
+
+  const read = () => readFileSync(file, "utf8");
+  const serial = () => serialIn(JSON.parse(read()).checkpoint.latest.resources);
+  const setWorkers = (count: number) =>
+    site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count } } }));
+
+  /** Runs the engine alone, in this process. */
+  const up = async (...faults) => (await runPulumi(site.folder, "luna", "up", { faults })).failure ?? "";
+  const deploy = async () => assert.equal(await up(), "");
+
+  /** Runs `work` with the older state, and then returns to the current one. */
+  async function withOlder(work: () => Promise<unknown>): Promise<void> {
+    current = read();
+    writeFileSync(file, older);
+    await work().finally(() => writeFileSync(file, current));
+  }
+
+  /** Checks that the copy from before `work` is refused afterwards, and that the resulting state is accepted. */
+  async function outdates(work: () => Promise<unknown>): Promise<void> {
+    older = read();
+    await work();
+    await withOlder(async () => assert.match(await orrery(1, "up luna --only --yes"), refusal));
+    await orrery(0, "defragment luna");
+  }
+
+  before(async () => {
+    await site.deploy("luna");
+    // The folder only has stack files.
+    rmSync(join(site.folder, "Pulumi.yaml"));
+    [file = ""] = globSync(join(site.folder, ".orrery/lab/*/.pulumi/stacks/*/luna.json"));
+  });
+  after(() => site.remove());
+
+  it("is the copy from before any `pulumi up`, which adds no step to a preview", async () => {
+    await outdates(() => orrery(0, plainUp));
+    await orrery(0, plain("preview --expect-no-changes"));
+  });
+
+  it("changes nothing through any command, however often Pulumi has written it", async () => {
+    setWorkers(1);
+    const mark = site.mark();
+    await withOlder(async () => {
+      const before = serial();
+      await orrery(0, plain("refresh --yes --skip-preview"));
+      for (const line of [
+        plainUp,
+        `${plainUp} --target **lunawk01**`,
+        plain("preview"),
+        plain("destroy --yes --skip-preview --run-program"),
+        "up luna --only --yes --refresh",
+        "destroy luna --yes",
+        "reboot luna lunacp01 --yes",
+        "rotate luna --talos --yes",
+      ])
+        assert.match(await orrery(1, line), refusal);
+      assert.equal(serial(), before);
+    });
+    assert.deepEqual(
+      site.recordsSince(mark).filter(({ kind }) => /^(vm|talos)\./.test(kind)),
+      [],
+    );
+    setWorkers(0);
+  });
+
+  it("still serves `status`, `shutdown` and `power-on`", () =>
+    withOlder(async () => {
+      for (const line of ["status luna", "shutdown --yes --force", "power-on"]) await orrery(0, line);
+    }));
+
+  it("does not overtake the current state while the cluster cannot be asked", async () => {
+    await withOlder(async () => {
+      const before = serial();
+      assert.equal(await up(leaseFault), "");
+      assert.equal(serial(), before);
+    });
+    await deploy();
+  });
+
+  it("is refused before the add-ons change if the cluster only answers during the run", async () => {
+    const addons = (value: object) => site.edit("luna", (config) => Object.assign(config, { addons: value }));
+    addons({ reloader: true });
+    await withOlder(async () => {
+      const { failure, changes } = await runPulumi(site.folder, "luna", "up", {
+        faults: [{ ...leaseFault, times: 2 }],
+      });
+      assert.match(failure ?? "", refusal);
+      assert.deepEqual(changes, []);
+    });
+    addons({});
+  });
+
+  it("is the copy from before an `up` with --target, or one that has failed", async () => {
+    await outdates(() => orrery(0, `${plainUp} --target **lunacp01**`));
+    setWorkers(1);
+    const faults = [{ provider: "proxmoxve", operation: "create", kind: "error" } as const];
+    await outdates(async () => assert.ok(await up(...faults)));
+    setWorkers(0);
+  });
+
+  it("is never the only state: not after a killed run, a refresh with the program, a refused replacement or a refused destroy", async () => {
+    const faults = [{ ...leaseFault, operation: "patch", kind: "kill" } as const];
+    assert.ok(await up(...faults));
+    await hooksEnded();
+    await orrery(0, plain("cancel --yes"));
+    await orrery(0, plain("refresh --yes --skip-preview --run-program"));
+    await orrery(1, `${plainUp} --replace **Serial**`);
+    await orrery(1, plain("destroy --yes --skip-preview --run-program --continue-on-error --exclude **::luna-secrets"));
+    await orrery(0, "up luna --only --yes");
+  });
+
+  it("is the copy from before a rotation, even though its kubeconfig no longer works", () =>
+    outdates(() => orrery(0, "rotate luna --kubernetes --yes")));
+
+  it("stays refused after etcd is restored from its time, unlike the current state", async () => {
+    const [, snapshot] = /snapshot as (\S+)/.exec(await orrery(0, "backup luna")) ?? assert.fail();
+    await outdates(async () => {
+      await deploy();
+      await withLab(site, ({ env }) => stopVms(env, ["lunacp01"], "delete"));
+      assert.match(await orrery(1, "up luna --only --yes"), /has lost its data/);
+      await orrery(0, `restore luna --from ${snapshot}`);
+    });
+  });
+
+  it("is replaced by `recover --state-only`, although Pulumi has written it later", async () => {
+    const [key, saved] = ["key.txt", "saved.tar.age"].map((name) => join(site.folder, name));
+    const identity = await generateIdentity();
+    writeFileSync(key, identity);
+    await orrery(0, `backup --to ${saved} --public-key ${await identityToRecipient(identity)}`);
+    const latest = serial();
+    writeFileSync(file, older);
+    assert.match(await up(), refusal);
+    await orrery(0, `recover --state-only --from ${saved} --key ${key} --yes`);
+    assert.equal(serial(), latest);
+  });
+
+  it("deploys once it is accepted, and the other state is then the older one", () =>
+    outdates(async () => {
+      const copy = read();
+      await deploy();
+      older = read();
+      writeFileSync(file, copy);
+      const [, command] = /run .*(backup luna --accept-states)/.exec(await up()) ?? assert.fail();
+      assert.match(await orrery(0, command), /accepted the older state of stack luna/);
+    }));
+});
