@@ -86,7 +86,11 @@ function counts(
   });
 }
 
-/** New pods can crash for minutes, until the services that they need have started. */
-function limitOf({ state }: Cause, { isNew, timeoutSeconds }: ChangedAddon): number {
-  return isNew && state === "failed" ? timeoutSeconds : Math.min(settleSeconds, timeoutSeconds);
+/**
+ * New pods can crash for minutes, until the services that they need have started. In a small cluster, Helm has not
+ * waited for a new DaemonSet either, whose image can take as long to arrive.
+ */
+function limitOf({ state, object }: Cause, { isNew, timeoutSeconds }: ChangedAddon): number {
+  const needsTime = state === "failed" || (state === "pending" && object.startsWith("DaemonSet "));
+  return isNew && needsTime ? timeoutSeconds : Math.min(settleSeconds, timeoutSeconds);
 }

@@ -25,7 +25,7 @@ export async function readEvidence(
 ): Promise<Evidence> {
   const evidence: Evidence = {};
   try {
-    const pods = await unreadyPods(kubectl, object, downNodes(objects));
+    const pods = await unreadyPods(kubectl, object, objects);
     const [pod] = pods;
     const claim = pod && unboundClaim(pod, objects);
     Object.assign(evidence, { pod, claim, nodes: pods.map(({ spec }) => spec.nodeName ?? "") });
@@ -47,12 +47,14 @@ export async function readEvidence(
  * Returns the pods that are not ready, with the most informative one first: the newest pod on a working node. Failed
  * and terminating pods come last, because they are usually leftovers.
  */
-async function unreadyPods(kubectl: Kubectl, object: SeenObject, down: ReadonlySet<string>): Promise<SeenPod[]> {
+async function unreadyPods(kubectl: Kubectl, object: SeenObject, objects: readonly SeenObject[]): Promise<SeenPod[]> {
   if (isPod(object)) return [object as SeenPod];
   const labelSelector = isWorkload(object) || object.kind === "Job" ? selectorText(object.spec?.selector) : "";
   if (!labelSelector) return [];
   const path = `/api/v1/namespaces/${object.metadata.namespace}/pods`;
   const { items } = await readPage<SeenPod>(kubectl, path, { labelSelector });
+  // The pods of a workload all use the same network.
+  const down = downNodes(objects, items[0]);
   const rank = ({ metadata, spec, status }: SeenPod): number =>
     [down.has(spec.nodeName ?? ""), Boolean(metadata.deletionTimestamp), status?.phase === "Failed"].lastIndexOf(true);
   const created = ({ metadata }: SeenPod): string => metadata.creationTimestamp ?? "";

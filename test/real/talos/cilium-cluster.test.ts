@@ -90,6 +90,9 @@ describe("a cluster with Cilium on real Talos", () => {
   });
 
   it("connects the pods of both nodes after the first up, and has no further changes", async () => {
+    // Helm waits for neither agent, so only Orrery's own check keeps `up` from ending before them.
+    const { status } = await cluster.get("daemonset cilium --namespace=kube-system");
+    assert.equal(status.numberReady, 2);
     await cluster.assertKubernetes(oldKubernetes);
     await cluster.create(names.flatMap(webServer), "apply");
     await assertPodsConnected();

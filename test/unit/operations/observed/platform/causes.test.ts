@@ -408,6 +408,19 @@ describe("an add-on that a run has changed", () => {
     assert.deepEqual(await crashesLater(withoutCni, { hostNetwork: true }), ["Deployment n/a"]);
     assert.deepEqual(await crashesLater(withoutCni, {}), []);
     assert.deepEqual(await crashesLater(silent, { hostNetwork: true }), []);
+
+    const onDeadNode = pod("a", {}, { hostNetwork: true, nodeName: "dead" });
+    const besideDeadNode = (seconds: number): Open[] => [
+      ...[node("dead", silent), node("a", withoutCni), workload("a"), onDeadNode],
+      pod("a", seconds < 30 ? waiting("PodInitializing") : crashing, { hostNetwork: true }),
+    ];
+    assert.deepEqual(await failures(besideDeadNode), ["Deployment n/a"]);
+  });
+
+  it("has its whole timeout to pull the image of a new DaemonSet, whose crash then fails it", async () => {
+    const agents = workload("a", { desiredNumberScheduled: 1 }, "DaemonSet");
+    const at = (seconds: number): Open[] => [agents, pod("a", seconds < 300 ? waiting("PodInitializing") : crashing)];
+    assert.deepEqual([await failures(at), await failures(at, { isNew: true })], [[], ["DaemonSet n/a"]]);
   });
 
   it("has its whole timeout to recover if it is new", async () => {
