@@ -72,6 +72,8 @@ async function main(signal: AbortSignal): Promise<boolean> {
   const grep = values.grep === undefined ? [] : [`--grep=${values.grep}`];
   const command = [process.execPath, ...nodeFlags, join(import.meta.dirname, "run-files.ts"), ...files, ...grep];
 
+  // Debian leaves the programs for root out of the PATH that a user passes to sudo.
+  process.env.PATH = [process.env.PATH, "/usr/sbin", "/sbin"].join(delimiter);
   // Plugins also run the driver, in other folders.
   if (driver?.includes("/")) process.env.ORRERY_TALOS_DRIVER = resolve(driver);
   if (driver) await describeDriver();

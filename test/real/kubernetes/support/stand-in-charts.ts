@@ -1,6 +1,7 @@
 /**
- * Stand-ins for the catalogue's charts, which only the Internet has. They have the workloads and the kinds that the
- * catalogue lists. Their version is the tag of their image, and a ConfigMap has their values.
+ * Stand-ins for the catalogue's charts. They have the workloads and the kinds that the catalogue lists. Their version is
+ * the tag of their image, and a ConfigMap has their values. Cilium's real chart is tested on real Talos, because its CRDs
+ * need its operator, which takes too long to build for every commit.
  */
 import { stringify } from "yaml";
 import type { AddonPlan, Workload } from "../../../../catalogue/addon.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { findOnPath } from "../../../../setup/programs.js";
 import { SetupError } from "../../../../setup/run-quietly.js";
 
-const programs = ["apt-get", "flock", "go", "ip", "nsenter", "perl", "setpriv", "tar", "tc", "unshare"];
+const programs = ["apt-get", "flock", "go", "ip", "nsenter", "perl", "pivot_root", "setpriv", "tar", "tc", "unshare"];
 
 /** Commands that only succeed with a feature. Each runs in namespaces of its own. */
 const features = {
