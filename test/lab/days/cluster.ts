@@ -27,6 +27,7 @@ import { ruleOf } from "./meanwhile.ts";
 import { type Command, disasters, type Edit, pulumiState, rulesOf } from "./steps.ts";
 
 const stack = "luna";
+const stateFile = `.orrery/lab/state/.pulumi/stacks/orrery/${stack}.json`;
 
 /** Everything that a run can change: the lab's state, the stacks' state and the user's files. */
 const changing = [
@@ -48,6 +49,11 @@ export interface Result {
   changes: string[];
   /** Only of the Orrery CLI. */
   warnings?: string[];
+}
+
+interface Machine {
+  state: string;
+  files: Record<string, string>;
 }
 
 /** The running clusters at the start of days, by the names of their sites. Each is deployed when a day first needs it. */
@@ -87,6 +93,8 @@ export class DaysCluster {
   /** The newest snapshot of etcd. */
   snapshot!: Snapshot;
   private firstSnapshot!: Snapshot;
+  /** The cluster's state and the stack files on a second machine. */
+  private other?: Machine;
 
   /** Creates the cluster. @param edits of the usual stack files */
   async prepare(edits: readonly Edit[] = []): Promise<void> {
@@ -106,7 +114,7 @@ export class DaysCluster {
   }
 
   get deployedMs(): number {
-    const { checkpoint } = JSON.parse(this.site.read(`.orrery/lab/state/.pulumi/stacks/orrery/${stack}.json`));
+    const { checkpoint } = JSON.parse(this.site.read(stateFile));
     return Date.parse(checkpoint.latest.manifest.time);
   }
 
@@ -134,6 +142,7 @@ export class DaysCluster {
     rmSync(join(this.site.folder, "Pulumi.terra.yaml"), { force: true });
     this.copy(this.beginning, this.site.folder);
     this.snapshot = this.firstSnapshot;
+    this.other = undefined;
     for (const file of this.newSnapshots) rmSync(file);
   }
 
@@ -192,6 +201,34 @@ export class DaysCluster {
     renameSync(this.hiddenState, this.state);
   }
 
+  /** Gives a second machine the state and the stack files. */
+  copyState(): void {
+    this.other = this.machine;
+  }
+
+  /** Runs a command on the second machine, which keeps the state that results. */
+  async runOnCopy(command: Command): Promise<Result> {
+    const own = this.machine;
+    this.machine = this.other ?? own;
+    try {
+      return await this.run(command);
+    } finally {
+      this.other = this.machine;
+      this.machine = own;
+    }
+  }
+
+  private get machine(): Machine {
+    return { state: this.site.read(stateFile), files: this.files };
+  }
+
+  private set machine({ state, files }: Machine) {
+    writeFileSync(join(this.site.folder, stateFile), state);
+    this.files = files;
+    // Each machine has its own credentials, which a command writes again.
+    rmSync(join(this.site.folder, `.orrery/lab/${stack}/kubeconfig`), { force: true });
+  }
+
   /** Text of all stack files. */
   get files(): Record<string, string> {
     return Object.fromEntries(["shared", stack].map((name) => [name, this.site.read(`Pulumi.${name}.yaml`)]));
@@ -241,9 +278,9 @@ export class DaysCluster {
     const mishaps = { faults, seed: 1, previewFirst: faults.length === 0 };
     const name = "PULUMI_SKIP_CHECKPOINTS";
     const usual = process.env[name];
-    // The engine only needs to save its state after every step if it is killed.
+    // The engine only needs to save its state after every step if it is killed, or if the cluster must learn of it.
     const isKilled = faults.some(({ kind }) => kind === "kill");
-    if (isKilled) process.env[name] = "false";
+    if (isKilled || this.other) process.env[name] = "false";
     try {
       if (command.run === "orrery backup") this.snapshot = await takeSnapshot(this.site, stack, mishaps);
       if (command.run === "orrery restore") await restoreSnapshot(this.site, stack, this.snapshot, mishaps);

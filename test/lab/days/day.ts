@@ -1,12 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
+import type { WorldState } from "../../../lab/world/state.ts";
 import { stopsRun } from "../../../model/verdict.ts";
 import { byHand } from "../support/by-hand.ts";
 import { differencesFromNew, unnamed } from "../support/new-nodes.ts";
 import { hasLostEtcd, type Snapshot, snapshotProblems } from "./backups.ts";
 import type { DaysCluster, Result } from "./cluster.ts";
 import { adviceIn, commandOf } from "./conditions.ts";
+import { isHarmless, olderCopy } from "./copies.ts";
 import { falseAlarms } from "./drift.ts";
+import { type Flagged, runFlagged } from "./flags.ts";
 import { boundClaims, brokenInvariants, unfinished } from "./invariants.ts";
 import { recoverySeconds } from "./meanwhile.ts";
 import { deeds, harmToOthers } from "./others.ts";
@@ -68,6 +71,8 @@ class Player {
   private hasMishap = false;
   /** True after a change by others. `up` keeps it, so it can remain drift. */
   private hasOthers = false;
+  /** Whether a second machine has a copy of the state, and whether the cluster has changed since. */
+  private copy?: "current" | "older";
 
   constructor(cluster: DaysCluster, options: DayOptions) {
     this.options = options;
@@ -93,9 +98,14 @@ class Player {
       if (isFaultless && isUntouched && failure) this.broken.push(`the import fails: ${failure}`);
       return;
     }
+    if ("onCopy" in step) return this.onCopy(step.onCopy);
     this.refusal = undefined;
+    if ("pulumi" in step) return this.withFlags(step);
     this.log.push(textOf(step));
-    if ("lose" in step) this.cluster.lose(step.lose);
+    if ("copy" in step) {
+      this.cluster.copyState();
+      this.copy = "current";
+    } else if ("lose" in step) this.cluster.lose(step.lose);
     else if ("outside" in step) {
       const before = this.cluster.world;
       await byHand(this.cluster.site, "luna", deeds[step.outside]);
@@ -105,6 +115,43 @@ class Player {
       this.edited.push(this.cluster.files);
       this.cluster.edit(step);
     }
+  }
+
+  /** An older copy must change nothing. A current one would become the state of the day, so it runs no command. */
+  private async onCopy(step: Command): Promise<void> {
+    if (this.copy !== "older") return;
+    const before = this.cluster.world;
+    const { failure } = await this.cluster.runOnCopy(step);
+    this.log.push(`${textOf({ onCopy: step })}: ${failure === undefined ? "ok" : `failed: ${failure}`}`);
+    if (failure === undefined && !isHarmless(step)) this.broken.push(`an older copy is not refused: ${step.run}`);
+    const run = { before, after: this.cluster.world, planned: this.planned, allowDataLoss: [], readOnly: true };
+    this.broken.push(...brokenInvariants(run));
+  }
+
+  private async withFlags(step: Flagged): Promise<void> {
+    const { nodes, allowDataLoss, problems } = this.cluster.plan();
+    if (problems !== undefined) return void this.log.push(`${textOf(step)}: refused: ${problems}`);
+    this.planned = nodes;
+    const before = this.cluster.world;
+    const { failure, changes, broken } = await runFlagged(this.cluster.site, step);
+    const after = this.cluster.world;
+    this.log.push(`${textOf(step)}: ${failure === undefined ? "ok" : `failed: ${failure}`}; ${changes.join(", ")}`);
+    this.broken.push(...broken, ...lockedOut(failure));
+    this.hasMishap = true;
+    this.keepLasting(before, after);
+    this.destroyed = step.pulumi === "destroy" && Object.keys(after.parts.proxmox?.vms ?? {}).length === 0;
+    if (!this.destroyed)
+      this.broken.push(
+        ...brokenInvariants({ before, after, planned: nodes, allowDataLoss, readOnly: failure !== undefined }),
+      );
+  }
+
+  /** Returns the kinds of the records in between. */
+  private keepLasting(before: WorldState, after: WorldState): Set<string> {
+    const kinds = new Set(after.records.slice(before.records.length).map(({ kind }) => kind));
+    const lasting = lastingChanges.filter(({ kind }) => kinds.has(kind)).flatMap(({ settings }) => settings);
+    for (const setting of lasting) this.accepted = withSetting(this.accepted, this.cluster.files, setting);
+    return kinds;
   }
 
   /** If a condition has refused a command, its advice must work, and the command must then no longer be refused. */
@@ -262,9 +309,10 @@ class Player {
       // The cluster's `up` does not report undeployed changes of the shared stack.
       this.accepted = { ...this.accepted, ...own, ...(only ? {} : { shared }) };
     }
-    const kinds = new Set(after.records.slice(before.records.length).map(({ kind }) => kind));
-    const lasting = lastingChanges.filter(({ kind }) => kinds.has(kind)).flatMap(({ settings }) => settings);
-    for (const setting of lasting) this.accepted = withSetting(this.accepted, this.cluster.files, setting);
+    const kinds = this.keepLasting(before, after);
+    this.broken.push(...lockedOut(failure));
+    const hasChanged = changes.length > 0 || (step.run === "orrery rotate" && failure === undefined);
+    if (this.copy && hasChanged) this.copy = "older";
     this.destroyed = step.run.includes("destroy") && !step.stack && failure === undefined;
     const isDown = hasLostEtcd(before);
     const isRestore = step.run === "orrery restore" && (isDown || this.isRestoring);
@@ -287,6 +335,10 @@ class Player {
     if (!this.hasMishap && isDeployed && !isIdle) await this.checkDrift();
     return result;
   }
+}
+
+function lockedOut(failure = ""): string[] {
+  return olderCopy.test(failure) ? [`the current state is refused: ${failure}`] : [];
 }
 
 /** Place of a value in a stack file: the stack, then its keys. */

@@ -13,6 +13,7 @@
  * Every tenth day belongs to a downstream cluster with data (downstream.ts), and as many end in a loss and `recover` (recovery.ts).
  * After every third day comes an additional one, on which an administrator works in Proxmox VE and on the router (bystanders).
  * After the next one comes a day with an administrator's housekeeping on the VMs of the nodes (housekeeping).
+ * After the third comes one with Pulumi's flags (flags.ts), renames in the user's own program (renames.ts), or an older copy of the state (copies.ts).
  */
 import "../../support/engine.ts";
 import { fork } from "node:child_process";
@@ -30,7 +31,8 @@ import { found } from "./found.ts";
 import { HousekeepingDays } from "./housekeeping/day.ts";
 import { type HousekeepingDay, housekeepingDayOf } from "./housekeeping/steps.ts";
 import { RecoveryDays, type RecoveryStep, recoveryDayOf } from "./recovery.ts";
-import { dayOf, isRepetition, shorten } from "./search.ts";
+import { RenameDays, type RenameStep, renameDayOf } from "./renames.ts";
+import { dayOf, isRepetition, pulumiDayOf, shorten } from "./search.ts";
 import type { Step } from "./steps.ts";
 
 const help = `Plays random days on a running cluster in the lab and prints the shortest day for each problem.
@@ -46,6 +48,7 @@ Options
   --jobs <n>      days to run in parallel (default: one per processor)
   --bystanders    only days on which an administrator changes guests, disks, rules and the router
   --housekeeping  only days on which an administrator migrates, moves, resizes and restores nodes
+  --pulumi        only days with Pulumi's flags, renamed resources and older copies of the state
   --verbose       prints every day
   --help          show this text`;
 
@@ -58,6 +61,7 @@ const { values } = parseArgs({
     jobs: { type: "string", default: String(availableParallelism()) },
     bystanders: { type: "boolean", default: false },
     housekeeping: { type: "boolean", default: false },
+    pulumi: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
     help: { type: "boolean", short: "h" },
   },
@@ -79,6 +83,8 @@ interface Task {
   bystanders?: BystanderDay;
   /** Replaces `steps`. @default none */
   housekeeping?: HousekeepingDay;
+  /** Replaces `steps`. @default none */
+  renames?: RenameStep[];
 }
 
 /** A known problem. */
@@ -148,6 +154,13 @@ async function tasksOf(first: number, runs: number, seed: number): Promise<Task[
     steps: [],
     housekeeping: await housekeepingDayOf(seed, run),
   });
+  const withPulumi = async (run: number): Promise<Task> => ({
+    options: `--pulumi ${optionsOf(run)}`,
+    ...(run % 4 === 2
+      ? { steps: [], renames: await renameDayOf(seed, run) }
+      : { steps: await pulumiDayOf(seed, run, run % 4 === 0 ? "copy" : "flags") }),
+  });
+  if (values.pulumi) return Promise.all(numbers.map(withPulumi));
   if (values.housekeeping) return Promise.all(numbers.map(withHousekeeping));
   if (values.bystanders) return Promise.all(numbers.map(withBystanders));
   if (runs === 1) return Promise.all(numbers.map(usual));
@@ -155,6 +168,7 @@ async function tasksOf(first: number, runs: number, seed: number): Promise<Task[
     usual(run),
     ...(run % 3 === 0 ? [withBystanders(run / 3)] : []),
     ...(run % 3 === 1 ? [withHousekeeping((run + 2) / 3)] : []),
+    ...(run % 3 === 2 ? [withPulumi((run + 1) / 3)] : []),
   ]);
   return [...found.map((steps) => ({ options: "--runs 0", steps })), ...(await Promise.all(random))];
 }
@@ -173,7 +187,9 @@ async function work(): Promise<void> {
   const recoveryDays = new RecoveryDays(options);
   const bystanderDays = new BystanderDays(options);
   const housekeepingDays = new HousekeepingDays(options);
+  const renameDays = new RenameDays();
   const end = () => {
+    renameDays.remove();
     housekeepingDays.remove();
     bystanderDays.remove();
     recoveryDays.remove();
@@ -185,7 +201,7 @@ async function work(): Promise<void> {
   process.on("disconnect", end);
   if (!values.bystanders && !values.housekeeping) await cluster.prepare();
   process.on("message", async (task: Partial<Task> & { known: Day<unknown>[] }) => {
-    const { steps, downstream, recovery, bystanders, housekeeping, known } = task;
+    const { steps, downstream, recovery, bystanders, housekeeping, renames, known } = task;
     if (!steps) return end();
     const search = async <S>(all: S[], play: (steps: S[]) => Promise<Day<S>>): Promise<Day<S>> => {
       const attempt = (some: S[]) =>
@@ -202,7 +218,9 @@ async function work(): Promise<void> {
         ? search(bystanders.steps, (some) => bystanderDays.play({ ...bystanders, steps: some }))
         : housekeeping
           ? search(housekeeping.steps, (some) => housekeepingDays.play({ ...housekeeping, steps: some }))
-          : search(steps, (some) => special() ?? playDay(cluster, some, options)));
+          : renames
+            ? search(renames, (some) => renameDays.play(some))
+            : search(steps, (some) => special() ?? playDay(cluster, some, options)));
       process.send?.(day);
     });
   });

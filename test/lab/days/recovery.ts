@@ -152,7 +152,7 @@ export class RecoveryDays {
   }
 }
 
-function copy(from: string, to: string): void {
+export function copy(from: string, to: string): void {
   rmSync(to, { recursive: true, force: true });
   cpSync(from, to, { recursive: true, verbatimSymlinks: true, preserveTimestamps: true });
 }

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import * as fc from "fast-check";
+import { copyDays } from "./copies.ts";
 import type { Day } from "./day.ts";
-import { conditionDays, days, type Step, sharedDays, stormyDays } from "./steps.ts";
+import { conditionDays, days, flagDays, type Step, sharedDays, stormyDays } from "./steps.ts";
 
 /**
  * Returns the day of a run. The same seed and number always give the same day. Every fifth has conditions. Of the others,
@@ -10,6 +11,15 @@ import { conditionDays, days, type Step, sharedDays, stormyDays } from "./steps.
 export async function dayOf(seed: number, run: number): Promise<Step[]> {
   const usual = run % 3 === 0 ? sharedDays : run % 2 === 1 ? stormyDays : days;
   const [day = []] = await fc.sample(run % 5 === 2 ? conditionDays : usual, { seed: seed * 100_003 + run, numRuns: 1 });
+  return day;
+}
+
+/** Returns a day with Pulumi's flags, or with an older copy of the state. */
+export async function pulumiDayOf(seed: number, run: number, kind: "flags" | "copy"): Promise<Step[]> {
+  const [day = []] = await fc.sample(kind === "flags" ? flagDays : copyDays, {
+    seed: seed * 100_003 + run,
+    numRuns: 1,
+  });
   return day;
 }
 

@@ -3,11 +3,12 @@
 import * as fc from "fast-check";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import type { Column } from "../../../operations/conditions/table.ts";
+import { argsOf, type Flagged, flagged } from "./flags.ts";
 import { type Meanwhile, moments, textOfEvent } from "./meanwhile.ts";
 import { type Deed, deeds } from "./others.ts";
 
 /** One step of a day. */
-export type Step = Edit | Undo | Command | Loss | Outside;
+export type Step = Edit | Undo | Command | Loss | Outside | Flagged | Copy | OnCopy;
 
 /** Something that a user or another tool does, or a fault that lasts. */
 export interface Outside {
@@ -22,6 +23,16 @@ export interface Edit {
   to: unknown;
   /** @default luna */
   file?: "shared";
+}
+
+/** A second machine gets the state and the stack files. */
+interface Copy {
+  copy: "the state";
+}
+
+/** A command on the second machine. */
+interface OnCopy {
+  onCopy: Command;
 }
 
 /** Reverts the last edit. */
@@ -131,7 +142,7 @@ export function rulesOf({ killedAfter, fault }: Command): FaultRule[] {
 type Values = Record<string, unknown[]>;
 
 /** Changes that `up` can apply. */
-const changes: Values = {
+export const changes: Values = {
   release: ["candidate"],
   controlPlanes: [{ count: 1 }, { suffixes: [12] }, { suffixes: [12, 13, 14] }, { count: 3, memoryMiB: 6144 }],
   "workers.wk": [{ count: 0 }, { count: 1 }, { count: 3 }, { suffixes: [22] }, { count: 2, cores: 6 }],
@@ -172,7 +183,7 @@ const sharedChanges: Values = {
   "firewall.inputPolicy": ["DROP"],
 };
 
-function edits(values: Values, file?: "shared"): fc.Arbitrary<Edit> {
+export function edits(values: Values, file?: "shared"): fc.Arbitrary<Edit> {
   const all = Object.entries(values).flatMap(([set, options]) =>
     options.map((to): Edit => ({ set, to, ...(file ? { file } : {}) })),
   );
@@ -180,7 +191,7 @@ function edits(values: Values, file?: "shared"): fc.Arbitrary<Edit> {
 }
 
 const losses: Loss[] = ["lunacp02", "lunawk01", pulumiState].map((lose) => ({ lose }));
-const up = fc.constantFrom<Command["run"]>("pulumi up", "orrery up");
+export const up = fc.constantFrom<Command["run"]>("pulumi up", "orrery up");
 const change: fc.Arbitrary<Step> = fc.oneof(
   { weight: 12, arbitrary: edits(changes) },
   { weight: 2, arbitrary: edits(mistakes) },
@@ -188,8 +199,8 @@ const change: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom(...losses) },
   { weight: 2, arbitrary: fc.constant<Undo>({ undo: "the last edit" }) },
 );
-const kills = fc.constantFrom(0, 1, 2, 3, 5, 8, 13, 21);
-const faulty = fc.constantFrom(...(Object.keys(faults) as (keyof typeof faults)[]));
+export const kills = fc.constantFrom(0, 1, 2, 3, 5, 8, 13, 21);
+export const faulty = fc.constantFrom(...(Object.keys(faults) as (keyof typeof faults)[]));
 const replacement = fc.record(
   {
     run: fc.constant<Command["run"]>("orrery replace"),
@@ -369,9 +380,48 @@ export const sharedDays: fc.Arbitrary<Step[]> = fc
   )
   .map((parts) => parts.flat(2));
 
+/** One resource of each kind, and all of a node or an add-on. */
+const selectable = [
+  ...[
+    "**::lunawk01",
+    "**::lunacp02",
+    "**VmLegacy::lunawk02",
+    "**:ConfigurationApply::*",
+    "**:ConfigurationApply::lunacp01",
+  ],
+  ...[
+    "**::luna-secrets",
+    "**::luna-bootstrap",
+    "**::luna-upgrade",
+    "**::luna-minio",
+    "**::luna-*minio*",
+    "**:Network$**",
+  ],
+];
+
+/** Days on which Pulumi's flags select a part of an edit. */
+export const flagDays: fc.Arbitrary<Step[]> = fc
+  .array(
+    fc.tuple(
+      fc.array(fc.oneof({ weight: 6, arbitrary: edits(changes) }, { weight: 1, arbitrary: edits(mistakes) }), {
+        minLength: 1,
+        maxLength: 2,
+      }),
+      flagged(selectable),
+    ),
+    {
+      minLength: 1,
+      maxLength: 2,
+    },
+  )
+  .map((episodes) => episodes.flat(2));
+
 /** Formats a step: `set workers.wk.count to 3`. */
 export function textOf(step: Step): string {
   if ("outside" in step) return step.outside;
+  if ("pulumi" in step) return `pulumi ${argsOf(step).join(" ")}`;
+  if ("copy" in step) return `copy ${step.copy}`;
+  if ("onCopy" in step) return `on the copy: ${textOf(step.onCopy)}`;
   if ("undo" in step) return `take back ${step.undo}`;
   if ("lose" in step) return `lose ${step.lose}`;
   if ("set" in step) {
