@@ -15,7 +15,7 @@ import { githubWorkflows } from "../../cli/init/workflows.ts";
 export const installedCommand = "node_modules/.bin/orrery";
 
 /** Returns the workflow that a version of `init` generates. */
-export function workflowOf(name: string, version: "current" | "1.8" = "current") {
+export function workflowOf(name: string, version: "current" | "2.0" | "1.8" = "current") {
   const file = `orrery-${name}.yml`;
   if (version === "current") return parse(githubWorkflows(installedCommand)[`.github/workflows/${file}`]);
   return parse(readFileSync(join(import.meta.dirname, "../lab/released-programs", version, "workflows", file), "utf8"));

@@ -105,9 +105,17 @@ describe("a script for the Automation API", function () {
     assert.match(message, /^cannot read the status of mars: unknown stack "mars"/);
   });
 
-  it("from the manual of 1.8 still deploys", async () => {
-    copyFileSync(join(projectFolder, "test/lab/released-programs/1.8/deploy.ts"), join(site.folder, "old.ts"));
-    assert.match(await type("npx orrery exec --lab node old.ts luna --yes"), /Kubernetes API: https:/);
+  it("of the last release still deploys, and gets the documented fields", async () => {
+    for (const name of ["deploy.ts", "report.ts"])
+      copyFileSync(join(projectFolder, "test/lab/released-programs/2.0", name), join(site.folder, `old-${name}`));
+    site.edit("luna", (config) => Object.assign(config, { nodes: { labels: { team: "a" } } }));
+    assert.match(
+      await type("npx orrery exec --lab node old-deploy.ts luna --yes"),
+      /Updating \(luna\).*luna: healthy/s,
+    );
+    const { plan, status } = await evaluate('(await import("./old-report.ts")).default(await open("luna"))');
+    assert.deepEqual([plan.result, plan.refusals, status.ok], ["unchanged", [], true]);
+    assert.match(status.health, /^healthy/);
   });
 
   it("gets the problems of an unhealthy cluster", async () => {

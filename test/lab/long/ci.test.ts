@@ -171,16 +171,17 @@ describe("the workflows for GitHub", function () {
     await publish("git checkout");
   });
 
-  it("of 1.8 still review, deploy and check for drift", async () => {
-    const version = "1.8";
-    commit((config) => Object.assign(config.workers.wk, { labels: { team: "a" } }));
-    await job("review", "preview", 0, { version });
-    assert.match(comments[1].body, /## Orrery: luna will change/);
-    const all = ["shared: success", "staging luna: success", "production sol: success"];
-    const { staging } = await deploy("workflow_dispatch", all, { version });
-    assert.match(staging.log, /\d+ updated/);
-    assert.match((await job("nightly", "drift", 0, { version })).read("summary"), /^## Orrery: no drift/);
-  });
+  for (const version of ["1.8", "2.0"]) {
+    it(`of ${version} still review, deploy and check for drift`, async () => {
+      commit((config) => Object.assign(config.workers.wk, { labels: { team: `v${version}` } }));
+      await job("review", "preview", 0, { version });
+      assert.match(comments[1].body, /## Orrery: luna will change/);
+      const all = ["shared: success", "staging luna: success", "production sol: success"];
+      const { staging } = await deploy("workflow_dispatch", all, { version });
+      assert.match(staging.log, /\d+ updated/);
+      assert.match((await job("nightly", "drift", 0, { version })).read("summary"), /^## Orrery: no drift/);
+    });
+  }
 
   it("post the comment for a refused change, as those of 1.8 do", async () => {
     const before = site.read("Pulumi.luna.yaml");

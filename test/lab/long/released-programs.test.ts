@@ -1,8 +1,11 @@
 /** Runs the programs in `test/lab/released-programs` with the current exports. */
 import assert from "node:assert/strict";
-import { copyFileSync, globSync } from "node:fs";
+import { copyFileSync, globSync, mkdirSync } from "node:fs";
 import { type ModuleHooks, registerHooks } from "node:module";
 import { join } from "node:path";
+import { useAddonsOf } from "../../../catalogue/plan/addon-folder.ts";
+import { readStackFiles } from "../../../config/load.ts";
+import { planCluster } from "../../../stacks/plan/plan.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -34,8 +37,11 @@ describe("programs of the last release", () => {
   }
 
   before(async () => {
-    const exported = import.meta.resolve("../../../stacks/public.ts");
-    hooks = registerHooks({ resolve: (name, context, next) => next(name === "orrery" ? exported : name, context) });
+    const exported = {
+      orrery: import.meta.resolve("../../../stacks/public.ts"),
+      "orrery/addon": import.meta.resolve("../../../catalogue/public.ts"),
+    };
+    hooks = registerHooks({ resolve: (name, context, next) => next(exported[name] ?? name, context) });
     for (const file of filesOf("Pulumi.*.yaml")) copyFileSync(join(releases, file), join(site.folder, file));
     await site.succeed("up shared");
   });
@@ -61,6 +67,24 @@ describe("programs of the last release", () => {
     });
   }
 
+  for (const file of filesOf("*/addon.ts")) {
+    it(`${file} adds an add-on to the catalogue`, () => {
+      const own = new TestSite();
+      mkdirSync(join(own.folder, "addons"));
+      copyFileSync(join(releases, file), join(own.folder, "addons/podinfo.ts"));
+      own.edit("luna", (config) => Object.assign(config, { addons: { podinfo: { settings: { message: "hi" } } } }));
+      try {
+        useAddonsOf(own.folder);
+        const { addons } = planCluster("luna", readStackFiles(own.folder));
+        const { values } = addons.find(({ name }) => name === "podinfo") ?? assert.fail();
+        assert.deepEqual(values, { replicaCount: 2, ui: { message: "hi" } });
+      } finally {
+        useAddonsOf(work);
+        own.remove();
+      }
+    });
+  }
+
   for (const file of filesOf("*/mocks.ts")) {
     it(`${file} runs a composed program with Orrery's mocks`, async () => {
       const { vms, outputs } = await run(file);
@@ -68,6 +92,8 @@ describe("programs of the last release", () => {
       assert.equal(outputs.ownAddress, "102 https://[fd00:102::10]:6443");
       assert.deepEqual(outputs.ownVersions, Array(2).fill(["stable", "v1.14.1", "1.35.12", "1.20.5"]));
       assert.deepEqual(outputs.ownNodes, Array(2).fill("lunacp01 controlplane"));
+      assert.match(outputs.ownImage.schematic, /^[0-9a-f]{64}$/);
+      assert.equal(outputs.ownAccess[0], "https://[fd00:102::10]:6443");
       assert.ok(outputs.ownAddons.includes("cilium 1.20.5 direct"));
     });
   }

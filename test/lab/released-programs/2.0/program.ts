@@ -29,8 +29,15 @@ const compose: orrery.Compose = (plan: orrery.StackPlan) => {
   const versions: orrery.ClusterVersions[] = [plan.versions, cluster.versions];
   const nodes: orrery.NodeSummary[] = [...plan.nodes, ...cluster.nodes];
   const addons: orrery.AddonSummary[] = [...plan.addons, ...platform.addons];
+  const settings: orrery.ClusterConfig = plan.settings;
+  const { schematic, installer, fileIds } = image.image;
+  const { vyos, frr } = network.routerConfiguration;
   return {
-    ownAddress: `${plan.settings.id} ${plan.endpoint}`,
+    ownAddress: `${settings.id} ${plan.endpoint}`,
+    ownImage: { schematic, installer, fileIds, ready: image.ready },
+    ownNetwork: { securityGroup: network.securityGroup, vyos, frr },
+    ownAccess: [cluster.endpoint, cluster.kubeconfig, cluster.talosconfig, cluster.snapshotPassword],
+    ownWaits: [...network.ready, cluster.ready, ...platform.resourcesOf("cilium")].map(({ urn }) => urn),
     ownVersions: versions.map(({ release, talos, kubernetes, cilium }) => [release, talos, kubernetes, cilium]),
     ownNodes: nodes.map(({ name, role }) => `${name} ${role}`),
     ownAddons: addons.map(({ name, version, delivery }) => `${name} ${version} ${delivery}`),
