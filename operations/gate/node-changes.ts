@@ -99,9 +99,15 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
       if (!checked) return;
       const { running, next, trial, isUpgrade } = checked;
       const hadAlarm = alarmTypes(etcd).length > 0;
-      if (changesOnlyInstaller(running, next) || (hadAlarm && changedPathsOf(running, next).length === 0)) return;
-
-      const update = await this.nodeUpdateOf(node, running, next, tools);
+      const skipsGate = changesOnlyInstaller(running, next) || (hadAlarm && changedPathsOf(running, next).length === 0);
+      const update = skipsGate ? undefined : await this.nodeUpdateOf(node, running, next, tools);
+      // The provider sends the configuration itself, without the client's check. Before a reboot, the gate checks.
+      if (!update?.reboot) {
+        await tools.talosctl.requireOwnMachine(node).catch((error: unknown) => {
+          throw refusal(this.options, name, error);
+        });
+      }
+      if (!update) return;
       const needsTrial = this.options.requireReady && changedUplinkKeys(running, next).length > 0;
       await this.gate.enter(node, tools, update, {
         etcd: isUpgrade || isDown ? undefined : etcd,
@@ -201,8 +207,6 @@ export class NodeChanges extends Operation<NodeChangesOptions> {
     const next = await machineConfiguration(name);
     const trial = new UplinkTrial(node, this.options, tools);
     const running = await trial.afterEarlierTrial(await this.runningConfiguration(node, tools));
-    // The provider sends the configuration itself, so the client's check does not cover it.
-    await tools.talosctl.requireOwnMachine(node).catch((error) => Promise.reject(refusal(this.options, name, error)));
     refuseIf(name, await configurationProblem(node, running, next, cluster, tools.talosctl));
     await this.options.prepare(node, running, next, tools);
 

@@ -55,7 +55,7 @@ describe("a node whose address another node has got", () => {
   it("gets no configuration from the provider, neither a changed one nor its first", async () => {
     const labeled = { machine: { nodeLabels: { tier: "web" } } };
     swapAddresses();
-    await assert.rejects(rig.change("node21", labeled), taken);
+    await assert.rejects(rig.change("node21", labeled), /fd00:102::21 is the node node22; give that node its own/);
     await withWorker((node, { talosctl }) => assert.rejects(probeOwnMachine(node, talosctl), taken));
     swapAddresses();
     await rig.change("node21", labeled);

@@ -576,6 +576,15 @@ describe("gate for changes to running nodes", () => {
     for (const calls of parts) assert.equal(new Set(calls).size, calls.length, tools.record);
   });
 
+  for (const reboot of ["with", "without"] as const) {
+    it(`refuses a change ${reboot} a reboot if the machine reports the name of another node`, async () => {
+      dryRun("10.0.0.21", "solwk01", reboot);
+      tools.answer("10.0.0.21", "get nodename -o json", JSON.stringify({ spec: { nodename: "solwk02" } }));
+      await assert.rejects(gate().before("solwk01"), /the machine at 10.0.0.21 is the node solwk02, not solwk01/);
+      assert.deepEqual(tools.calls(/ (cordon|drain) /), []);
+    });
+  }
+
   it("keeps a node cordoned that was cordoned before, and reports it", async () => {
     kubernetes({ solwk01: { cordoned: true } });
     dryRun("10.0.0.21", "solwk01", "with");
