@@ -29,7 +29,7 @@ function commandIn(line: CommandLine | undefined): EngineCommand {
   return engineCommandOf(isClear ? line.args : undefined, line?.env ?? process.env);
 }
 
-/** The Automation API starts the engine of an inline program as a child. Two with the same stack cannot be told apart. */
+/** The Automation API starts the engine of an inline program as a child. Two with the same stack look alike. */
 function inlineEngine(): CommandLine | undefined {
   const engines = childrenRunning("pulumi").filter(({ args }) => {
     const call = pulumiArguments(args);

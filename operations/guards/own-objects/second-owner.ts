@@ -137,6 +137,12 @@ export async function deletionProblem(
     return access !== undefined && uidOf(await readResourceObject(access, live)) === uidOf(live);
   };
   const releases = others.flatMap(({ object }) => (object && !isSameObject(object, live) ? object : []));
+  // A release that has adopted an object has also replaced the marks of the first one, so only its manifest tells.
+  const ownReleases = isRelease(live) ? others.filter(({ isOwn, object }) => isOwn && object && isRelease(object)) : [];
+  const charted = await chartedObjects(
+    kubeconfig,
+    ownReleases.flatMap((each) => (objects.hasProvider(each, provider) && each.object) || []),
+  );
   for (const deleted of new Set([live, ...(await deletedObjects(kubeconfig, live))])) {
     const start = `cannot delete ${labelOf(live)}: `;
     const what = deleted === live ? "it" : `its ${labelOf(deleted)}`;
@@ -148,11 +154,25 @@ export async function deletionProblem(
       if (isSame) return `${start}${titleOfResource(other)} still has ${what}; ${hint}`;
       return `${start}${labelOf(other.object)} would be deleted with ${what}, but ${titleOfResource(other)} still has that object; ${hint}`;
     }
+    const first = charted.find(({ release, object }) => !isSameObject(release, live) && isSameObject(object, deleted));
+    if (first) return `${start}the ${labelOf(first.release)} still has ${what}; ${hint}`;
     const isOfItself = isRelease(live) && isOfRelease(originOf(deleted), live.metadata);
     const chart = owner === "user" && !isOfItself && (await chartWith(objects, kubeconfig, deleted, releases));
     if (chart) return `${start}${chart} still has ${what}; ${hint}`;
   }
   return undefined;
+}
+
+/** Returns the objects in the deployed manifests of Helm releases. */
+async function chartedObjects(
+  kubeconfig: KubeconfigText,
+  releases: readonly KubernetesObject[],
+): Promise<{ release: KubernetesObject; object: KubernetesObject }[]> {
+  const all = releases.map(async (release) => {
+    const items = ((await readResourceObject(kubeconfig, release))?.items ?? []) as KubernetesObject[];
+    return items.map((object) => ({ release, object }));
+  });
+  return (await Promise.all(all)).flat();
 }
 
 /**

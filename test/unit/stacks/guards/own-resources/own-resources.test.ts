@@ -317,6 +317,12 @@ describe("the Kubernetes resources of the user's program", () => {
   ]);
 
   const second = { here: [login], planned: [renamed], steps: [remove("login", login)] };
+  const adopted = {
+    here: [inChart, record([login]), record([login], "blog")],
+    stored: [resource("blog", release("blog"))],
+    planned: [resource("blog", release("blog"))],
+    steps: [remove("web", release())],
+  };
   table("do not delete an object", run, [
     [
       "that another resource has",
@@ -368,9 +374,20 @@ describe("the Kubernetes resources of the user's program", () => {
       /still has it; .*state delete/,
     ],
     ["nor its chart", { ...withChart, steps: [remove("web", release(), { isOfAddon: true })] }, /still has its Secret/],
+    ["that their release has adopted from another one", adopted, /Helm release shop\/blog still has its Secret/],
+    [
+      "nor an add-on that has adopted it from one",
+      { ...adopted, steps: [remove("web", release(), { isOfAddon: true })] },
+      /Helm release shop\/blog still has its Secret/,
+    ],
   ]);
 
   table("can be deleted", run, [
+    [
+      "beside a release with other objects",
+      { ...adopted, here: [inChart, record([login]), record([shop], "blog")] },
+      "allowed",
+    ],
     ["without another owner", { ...second, planned: [] }, "allowed"],
     ["with retainOnDelete", { ...second, steps: [remove("login", login, retained)] }, "allowed"],
     ["beside a patch", { ...second, planned: [{ ...renamed, ...asPatch(login) }] }, "allowed"],
