@@ -23,6 +23,8 @@ export interface Day<S = Step> {
   broken: string[];
   /** Log of the day, for repeating it. */
   log: string[];
+  /** Flags, renames and commands on an older copy, each with its outcome. @default none */
+  played?: string[];
 }
 
 export interface DayOptions {
@@ -40,12 +42,13 @@ export async function playDay(cluster: DaysCluster, steps: Step[], options: DayO
   }
   if (!player.isOver) await player.settle(steps);
   if (!player.isOver) await player.restoreAll();
-  return { steps, broken: player.broken, log: player.log };
+  return { steps, broken: player.broken, log: player.log, played: player.played };
 }
 
 class Player {
   readonly broken: string[] = [];
   readonly log: string[] = [];
+  readonly played: string[] = [];
   private readonly cluster: DaysCluster;
   private readonly options: DayOptions;
   /** Stack files of the last successful `up`. */
@@ -123,7 +126,9 @@ class Player {
     const before = this.cluster.world;
     const { failure } = await this.cluster.runOnCopy(step);
     this.log.push(`${textOf({ onCopy: step })}: ${failure === undefined ? "ok" : `failed: ${failure}`}`);
-    if (failure === undefined && !isHarmless(step)) this.broken.push(`an older copy is not refused: ${step.run}`);
+    const isRefused = olderCopy.test(failure ?? "");
+    if (!isRefused && !isHarmless(step)) this.broken.push(`an older copy is not refused as such: ${step.run}`);
+    this.played.push(`older copy: ${isRefused ? "refused" : "only read"}`);
     const run = { before, after: this.cluster.world, planned: this.planned, allowDataLoss: [], readOnly: true };
     this.broken.push(...brokenInvariants(run));
   }
@@ -133,12 +138,15 @@ class Player {
     if (problems !== undefined) return void this.log.push(`${textOf(step)}: refused: ${problems}`);
     this.planned = nodes;
     const before = this.cluster.world;
-    const { failure, changes, broken } = await runFlagged(this.cluster.site, step);
+    const { failure, changes, broken, played } = await runFlagged(this.cluster.site, step);
     const after = this.cluster.world;
     this.log.push(`${textOf(step)}: ${failure === undefined ? "ok" : `failed: ${failure}`}; ${changes.join(", ")}`);
     this.broken.push(...broken, ...lockedOut(failure));
+    this.played.push(...played);
     this.hasMishap = true;
     this.keepLasting(before, after);
+    const isWhole = step.pulumi === "up" && !step.target && !step.exclude && failure === undefined;
+    if (isWhole) this.accepted = this.cluster.files;
     this.destroyed = step.pulumi === "destroy" && Object.keys(after.parts.proxmox?.vms ?? {}).length === 0;
     if (!this.destroyed)
       this.broken.push(

@@ -104,9 +104,11 @@ async function lead(): Promise<void> {
   const count = tasks.length;
   const limitMs = values.minutes === undefined ? Number.POSITIVE_INFINITY : number(values.minutes) * 60_000;
   const problems: Problem[] = [];
+  const played: string[] = [];
   let done = 0;
   const take = ({ options }: Task, day: Day<unknown>) => {
     done += 1;
+    played.push(...(day.played ?? []));
     if (values.verbose) console.log(`${options}: ${day.broken.join("; ") || "good"}\n${indent(day.log)}`);
     if (done % 50 === 0) tell(`${done} of ${count} days, ${problems.length} problems`);
     if (day.broken.length === 0) return;
@@ -134,6 +136,8 @@ async function lead(): Promise<void> {
   };
   await Promise.all(Array.from({ length: Math.min(number(values.jobs), count) }, play));
   const seconds = Math.round((performance.now() - startedMs) / 1000);
+  const counts = [...Map.groupBy(played.sort(), (each) => each)].map(([each, { length }]) => `${length} x ${each}`);
+  if (counts.length > 0) console.log(`\nPlayed:\n${indent(counts)}`);
   console.log(`\n${done} days with seed ${values.seed} in ${seconds} s: ${problems.length} problems`);
   for (const { day, count } of problems) console.log(`${count} x ${day.broken[0]?.split("\n")[0]}`);
   process.exitCode = problems.length > 0 ? 1 : 0;

@@ -36,15 +36,25 @@ interface Program {
 }
 
 const names = Object.keys(objects) as Name[];
-const rename = fc.record({ rename: fc.constantFrom(...names), withAlias: fc.boolean() }).map((step) => [step]);
-const command = weighted<RenameStep>(
-  [1, one<RenameStep>({ pulumi: "up" }, { pulumi: "up", skipPreview: true, continueOnError: true })],
-  [1, flagged(names.flatMap((name) => [`**::${name}`, `**::${name}-1`])).map((step) => [step])],
+const renames = (...some: Name[]) =>
+  fc.record({ rename: fc.constantFrom(...some), withAlias: fc.boolean() }).map((step) => [step]);
+const commandFor = (name: Name) =>
+  weighted<RenameStep>(
+    [1, one<RenameStep>({ pulumi: "up" }, { pulumi: "up", skipPreview: true, continueOnError: true })],
+    [3, flagged([`**::${name}`, `**::${name}-1`, `**::${name}*`, "**::settings*"]).map((step) => [step])],
+  );
+
+/** The flags select the old name of a renamed resource, its new one, both, or another resource. */
+const episode = weighted(
+  ...names.map((name): [number, fc.Arbitrary<RenameStep[]>] => [
+    1,
+    all<RenameStep>(renames(name), maybe(renames(...names)), maybe(one({ edit: "the ConfigMap" })), commandFor(name)),
+  ]),
 );
-const episode = all<RenameStep>(rename, maybe(rename), maybe(one<RenameStep>({ edit: "the ConfigMap" })), command);
 
 export async function renameDayOf(seed: number, run: number): Promise<RenameStep[]> {
-  const [day = []] = await fc.sample(all(episode, maybe(episode)), { seed: seed * 100_003 + run, numRuns: 1 });
+  const options = { seed: seed * 100_003 + run, numRuns: 1, unbiased: true };
+  const [day = []] = await fc.sample(all(episode, episode, maybe(episode)), options);
   return day;
 }
 
@@ -66,18 +76,18 @@ export class RenameDays {
     this.prepared ??= this.prepare();
     await this.prepared;
     copy(this.beginning, this.site.folder);
-    const day: Day<RenameStep> = { steps, broken: [], log: [] };
+    const played: string[] = [];
+    const day: Day<RenameStep> = { steps, broken: [], log: [], played };
     const program: Program = { renames: {}, unaliased: [], value: 0 };
-    const first = this.identities();
     const run = async (step: Flagged) => {
+      const before = this.identities();
       const result = await runFlagged(this.site, step, () => this.deploy(program));
       const { failure, changes, broken } = result;
       day.log.push(`pulumi ${argsOf(step).join(" ")}: ${failure ? `failed: ${failure}` : "ok"}; ${changes.join(", ")}`);
-      const now = this.identities();
-      day.broken.push(
-        ...broken,
-        ...first.filter((each) => !now.includes(each)).map((each) => `an object is lost: ${each}`),
-      );
+      played.push(...result.played.map((each) => `after a rename, ${each}`));
+      const now = this.isDestroyedBy(step) ? before : this.identities();
+      const lost = before.filter((each) => !now.includes(each) && !isRequested(step, each, now));
+      day.broken.push(...broken, ...lost.map((each) => `an object is lost: ${each}`));
       return result;
     };
 
@@ -91,8 +101,9 @@ export class RenameDays {
         program.unaliased = program.unaliased.filter((name) => name !== step.rename);
         if (!step.withAlias) program.unaliased.push(step.rename);
         day.log.push(`rename ${step.rename} ${step.withAlias ? "with" : "without"} an alias`);
+        played.push(`rename ${step.withAlias ? "with" : "without"} an alias`);
       }
-      if (day.broken.length > 0) return day;
+      if (day.broken.length > 0 || ("pulumi" in step && this.isDestroyedBy(step))) return day;
     }
 
     // The way out of each refusal.
@@ -100,6 +111,8 @@ export class RenameDays {
     day.log.push("add the missing aliases");
     const { failure } = await run({ pulumi: "up", skipPreview: true });
     if (failure) day.broken.push(`aliases do not help: ${failure}`);
+    const left = this.identities();
+    if (left.length !== names.length + 1) day.broken.push(`the cluster only has: ${left.join(", ")}`);
     const value = (this.live()[objects.settings]?.data as { value?: string } | undefined)?.value;
     if (day.broken.length === 0 && value !== String(program.value))
       day.broken.push(`the ConfigMap has the value ${value}`);
@@ -155,6 +168,11 @@ export class RenameDays {
     copy(this.site.folder, this.beginning);
   }
 
+  /** An `--exclude` that matches no resource leaves a whole destroy. */
+  private isDestroyedBy({ pulumi }: Flagged): boolean {
+    return pulumi === "destroy" && this.site.resources().length === 0;
+  }
+
   private live() {
     const [cluster] = Object.values(this.site.world().parts.kubernetes?.clusters ?? {});
     return cluster?.objects ?? {};
@@ -166,4 +184,15 @@ export class RenameDays {
     const existing = Object.values(objects).filter((key) => live[key] && !live[key].metadata.deletionTimestamp);
     return [...existing.map((key) => `${key} ${live[key]?.metadata.uid}`), ...boundClaims(this.site.world())];
   }
+}
+
+/**
+ * Returns whether the user has asked to delete or to recreate an object, by a name that it has or had. No flag permits
+ * that for an object that takes the volume along.
+ */
+function isRequested({ pulumi, target, replace }: Flagged, identity: string, now: string[]): boolean {
+  const name = (["login", "settings"] as const).find((each) => identity.startsWith(`${objects[each]} `));
+  if (!name) return false;
+  if (pulumi === "destroy") return target?.includes(name) === true;
+  return replace?.includes(name) === true && now.some((each) => each.startsWith(`${objects[name]} `));
 }

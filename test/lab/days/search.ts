@@ -19,6 +19,7 @@ export async function pulumiDayOf(seed: number, run: number, kind: "flags" | "co
   const [day = []] = await fc.sample(kind === "flags" ? flagDays : copyDays, {
     seed: seed * 100_003 + run,
     numRuns: 1,
+    unbiased: true,
   });
   return day;
 }

@@ -3,9 +3,10 @@
 import * as fc from "fast-check";
 import type { FaultRule } from "../../../lab/world/faults.ts";
 import type { Column } from "../../../operations/conditions/table.ts";
-import { argsOf, type Flagged, flagged } from "./flags.ts";
+import { argsOf, type Flagged, flagged, wholeDestroys } from "./flags.ts";
 import { type Meanwhile, moments, textOfEvent } from "./meanwhile.ts";
 import { type Deed, deeds } from "./others.ts";
+import { all, weighted } from "./sequences.ts";
 
 /** One step of a day. */
 export type Step = Edit | Undo | Command | Loss | Outside | Flagged | Copy | OnCopy;
@@ -184,10 +185,10 @@ const sharedChanges: Values = {
 };
 
 export function edits(values: Values, file?: "shared"): fc.Arbitrary<Edit> {
-  const all = Object.entries(values).flatMap(([set, options]) =>
+  const each = Object.entries(values).flatMap(([set, options]) =>
     options.map((to): Edit => ({ set, to, ...(file ? { file } : {}) })),
   );
-  return fc.constantFrom(...all);
+  return fc.constantFrom(...each);
 }
 
 const losses: Loss[] = ["lunacp02", "lunawk01", pulumiState].map((lose) => ({ lose }));
@@ -380,41 +381,39 @@ export const sharedDays: fc.Arbitrary<Step[]> = fc
   )
   .map((parts) => parts.flat(2));
 
-/** One resource of each kind, and all of a node or an add-on. */
+/** One resource of each kind, all of a node or an add-on, and all of a kind or a component. */
 const selectable = [
-  ...[
-    "**::lunawk01",
-    "**::lunacp02",
-    "**VmLegacy::lunawk02",
-    "**:ConfigurationApply::*",
-    "**:ConfigurationApply::lunacp01",
-  ],
-  ...[
-    "**::luna-secrets",
-    "**::luna-bootstrap",
-    "**::luna-upgrade",
-    "**::luna-minio",
-    "**::luna-*minio*",
-    "**:Network$**",
-  ],
+  ...["**::lunawk01", "**::lunacp02", "**VmLegacy::lunawk02", "**:ConfigurationApply::lunacp01"],
+  ...["**::luna-secrets", "**::luna-bootstrap", "**::luna-upgrade", "**::luna-minio", "**::luna-*minio*"],
+  ...["**::lunawk*", "**:ConfigurationApply::*", "**VmLegacy::*"],
+  ...["**:Network$**", "**:TalosCluster$**", "**:PlatformAddons$**"],
 ];
 
-/** Days on which Pulumi's flags select a part of an edit. */
-export const flagDays: fc.Arbitrary<Step[]> = fc
-  .array(
-    fc.tuple(
-      fc.array(fc.oneof({ weight: 6, arbitrary: edits(changes) }, { weight: 1, arbitrary: edits(mistakes) }), {
-        minLength: 1,
-        maxLength: 2,
-      }),
-      flagged(selectable),
-    ),
-    {
-      minLength: 1,
-      maxLength: 2,
-    },
-  )
-  .map((episodes) => episodes.flat(2));
+/** Edits of all nodes, so that a selection divides the work. */
+const broadChanges: Values = {
+  release: ["candidate"],
+  "nodes.memoryMiB": [6144],
+  "nodes.labels": [{ rack: "a1" }],
+  "machine.patches": changes["machine.patches"] ?? [],
+};
+
+const flagEdits = fc.array(
+  fc.oneof(
+    { weight: 6, arbitrary: edits(changes) },
+    { weight: 3, arbitrary: edits(broadChanges) },
+    { weight: 1, arbitrary: edits(mistakes) },
+  ),
+  { minLength: 1, maxLength: 2 },
+);
+
+/** Days on which Pulumi's flags select parts of an edit. Every third ends with a destroy. */
+export const flagDays: fc.Arbitrary<Step[]> = all<Step>(
+  flagEdits,
+  fc.array(flagged(selectable), { minLength: 1, maxLength: 2 }),
+  weighted<Step>([1, flagEdits], [1, fc.constant([])]),
+  fc.array(flagged(selectable), { minLength: 1, maxLength: 1 }),
+  weighted<Step>([1, wholeDestroys.map((step) => [step])], [2, fc.constant([])]),
+);
 
 /** Formats a step: `set workers.wk.count to 3`. */
 export function textOf(step: Step): string {
