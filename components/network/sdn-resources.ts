@@ -35,8 +35,10 @@ export class SdnResources {
     const own = [...names, ...deployedNames(context)];
     this.context = context;
     this.objects = new ApiResources("sdn", context, (wanted, deployed) => planSdnObject(api, wanted, deployed));
+    // In an inline program, a hook cannot ask for this.
+    const isPreview = pulumi.runtime.isDryRun();
     this.bridges = new ApiResources("bridge", context, (wanted, deployed) =>
-      wanted ? planBridge(api, own, wanted, deployed) : planDisconnection(context, deployed),
+      wanted ? planBridge(api, own, wanted, deployed) : planDisconnection(context, deployed, isPreview),
     );
     this.vnets.push(...storedSdn(context.state).vnets.values());
     const removal = this.objects.deletionHook("own-subnet", ({ oldOutputs = {} }) =>
@@ -96,8 +98,12 @@ export class SdnResources {
  * Refuses to delete the check of a bridge while guests use it. That step follows the deletion of Orrery's VMs, and precedes
  * those of the subnets and the VNet. A preview still finds these VMs, and reports the guard before the first change instead.
  */
-async function planDisconnection({ api, state }: ApiContext, bridge: Bridge | undefined): Promise<ChangePlan> {
-  if (pulumi.runtime.isDryRun()) return { changes: [] };
+async function planDisconnection(
+  { api, state }: ApiContext,
+  bridge: Bridge | undefined,
+  isPreview: boolean,
+): Promise<ChangePlan> {
+  if (isPreview) return { changes: [] };
   const stored = storedSdn(state);
   const vnets = [...stored.vnets.values()].filter(({ id }) => id === bridge?.vnet);
   // The engine can delete the guests of a user's own program later.

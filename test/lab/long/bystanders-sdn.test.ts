@@ -57,6 +57,14 @@ describe("the SDN with guests and objects of others", () => {
     await isRefused(() => site.succeed("destroy luna --yes"), reason);
     await isRefused(() => destroy("luna"), reason);
     change(({ vms }) => Object.assign(vms[200]?.config.networkDevices[0], { bridge: "office" }));
+    // The cluster's own VMs still exist in a preview.
+    let plan = "";
+    const onOutput = (text: string) => (plan += text);
+    await withPulumi(site, "luna", (plain, options) =>
+      plain.previewDestroy({ ...options, runProgram: true, onOutput }),
+    );
+    assert.match(plan, /VNet vnet102/);
+    assert.doesNotMatch(plan, /cannot delete/);
     assert.equal(await destroy("luna"), "");
     assert.deepEqual([Object.keys(proxmox().vms), proxmox().sdn.applied["vnet/vnet102"]], [["200"], undefined]);
   });
