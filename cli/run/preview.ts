@@ -47,7 +47,7 @@ export async function preview(run: StackRun): Promise<void> {
   const { plan, outcome } = run;
   for (const label of interruptedUpdates(stack.opened).map(labelOf))
     outcome.warnings.push(
-      `an update of ${label} has not finished, so \`up\` can change or restart it even if this plan does not`,
+      `an update of ${label} has not finished, so \`up\` can change or restart it even if this plan does not, or find that the change is already made`,
     );
   if (request.lab && plan) await setLabSecrets(run.stack, engine.folders, plan);
   await previewStack(run, stack, afterShared).catch((error: unknown) => {

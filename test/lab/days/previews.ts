@@ -19,9 +19,12 @@ export function previewErrors(
     records.filter((each) => each.kind === kind && each.subject === node).length;
   const announced = (kind: EffectKind, node: string | undefined) =>
     (preview.effects ?? []).filter((each) => each.kind === kind && each.node === node).length;
+  // After a kill, `orrery up` refreshes such a VM, and `pulumi up` restarts it again. A preview must name the worse case.
+  const mayBeDone = (node: string) =>
+    preview.warnings.some((text) => text.startsWith(`an update of VM ${node} has not finished`));
   const compare = (kind: EffectKind, node: string, done: number, unknown = 0) => {
     const named = announced(kind, node);
-    const isWrong = done > named + unknown || (isComplete && done < named);
+    const isWrong = done > named + unknown || (isComplete && done < named && !(kind === "reboot" && mayBeDone(node)));
     return isWrong && `${node}: the preview names ${named} of ${kind}, but up made ${done}`;
   };
   const ofNodes = Object.entries(before.parts.talos?.machines ?? {}).flatMap(([key, { active, phase }]) => {
