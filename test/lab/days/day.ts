@@ -120,9 +120,10 @@ class Player {
     }
   }
 
-  /** An older copy must change nothing. A current one would become the state of the day, so it runs no command. */
+  /** An older copy must change nothing. A current one would become the state of the day, so `up` must outdate it first. */
   private async onCopy(step: Command): Promise<void> {
-    if (this.copy !== "older") return;
+    if (this.copy === "current") await this.command({ run: "orrery up" });
+    if (this.copy !== "older" || this.isOver) return;
     const before = this.cluster.world;
     const { failure } = await this.cluster.runOnCopy(step);
     this.log.push(`${textOf({ onCopy: step })}: ${failure === undefined ? "ok" : `failed: ${failure}`}`);
@@ -319,7 +320,7 @@ class Player {
     }
     const kinds = this.keepLasting(before, after);
     this.broken.push(...lockedOut(failure));
-    const hasChanged = changes.length > 0 || (step.run === "orrery rotate" && failure === undefined);
+    const hasChanged = changes.length > 0 || (/orrery rotate|pulumi up/.test(step.run) && failure === undefined);
     if (this.copy && hasChanged) this.copy = "older";
     this.destroyed = step.run.includes("destroy") && !step.stack && failure === undefined;
     const isDown = hasLostEtcd(before);

@@ -16,6 +16,8 @@ export interface FlaggedRun {
   /** Patterns of URNs. @default none */
   target?: string | undefined;
   exclude?: string | undefined;
+  /** @default false */
+  skipPreview?: boolean | undefined;
   /** Steps of the preview. */
   table: Change[];
   /** Errors of the preview and of the run; empty after a success. */
@@ -28,9 +30,18 @@ export interface FlaggedRun {
   records: WorldRecord[];
 }
 
+/**
+ * The program learns of the user's resources one by one, and can't hold them back, because later ones can wait for their
+ * outputs. Without a preview, such a refusal only comes at its step, and other steps of the table can precede it.
+ */
+const ofOwnResource = /^before hook "own-(object|namespace)-\w+" failed/;
+
 export function flagErrors(run: FlaggedRun): string[] {
   const { failure, failedPreview, records } = run;
   const done = stepsBetween(run.before, run.after);
+  const shown = run.table.filter(({ urn }) => isChange(urn));
+  if (run.skipPreview && failedPreview && ofOwnResource.test(failure))
+    return [...hiddenSteps(shown, done), ...nodeErrors(run, shown)];
   if (failure) {
     const made = [...done.map(textOf), ...records.map(({ kind, subject }) => `${kind} ${subject}`)];
     return [
@@ -40,7 +51,6 @@ export function flagErrors(run: FlaggedRun): string[] {
     ];
   }
   if (failedPreview) return [`the run succeeds, but its preview fails: ${failedPreview}`];
-  const shown = run.table.filter(({ urn }) => isChange(urn));
   const isPartial = run.before.some(({ urn }) => isChange(urn) && isOfOrrery(urn) && !isSelected(run, urn));
   return [...tableErrors(shown, done), ...nodeErrors(run, shown), ...(isPartial ? outputErrors(run) : [])];
 }
@@ -71,10 +81,15 @@ export function stepsBetween(before: DeploymentResource[], after: DeploymentReso
   return [...kept, ...gone.map(({ urn }): Change => ({ op: "delete", urn }))].filter(({ urn }) => isChange(urn));
 }
 
+const missingIn = (list: Change[]) => (change: Change) => !list.some((each) => textOf(each) === textOf(change));
+
+function hiddenSteps(shown: Change[], done: Change[]): string[] {
+  return done.filter(missingIn(shown)).map((change) => `the table does not show a step: ${textOf(change)}`);
+}
+
 function tableErrors(shown: Change[], done: Change[]): string[] {
-  const missingIn = (list: Change[]) => (change: Change) => !list.some((each) => textOf(each) === textOf(change));
   return [
-    ...done.filter(missingIn(shown)).map((change) => `the table does not show a step: ${textOf(change)}`),
+    ...hiddenSteps(shown, done),
     ...shown
       .filter((change) => !(change.op === "update" && change.isUncertain) && missingIn(done)(change))
       .map((change) => `a step of the table was left out: ${textOf(change)}`),

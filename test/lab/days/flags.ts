@@ -62,7 +62,7 @@ export function argsOf({ pulumi, skipPreview, continueOnError, ...selection }: F
 
 /** Runs a command on the stack `luna`. @param program the user's own, which only runs inline */
 export async function runFlagged(site: TestSite, step: Flagged, program?: () => void): Promise<FlaggedResult> {
-  const { pulumi: verb, target, exclude, replace, continueOnError } = step;
+  const { pulumi: verb, target, exclude, replace, skipPreview, continueOnError } = step;
   const selection = Object.entries({ target, exclude, replace }).flatMap(([key, value]) =>
     value ? [[key, [value]]] : [],
   );
@@ -88,7 +88,7 @@ export async function runFlagged(site: TestSite, step: Flagged, program?: () => 
 
   const [before, mark] = [resourcesIn(site), site.mark()];
   let failure = "";
-  if (step.skipPreview || (program && !failedPreview)) {
+  if (skipPreview || (program && !failedPreview)) {
     failure = await inline((stack, options) => stack[verb]({ ...options, ...flags, continueOnError }));
   } else if (program) failure = failedPreview;
   else {
@@ -100,8 +100,9 @@ export async function runFlagged(site: TestSite, step: Flagged, program?: () => 
 
   const [after, records] = [resourcesIn(site), site.recordsSince(mark)];
   const changes = stepsBetween(before, after).map(textOf);
-  const broken = flagErrors({ target, exclude, table, failedPreview, failure, before, after, records });
-  const outcome = failure ? "refused" : changes.length > 0 ? "applied" : "nothing to do";
+  const broken = flagErrors({ target, exclude, skipPreview, table, failedPreview, failure, before, after, records });
+  const [ifChanged, otherwise] = failure ? ["stopped at its step", "refused"] : ["applied", "nothing to do"];
+  const outcome = changes.length > 0 ? ifChanged : otherwise;
   const given = argsOf(step).filter((word) => word.startsWith("--"));
   return { ...(failure && { failure }), changes, broken, played: given.map((flag) => `${verb} ${flag}: ${outcome}`) };
 }

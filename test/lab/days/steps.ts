@@ -399,7 +399,8 @@ const broadChanges: Values = {
 
 const flagEdits = fc.array(
   fc.oneof(
-    { weight: 6, arbitrary: edits(changes) },
+    // Alone, this key is invalid, and no later command of the day would reach the engine.
+    { weight: 6, arbitrary: edits({ ...changes, allowDataLoss: [] }) },
     { weight: 3, arbitrary: edits(broadChanges) },
     { weight: 1, arbitrary: edits(mistakes) },
   ),

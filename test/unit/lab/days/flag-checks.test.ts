@@ -22,6 +22,7 @@ const shows = ({ urn }: DeploymentResource, isUncertain = false) => ({
 });
 const reboot = { records: [{ atMs: 0, kind: "node.reboot", subject: "lunawk01" }] };
 const refused = { failure: "no", failedPreview: "no" };
+const late = { ...refused, ...updated(node), failure: 'before hook "own-object-creation" failed: no' };
 const newOutputs = { after: [{ ...stack, outputs: { release: "candidate" } }, node, upgrade] };
 
 describe("checks of a run with Pulumi's flags", () => {
@@ -48,6 +49,20 @@ describe("checks of a run with Pulumi's flags", () => {
       "find changes before a refusal",
       { ...refused, ...updated(node), records: [{ atMs: 0, kind: "helm.upgrade", subject: "minio/minio" }] },
       "a refused run has made changes: update ConfigurationApply lunawk01, helm.upgrade minio/minio",
+    ],
+    [
+      "allow other steps before the user's refused one, without a preview",
+      { ...late, ...shows(node), skipPreview: true },
+    ],
+    [
+      "find them after a preview",
+      { ...late, ...shows(node) },
+      "a refused run has made changes: update ConfigurationApply lunawk01",
+    ],
+    [
+      "find them if the table lacks them",
+      { ...late, skipPreview: true },
+      "the table does not show a step: update ConfigurationApply lunawk01",
     ],
     ["find a failure that is no refusal", { failure: "broken" }, "the run fails, but its preview passes: broken"],
     ["find an ignored refusal", { failedPreview: "no" }, "the run succeeds, but its preview fails: no"],
