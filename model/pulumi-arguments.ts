@@ -30,7 +30,7 @@ type Options = Record<string, { type: "string" | "boolean"; short?: string }>;
 
 const text = { type: "string" } as const;
 
-/** Flags that can precede the command, so that their values must not be read as the command. */
+/** Flags of all commands, whose values must not be read as words. */
 const common: Options = {
   stack: { ...text, short: "s" },
   cwd: { ...text, short: "C" },
@@ -62,14 +62,25 @@ const ofOperations: Options = {
   "target-replace": text,
 };
 
+/** Before the command, any other flag takes the next word as its value, unless it already has one. */
+const globalSwitch =
+  /^(-[eQh]|--(emoji|fully-qualify-stack-names|disable-integrity-checking|logflow|logtostderr|non-interactive|help))$/;
+
 export function pulumiArguments(args: readonly string[]): PulumiArguments {
-  const call = parsed(args, common);
-  const verb = verbs.get(call.words[0] ?? "");
-  return verb ? { ...parsed(args, ofOperations), verb } : call;
+  const verb = verbs.get(commandIn(args) ?? "");
+  return verb ? { ...parsed(args, ofOperations), verb } : parsed(args, common);
 }
 
-export function hasSeveralVerbs(words: readonly string[]): boolean {
-  return new Set(words.flatMap((word) => verbs.get(word) ?? [])).size > 1;
+/** Source: github.com/spf13/cobra, command.go (`stripFlags`). */
+function commandIn([word, ...rest]: readonly string[]): string | undefined {
+  if (!word?.startsWith("-")) return word;
+  const takesValue = /^(--[^=]+|-.)$/.test(word) && !globalSwitch.test(word);
+  return commandIn(rest.slice(takesValue ? 1 : 0));
+}
+
+/** Returns whether a line that was split at spaces can show the wrong verb: a word in a path or a message before it. */
+export function hasUnclearVerb(words: readonly string[]): boolean {
+  return !verbs.has(words[0] ?? "") && new Set(words.flatMap((word) => verbs.get(word) ?? [])).size > 1;
 }
 
 /** Returns the last value of a flag, or else that of its variable. */

@@ -26,9 +26,12 @@ export const everyResource: Selection = {
   excludesProtected: false,
 };
 
-/** A flag takes precedence over its variable, and a command ignores the variables of flags that it does not have. */
+/** A list gets the values of its variable and of its flags. A command ignores the variables of flags that it does not have. */
 export function selectionIn(call: PulumiArguments, env: NodeJS.ProcessEnv): Selection {
-  const valuesOf = (flag: string): string[] => call.flags[flag] ?? fieldsOf(env[optionVariable(flag)] ?? "");
+  const valuesOf = (flag: string): string[] => [
+    ...fieldsOf(env[optionVariable(flag)] ?? ""),
+    ...(call.flags[flag] ?? []),
+  ];
   const ofUpdate = (flag: string): string[] =>
     call.verb === "destroy" || call.verb === "refresh" ? [] : valuesOf(flag);
   const isSet = (flag: string): boolean => isTrue(flagValue(call, flag, env));

@@ -5,7 +5,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { ancestorRunning, type CommandLine, childrenRunning } from "../../machines/tools/related-processes.ts";
 import { type EngineCommand, engineCommandOf } from "../../model/engine-command.ts";
-import { flagValue, hasSeveralVerbs, pulumiArguments } from "../../model/pulumi-arguments.ts";
+import { flagValue, hasUnclearVerb, pulumiArguments } from "../../model/pulumi-arguments.ts";
 import { isMocked } from "../sdk-patches/mock-monitor.ts";
 import { inlineRun } from "../sdk-patches/run-store.ts";
 
@@ -24,8 +24,7 @@ export function engineCommand(): EngineCommand {
 }
 
 function commandIn(line: CommandLine | undefined): EngineCommand {
-  // A word in a path or a message must not pass for `destroy`.
-  const isClear = line && !(line.isSplit && hasSeveralVerbs(line.args));
+  const isClear = line && !(line.isSplit && hasUnclearVerb(line.args));
   return engineCommandOf(isClear ? line.args : undefined, line?.env ?? process.env);
 }
 

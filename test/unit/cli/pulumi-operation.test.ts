@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dependsOnState, operationOf, runProgramVariables } from "../../../cli/access/pulumi-operation.ts";
-import { pulumiArguments } from "../../../model/pulumi-arguments.ts";
+import { hasUnclearVerb, pulumiArguments } from "../../../model/pulumi-arguments.ts";
 
 describe("the stack in a command line of Pulumi", () => {
   for (const line of ["refresh -s=luna", "refresh -ys=luna", "up -sluna -turn:pulumi:sol", "-v 3 up --stack luna"])
@@ -11,12 +11,24 @@ describe("the stack in a command line of Pulumi", () => {
   });
 });
 
+describe("a command line that `ps` has joined with spaces", () => {
+  it("has a clear verb unless flags precede it, and another word is a verb too", () => {
+    const lines = ["-C /srv/tear down up", "up -m scale down", "-s luna up -m update cilium", "destroy"];
+    assert.deepEqual(
+      lines.filter((line) => hasUnclearVerb(line.split(" "))),
+      lines.slice(0, 1),
+    );
+  });
+});
+
 describe("the operation in a command line of Pulumi", () => {
   const read = (line, env = {}, option = undefined) => operationOf(line.split(" "), env, option);
 
   // The line, its verb, whether it refreshes, what it selects, and whether the state is read.
   const rows = [
     ["up -s luna", "up", false, undefined, false],
+    ["-m destroy --exclude a up", "up", false, "exclude", false],
+    ["-Q --logtostderr -sluna up", "up", false, undefined, false],
     ["update -r", "up", true, undefined, true],
     ["up --refresh=false", "up", false, undefined, false],
     ["up --refresh --refresh=false", "up", false, undefined, false],
