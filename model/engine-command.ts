@@ -18,6 +18,7 @@ export interface EngineCommand {
   refreshes: boolean;
   savesPlan: boolean;
   expectsNoChanges: boolean;
+  continuesOnError: boolean;
 }
 
 /** @param args @default only the variables are known */
@@ -33,6 +34,7 @@ export function engineCommandOf(args: readonly string[] = [], env: NodeJS.Proces
     refreshes: isTrue(flag("refresh")),
     savesPlan: verb === "preview" && flag("save-plan") !== "",
     expectsNoChanges: isTrue(flag("expect-no-changes")),
+    continuesOnError: isTrue(flag("continue-on-error") || env.PULUMI_CONTINUE_ON_ERROR),
   };
 }
 

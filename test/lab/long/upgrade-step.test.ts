@@ -6,7 +6,6 @@ import { withPulumi } from "../support/automation.ts";
 import { setTalos, siteBeforeUpgrade } from "../support/common-sites.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
-import { expecting } from "../support/unexpected-output.ts";
 
 describe("the upgrade resource of a cluster in the lab", () => {
   const site = siteBeforeUpgrade();
@@ -91,17 +90,13 @@ describe("the upgrade resource of a cluster in the lab", () => {
         .sort();
     const before = await urns();
     const faults = [{ provider: "talosctl", operation: "upgrade", subject: "fd00:102::21", kind: "error" }];
-    // Pulumi 3.280 crashes when it skips the Kubernetes provider.
-    const { code, output } = await expecting(/goroutine/, () =>
-      pulumi("up --yes --skip-preview --continue-on-error", { faults }),
-    );
+    const { code, output } = await pulumi("up --yes --skip-preview --continue-on-error", { faults });
     assert.notEqual(code, 0);
     assert.match(output, /luna-upgrade[\s\S]*has stopped: .*injected fault/);
     assert.deepEqual(upgraded(mark), ["lunacp01"]);
     assert.deepEqual(site.recordsSince(mark, "node.configure"), [], "no node gets its configuration");
     assert.deepEqual(await urns(), before);
 
-    await pulumi("cancel --yes");
     assert.deepEqual(await up(), []);
     assert.deepEqual(upgraded(mark), ["lunacp01", "lunawk01"]);
     assert.equal((await site.succeed("preview luna --only --refresh")).luna.result, "unchanged");
