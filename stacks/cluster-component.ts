@@ -6,7 +6,9 @@ import type { NodeSummary } from "../components/talos-cluster.ts";
 import { callerOf } from "../config/caller.ts";
 import { aboutStack } from "../config/hint-context.ts";
 import { types } from "../model/resource-types.ts";
+import { engineCommand } from "../operations/hooks/engine-command.ts";
 import { readOwnState } from "../operations/hooks/read-state.ts";
+import { reportOnce } from "../operations/sdk-patches/failed-calls.ts";
 import { holdProgram } from "../operations/sdk-patches/held-program.ts";
 import { isProtected } from "../operations/sdk-patches/inherited-options.ts";
 import { unlessLost } from "../operations/sdk-patches/whole-program.ts";
@@ -135,6 +137,7 @@ export class Cluster extends pulumi.ComponentResource {
       if (pulumi.RunError.isInstance(error)) {
         // After a program has returned, the SDK prints the stack trace of every error.
         error.stack = error.message;
+        if (hold.canFail() && engineCommand().caller === "script") reportOnce(this.outputs, this.getData());
       }
       hold.fail(error);
       throw error;

@@ -26,10 +26,11 @@ function causeOf(reason: unknown): string {
 /**
  * Must be called before an inline program throws. The engine reports its error, and the SDK would also log it, because it
  * rejects two private promises of the stack's outputs.
+ * @param others promises that the error rejects too
  */
-export function reportOnce(): void {
+export function reportOnce(...others: Promise<unknown>[]): void {
   const stack = runtime.getStackResource() as { outputs?: Partial<Record<"isKnown" | "isSecret", Promise<unknown>>> };
-  for (const rejected of [stack?.outputs?.isKnown, stack?.outputs?.isSecret]) rejected?.catch(() => {});
+  for (const rejected of [stack?.outputs?.isKnown, stack?.outputs?.isSecret, ...others]) rejected?.catch(() => {});
 }
 
 /**

@@ -9,6 +9,8 @@ import { inlineRun } from "./run-store.ts";
 
 interface Hold {
   release(): void;
+  /** Returns whether the engine would report the reason of {@link fail}. */
+  canFail(): boolean;
   /** Fails the program, even if it has already returned. */
   fail(reason: unknown): void;
 }
@@ -20,7 +22,7 @@ interface Hold {
  */
 export function holdProgram(): Hold {
   const settings = inlineRun()?.settings;
-  if (!settings) return { release() {}, fail() {} };
+  if (!settings) return { release() {}, canFail: () => false, fail() {} };
   const { promise: held, resolve, reject } = Promise.withResolvers<void>();
   // It can fail before the calls ahead of it have ended. The SDK then still gets its rejection.
   held.catch(() => {});
@@ -37,7 +39,10 @@ export function holdProgram(): Hold {
   hold();
   const stack = pulumi.runtime.getStackResource() as unknown as { outputs: { promise(): Promise<unknown> } };
   let isReleased = false;
+  let hasFailed = false;
+  stack.outputs.promise().catch(() => (hasFailed = true));
   return {
+    canFail: () => !isReleased && !hasFailed,
     release() {
       isReleased = true;
       resolve();

@@ -40,6 +40,14 @@ describe("a program of the Automation API that does not wait for its Cluster", (
     assert.match(errors, /the shop is closed/);
   });
 
+  it("reports a refusal once, whether or not the program returns the cluster's outputs", async () => {
+    const luna = () => new Cluster("luna", { ...args, id: 0 }, { folder });
+    for (const program of [async () => void luna(), () => luna().outputs]) {
+      const errors = await withPulumi(site, "luna", (stack, options) => stack.preview({ ...options, program }));
+      assert.equal(errors.join().match(/arguments of Cluster: id: /g)?.length, 1, errors.join("\n"));
+    }
+  });
+
   it("reports the error of the cluster without a warning, while an earlier call is still open", async () => {
     const errors = await errorsOf(async () => {
       new ComponentResource("shop:index:Shop", "shop");
