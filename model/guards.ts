@@ -262,7 +262,11 @@ export const guardGroups = {
       "changing or deleting an HA rule that an administrator has added a guest to",
     ),
     "configuration-replacement": ends(atStep, "other", "`--replace` for the configuration of a node"),
-    "partial-creation": ends(atStep, "other", "creating a cluster with `--target` or `--exclude`"),
+    "partial-creation": ends(
+      atStep,
+      "other",
+      "creating a cluster with `--target` or `--exclude`, or excluding a new resource that others depend on",
+    ),
     "record-replacement": ends(atStep, "deletions", "`--replace` for the deletion guard, the firewall or the SDN"),
     "object-replacement": warns(
       atStep,

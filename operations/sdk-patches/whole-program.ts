@@ -27,6 +27,15 @@ export function refusalNote(): () => void {
   return () => void refusedRuns.add(store);
 }
 
+const waitingRuns = new WeakMap<RunStore, (reason: unknown) => void>();
+
+/** Fails the current {@link registerAllResources} of a run. Returns false if it has none. */
+export function endRegistrations(store: RunStore, reason: Error): boolean {
+  const end = waitingRuns.get(store);
+  end?.(reason);
+  return end !== undefined;
+}
+
 /**
  * Ensures that a program only succeeds if every resource has reached the engine. When a program succeeds, the engine
  * deletes all resources that it did not register. The SDK also lets a program succeed if a call was lost: it treats a
@@ -35,7 +44,9 @@ export function refusalNote(): () => void {
  * @throws pulumi.RunError as soon as the connection breaks, a call fails or an output is rejected
  */
 export function registerAllResources<T>(build: () => Promise<T>): Promise<T> {
-  return unlessLost(async (lost) => {
+  const store = currentRun();
+  return unlessLost(async (lost, end) => {
+    waitingRuns.set(store, end);
     const outputs = await Promise.race([build(), lost]);
     // Waits until the engine has answered every call. The types of the SDK do not include this function.
     const { waitForRPCs } = pulumi.runtime as unknown as { waitForRPCs(): Promise<void> };
@@ -43,14 +54,16 @@ export function registerAllResources<T>(build: () => Promise<T>): Promise<T> {
     // Rejections are reported after the microtasks that cause them.
     await new Promise(setImmediate);
     return outputs;
-  });
+  }).finally(() => waitingRuns.delete(store));
 }
 
 /**
  * Waits for work that the program must finish.
  * @throws pulumi.RunError as soon as the connection breaks, a call fails, an output is rejected or nothing can continue
  */
-export async function unlessLost<T>(work: (lost: Promise<never>) => Promise<T>): Promise<T> {
+export async function unlessLost<T>(
+  work: (lost: Promise<never>, end: (reason: unknown) => void) => Promise<T>,
+): Promise<T> {
   const store = currentRun();
   const { promise: lost, reject } = Promise.withResolvers<never>();
   lost.catch(() => {});
@@ -81,7 +94,7 @@ export async function unlessLost<T>(work: (lost: Promise<never>) => Promise<T>):
   const stall = (): void => end(new pulumi.RunError(stalled));
   if (isOwnProcess) process.once("beforeExit", stall);
   try {
-    return await Promise.race([work(lost), lost]);
+    return await Promise.race([work(lost, end), lost]);
   } catch (error) {
     // Each call that ends makes the SDK close its connection, also the new one for this error.
     if (store.terminated && !inlineRun()) await sleep(callsEndMs);

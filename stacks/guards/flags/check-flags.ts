@@ -1,12 +1,19 @@
 import { type EngineCommand, isUsersUpdate } from "../../../model/engine-command.ts";
 import { refusals } from "../../../model/findings.ts";
+import { types } from "../../../model/resource-types.ts";
 import { PlanVerdicts } from "../../../operations/guards/plan-verdicts.ts";
 import { engineCommand } from "../../../operations/hooks/engine-command.ts";
 import type { State } from "../../../operations/hooks/read-state.ts";
+import { guardRegistrations } from "../../../operations/sdk-patches/registrations.ts";
 import { sharedStack } from "../../names.ts";
 import type { ProgramOptions } from "../../options.ts";
-import { isEmpty } from "../../read/deployed.ts";
-import { partialCreationProblem, partialDestroyProblem, replacementProblems } from "./flag-problems.ts";
+import { ExcludedCreations } from "./excluded-creations.ts";
+import {
+  partialCreationProblem,
+  partialDestroyProblem,
+  replacementProblems,
+  targetedStackProblem,
+} from "./flag-problems.ts";
 
 /** @throws pulumi.RunError if Pulumi's flags request something that the stack never allows */
 export async function checkFlags(
@@ -17,14 +24,16 @@ export async function checkFlags(
 ): Promise<void> {
   const urns = Object.keys(state);
   const verdicts = new PlanVerdicts(stack);
-  if (stack !== sharedStack) {
-    await verdicts.ask("destroy", () => refusals(partialDestroyProblem(command, urns)));
-    // The arguments of a `Cluster` can be outputs of resources that must be deployed first.
-    if (isEmpty(state) && own?.cluster === undefined)
-      await verdicts.ask("partial-creation", () => refusals(partialCreationProblem(stack, command)));
-  }
+  if (stack === sharedStack) await verdicts.ask("destroy", () => refusals(targetedStackProblem(command, urns)));
+  else await verdicts.ask("destroy", () => refusals(partialDestroyProblem(command, urns)));
+  const hasAddons = Object.values(state).some(({ type }) => type === types.platformAddons);
+  // The arguments of a `Cluster` can be outputs of resources that must be deployed first.
+  if (stack !== sharedStack && !hasAddons && own?.cluster === undefined)
+    await verdicts.ask("partial-creation", () => refusals(partialCreationProblem(stack, command)));
   const replaced = isUsersUpdate(command) ? replacementProblems(stack, command.selection, urns) : [];
   for (const [guard, problems] of Map.groupBy(replaced, (problem) => problem.guard))
     await verdicts.ask(guard, () => refusals(...problems.map(({ text }) => text)));
   await verdicts.enforce();
+  if (isUsersUpdate(command) && command.selection.excludes.length > 0)
+    guardRegistrations(new ExcludedCreations(command.selection, urns));
 }

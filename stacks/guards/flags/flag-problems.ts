@@ -1,7 +1,7 @@
 /** Decides which of Pulumi's flags a stack refuses, from its command and the URNs in its state. Pure functions. */
-import type { EngineCommand } from "../../../model/engine-command.ts";
+import { type EngineCommand, isReview } from "../../../model/engine-command.ts";
 import { isOfFamily, types } from "../../../model/resource-types.ts";
-import { includes, isPartial, replaces, type Selection } from "../../../model/selection.ts";
+import { includes, isPartial, matchesAny, replaces, type Selection } from "../../../model/selection.ts";
 import { chainOf, fullTypeOf, isPartOf, nameOf } from "../../../model/urn.ts";
 import { guardReplacement, partialDestroy } from "../../../operations/guards/deletion-guard.ts";
 import { hasGuard } from "../../../operations/guards/deployed-stack.ts";
@@ -38,8 +38,16 @@ export function partialDestroyProblem(command: EngineCommand, urns: readonly str
   return isRefused ? `nothing was deleted: ${partialDestroy()}` : undefined;
 }
 
-export function partialCreationProblem(cluster: string, { verb, selection }: EngineCommand): string | undefined {
-  return verb === "up" && isPartial(selection)
+/** Refuses targets that include the stack's own resource. The state would keep components without their parent. */
+export function targetedStackProblem({ verb, selection }: EngineCommand, urns: readonly string[]): string | undefined {
+  const isTargeted = urns.some((urn) => fullTypeOf(urn) === types.stack && matchesAny(selection.targets, urn));
+  return verb === "destroy" && isTargeted
+    ? "nothing was deleted: --target includes the stack itself, which can leave an invalid state; run `destroy` without --target"
+    : undefined;
+}
+
+export function partialCreationProblem(cluster: string, command: EngineCommand): string | undefined {
+  return (command.verb === "up" || isReview(command)) && isPartial(command.selection)
     ? `cluster ${cluster} cannot be created in part, because its resources need each other; first run \`up\` without --target and --exclude`
     : undefined;
 }

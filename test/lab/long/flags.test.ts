@@ -130,6 +130,15 @@ describe("Pulumi's flags on a deployed cluster", function () {
     });
   }
 
+  it("refuse to exclude a new resource without those that depend on it", async () => {
+    edit({ workers: { wk: { count: 2 } } });
+    const refusal = / depends on VmLegacy lunawk02, which is new and excluded; add --exclude-dependents/;
+    await assertRefused(() => failing("up --yes --exclude **::lunawk02"), refusal);
+    await assertRefused(() => script("up", { exclude: ["**VmLegacy::lunawk02"], continueOnError: true }), refusal);
+    assert.equal(await script("up", { exclude: ["**::lunawk02"], excludeDependents: true }), "");
+    assert.equal(Object.keys(site.world().parts.proxmox.vms).length, 2);
+  });
+
   it("keep the outputs in a refresh that runs the program", async () => {
     edit(newAddon);
     const { addons } = outputs();
@@ -153,6 +162,11 @@ describe("Pulumi's flags on a deployed cluster", function () {
     edit(newAddon);
     const refusal = /cannot be upgraded in part, but --target or --exclude leaves out/;
     await assertRefused(() => failing("up --skip-preview --yes --exclude **::lunawk01"), refusal);
+    const env = (lab) => ({ ...lab, PULUMI_OPTION_EXCLUDE: "**::lunawk01" });
+    await assertRefused(
+      () => failing("--exclude **::a-resource-of-the-user up --skip-preview --yes", { env }),
+      refusal,
+    );
     await assertRefused(() => script("up", { exclude: ["**VmLegacy::lunawk01"] }), refusal);
     await assertRefused(() => script("up", { target: ["**::luna-upgrade", "**::luna-*csr-approver*"] }), refusal);
   });
@@ -173,7 +187,11 @@ describe("Pulumi's flags on a cluster whose first `up` has not succeeded", funct
 
   it("create no part of it", async () => {
     await script("preview");
-    await assertRefused(() => script("up", { exclude: ["**::lunacp01"] }), /cluster luna cannot be created in part/);
+    const refusal = /cluster luna cannot be created in part/;
+    await assertRefused(() => script("up", { exclude: ["**::lunacp01"] }), refusal);
+    const faults = [{ provider: "proxmoxve", operation: "create", subject: "lunacp01", kind: "error" }];
+    assert.match(await script("up", {}, "luna", faults), /injected fault/);
+    await assertRefused(() => script("up", { target: ["**::lunacp01"] }), refusal);
   });
 
   it("destroy no part of it", async () => {
@@ -191,5 +209,10 @@ describe("Pulumi's flags on a cluster whose first `up` has not succeeded", funct
   it("destroy all of it", async () => {
     assert.equal(await script("destroy"), "");
     assert.deepEqual(site.world().parts.proxmox.vms, {});
+  });
+
+  it("refuse a destroy of `shared` that targets the stack itself, and leave a whole one possible", async () => {
+    await assertRefused(() => script("destroy", { target: ["**"] }, "shared"), /--target includes the stack itself/);
+    assert.equal(await script("destroy", {}, "shared"), "");
   });
 });

@@ -12,6 +12,7 @@ import {
   partialCreationProblem,
   partialDestroyProblem,
   replacementProblems,
+  targetedStackProblem,
 } from "../../../../../stacks/guards/flags/flag-problems.ts";
 
 const urn = (name, ...chain) => urnOf({ project: "orrery", stack: "x" }, chain, name);
@@ -113,10 +114,20 @@ describe("Pulumi's flags", () => {
   });
 
   it("only refuse to create a part of a cluster", () => {
-    const lines = ["up --target a", "up --exclude a", "up", "up --replace a", "preview --target a", "destroy -t a"];
+    const refused = ["up --target a", "up --exclude a", "preview --target a"];
+    const others = ["up", "up --replace a", "preview", "preview -t a --exec-kind auto.local", "destroy -t a"];
     assert.deepEqual(
-      lines.filter((line) => partialCreationProblem("x", command(line))),
-      lines.slice(0, 2),
+      [...refused, ...others].filter((line) => partialCreationProblem("x", command(line))),
+      refused,
+    );
+  });
+
+  it("only refuse a destroy of `shared` that targets the stack itself", () => {
+    const refused = ["destroy --target **", "destroy --target **::orrery-x --target-dependents"];
+    const others = ["destroy", "destroy --target **::bucket", "destroy --exclude **::orrery-x", "up --target **"];
+    assert.deepEqual(
+      [...refused, ...others].filter((line) => targetedStackProblem(command(line), unfinished)),
+      refused,
     );
   });
 

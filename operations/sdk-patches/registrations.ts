@@ -1,0 +1,63 @@
+/**
+ * Lets a guard see the dependencies of each resource before the engine does. A transformation lacks those of the inputs,
+ * and no hook runs for an unchanged resource, so this file wraps the call.
+ * Delete this file when the engine refuses a dependency on an excluded creation, as it does with `--target`.
+ * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step_generator.go (`validateSteps`).
+ */
+import * as pulumi from "@pulumi/pulumi";
+import { types } from "../../model/resource-types.ts";
+import { chainOf, urnOf } from "../../model/urn.ts";
+import { currentRun } from "./run-store.ts";
+import { endRegistrations } from "./whole-program.ts";
+
+export interface Registration {
+  urn: string;
+  /** URNs, including those of its parent and its provider. */
+  dependencies: string[];
+}
+
+interface Request {
+  getType(): string;
+  getName(): string;
+  getParent(): string;
+  getProvider(): string;
+  getDeletedwith(): string;
+  getDependenciesList(): string[];
+}
+
+type Answer = (error: Error | null, response?: { getId(): string }) => void;
+
+interface RegistrationGuard {
+  /** Returns why the registration must fail. */
+  problemOf(registration: Registration): string | undefined;
+  /** Is called if the engine knows the ID of a resource, which then exists or has been created. */
+  noteId(urn: string): void;
+}
+
+/** Only the first refusal is reported. It ends the program, so later refused resources get no answer. */
+export function guardRegistrations(guard: RegistrationGuard): void {
+  const stack = { project: pulumi.getProject(), stack: pulumi.getStack() };
+  const monitor = pulumi.runtime.getMonitor() as unknown as {
+    registerResource(request: Request, answer: Answer): void;
+  };
+  const register = monitor.registerResource.bind(monitor);
+  const store = currentRun();
+  let isRefused = false;
+  monitor.registerResource = (request, answer) => {
+    const parents = chainOf(request.getParent()).filter((type) => type !== types.stack);
+    const urn = urnOf(stack, [...parents, request.getType()], request.getName());
+    const provider = request.getProvider().replace(/::[^:]*$/, "");
+    const dependencies = [request.getParent(), provider, request.getDeletedwith(), ...request.getDependenciesList()];
+    const problem = guard.problemOf({ urn, dependencies });
+    if (problem === undefined) {
+      register(request, (error, response) => {
+        if (response?.getId()) guard.noteId(urn);
+        answer(error, response);
+      });
+    } else if (!isRefused) {
+      isRefused = true;
+      const refusal = new pulumi.RunError(problem);
+      if (!endRegistrations(store, refusal)) answer(refusal);
+    }
+  };
+}
