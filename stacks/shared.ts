@@ -15,6 +15,7 @@ import { ProxmoxApi } from "../machines/proxmox/api.ts";
 import type { PublishedImage } from "../model/facts.ts";
 import { types } from "../model/resource-types.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
+import { engineCommand } from "../operations/hooks/engine-command.ts";
 import { fullStackName } from "../operations/hooks/read-state.ts";
 import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
 import { defaultsOutput, siteDefaults } from "./charts/kept-defaults.ts";
@@ -86,7 +87,8 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     const keys = destroying ? {} : await keyOutputs(state, files);
     const serial = new StateSerial(state, guard.apiContext.deployed);
     // An older copy must not overtake the current state while the bucket cannot tell them apart.
-    const keepsSerial = destroying || importing || options.isUncompared || recoveryFile?.isUncompared;
+    const isUncompared = options.isUncompared || recoveryFile?.isUncompared;
+    const keepsSerial = destroying || importing || isUncompared || engineCommand().verb === "refresh";
     const recordDeployment = (): Promise<void> => (keepsSerial ? serial.keep() : serial.raise());
     const { preflight } = guard.apiContext.deployed;
     if (preflight) preflight.thenRequire(recordDeployment);

@@ -47,8 +47,8 @@ export class StateSerial extends pulumi.ComponentResource {
   }
 
   /**
-   * Returns the serial that the backend has now. The engine stores no higher one in a refresh, if it skips the creation of
-   * this resource, or before its end with PULUMI_SKIP_CHECKPOINTS.
+   * Returns the serial that the backend has now. The engine stores no higher one if it refreshes this resource or skips its
+   * creation, or before its end with PULUMI_SKIP_CHECKPOINTS.
    */
   async stored(): Promise<number> {
     return serialIn(Object.values(await readState(pulumi.getStack()))) ?? 0;

@@ -1,7 +1,7 @@
 /** `backup --accept-states` makes older states the current ones. The copies that were newer then count as older. */
-import { clusterSerialOf, publishSerial } from "../cluster-state/last-deployment.ts";
+import { clusterSerialOf, publishSerial } from "../context/last-deployment.ts";
 import type { Engine } from "../engine/engine.ts";
-import { savedSerialOf } from "../recovery-file/stale-state.ts";
+import { savedVersionOf } from "../recovery-file/stale-state.ts";
 import { dated } from "../recovery-file/versions.ts";
 import { resourcesOf } from "../state/format.ts";
 import { serialOf, withNextSerial } from "../state/serial.ts";
@@ -17,7 +17,7 @@ export async function acceptStates(engine: Engine, only?: string): Promise<strin
   for (const name of (await engine.stackNames()).filter((each) => each === (only ?? each))) {
     const stack = await engine.open(name);
     if (!stack || resourcesOf(stack.opened).length === 0) continue;
-    const highest = Math.max(await clusterSerialOf(stack), await savedSerialOf(engine, name));
+    const highest = Math.max(await clusterSerialOf(stack), (await savedVersionOf(engine, name))?.serial ?? 0);
     if ((serialOf(stack.opened) ?? highest) >= highest) continue;
     await breakStaleLocks(stack);
     // An import discards the operations of a killed run.

@@ -14,8 +14,8 @@ import { pauseInSnapshot } from "../../operations/downstream/paused-snapshot.ts"
 import { restoreDownstream } from "../../operations/downstream/restore-cluster.ts";
 import { Restore, type RestoreOptions } from "../../operations/restore/restore.ts";
 import { restoreRecordIn } from "../../operations/restore/restore-record.ts";
-import { publishSerial } from "../cluster-state/last-deployment.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
+import { publishSerial } from "../context/last-deployment.ts";
 import { type ClusterCommand, notDeployed, withCluster, withStoredCluster } from "../context/with-cluster.ts";
 import type { Terminal } from "../progress/terminal.ts";
 import { backupStatus } from "./backup-status.ts";

@@ -9,17 +9,31 @@ import {
   type SerialAccess,
 } from "../../operations/guards/cluster-serial.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
+import { clusterFiles, hasClusterFiles } from "../cluster-state/cluster-files.ts";
+import { ClusterState } from "../cluster-state/cluster-state.ts";
 import { RefusedError } from "../conditions/condition-reader.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { savedVersionOf, staleText } from "../recovery-file/stale-state.ts";
+import { versionOf } from "../recovery-file/versions.ts";
 import { serialOf } from "../state/serial.ts";
-import { clusterFiles, hasClusterFiles } from "./cluster-files.ts";
-import { ClusterState } from "./cluster-state.ts";
 
-/** @throws RefusedError if another copy of the state has deployed the cluster since */
+/**
+ * Asks the cluster, or the recovery file while Kubernetes is down.
+ * @throws RefusedError if another copy of the state has deployed the cluster since
+ */
 export async function requireLastDeployed(stack: EngineStack | undefined): Promise<void> {
   if (!stack?.deployed.isBootstrapped) return;
   const last = await readLastDeployment(await accessTo(stack));
   enforceFindings("state", refusals(olderStateProblem(stack.name, serialOf(stack.opened), last)), RefusedError);
+  if (!last.isKnown) await requireSavedSerial(stack);
+}
+
+/** @throws RefusedError if the latest recovery file has a later deployment of the same stack */
+export async function requireSavedSerial({ engine, name, opened }: EngineStack): Promise<void> {
+  const { origin, serial } = versionOf(opened);
+  const saved = serial === undefined ? undefined : await savedVersionOf(engine, name);
+  const isOlder = saved?.origin === origin && (saved?.serial ?? 0) > (serial ?? 0);
+  enforceFindings("state", refusals(isOlder ? staleText(name) : undefined), RefusedError);
 }
 
 /** Returns 0 if the stack has no cluster that answers. */

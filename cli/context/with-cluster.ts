@@ -19,7 +19,6 @@ import { NotDeployed } from "../backend/missing-stack.ts";
 import type { ClusterCommand } from "../cluster-state/cluster-command.ts";
 import { storeOf } from "../cluster-state/cluster-files.ts";
 import { downstreamCommand } from "../cluster-state/downstream-command.ts";
-import { requireLastDeployed } from "../cluster-state/last-deployment.ts";
 import { readClusterStates } from "../cluster-state/many-stacks.ts";
 import { emptyFileHint, withoutSettings } from "../cluster-state/program-clusters.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
@@ -33,6 +32,7 @@ import { refuseOtherName } from "../project/other-names.ts";
 import { withGivenKey } from "../recovery-file/destination.ts";
 import { resourcesOf } from "../state/format.ts";
 import { authorityIn, machineSecretsIn } from "../state/key-edits.ts";
+import { requireLastDeployed } from "./last-deployment.ts";
 import { withEngine } from "./with-engine.ts";
 
 export type { ClusterCommand };

@@ -2,9 +2,9 @@
 
 import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
 import { inventoryFor, placedNodes } from "../../operations/hosts/hosted-cluster.ts";
-import { requireLastDeployed } from "../cluster-state/last-deployment.ts";
 import { requireCurrent } from "../conditions/checkout.ts";
 import { requireAllowed } from "../conditions/condition-reader.ts";
+import { requireLastDeployed } from "../context/last-deployment.ts";
 import type { FoundCluster } from "./hosted-clusters.ts";
 
 /**

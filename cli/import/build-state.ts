@@ -12,7 +12,8 @@ import { secretsBundleOf } from "../../operations/import/secrets-bundle.ts";
 import type { Survey } from "../../operations/import/survey.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { userAgent } from "../backend/cloud-locks.ts";
-import type { EngineStack, OperationOptions } from "../engine/engine.ts";
+import { clusterSerialOf } from "../context/last-deployment.ts";
+import { EngineStack, type OperationOptions } from "../engine/engine.ts";
 import {
   type DeploymentResource,
   type ExportedState,
@@ -62,9 +63,10 @@ export async function buildState(run: Import): Promise<string[]> {
     planned.filter((each) => !isOnlyRecorded(each) && !cluster?.foreign?.has(each)),
   );
   await recordGuards(run);
-  // The cluster can have the serial of a lost state.
+  // The cluster can have the serial of a lost state, even from a machine whose clock was ahead.
+  const last = cluster ? await clusterSerialOf(new EngineStack(stack.engine, stack.name, await stack.state.read())) : 0;
   await stack.state.edit((current) =>
-    withNextSerial(completed(current, cluster?.survey.nodes ?? [], planned, cluster?.plan.config)),
+    withNextSerial(completed(current, cluster?.survey.nodes ?? [], planned, cluster?.plan.config), last),
   );
   await completeFrozenInputs(stack, cluster?.plan.facts.nodes ?? []);
   delete stack.purpose.importing;

@@ -12,6 +12,7 @@ import { once } from "../../model/once.ts";
 import { enforce } from "../../model/verdict.ts";
 import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import type { StoreAccess, StoredSnapshot } from "../../operations/backup/store.ts";
+import { olderStateProblem, readLastDeployment } from "../../operations/guards/cluster-serial.ts";
 import { gateNodesOf } from "../../operations/nodes/running-cluster.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { nodeClaims } from "../../operations/observed/vm-claims.ts";
@@ -23,6 +24,7 @@ import type { ClusterState } from "../cluster-state/cluster-state.ts";
 import { proxmoxOf } from "../engine/proxmox.ts";
 import type { SavedStack } from "../recovery-file/archive.ts";
 import { type DataList, type Journal, readRecord } from "../recovery-file/records.ts";
+import { serialOf } from "../state/serial.ts";
 import { isSamePlace, storeFor } from "./bucket.ts";
 import { blocked, type ClusterStep, clusterStep, keysVerdict, lossOf, remoteIn } from "./decide.ts";
 import { downstreamRemains } from "./downstream-vms.ts";
@@ -114,7 +116,10 @@ export async function assess(
     ...remains.nodes.flatMap(({ reason }) => reason ?? []),
     ...foreign.map((node) => `${node} has the keys of another cluster`),
   ];
-  if (step.action === "none") return { step, warnings };
+  // The program would only refuse the state after the recovery has cleared the volumes of its lost nodes.
+  const older = remains.hasQuorum ? await olderProblem(clusterState) : undefined;
+  if (step.action === "none") return { step, warnings: older ? [...warnings, older] : warnings };
+  if (older) return { step: blocked(older), warnings };
   if (config && !plan) return { step: blocked(new ConfigError(problems).message), warnings };
 
   const planned = plan?.facts.nodes.map((node) => node.name);
@@ -150,6 +155,13 @@ export async function assess(
   } catch (error) {
     return { step: blocked(messageOf(error)), warnings };
   }
+}
+
+async function olderProblem(clusterState: ClusterState): Promise<string | undefined> {
+  const { name, opened } = clusterState.stack;
+  const kubeconfig = clusterState.outputs.kubeconfig as string | undefined;
+  const last = await readLastDeployment({ kubeconfig, cluster: await clusterState.running() });
+  return olderStateProblem(name, serialOf(opened), last);
 }
 
 async function findRemains(clusterState: ClusterState, { shared }: StackFiles, plan?: ClusterPlan) {

@@ -139,8 +139,8 @@ async function correctState(stack: EngineStack, { etcd, loss, journal, access, h
     const rest = withoutLost(journal.etcd === noSnapshot ? unordered : withoutRestoreSteps(unordered), loss);
     return hasMoved ? withOutputs(rest, (outputs) => ({ ...outputs, backupStore: asSecret(access) })) : rest;
   };
-  // The snapshot can be from a later deployment than the recovery file.
-  const next = corrected(etcd && etcd !== noSnapshot ? withNextSerial(stack.opened) : stack.opened);
+  // The snapshot and the latest recovery file can be from a later deployment than this state.
+  const next = corrected(etcd ? withNextSerial(stack.opened) : stack.opened);
   if (isDeepStrictEqual(next, stack.opened)) return;
   await breakStaleLocks(stack);
   // An import discards the operations of a killed run. Those on what is gone need no search.

@@ -5,7 +5,7 @@ import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
 import { destinationOf, openRecoveryStore } from "./destination.ts";
 import { latestFile } from "./store.ts";
-import { conflictOf, type Versions, versionOf } from "./versions.ts";
+import { conflictOf, type Version, type Versions, versionOf } from "./versions.ts";
 
 /** A command reads them once, so that it waits only once for a bucket that does not answer. */
 const savedVersions = new WeakMap<Engine, Promise<Versions>>();
@@ -24,9 +24,9 @@ function savedVersionsOf(engine: Engine): Promise<Versions> {
   return versions;
 }
 
-/** Returns 0 if the bucket has no state of the stack, or does not answer. */
-export async function savedSerialOf(engine: Engine, stack: string): Promise<number> {
-  return (await savedVersionsOf(engine).catch(() => undefined))?.[stack]?.serial ?? 0;
+/** Returns undefined if the bucket has no state of the stack, or does not answer. */
+export async function savedVersionOf(engine: Engine, stack: string): Promise<Version | undefined> {
+  return (await savedVersionsOf(engine).catch(() => undefined))?.[stack];
 }
 
 /** An `unknown` age does not stop `up`, which can be the repair of the bucket. Saving the file reports the cause. */

@@ -14,10 +14,10 @@ import { readNodes, requireLost, requireStartable } from "../../operations/rotat
 import { type Api, apiNames, flagsOf, type RotationRecord, type Step } from "../../operations/rotation/record.ts";
 import type { StepOptions } from "../../operations/rotation/steps.ts";
 import { TalosSteps } from "../../operations/rotation/talos-steps.ts";
-import { publishSerial } from "../cluster-state/last-deployment.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { confirmCommand } from "../confirmations/before-command.ts";
 import { NotConfirmed } from "../confirmations/not-confirmed.ts";
+import { publishSerial } from "../context/last-deployment.ts";
 import {
   type ClusterCommand,
   notDeployed,

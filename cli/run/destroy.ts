@@ -3,6 +3,7 @@ import { erasuresIn, forgetErasures } from "../../operations/backup/data/erasure
 import { abandonRestore, restoreRecordIn } from "../../operations/restore/restore-record.ts";
 import { removeClusterFiles } from "../cluster-state/cluster-files.ts";
 import { requireCurrent } from "../conditions/checkout.ts";
+import { requireSavedSerial } from "../context/last-deployment.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { resourcesOf } from "../state/format.ts";
 import { correctLostVms } from "../state-repair/lost-vms.ts";
@@ -17,6 +18,8 @@ export async function destroy(run: StackRun): Promise<void> {
   run.outcome.result = "absent";
   if (!stack) return;
   await requireCurrent(stack);
+  // The program asks the cluster.
+  await requireSavedSerial(stack);
   run.note(await settle(stack, opening, selection.files.shared.proxmox));
   run.outcome.warnings.push(...(await correctLostVms(stack, selection.files, "destroy", opening)));
   const resources = resourcesOf(await stack.state.read());

@@ -14,6 +14,7 @@ import {
 } from "../../operations/guards/cluster-serial.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { knownValue } from "../../operations/hooks/after-up.ts";
+import { engineCommand } from "../../operations/hooks/engine-command.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import type { Observation } from "../../operations/observed/observation.ts";
@@ -31,6 +32,7 @@ export class DeploymentRecord {
   private readonly stack: string;
   private readonly state: State;
   private readonly isPreview = pulumi.runtime.isDryRun();
+  private readonly isRefresh = engineCommand().verb === "refresh";
   /** Whether the run leaves both records alone. */
   private isPassive: boolean;
   private access: SerialAccess = { kubeconfig: undefined };
@@ -46,11 +48,11 @@ export class DeploymentRecord {
     this.isPassive = isPassive;
   }
 
-  /** The guard. A destroy records nothing afterwards. */
+  /** The guard. A destroy and a refresh record nothing afterwards. */
   async check(deployed: Deployed, isDestroy: boolean): Promise<Finding[]> {
     this.isConfirmed = !deployed.talosconfig;
     const asks = !this.isConfirmed && !this.isPassive;
-    this.isPassive ||= isDestroy;
+    this.isPassive ||= isDestroy || this.isRefresh;
     if (!asks) return [];
     const kubeconfig = deployed.kubeconfig?.();
     const cluster = clusterInState(deployed, this.stack);

@@ -9,9 +9,9 @@ import { decisionsProblem } from "../../../stacks/plan/guards/open-decisions.ts"
 import { vmsOf } from "../../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { hasClusterFiles, writeClusterFiles } from "../../cluster-state/cluster-files.ts";
-import { requireLastDeployed } from "../../cluster-state/last-deployment.ts";
 import { readSiteDefaults } from "../../cluster-state/stored-defaults.ts";
 import { requireCurrent } from "../../conditions/checkout.ts";
+import { requireLastDeployed } from "../../context/last-deployment.ts";
 import { EngineStack, type StackOutputs } from "../../engine/engine.ts";
 import { deployedOf } from "../../state/deployed.ts";
 import { resourcesOf } from "../../state/format.ts";

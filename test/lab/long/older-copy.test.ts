@@ -4,12 +4,16 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateIdentity, identityToRecipient } from "age-encryption";
+import { types } from "../../../model/resource-types.ts";
 import { serialIn } from "../../../model/serial.ts";
 import { oneNodeSite } from "../support/common-sites.ts";
+import { importOf } from "../support/import.ts";
 import { hooksEnded, keepCheckpoints } from "../support/kill-engine.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";
+import { pulumiCli } from "../support/pulumi-cli.ts";
+import { storedSite } from "../support/stored-site.ts";
 
 describe("an older copy of a cluster's state", function () {
   this.timeout(900_000);
@@ -117,6 +121,18 @@ describe("an older copy of a cluster's state", function () {
     addons({});
   });
 
+  it("is refused before a node stops if the cluster only answers during the run", async () => {
+    const text = site.read("Pulumi.luna.yaml");
+    site.edit("luna", (config) => Object.assign(config.controlPlanes as object, { cores: 6 }));
+    const mark = site.mark();
+    await withOlder(async () => assert.match(await up({ ...leaseFault, times: 2 }), refusal));
+    writeFileSync(join(site.folder, "Pulumi.luna.yaml"), text);
+    assert.deepEqual(
+      site.recordsSince(mark).filter(({ kind }) => /^(vm\.|node\.(drain|reboot))/.test(kind)),
+      [],
+    );
+  });
+
   it("is the copy from before an `up` with --target, or one that has failed", async () => {
     await outdates(() => orrery(0, `${plainUp} --target **lunacp01**`));
     setWorkers(1);
@@ -161,6 +177,35 @@ describe("an older copy of a cluster's state", function () {
     assert.equal(serial(), latest);
   });
 
+  it("recovers no node of a running cluster, until it is accepted", async () => {
+    const [key, saved] = ["key.txt", "older.tar.age"].map((name) => join(site.folder, name));
+    setWorkers(1);
+    await deploy();
+    await orrery(0, `backup --to ${saved} --public-key ${await identityToRecipient(readFileSync(key, "utf8"))}`);
+    await deploy();
+    await orrery(0, "exec pulumi stack rm luna --force --preserve-config --yes");
+    const recover = `recover --from ${saved} --key ${key} --yes`;
+    assert.match(await orrery(0, recover), refusal);
+    await withLab(site, ({ env }) => stopVms(env, ["lunawk01"], "delete"));
+    const restored = read();
+    assert.match(await orrery(1, recover), refusal);
+    assert.equal(read(), restored);
+    await orrery(0, "backup luna --accept-states");
+    await orrery(0, recover);
+    assert.equal(Object.keys(site.world().parts.proxmox?.vms ?? {}).length, 2);
+  });
+
+  it("is never an imported state, even if the clock of the last deployment was ahead", async () => {
+    const state = JSON.parse(read());
+    const { outputs } = state.checkpoint.latest.resources.find(({ type }) => type === types.serial);
+    outputs.serial += 86_400_000;
+    writeFileSync(file, JSON.stringify(state));
+    await deploy();
+    await orrery(0, "exec pulumi stack rm luna --force --preserve-config --yes");
+    await importOf(site, "luna");
+    await deploy();
+  });
+
   it("deploys once it is accepted, and the other state is then the older one", () =>
     outdates(async () => {
       const copy = read();
@@ -170,4 +215,20 @@ describe("an older copy of a cluster's state", function () {
       const [, command] = /run .*(backup luna --accept-states)/.exec(await up()) ?? assert.fail();
       assert.match(await orrery(0, command), /accepted the older state of stack luna/);
     }));
+});
+
+describe("a state from before the first serial", () => {
+  const { site } = storedSite("d21224e5-argocd");
+
+  it("does not outdate its other copies with a refresh that runs the program", async () => {
+    for (const stack of ["shared", "sol"]) {
+      const { code, output } = await pulumiCli(
+        site,
+        `refresh --yes --skip-preview --run-program -s ${stack}`.split(" "),
+      );
+      assert.equal(code, 0, output);
+      const { checkpoint } = JSON.parse(site.read(`.orrery/lab/state/.pulumi/stacks/orrery/${stack}.json`));
+      assert.equal(serialIn(checkpoint.latest.resources), 0);
+    }
+  });
 });

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { oneNodeSite } from "../support/common-sites.ts";
 import { keepCheckpoints } from "../support/kill-engine.ts";
 import { runInLab } from "../support/lab-command.ts";
+import { startVms, stopVms, withLab } from "../support/outside-pulumi.ts";
 import { addBucket } from "../support/recovery-site.ts";
 
 describe("an older copy of a state", function () {
@@ -65,6 +66,16 @@ describe("an older copy of a state", function () {
     writeFileSync(own, older);
     assert.match(await orrery(1, "up luna --yes --refresh"), /the state of stack luna lacks changes/);
     assert.deepEqual(unrelatedFiles(), []);
+  });
+
+  it("of a cluster changes no node while Kubernetes is down", async () => {
+    await withLab(site, ({ env }) => stopVms(env, ["lunacp01"]));
+    const mark = site.mark();
+    for (const line of [`restore luna --from latest --key ${key}`, "reboot luna lunacp01 --yes", "destroy luna --yes"])
+      assert.match(await orrery(1, line), /the state of stack luna lacks changes/);
+    assert.deepEqual(site.recordsSince(mark, "vm.delete"), []);
+    await withLab(site, ({ env }) => startVms(env, ["lunacp01"]));
+    await site.pass(300);
   });
 
   it("of a cluster is refused by plain Pulumi, and does not lock out the current state", async () => {
