@@ -2,7 +2,7 @@ import { Release } from "@pulumi/kubernetes/helm/v3/release.js";
 import * as pulumi from "@pulumi/pulumi";
 import { withShortTraces } from "../machines/tools/short-traces.ts";
 import { types } from "../model/resource-types.ts";
-import { whenKnown } from "../operations/hooks/hooks.ts";
+import { knownValue } from "../operations/hooks/after-up.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import { AddonResources } from "./platform-addons/addon-resources.ts";
 import { setFinalCheck } from "./platform-addons/final-check.ts";
@@ -101,6 +101,6 @@ export class PlatformAddons extends pulumi.ComponentResource {
    */
   async hasCilium(): Promise<boolean> {
     const chart = this.resourcesOf("cilium").find((resource) => resource instanceof Release);
-    return !chart || (await whenKnown(chart.version)) === this.ciliumVersion;
+    return !chart || (await knownValue(chart.version)) === this.ciliumVersion;
   }
 }

@@ -19,6 +19,7 @@ import { messageOf } from "../../model/message.ts";
 import type { MaybeObserved } from "../../model/observed.ts";
 import { once } from "../../model/once.ts";
 import { types } from "../../model/resource-types.ts";
+import { isPartial } from "../../model/selection.ts";
 import { allowed, unknown, type Verdict } from "../../model/verdict.ts";
 import { erasuresIn } from "../backup/data/erasures.ts";
 import type { StoreAccess } from "../backup/store.ts";
@@ -29,7 +30,7 @@ import type { PublicValues } from "../configuration/public-values.ts";
 import type { DeployedStack } from "../guards/deployed-stack.ts";
 import { keepConfigurations, replacedMachine } from "../guards/replacement-hooks.ts";
 import { vipHolder } from "../health/vip.ts";
-import { requireKnown, savesPlan } from "../hooks/after-up.ts";
+import { knownValue, requireKnown, savesPlan } from "../hooks/after-up.ts";
 import { endsWithEngine } from "../hooks/ends-with-engine.ts";
 import { engineCommand } from "../hooks/engine-command.ts";
 import { guardHook, type Step } from "../hooks/guard-hooks.ts";
@@ -147,7 +148,8 @@ export class NodeHooks {
     this.upgradeTimes = deployed.upgradeTimes;
     const reportUpgrade = upgradeLog(component);
     const values = { publicOf: args.publicValues, report: valuesLog(args.resourceOf) };
-    const isSavedPlan = savesPlan();
+    // A selection can skip the installer, and the configurations then stay unknown in the update too.
+    const canStayUnknown = savesPlan() || (!this.isPreview && isPartial(engineCommand().selection));
     this.operations = once(
       AsyncResource.bind(async () =>
         createOperations({
@@ -155,7 +157,7 @@ export class NodeHooks {
           cluster: await locateNodes(cluster, deployed),
           machineConfiguration: (node) => {
             const text = configurations.get(node) ?? pulumi.output("");
-            return isSavedPlan ? requireKnown(text, `the installer of ${node} does not exist yet`) : whenKnown(text);
+            return canStayUnknown ? requireKnown(text, `the installer of ${node} does not exist yet`) : whenKnown(text);
           },
           values,
           erasures: this.erasures,
@@ -236,7 +238,8 @@ export class NodeHooks {
 
   /** Returns whether the nodes run the release. An `up --target` can skip the upgrade. */
   async isUpgraded(): Promise<boolean> {
-    return (await this.operations()).isUpgraded();
+    const texts = await Promise.all([...this.args.configurations.values()].map(knownValue));
+    return !texts.includes(undefined) && (await this.operations()).isUpgraded();
   }
 
   /** Runs a part of a hook that only an update calls. */

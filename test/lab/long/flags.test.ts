@@ -171,6 +171,19 @@ describe("Pulumi's flags on a deployed cluster", function () {
     await assertRefused(() => script("up", { target: ["**::luna-upgrade", "**::luna-*csr-approver*"] }), refusal);
   });
 
+  it("deploy a targeted add-on while the upgrade waits", async () => {
+    setTalos(site, "v1.14.1");
+    edit({ addons: { "cert-manager": true, reloader: true } });
+    const mark = site.mark();
+    const { code, output } = await cli("up --yes --target **::luna-*reloader*");
+    assert.equal(code, 0, output);
+    assert.deepEqual(
+      changesSince(mark).filter((change) => /^(helm|node|vm)\./.test(change)),
+      ["helm.install reloader/reloader"],
+    );
+    assert.equal(outputs().release.talos, "v1.14.0");
+  });
+
   it("destroy everything, after a preview", async () => {
     const { code, output } = await cli("destroy --yes --run-program");
     assert.equal(code, 0, output);
