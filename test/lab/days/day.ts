@@ -64,6 +64,7 @@ class Player {
   private hasOutage = false;
   /** True after a rotation has failed. */
   private isRotating = false;
+  private hasRotated = false;
   /** The node whose `replace` has failed before its system disk was empty. Only the same command continues then. */
   private halfReplaced?: string;
   /** True after a restore has stopped halfway. */
@@ -127,9 +128,12 @@ class Player {
     const before = this.cluster.world;
     const { failure } = await this.cluster.runOnCopy(step);
     this.log.push(`${textOf({ onCopy: step })}: ${failure === undefined ? "ok" : `failed: ${failure}`}`);
-    const isRefused = olderCopy.test(failure ?? "");
+    // After a rotation, the copy's credentials no longer work, so it can't read the serial.
+    const isRefused = failure !== undefined && (this.hasRotated || olderCopy.test(failure));
     if (!isRefused && !isHarmless(step)) this.broken.push(`an older copy is not refused as such: ${step.run}`);
-    this.played.push(`older copy: ${isRefused ? "refused" : "only read"}`);
+    this.played.push(
+      `older copy${this.hasRotated ? " from before a rotation" : ""}: ${isRefused ? "refused" : "only read"}`,
+    );
     const run = { before, after: this.cluster.world, planned: this.planned, allowDataLoss: [], readOnly: true };
     this.broken.push(...brokenInvariants(run));
   }
@@ -308,6 +312,7 @@ class Player {
     const isStopped = !isDisturbed && !preview?.failure && preview?.verdicts?.some(stopsRun) === true;
     const isRefused = adviceIn(failure).length > 0;
     if (step.run === "orrery rotate" && !isRefused) this.isRotating = failure !== undefined;
+    this.hasRotated ||= step.run === "orrery rotate" && failure === undefined;
     if (step.run === "orrery replace" && !isRefused)
       this.halfReplaced = step.fault && result.during?.startsWith("removing") ? step.node : undefined;
     const written = this.cluster.newSnapshots.filter((file) => !this.snapshots.some((each) => each.file === file));

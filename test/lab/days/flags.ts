@@ -92,7 +92,7 @@ export async function runFlagged(site: TestSite, step: Flagged, program?: () => 
     failure = await inline((stack, options) => stack[verb]({ ...options, ...flags, continueOnError }));
   } else if (program) failure = failedPreview;
   else {
-    const more = [...(verb === "destroy" ? ["--run-program"] : []), "--yes", "--stack", "luna"];
+    const more = [...(verb === "destroy" ? ["--run-program"] : []), "--yes", "--suppress-outputs", "--stack", "luna"];
     const { code, output } = await pulumiCli(site, [...argsOf(step), ...more]);
     if (code !== 0 && !output.includes("Diagnostics:")) throw new Error(`Pulumi did not start: ${output}`);
     if (code !== 0) failure = output.split("Diagnostics:").at(-1)?.trim() || `exit code ${code}`;
