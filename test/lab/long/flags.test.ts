@@ -173,7 +173,9 @@ describe("Pulumi's flags on a deployed cluster", function () {
 
   it("deploy a targeted add-on while the upgrade waits", async () => {
     setTalos(site, "v1.14.1");
-    edit({ addons: { "cert-manager": true, reloader: true } });
+    // The cluster then needs its own schematic, which the run skips.
+    const nodes = { excludedExtensions: ["siderolabs/qemu-guest-agent"] };
+    edit({ nodes, addons: { "cert-manager": true, reloader: true } });
     const mark = site.mark();
     const { code, output } = await cli("up --yes --target **::luna-*reloader*");
     assert.equal(code, 0, output);
