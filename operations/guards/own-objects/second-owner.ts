@@ -106,12 +106,14 @@ export async function creationProblem(
 /**
  * Returns why the object of a resource must not be deleted. The caller must know that the step is not part of a destroy.
  * @param owner `addon` only asks about the user's resources, because add-ons hand objects to each other
+ * @param keepsSkipped whether a new resource of the user has its object, even if `--target` or `--exclude` skips it
  * @throws Error if the cluster does not answer
  */
 export async function deletionProblem(
   objects: ProgramObjects,
   step: Step,
   owner: "user" | "addon",
+  keepsSkipped = false,
 ): Promise<string | undefined> {
   if (owner === "addon" && !objects.hasOwn) return undefined;
   const { provider, retainOnDelete } = optionsOf(step);
@@ -120,7 +122,8 @@ export async function deletionProblem(
   // A replacement can delete first, before its resource is registered.
   const others = objects.planned
     .filter(({ type, name, urn }) => urn !== undefined || type !== step.type || name !== step.name)
-    .filter(({ isOwn, exists, urn = "" }) => (isOwn || owner === "user") && (exists || objects.created.has(urn)));
+    .filter(({ isOwn }) => isOwn || owner === "user")
+    .filter(({ isOwn, exists, urn = "" }) => exists || objects.created.has(urn) || (isOwn && keepsSkipped));
   const isWanted = ({ object: other }: PlannedObject): boolean => other?.metadata.name === object.metadata.name;
   if (owner === "addon" && !isRelease(object) && !others.some(isWanted)) return undefined;
   const kubeconfig = await objects.kubeconfigOf(provider);

@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isKeptNamespaceResource } from "../../../catalogue/delivery/object-names.ts";
 import { cli } from "../../../config/command-name.ts";
+import { isUsersUpdate } from "../../../model/engine-command.ts";
 import { messageOf } from "../../../model/message.ts";
 import { types } from "../../../model/resource-types.ts";
 import { nameOf } from "../../../model/urn.ts";
@@ -13,6 +14,7 @@ import {
 import { isPatch, isSameObject, objectIn } from "../../../operations/guards/own-objects/resource-objects.ts";
 import { creationProblem, deletionProblem } from "../../../operations/guards/own-objects/second-owner.ts";
 import { keepSharedObjects } from "../../../operations/guards/own-objects/shared-objects.ts";
+import { engineCommand } from "../../../operations/hooks/engine-command.ts";
 import { refusalHook, type Step } from "../../../operations/hooks/guard-hooks.ts";
 import { hookLog } from "../../../operations/hooks/hooks.ts";
 import { passedRefusals } from "../../../operations/hooks/passed-refusals.ts";
@@ -31,6 +33,8 @@ export function guardOwnResources(folder: string, state: Promise<State> = readOw
   const objects = programObjects();
   const run = passedRefusals();
   const isPreview = pulumi.runtime.isDryRun();
+  // A selection can contain the old name of a renamed resource without the new one.
+  const keepsSkipped = isUsersUpdate(engineCommand());
   objects.state = state;
   // The run reports an unreadable state.
   state.catch(() => {});
@@ -49,7 +53,7 @@ export function guardOwnResources(folder: string, state: Promise<State> = readOw
   const sharedDeletion = refusalHook("second-owner", "own-object-deletion", async (step) => {
     objects.deleted.add(step.urn);
     if (!run.isUpdate() || (await isKept(objects, step))) return undefined;
-    return deletionProblem(objects, step, "user").catch(withWayOut(objects, step));
+    return deletionProblem(objects, step, "user", keepsSkipped).catch(withWayOut(objects, step));
   });
   // After the creation, the engine would keep trying to delete the old resource, even if the edit is reverted.
   const replacement = refusalHook("own-namespace", "own-namespace-replacement", async (step) => {

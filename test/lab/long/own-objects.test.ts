@@ -81,6 +81,14 @@ describe("the objects of the user's own program", () => {
     assert.deepEqual([has("Secret", "login"), has("Database", "orders")], [true, true]);
   });
 
+  it("survive a rename if the run leaves out the new name", async () => {
+    for (const flags of [{ target: ["**::login"] }, { exclude: ["**::shop-login"] }]) {
+      const errors = await site.pulumi("up", program({ secrets: { "shop-login": {} } }), flags);
+      assert.match(errors, /cannot delete Secret default\/login: the resource Secret shop-login still has it/);
+      assert.ok(has("Secret", "login"));
+    }
+  });
+
   it("keep the PVCs that they own, and get a new resource name with an alias", async () => {
     const secrets = { "shop-login": { aliases: [{ name: "login" }], retainOnDelete: true } };
     const errors = await site.pulumi("up", program({ secrets, db: "" }));
