@@ -1,7 +1,7 @@
 import { type EngineCommand, isUsersUpdate } from "../../../model/engine-command.ts";
 import { refusals } from "../../../model/findings.ts";
 import { types } from "../../../model/resource-types.ts";
-import { PlanVerdicts } from "../../../operations/guards/plan-verdicts.ts";
+import { enforceOnPlan, PlanVerdicts } from "../../../operations/guards/plan-verdicts.ts";
 import { engineCommand } from "../../../operations/hooks/engine-command.ts";
 import type { State } from "../../../operations/hooks/read-state.ts";
 import { guardRegistrations } from "../../../operations/sdk-patches/registrations.ts";
@@ -9,6 +9,7 @@ import { sharedStack } from "../../names.ts";
 import type { ProgramOptions } from "../../options.ts";
 import { ExcludedCreations } from "./excluded-creations.ts";
 import {
+  excludedNodesProblem,
   partialCreationProblem,
   partialDestroyProblem,
   replacementProblems,
@@ -36,4 +37,16 @@ export async function checkFlags(
   await verdicts.enforce();
   if (isUsersUpdate(command) && command.selection.excludes.length > 0)
     guardRegistrations(new ExcludedCreations(command.selection, urns));
+}
+
+/** Like {@link checkFlags}, for the nodes of a cluster's plan. */
+export async function checkExcludedNodes(
+  stack: string,
+  state: State,
+  nodes: readonly { name: string }[],
+): Promise<void> {
+  const command = engineCommand();
+  if (!isUsersUpdate(command)) return;
+  const names = nodes.map(({ name }) => name);
+  await enforceOnPlan(stack, "partial-creation", refusals(excludedNodesProblem(command, Object.keys(state), names)));
 }

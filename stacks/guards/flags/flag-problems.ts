@@ -1,8 +1,9 @@
 /** Decides which of Pulumi's flags a stack refuses, from its command and the URNs in its state. Pure functions. */
+import { settingsPlace } from "../../../config/command-name.ts";
 import { type EngineCommand, isReview } from "../../../model/engine-command.ts";
 import { isOfFamily, types } from "../../../model/resource-types.ts";
 import { includes, isPartial, matchesAny, replaces, type Selection } from "../../../model/selection.ts";
-import { chainOf, fullTypeOf, isPartOf, nameOf } from "../../../model/urn.ts";
+import { chainOf, fullTypeOf, isPartOf, nameOf, stackOf, urnOf } from "../../../model/urn.ts";
 import { guardReplacement, partialDestroy } from "../../../operations/guards/deletion-guard.ts";
 import { hasGuard } from "../../../operations/guards/deployed-stack.ts";
 import {
@@ -49,6 +50,25 @@ export function targetedStackProblem({ verb, selection }: EngineCommand, urns: r
 export function partialCreationProblem(cluster: string, command: EngineCommand): string | undefined {
   return (command.verb === "up" || isReview(command)) && isPartial(command.selection)
     ? `cluster ${cluster} cannot be created in part, because its resources need each other; first run \`up\` without --target and --exclude`
+    : undefined;
+}
+
+/** Refuses to exclude a new node before the first change. `ExcludedCreations` only finds that during the run. */
+export function excludedNodesProblem(
+  { selection }: EngineCommand,
+  urns: readonly string[],
+  nodes: readonly string[],
+): string | undefined {
+  const cluster = urns.find((urn) => fullTypeOf(urn) === types.talosCluster);
+  if (!cluster || selection.withDependents) return undefined;
+  const excluded = nodes.filter((node) => {
+    const parts = [types.vm, types.configurationApply].map((type) =>
+      urnOf(stackOf(cluster), [...chainOf(cluster), type], node),
+    );
+    return !parts.some((urn) => urns.includes(urn)) && parts.some((urn) => matchesAny(selection.excludes, urn));
+  });
+  return excluded.length > 0
+    ? `--exclude leaves out new nodes that other resources depend on (${excluded.join(", ")}); add --exclude-dependents, or remove them from ${settingsPlace()}`
     : undefined;
 }
 

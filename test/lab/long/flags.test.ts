@@ -130,13 +130,21 @@ describe("Pulumi's flags on a deployed cluster", function () {
     });
   }
 
-  it("refuse to exclude a new resource without those that depend on it", async () => {
-    edit({ workers: { wk: { count: 2 } } });
-    const refusal = / depends on VmLegacy lunawk02, which is new and excluded; add --exclude-dependents/;
-    await assertRefused(() => failing("up --yes --exclude **::lunawk02"), refusal);
+  it("refuse to exclude a new node without the resources that depend on it", async () => {
+    edit({ workers: { wk: { count: 2 } }, owner: "a new team" });
+    const refusal = /leaves out new nodes that other resources depend on \(lunawk02\); add --exclude-dependents/;
     await assertRefused(() => script("up", { exclude: ["**VmLegacy::lunawk02"], continueOnError: true }), refusal);
     assert.equal(await script("up", { exclude: ["**::lunawk02"], excludeDependents: true }), "");
     assert.equal(Object.keys(site.world().parts.proxmox.vms).length, 2);
+  });
+
+  it("stop before any other resource that depends on an excluded creation, or in the preview", async () => {
+    edit({ addons: { "cert-manager": true, reloader: true } });
+    const exclude = "**::luna-namespace-reloader";
+    const refusal = /Release luna-reloader depends on Namespace luna-namespace-reloader, which is new and excluded/g;
+    await assertRefused(() => failing(`up --yes --exclude ${exclude}`), refusal);
+    assert.equal((await script("up", { exclude: [exclude] })).match(refusal)?.length, 1);
+    assert.ok(!stored().some(({ urn }) => urn.includes("reloader")));
   });
 
   it("keep the outputs in a refresh that runs the program", async () => {

@@ -7,6 +7,7 @@ import { sparedNodes } from "../../../../../operations/nodes/repairs.ts";
 import { withStoredPlan } from "../../../../../stacks/cluster/record.ts";
 import {
   destroysAll,
+  excludedNodesProblem,
   isOfOrrery,
   leavesOut,
   partialCreationProblem,
@@ -118,6 +119,15 @@ describe("Pulumi's flags", () => {
     const others = ["up", "up --replace a", "preview", "preview -t a --exec-kind auto.local", "destroy -t a"];
     assert.deepEqual(
       [...refused, ...others].filter((line) => partialCreationProblem("x", command(line))),
+      refused,
+    );
+  });
+
+  it("only refuse to exclude a node that is new", () => {
+    const refused = ["up --exclude **::xwk02", "up --exclude **Apply::*"];
+    const others = ["up --exclude **::xwk01", "up --exclude **::xwk02 --exclude-dependents", "up --target **::xwk01"];
+    assert.deepEqual(
+      [...refused, ...others].filter((line) => excludedNodesProblem(command(line), deployed, ["xwk01", "xwk02"])),
       refused,
     );
   });
