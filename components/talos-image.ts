@@ -23,6 +23,7 @@ import {
 } from "./talos-image/image-plan.ts";
 import { type ImagerBuild, imagerScript } from "./talos-image/imager.ts";
 import { formerLocations, imageLocations, reachableLocations } from "./talos-image/locations.ts";
+import { imageResourceOf, privateFactoryOf } from "./talos-image/resource-names.ts";
 import { type Schematic, schematicYaml } from "./talos-image/schematic.ts";
 import { type GivenOptions, WiredPlan } from "./wiring.ts";
 
@@ -38,8 +39,6 @@ const sameFile = {
 
 /** Time for a host to download a boot image, which the Image Factory may have to build first. */
 const downloadSeconds = 3600;
-
-const publicFactory = "https://factory.talos.dev";
 
 /**
  * The boot ISO and the installer of a release, from an Image Factory or built with Talos' imager. The `shared` stack
@@ -62,7 +61,7 @@ export class TalosImage extends pulumi.ComponentResource {
   readonly vmInstallers: Record<string, pulumi.Input<string>>;
 
   /** Provider for a private Image Factory. */
-  private readonly factory?: { host: string; provider: Provider };
+  private readonly factory?: Provider;
   /** Sizes of the boot images in bytes, by the names of their resources. */
   readonly #sizes = new Map<string, pulumi.Output<number>>();
 
@@ -98,11 +97,9 @@ export class TalosImage extends pulumi.ComponentResource {
   }
 
   /** The default provider registers schematics with the public factory. */
-  private connect(name: string, { image }: Release) {
-    const url = image.source === "factory" ? new URL(image.url) : undefined;
-    if (!url || url.origin === publicFactory) return undefined;
-    const host = url.host.replaceAll(":", "-");
-    return { host, provider: new Provider(`${name}-${host}`, { imageFactoryUrl: url.origin }, { parent: this }) };
+  private connect(name: string, release: Release): Provider | undefined {
+    const factory = privateFactoryOf(release);
+    return factory && new Provider(`${name}-${factory.host}`, { imageFactoryUrl: factory.origin }, { parent: this });
   }
 
   /** Puts the boot image on the hosts: as a download from the Image Factory, or as an upload of an own build. */
@@ -115,7 +112,7 @@ export class TalosImage extends pulumi.ComponentResource {
     const reachable = args.records ? reachableLocations(args.proxmox, locations, exists) : locations;
     const plan = { ...image, locations: [...reachable, ...former] };
     if (source.source === "factory") {
-      const { made, resource } = this.register(name, plan.schematic, plan.published.schematic);
+      const { made, resource } = this.register(name, args.release, plan.schematic, plan.published.schematic);
       return [made, ...this.download(name, args, source.url, plan, resource)];
     }
     const { installer } = plan.published;
@@ -131,14 +128,14 @@ export class TalosImage extends pulumi.ComponentResource {
     for (const { name: image, schematic, id, platform, reference, machines } of planInstallers(release, metal, vms)) {
       const child = `${name}-${image}`;
       const source = release.image.source;
-      const registered = source === "factory" ? this.register(child, schematic, id) : undefined;
+      const registered = source === "factory" ? this.register(child, release, schematic, id) : undefined;
       const resource = registered?.resource ?? this.build(child, args, { schematic, platform, installer: reference });
       const exists = registered?.made ?? resource.id;
       made.push(exists);
       const pin = async () => records?.pin(reference, source, httpFactoryOf(release) !== undefined) ?? reference;
       // The digest is known once the installer exists. A preview needs the configurations of an upgrade before that, and
       // the SDK calls no function of a provider whose arguments depend on a new resource.
-      const isStored = records?.isOffline() && records.exists(registered?.name ?? `${child}-build`);
+      const isStored = records?.isOffline() && records.exists(imageResourceOf(release, child).name);
       const isEarly = !records || (records.isOffline() && !isStored && !savesPlan());
       const pinned = isEarly ? pin() : (isStored ? resource.urn : exists).apply(pin);
       for (const machine of machines) references[machine] = pinned;
@@ -152,20 +149,17 @@ export class TalosImage extends pulumi.ComponentResource {
   }
 
   /** Registers the schematic with the factory, and compares the returned ID with the one that all names contain. */
-  private register(name: string, schematic: Schematic, id: string) {
-    const { host, provider } = this.factory ?? {};
-    // Another factory needs another resource, because the provider only registers a schematic when it is created.
-    const resourceName = host ? `${name}-schematic-${host}` : `${name}-schematic`;
+  private register(name: string, release: Release, schematic: Schematic, id: string) {
     const resource = new SchematicResource(
-      resourceName,
+      imageResourceOf(release, name).name,
       { schematic: schematicYaml(schematic) },
-      { parent: this, provider },
+      { parent: this, provider: this.factory },
     );
     const made = resource.id.apply((answer) => {
       if (answer === id) return answer;
       throw new pulumi.RunError(`the Image Factory returned the ID ${answer} for the schematic instead of ${id}`);
     });
-    return { resource, made, name: resourceName };
+    return { resource, made };
   }
 
   private download(
@@ -209,9 +203,10 @@ export class TalosImage extends pulumi.ComponentResource {
   ): Command {
     const folder = release.image.source === "imager" ? release.image.folder : ".";
     const scriptWith = (imager: string) => imagerScript({ ...build, release, folder, imager });
-    const imager = records?.imager(release.talos, `${name}-build`);
+    const resourceName = imageResourceOf(release, name).name;
+    const imager = records?.imager(release.talos, resourceName);
     const create = imager ? imager.then(scriptWith) : scriptWith(imagerImage(release.talos));
-    return new Command(`${name}-build`, { create, addPreviousOutputInEnv: false }, { parent: this });
+    return new Command(resourceName, { create, addPreviousOutputInEnv: false }, { parent: this });
   }
 
   private upload(

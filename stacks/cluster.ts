@@ -17,7 +17,7 @@ import { beginClusterRun } from "./cluster/run.ts";
 import { readStackInputs } from "./cluster/stack-inputs.ts";
 import { backUpUpgradedAddons } from "./cluster/upgraded-addons.ts";
 import { keepEarlierKeys } from "./guards/backups/earlier-keys.ts";
-import { checkExcludedNodes } from "./guards/flags/check-flags.ts";
+import { checkSkippedCreations } from "./guards/flags/check-flags.ts";
 import { mockedCluster } from "./mocked-stack.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
 import { registerOutputChanges } from "./output-changes.ts";
@@ -46,7 +46,7 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
 
     // Plan the cluster as plain values, and check the plan against what runs.
     const plan = await checkedPlan(stack, files, stackInputs, run);
-    await checkExcludedNodes(stack, run.apiContext.state, plan.facts.nodes);
+    await checkSkippedCreations(stack, run.apiContext.state, plan.facts);
     await observeRuleLists(plan);
     recoveryFile?.begin(backupStoreOf(plan) !== undefined && !run.deployed.outputs?.().backupStore);
     await backUpUpgradedAddons(plan);

@@ -1,7 +1,7 @@
 import { deployCommand } from "../../config/command-name.ts";
 import type { Release, SharedConfig } from "../../config/index.ts";
 import { ownExtensions, releaseExtensions } from "../../machines/nodes/node-extensions.ts";
-import type { NodePlan, PublishedImage } from "../../model/facts.ts";
+import type { ClusterFacts, NodePlan, PublishedImage } from "../../model/facts.ts";
 import { imageFileName, imageName, installerReference, withoutDigest } from "./image-names.ts";
 import { type ImageLocation, imageLocations } from "./locations.ts";
 import { type MachineExtensions, type Schematic, schematicId, schematicOf } from "./schematic.ts";
@@ -50,6 +50,11 @@ export function installedMachine(release: Release, node: NodePlan): MetalMachine
     overlay: image.overlay,
     kernelArguments: image.kernelArguments,
   };
+}
+
+/** Returns the images of the bare-metal machines or the VMs of a cluster. */
+export function machinesIn({ nodes, release }: ClusterFacts, kind: "metal" | "vm"): MetalMachine[] {
+  return nodes.filter((node) => node[kind]).map((node) => installedMachine(release, node));
 }
 
 /** Returns the reference of a node's installer. Only an own one can have a digest. */

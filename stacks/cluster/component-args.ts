@@ -16,10 +16,9 @@ import type { PlatformAddons } from "../../components/platform-addons.ts";
 import type { TalosCluster } from "../../components/talos-cluster.ts";
 import type { TalosImageArgs } from "../../components/talos-image/args.ts";
 import { ImageRecords } from "../../components/talos-image/image-checksums.ts";
-import { installedMachine, type MetalMachine } from "../../components/talos-image/image-plan.ts";
+import { machinesIn } from "../../components/talos-image/image-plan.ts";
 import type { TalosImage } from "../../components/talos-image.ts";
 import { missingCredential } from "../../model/credentials.ts";
-import type { ClusterFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import { savedKeys } from "../../operations/downstream/saved-keys.ts";
 import { whenKnown } from "../../operations/hooks/hooks.ts";
@@ -183,8 +182,4 @@ function managementArgs(plan: CheckedPlan, talos: Components["talos"]): RolloutA
 
 export function snapshotFolder(site: string): string {
   return join(site, ".orrery", "snapshots");
-}
-
-function machinesIn({ nodes, release }: ClusterFacts, kind: "metal" | "vm"): MetalMachine[] {
-  return nodes.filter((node) => node[kind]).map((node) => installedMachine(release, node));
 }

@@ -1,6 +1,10 @@
+import { machinesIn, planInstallers } from "../../../components/talos-image/image-plan.ts";
+import { imageResourceOf } from "../../../components/talos-image/resource-names.ts";
 import { type EngineCommand, isUsersUpdate } from "../../../model/engine-command.ts";
+import type { ClusterFacts } from "../../../model/facts.ts";
 import { refusals } from "../../../model/findings.ts";
 import { types } from "../../../model/resource-types.ts";
+import { isPartial } from "../../../model/selection.ts";
 import { enforceOnPlan, PlanVerdicts } from "../../../operations/guards/plan-verdicts.ts";
 import { engineCommand } from "../../../operations/hooks/engine-command.ts";
 import type { State } from "../../../operations/hooks/read-state.ts";
@@ -13,6 +17,7 @@ import {
   partialCreationProblem,
   partialDestroyProblem,
   replacementProblems,
+  skippedInstallersProblem,
   targetedStackProblem,
 } from "./flag-problems.ts";
 
@@ -39,14 +44,15 @@ export async function checkFlags(
     guardRegistrations(new ExcludedCreations(command.selection, urns));
 }
 
-/** Like {@link checkFlags}, for the nodes of a cluster's plan. */
-export async function checkExcludedNodes(
-  stack: string,
-  state: State,
-  nodes: readonly { name: string }[],
-): Promise<void> {
+/** Like {@link checkFlags}, for the nodes and installers of a cluster's plan. */
+export async function checkSkippedCreations(stack: string, state: State, facts: ClusterFacts): Promise<void> {
   const command = engineCommand();
-  if (!isUsersUpdate(command)) return;
-  const names = nodes.map(({ name }) => name);
-  await enforceOnPlan(stack, "partial-creation", refusals(excludedNodesProblem(command, Object.keys(state), names)));
+  if (!isUsersUpdate(command) || !isPartial(command.selection)) return;
+  const [urns, { release }] = [Object.keys(state), facts];
+  const names = facts.nodes.map(({ name }) => name);
+  const installers = planInstallers(release, machinesIn(facts, "metal"), machinesIn(facts, "vm")).map(
+    ({ name, machines }) => ({ ...imageResourceOf(release, `${facts.name}-${name}`), nodes: machines }),
+  );
+  const problem = excludedNodesProblem(command, urns, names) ?? skippedInstallersProblem(command, urns, installers);
+  await enforceOnPlan(stack, "partial-creation", refusals(problem));
 }

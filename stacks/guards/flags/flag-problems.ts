@@ -72,6 +72,31 @@ export function excludedNodesProblem(
     : undefined;
 }
 
+/**
+ * Refuses to configure nodes without their new installer. A configuration needs its digest, but does not depend on its
+ * resource, so the engine does not notice.
+ * @param installers resources of the cluster's own installers, with the nodes that use each
+ */
+export function skippedInstallersProblem(
+  { selection }: EngineCommand,
+  urns: readonly string[],
+  installers: readonly { type: string; name: string; nodes: readonly string[] }[],
+): string | undefined {
+  const image = urns.find((urn) => fullTypeOf(urn) === types.talosImage);
+  if (!image) return undefined;
+  const configured = urns
+    .filter((urn) => isPartOf(urn, types.talosCluster, types.configurationApply) && includes(selection, urn))
+    .map(nameOf);
+  const nodes = installers.flatMap(({ type, name, nodes }) => {
+    const urn = urnOf(stackOf(image), [...chainOf(image), type], name);
+    const isSkipped = !urns.includes(urn) && includes(selection, urn) === false;
+    return isSkipped ? nodes.filter((node) => configured.includes(node)) : [];
+  });
+  return nodes.length > 0
+    ? `the run configures ${nodes.join(", ")}, but leaves out their new installer; run \`up\` without --target and --exclude`
+    : undefined;
+}
+
 interface ReplacementProblem {
   guard: "secrets" | "machines" | "configuration-replacement" | "record-replacement";
   text: string;

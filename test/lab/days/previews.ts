@@ -61,7 +61,9 @@ export function verdictErrors(
   if (failedPreview) return [];
   const refusal = verdicts.find(stopsRun);
   if (refusal && failure === undefined) return [`up succeeds, but its preview refuses: ${refusal.text}`];
-  if (refusal) return changes.map((change) => `a refused up has made a change: ${change}`);
+  // The guards read the next machine configurations, so the Image Factory gets a new schematic before they decide.
+  const ofCluster = changes.filter((change) => !/^create \S+-schematic$/.test(change));
+  if (refusal) return ofCluster.map((change) => `a refused up has made a change: ${change}`);
   const isAllowed = verdicts.every(({ kind }) => kind === "overridden");
   return isAllowed && knowable.test(failure ?? "") ? [`the preview allows what up refuses: ${failure}`] : [];
 }

@@ -13,6 +13,7 @@ import {
   partialCreationProblem,
   partialDestroyProblem,
   replacementProblems,
+  skippedInstallersProblem,
   targetedStackProblem,
 } from "../../../../../stacks/guards/flags/flag-problems.ts";
 
@@ -129,6 +130,26 @@ describe("Pulumi's flags", () => {
     assert.deepEqual(
       [...refused, ...others].filter((line) => excludedNodesProblem(command(line), deployed, ["xwk01", "xwk02"])),
       refused,
+    );
+  });
+
+  it("only refuse to leave out an installer if it is new, and the run configures one of its nodes", () => {
+    const stored = [...deployed, urn("x", types.talosImage)];
+    const installers = [{ type: types.schematic, name: "x-new-schematic", nodes: ["xwk01"] }];
+    const problemOf = (line, urns = stored) => skippedInstallersProblem(command(line), urns, installers);
+    const refused = ["up --target **:TalosCluster$**", "up --target **::xwk01", "up --exclude **Schematic::*"];
+    const others = [
+      "up --target **::xcp01",
+      "up --target **::xwk01 --target **Schematic::*",
+      "up --exclude **::x-cilium",
+    ];
+    assert.deepEqual(
+      [...refused, ...others].filter((line) => problemOf(line)),
+      refused,
+    );
+    assert.equal(
+      problemOf(refused[0], [...stored, urn("x-new-schematic", types.talosImage, types.schematic)]),
+      undefined,
     );
   });
 
