@@ -1,7 +1,8 @@
 /**
  * Lets a guard see the dependencies of each resource before the engine does. A transformation lacks those of the inputs,
  * and no hook runs for an unchanged resource, so this file wraps the call.
- * Delete this file when the engine refuses a dependency on an excluded creation, as it does with `--target`.
+ * Delete this file when the engine refuses a dependency on an excluded creation, as it does with `--target`, and follows
+ * the aliases in the dependencies of a resource that it leaves out.
  * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step_generator.go (`validateSteps`).
  */
 import * as pulumi from "@pulumi/pulumi";
@@ -12,6 +13,8 @@ import { endRegistrations } from "./whole-program.ts";
 
 export interface Registration {
   urn: string;
+  parent: string;
+  hasAliases: boolean;
   /** URNs, including those of its parent and its provider. */
   dependencies: string[];
 }
@@ -23,6 +26,7 @@ interface Request {
   getProvider(): string;
   getDeletedwith(): string;
   getDependenciesList(): string[];
+  getAliasesList(): unknown[];
 }
 
 type Answer = (error: Error | null, response?: { getId(): string }) => void;
@@ -48,7 +52,8 @@ export function guardRegistrations(guard: RegistrationGuard): void {
     const urn = urnOf(stack, [...parents, request.getType()], request.getName());
     const provider = request.getProvider().replace(/::[^:]*$/, "");
     const dependencies = [request.getParent(), provider, request.getDeletedwith(), ...request.getDependenciesList()];
-    const problem = guard.problemOf({ urn, dependencies });
+    const hasAliases = request.getAliasesList().length > 0;
+    const problem = guard.problemOf({ urn, parent: request.getParent(), hasAliases, dependencies });
     if (problem === undefined) {
       register(request, (error, response) => {
         if (response?.getId()) guard.noteId(urn);

@@ -20,6 +20,7 @@ import {
   skippedInstallersProblem,
   targetedStackProblem,
 } from "./flag-problems.ts";
+import { RenamedDependencies } from "./renamed-dependencies.ts";
 
 /** @throws pulumi.RunError if Pulumi's flags request something that the stack never allows */
 export async function checkFlags(
@@ -40,8 +41,13 @@ export async function checkFlags(
   for (const [guard, problems] of Map.groupBy(replaced, (problem) => problem.guard))
     await verdicts.ask(guard, () => refusals(...problems.map(({ text }) => text)));
   await verdicts.enforce();
-  if (isUsersUpdate(command) && command.selection.excludes.length > 0)
-    guardRegistrations(new ExcludedCreations(command.selection, urns));
+  const { selection } = command;
+  if (!isUsersUpdate(command) || !isPartial(selection)) return;
+  const [creations, renames] = [new ExcludedCreations(selection, urns), new RenamedDependencies(selection, urns)];
+  guardRegistrations({
+    problemOf: (each) => creations.problemOf(each) ?? renames.problemOf(each),
+    noteId: (urn) => creations.noteId(urn),
+  });
 }
 
 /** Like {@link checkFlags}, for the nodes and installers of a cluster's plan. */

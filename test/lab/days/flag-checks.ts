@@ -43,7 +43,10 @@ export function flagErrors(run: FlaggedRun): string[] {
   if (run.skipPreview && failedPreview && ofOwnResource.test(failure))
     return [...hiddenSteps(shown, done), ...nodeErrors(run, shown)];
   if (failure) {
-    const made = [...done.map(textOf), ...records.map(({ kind, subject }) => `${kind} ${subject}`)];
+    // The guards read the next machine configurations, so the Image Factory gets a new schematic before they decide.
+    const ofCluster = done.filter(({ op, urn }) => op !== "create" || fullTypeOf(urn) !== types.schematic);
+    const events = records.filter(({ kind }) => kind !== "schematic.create");
+    const made = [...ofCluster.map(textOf), ...events.map(({ kind, subject }) => `${kind} ${subject}`)];
     return [
       ...(made.length > 0 ? [`a refused run has made changes: ${made.join(", ")}`] : []),
       ...(failedPreview ? [] : [`the run fails, but its preview passes: ${failure}`]),
