@@ -3,7 +3,8 @@
  * therefore starts no service. It also works with the packages of Ubuntu.
  */
 import { spawnSync } from "node:child_process";
-import { globSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+// An old Node.js also loads this file before set-up installs the supported one, and cannot import `globSync` by name.
+import fs, { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 /**
@@ -20,13 +21,13 @@ export function unpackDebianPackages(prefix, packages) {
   const aptGet = ["-qq", ...options.flatMap((option) => ["--option", option])];
   run("apt-get", [...aptGet, "update"]);
   run("apt-get", [...aptGet, "install", "--download-only", "--reinstall", "--no-install-recommends", ...packages]);
-  for (const archive of globSync("archives/*.deb", { cwd: apt })) {
+  for (const archive of fs.globSync("archives/*.deb", { cwd: apt })) {
     run("dpkg-deb", ["--extract", path.join(apt, archive), root]);
   }
   rmSync(apt, { recursive: true });
 
-  const libraries = globSync("{,usr/}lib/*-linux-gnu{,/frr}", { cwd: root }).map((folder) => `$root/${folder}`);
-  for (const program of globSync("{{,usr/}{bin,sbin},usr/lib/frr}/*", { cwd: root })) {
+  const libraries = fs.globSync("{,usr/}lib/*-linux-gnu{,/frr}", { cwd: root }).map((folder) => `$root/${folder}`);
+  for (const program of fs.globSync("{{,usr/}{bin,sbin},usr/lib/frr}/*", { cwd: root })) {
     const start = `LD_LIBRARY_PATH="${libraries.join(":")}" exec "$root/${program}" "$@"`;
     const script = `#!/bin/sh\nroot='${root.replaceAll("'", "'\\''")}'\n${start}\n`;
     writeFileSync(path.join(bin, path.basename(program)), script, { mode: 0o755 });
