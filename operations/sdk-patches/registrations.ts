@@ -1,5 +1,5 @@
 /**
- * Lets a guard see the dependencies of each resource before the engine does. A transformation lacks those of the inputs,
+ * Shows a guard the dependencies of each resource before the engine gets them. A transformation lacks those of the inputs,
  * and no hook runs for an unchanged resource, so this file wraps the call.
  * Delete this file when the engine refuses a dependency on an excluded creation, as it does with `--target`, and follows
  * the aliases in the dependencies of a resource that it leaves out.

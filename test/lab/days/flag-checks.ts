@@ -100,7 +100,7 @@ function tableErrors(shown: Change[], done: Change[]): string[] {
 }
 
 /**
- * Hooks change nodes without a trace in the state. Each needs a step of its own. The step of the upgrade or of the
+ * Hooks change nodes without a trace in the state. Each needs its own step. The step of the upgrade or of the
  * repairs only covers the nodes that the run selects.
  */
 function nodeErrors(run: FlaggedRun, shown: Change[]): string[] {

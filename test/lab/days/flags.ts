@@ -107,7 +107,7 @@ export async function runFlagged(site: TestSite, step: Flagged, program?: () => 
   return { ...(failure && { failure }), changes, broken, played: given.map((flag) => `${verb} ${flag}: ${outcome}`) };
 }
 
-/** Makes a preview of the Automation API fail for the same refusals as `pulumi preview`. */
+/** Fails a preview of the Automation API for the same refusals as `pulumi preview`. */
 async function strictly(preview: () => Promise<string>): Promise<string> {
   process.env[strictVariable] = "certain";
   try {

@@ -188,7 +188,7 @@ export class RenameDays {
 
 /**
  * Returns whether the user has asked to delete or to recreate an object, by a name that it has or had. No flag permits
- * that for an object that takes the volume along.
+ * that for an object whose deletion also deletes the volume.
  */
 function isRequested({ pulumi, target, replace }: Flagged, identity: string, now: string[]): boolean {
   const name = (["login", "settings"] as const).find((each) => identity.startsWith(`${objects[each]} `));

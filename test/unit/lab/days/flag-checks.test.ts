@@ -64,7 +64,7 @@ describe("checks of a run with Pulumi's flags", () => {
       { ...late, skipPreview: true },
       "the table does not show a step: update ConfigurationApply lunawk01",
     ],
-    ["find a failure that is no refusal", { failure: "broken" }, "the run fails, but its preview passes: broken"],
+    ["find a failure that is not a refusal", { failure: "broken" }, "the run fails, but its preview passes: broken"],
     ["find an ignored refusal", { failedPreview: "no" }, "the run succeeds, but its preview fails: no"],
     [
       "find outputs of a partial run",
