@@ -1,16 +1,6 @@
 // biome-ignore lint/correctness/noUnresolvedImports: a CommonJS module
 import semver from "semver";
-
-/**
- * Kubernetes minor versions that each Talos minor version supports. Source: pkg/machinery/compatibility of
- * siderolabs/talos.
- */
-const kubernetesByTalos: Record<string, { lowest: number; highest: number }> = {
-  "1.11": { lowest: 29, highest: 34 },
-  "1.12": { lowest: 30, highest: 35 },
-  "1.13": { lowest: 31, highest: 36 },
-  "1.14": { lowest: 32, highest: 37 },
-};
+import { talosMinors } from "./talos-versions.ts";
 
 /**
  * Kubernetes minor versions that each Cilium minor version is tested with. Others may work. Source: cilium/cilium,
@@ -24,11 +14,11 @@ export const kubernetesByCilium: Readonly<Record<string, { from: string; to: str
 };
 
 /**
- * Latest patch of each minor version, for upgrades through several of them. Sources: releases of siderolabs/talos,
+ * Latest patch of each minor version, for upgrades through several of them. Sources: releases of
  * kubernetes/kubernetes and cilium/cilium.
  */
 const latestPatches = {
-  talos: { "1.11": "v1.11.6", "1.12": "v1.12.12", "1.13": "v1.13.12", "1.14": "v1.14.5" } as Record<string, string>,
+  talos: Object.fromEntries(Object.entries(talosMinors).map(([minor, { latestPatch }]) => [minor, latestPatch])),
   kubernetes: {
     "1.30": "1.30.14",
     "1.31": "1.31.14",
@@ -52,7 +42,7 @@ export function knownPatches(part: keyof typeof latestPatches): string[] {
   return Object.values(latestPatches[part]);
 }
 
-export const supportedTalos: readonly string[] = Object.keys(kubernetesByTalos);
+export const supportedTalos: readonly string[] = Object.keys(talosMinors);
 
 /** Returns the minor version: `1.11` for `v1.11.5`, `1.31` for `1.31.4`. */
 export function minorOf(version: string): string {
@@ -80,7 +70,7 @@ export function minorsAhead(talos: string): number {
  */
 export function kubernetesRange(talos: string): { text: string; holds(kubernetes: string): boolean } | undefined {
   const ahead = minorsAhead(talos);
-  const known = kubernetesByTalos[`1.${minorNumber(talos) - ahead}`];
+  const known = talosMinors[`1.${minorNumber(talos) - ahead}`]?.kubernetes;
   if (!known) return undefined;
   const range = { lowest: known.lowest + ahead, highest: known.highest + ahead };
   return {

@@ -1,11 +1,11 @@
 /** When the projects stop supporting their minor versions. */
+
 import { minorOf } from "./compatibility.ts";
+import { talosMinors } from "./talos-versions.ts";
 
 /** A version without a final date has no entry. */
 const endDates = {
-  // Community support ends with the release of the next minor version. Sources: docs.siderolabs.com/talos/v1.14/
-  // getting-started/support-matrix; the tags v1.12.0, v1.13.0 and v1.14.0 of siderolabs/talos.
-  Talos: { "1.11": "2025-12-22", "1.12": "2026-04-27", "1.13": "2026-09-03" } as Record<string, string>,
+  Talos: Object.fromEntries(Object.entries(talosMinors).map(([minor, { supportEnds }]) => [minor, supportEnds])),
   // Sources: kubernetes.io/releases/<version>; data/releases/eol.yaml of kubernetes/website.
   Kubernetes: {
     "1.29": "2025-02-28",
@@ -17,6 +17,7 @@ const endDates = {
     "1.35": "2027-02-28",
     "1.36": "2027-06-28",
     "1.37": "2027-10-28",
+    "1.38": "2028-02-28",
   } as Record<string, string>,
 };
 

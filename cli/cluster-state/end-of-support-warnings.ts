@@ -1,6 +1,8 @@
 /** Warns about versions of Talos and Kubernetes whose support has ended, or ends soon. */
+
 import { kubernetesRange, minorNumber, minorOf } from "../../config/compatibility.ts";
 import { endOfSupport, type Project } from "../../config/end-of-support.ts";
+import { talosMinors } from "../../config/talos-versions.ts";
 import type { Versions } from "../../model/facts.ts";
 import { inTests } from "../../setup/in-tests.js";
 
@@ -29,8 +31,7 @@ export function supportWarnings(
       if (!end) return undefined;
       const support = project === "Talos" ? "community support" : "support";
       const when = `${end < today() ? "ended" : "ends"} on ${end}`;
-      const advice =
-        project === "Talos" ? `upgrade to ${successorOf(project, version)} or newer` : kubernetesAdvice(versions);
+      const advice = project === "Talos" ? talosAdvice(versions) : kubernetesAdvice(versions);
       return `${project} ${version}${place}: its ${support} ${when}; ${advice}: docs/upgrade.md`;
     };
     const ofOthers = [...Map.groupBy(others, ([, versions]) => warningOf(versions)).values()].map((same) => {
@@ -39,6 +40,13 @@ export function supportWarnings(
     });
     return [own && warningOf(own), ...ofOthers].filter((text) => text !== undefined);
   });
+}
+
+/** Also names a Kubernetes version if the newer Talos does not support the cluster's. */
+function talosAdvice({ talos, kubernetes }: Versions): string {
+  const wanted = successorOf("Talos", talos);
+  const lowest = talosMinors[wanted]?.kubernetes.lowest ?? 0;
+  return `upgrade to ${wanted}${minorNumber(kubernetes) < lowest ? `, with Kubernetes 1.${lowest} or newer` : ""}`;
 }
 
 /** Only names a version that the cluster's Talos supports. */

@@ -1,15 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { stringify } from "yaml";
 import { newestDefaults } from "../../config/defaults.ts";
+import { provenTalos } from "../../config/talos-versions.ts";
 import type { Answers } from "./answers.ts";
 import type { Layout } from "./layout.ts";
 
-/**
- * Versions of the release in a new site: the Talos of the pinned `talosctl`, and the newest Kubernetes that both Talos and
- * Cilium support.
- */
+/** Versions of the release in a new site, with the newest Kubernetes that both Talos and Cilium support. */
 export const firstRelease = {
-  talos: "v1.14.1",
+  talos: provenTalos,
   kubernetes: "1.36.8",
   cilium: "1.20.6",
   gatewayApi: "1.6.1",

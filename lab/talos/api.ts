@@ -1,4 +1,4 @@
-import { minorNumber } from "../../config/compatibility.ts";
+import { talosHas } from "../../config/talos-versions.ts";
 import { changedPathsOf, documentsOf } from "../../machines/config/configuration-diff.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import { messageOf } from "../../model/message.ts";
@@ -131,7 +131,7 @@ export function openTalosApi(
     const problem = await validate(machine, text);
     if (problem) throw new TalosError("InvalidArgument", problem);
     const paths = changesThatReboot(activeConfiguration(machine) ?? "", text);
-    if (minorNumber(talosVersionOf(machine)) < 14 && paths.length > 0)
+    if (!talosHas(talosVersionOf(machine), "appliesWithoutReboot") && paths.length > 0)
       throw new TalosError("InvalidArgument", "this config change can't be applied in immediate mode");
     contents.put(text);
     if (trialMs === undefined) machines.reconfigure(machine, factsFor(machine, text), "now");
@@ -143,13 +143,12 @@ export function openTalosApi(
     const active = configurationOf(machine);
     if (!active) throw unreachable(addressesOf(machine)[0] ?? "");
     const before = contents.get(active.hash);
-    // Talos 1.14 never reboots to apply a configuration.
-    const paths = minorNumber(talosVersionOf(machine)) < 14 ? changesThatReboot(before, text) : [];
+    const paths = talosHas(talosVersionOf(machine), "appliesWithoutReboot") ? [] : changesThatReboot(before, text);
     const reboots = paths.length > 0;
     const details = `Applied configuration ${reboots ? "with" : "without"} a reboot`;
     if (dryRun) {
       // Source: github.com/siderolabs/talos, v1.13.9: v1alpha1_server.go stops the timer before it checks for a dry run.
-      if (minorNumber(talosVersionOf(machine)) < 14) machines.stopTrialTimer(machine);
+      if (!talosHas(talosVersionOf(machine), "appliesWithoutReboot")) machines.stopTrialTimer(machine);
       const diff = changedPathsOf(before, text).join("\n") || "No changes.";
       return `Dry run summary:\n${details} (skipped in dry-run).\nConfig diff:\n\n${diff}`;
     }

@@ -1,6 +1,7 @@
 /** Effects of a machine configuration on the kubelet, etcd and the static pods. Talos does not check their settings. */
+
 import { distance } from "fastest-levenshtein";
-import { minorNumber } from "../../config/compatibility.ts";
+import { talosHas } from "../../config/talos-versions.ts";
 import { documentsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import type { Yaml } from "./interface.ts";
@@ -50,7 +51,7 @@ export function componentsOf(text: string): Record<StaticPod | "kubelet" | "etcd
  * Source: github.com/siderolabs/talos, v1.14.0-rc.1: internal/app/machined/pkg/controllers/k8s/control_plane_final.go.
  */
 export function isStandbyOnly(facts: ComponentFacts | undefined, talosVersion: string): boolean {
-  return facts?.exitsAsLeader === true || (facts?.hasLegacyMask === true && minorNumber(talosVersion) >= 14);
+  return facts?.exitsAsLeader === true || (facts?.hasLegacyMask === true && talosHas(talosVersion, "familyMaskFlags"));
 }
 
 /** Source: kubernetes/kubernetes, cmd/kube-controller-manager/app/core.go (`setNodeCIDRMaskSizes`). */

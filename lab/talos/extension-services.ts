@@ -3,8 +3,9 @@
  * Source: github.com/siderolabs/extensions, v1.13.9: `depends` of each service; github.com/siderolabs/talos, v1.13.9:
  * internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer_tasks.go (`StartAllServices`, `BootTimeout`).
  */
+
 import { parse } from "yaml";
-import { minorNumber } from "../../config/compatibility.ts";
+import { talosHas } from "../../config/talos-versions.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import type { World } from "../world/world.ts";
 import { schematicOfInstaller } from "./installers.ts";
@@ -26,7 +27,8 @@ const configuration =
     active?.extensionServices.includes(name) === true;
 /** Source: github.com/siderolabs/talos, v1.14.0: hack/release.toml, "Multipath Configuration". */
 const multipathFile: Condition = ({ active, installed }) =>
-  minorNumber(installed?.talosVersion ?? "") < 14 || active?.etcFiles?.includes("multipath.conf") === true;
+  (installed !== undefined && !talosHas(installed.talosVersion, "multipathFile")) ||
+  active?.etcFiles?.includes("multipath.conf") === true;
 
 const configured = "bird2 cloudflared lldpd nebula netbird newt nut-client tailscale zerotier".split(" ");
 

@@ -3,8 +3,9 @@
  * user data, and they start and shrink etcd. The lab's controllers are synchronous, so all of this is too.
  * Source: github.com/siderolabs/cluster-api-bootstrap-provider-talos, v0.6.12: controllers/talosconfig_controller.go.
  */
+
 import { parse, stringify } from "yaml";
-import { minorNumber } from "../../config/compatibility.ts";
+import { talosHas } from "../../config/talos-versions.ts";
 import { issueCertificate, validFor } from "../../operations/rotation/client-certificate.ts";
 import type { TalosApi } from "./api.ts";
 import type { ClientCredentials } from "./client-credentials.ts";
@@ -37,7 +38,7 @@ export class Guests {
   /** @throws Error if Talos rejects a patch */
   configuration({ bundle, hostname, configPatches = [], ...inputs }: GuestInputs): string {
     const name =
-      minorNumber(inputs.talosVersion ?? "") < 12
+      inputs.talosVersion && !talosHas(inputs.talosVersion, "hostnameDocument")
         ? { machine: { network: { hostname: anyName } } }
         : { apiVersion: "v1alpha1", kind: "HostnameConfig", auto: "off", hostname: anyName };
     const all = { ...inputs, machineSecrets: secretsIn(bundle), configPatches: [...configPatches, stringify(name)] };

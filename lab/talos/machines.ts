@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { minorNumber } from "../../config/compatibility.ts";
+import { talosHas } from "../../config/talos-versions.ts";
 import { shortName } from "../../model/node-names.ts";
 import type { World } from "../world/world.ts";
 import { installDiskOf } from "./boot.ts";
@@ -68,7 +68,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
    */
   function answersWhileInstalling(machine: Machine): boolean {
     const { persisted } = machine;
-    if (minorNumber(talosVersionOf(machine)) < 13) return false;
+    if (!talosHas(talosVersionOf(machine), "answersWhileInstalling")) return false;
     const isServed = (cluster: EtcdCluster) =>
       cluster.clusterId === persisted?.clusterId && etcd.health(cluster).quorum;
     return persisted?.role === "controlplane" || Object.values(part.etcd).some(isServed);

@@ -1,8 +1,10 @@
+import { talosHas } from "../../config/talos-versions.ts";
 import type { World } from "../world/world.ts";
 import type { Etcd } from "./etcd.ts";
 import { waitingServices } from "./extension-services.ts";
 import { isSilent } from "./kubelets.ts";
 import type { Machines } from "./machines.ts";
+import { talosVersionOf } from "./machines.ts";
 import type { Machine } from "./state.ts";
 
 /**
@@ -44,7 +46,8 @@ export function openReadiness(
   function update(machine: Machine): void {
     const facts = machine.active;
     if (!facts) return;
-    const hasEtcd = facts.role === "worker" || (etcd.votes(machine) && etcd.hasQuorum(facts.clusterId));
+    const waitsForEtcd = facts.role !== "worker" && !talosHas(talosVersionOf(machine), "etcdMembership");
+    const hasEtcd = !waitsForEtcd || (etcd.votes(machine) && etcd.hasQuorum(facts.clusterId));
     machine.bootFinished ||= hasKubelet(machine) && hasEtcd && waitingServices(world, machine).length === 0;
     const ready = hasKubelet(machine) && !machine.disconnected && (!facts.externalCni || cniRunning(facts.clusterId));
     if (ready && machine.bootFinished && !machine.written) delete machine.fallback;

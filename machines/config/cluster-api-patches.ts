@@ -3,7 +3,7 @@
  * Source: github.com/siderolabs/talos-cloud-controller-manager, v1.12.0: docs/install.md.
  */
 
-import { minorNumber } from "../../config/compatibility.ts";
+import { talosHas } from "../../config/talos-versions.ts";
 import type { DownstreamCluster } from "../../model/downstream-cluster.ts";
 import { sorted } from "../../model/downstream-names.ts";
 import type { NodePlan } from "../../model/facts.ts";
@@ -13,7 +13,7 @@ import { downstreamTimeoutPatches } from "./boot-timeout.ts";
 import { commonPatches } from "./common.ts";
 import { oidcArguments } from "./control-plane.ts";
 import { nodeMetadataPatch } from "./kubelet.ts";
-import { familyMasksSince, withFamilyMask } from "./node-masks.ts";
+import { withFamilyMask } from "./node-masks.ts";
 import { leastMerged, requiredPatches } from "./patches/patches.ts";
 import { type PlacedPatch, type Plain, placedPatches } from "./patches/stack-patches.ts";
 import { installPatch } from "./system.ts";
@@ -97,7 +97,7 @@ export function mergedDownstreamPatches(
   { release, addresses }: DownstreamCluster,
   role: NodePlan["role"],
 ): readonly PlacedPatch[] {
-  const needsFamilyMask = role === "controlplane" && minorNumber(release.talos) >= familyMasksSince;
+  const needsFamilyMask = role === "controlplane" && talosHas(release.talos, "familyMaskFlags");
   const merged = leastMerged(patches);
   return needsFamilyMask ? withFamilyMask(merged, addresses.podSubnets) : merged;
 }

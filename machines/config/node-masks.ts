@@ -14,9 +14,6 @@ export const managerFlags = ["cluster", "controllerManager", "extraArgs"];
 
 export const legacyMaskFlag = "node-cidr-mask-size";
 
-/** Minor version of Talos from which the legacy flag stops the controller manager. */
-export const familyMasksSince = 14;
-
 export function maskFlagOf(podSubnet: string): string {
   return `${legacyMaskFlag}-${familyOf(podSubnet)}`;
 }

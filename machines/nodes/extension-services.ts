@@ -4,8 +4,9 @@
  * Source: github.com/siderolabs/extensions, v1.11.5 to v1.14.0-rc.1: `depends` of each service; github.com/siderolabs/talos,
  * v1.13.9: internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer_tasks.go (`StartAllServices`).
  */
-import { minorNumber } from "../../config/compatibility.ts";
+
 import type { Release } from "../../config/index.ts";
+import { talosHas } from "../../config/talos-versions.ts";
 
 export const guestAgent = "siderolabs/qemu-guest-agent";
 
@@ -30,10 +31,10 @@ export interface ExtensionNeeds {
 }
 
 /**
- * From this minor version of Talos on, the service waits for the file. Before it, the service starts without a configuration.
+ * From Talos 1.14 on, the service waits for the file. Before it, the service starts without a configuration.
  * Source: github.com/siderolabs/talos, v1.14.0: hack/release.toml, "Multipath Configuration".
  */
-export const multipath = { service: "multipathd", file: "multipath.conf", since: 14 } as const;
+export const multipath = { service: "multipathd", file: "multipath.conf" } as const;
 
 const configured = [
   "bird2",
@@ -67,7 +68,7 @@ export function needsOf(
   if (bgpSpeaker === "frr" && /\bfrr\b/.test(extension)) return { configuration: "frr" };
   const [, name = ""] = /^siderolabs\/(.+)$/.exec(extension) ?? [];
   if (configured.includes(name)) return { configuration: name };
-  if (name === "multipath-tools" && minorNumber(talos) >= multipath.since) return { file: multipath.file };
+  if (name === "multipath-tools" && talosHas(talos, "multipathFile")) return { file: multipath.file };
   return official.find(([pattern]) => pattern.test(name))?.[1] ?? {};
 }
 

@@ -16,6 +16,8 @@ const kinds = {
   // Answers of Talos.
   "missing-file": /no such file/,
   "missing-service": /not defined/,
+  "missing-talos-service": /service "\S+" is not registered/,
+  "missing-talos-type": /resource "\S+" is not registered/,
   "existing-etcd": /AlreadyExists|etcd data directory is not empty/,
   "damaged-disk": /input\/output error/,
   grpc: /rpc error/,

@@ -68,6 +68,7 @@ export interface TalosSpecs {
     offset?: number;
   };
   disks: Disk;
+  etcdmembershipstatus: { phase: string; memberID?: string; error?: string };
   extensions: { metadata: { name: string; version: string; extraInfo?: string } };
   links: LinkStatus;
   machineconfig: string;

@@ -3,6 +3,7 @@
  * v1.11.5.
  */
 
+import { talosHas } from "../../config/talos-versions.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { ownPartitions } from "../../machines/nodes/system-partitions.ts";
 import { talosctlProgram } from "../../machines/tools/required-tools.ts";
@@ -20,6 +21,7 @@ import { hostOfEndpoint } from "../../model/endpoint.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { messageOf } from "../../model/message.ts";
 import { failedWith } from "./errors.ts";
+import { etcdServiceState } from "./etcd-membership.ts";
 import { type EtcdStatus, etcdStatusIn, isHealthyMember } from "./etcd-status.ts";
 import { type Disk, parseResources, type TalosResource, type TalosType } from "./talos-resources.ts";
 
@@ -107,6 +109,7 @@ const snapshotSeconds = 1800;
 
 /** `talosctl` with the cluster's credentials. Every call connects directly to its node. */
 export class Talosctl {
+  private readonly talos: string;
   private readonly program: string;
   private readonly talosconfig: string;
   private readonly signal?: AbortSignal;
@@ -117,6 +120,7 @@ export class Talosctl {
    * @param nodeNames of the cluster's nodes, none of which gets a change that is meant for another. @default none
    */
   constructor(talos: string, talosconfig: string, signal?: AbortSignal, nodeNames: readonly string[] = []) {
+    this.talos = talos;
     this.program = talosctlProgram(talos);
     this.talosconfig = talosconfig;
     this.signal = signal;
@@ -135,9 +139,27 @@ export class Talosctl {
     if (others.includes(found)) throw new OtherMachine(node, found);
   }
 
-  /** Returns the state of a node's etcd service: `Preparing` until it has joined a cluster, then `Running`. */
+  /**
+   * Returns the state of a node's etcd service, with the same meaning on every Talos version: `Preparing` until it has
+   * joined a cluster, then `Running`, and `Finished` after it has left.
+   */
   async etcdService(node: NodeAddress): Promise<string> {
-    return (await this.service(node, "etcd")).state;
+    const service = await this.service(node, "etcd").then(
+      ({ state }) => state,
+      (error: unknown) => {
+        if (!failedWith(error, "missing-talos-service")) throw error;
+        return undefined;
+      },
+    );
+    // A node can run a newer version than the release, so a missing service always leads to the resource.
+    if (service === "Running" || (service && !talosHas(this.talos, "etcdMembership"))) return service;
+    const answer = await this.tryCall(node, ["get", "etcdmembershipstatus", "-o", "json"], quick);
+    if (failedWith(answer.stderr, "missing-talos-type")) return service ?? "Waiting";
+    if (answer.code !== 0) throw failure("talosctl get etcdmembershipstatus", node, answer);
+    const membership = parseResources<"etcdmembershipstatus">(answer.stdout)[0]?.spec;
+    const state = etcdServiceState(membership, service);
+    if (!state) throw new LastingError(`etcd on ${node.name} is in the unknown phase ${membership?.phase}`);
+    return state;
   }
 
   /** Source: github.com/siderolabs/talos, v1.13.9: pkg/machinery/formatters (`RenderServicesInfo`), newest event first. */

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { minorNumber } from "../../config/compatibility.ts";
+import { talosHas } from "../../config/talos-versions.ts";
 import { changedPathsOf, changesOf, foldedDocumentsOf } from "../../machines/config/configuration-diff.ts";
 import { namingOf } from "./host-name.ts";
 import { changesStartSettings } from "./start-settings.ts";
@@ -20,7 +20,7 @@ export function rebootsOn(talos: string, running: string, next: string): boolean
   const isRebootedByTalos = changesOf(running, next).some(
     ({ document, path }) => document.kind === undefined && isReadAtBoot(path.map(String)),
   );
-  return (minorNumber(talos) < 14 && isRebootedByTalos) || changesBootSettings(running, next, talos);
+  return (!talosHas(talos, "appliesWithoutReboot") && isRebootedByTalos) || changesBootSettings(running, next, talos);
 }
 
 /** Returns whether a change only names another installer, which an installed node does not read. */

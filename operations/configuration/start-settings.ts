@@ -4,8 +4,9 @@
  * nor containerd, so the node must reboot.
  * Source: github.com/siderolabs/talos, v1.11.6 to v1.14.1. The paths are in internal/app/machined/pkg.
  */
+
 import { isDeepStrictEqual } from "node:util";
-import { minorNumber } from "../../config/compatibility.ts";
+import { talosHas } from "../../config/talos-versions.ts";
 import { listAt, type Plain, settingAt } from "../../machines/config/patches/stack-patches.ts";
 import { encryptionsIn } from "./encryption-keys.ts";
 import { dropsLastingSettings } from "./lasting-settings.ts";
@@ -23,8 +24,7 @@ export function changesStartSettings(running: Documents, next: Documents, talos:
     differs(hugePagesOf) ||
     differs(forwardsDnsToHost) ||
     dropsLastingSettings(running, next) ||
-    // From 1.14 on, controllers/cri/service.go restarts containerd.
-    (minorNumber(talos) < 14 && differs(registryCredentialsOf)) ||
+    (!talosHas(talos, "restartsContainerd") && differs(registryCredentialsOf)) ||
     changesModules(running, next) ||
     enlargedVolumes(running, next).some(({ grows }) => grows) ||
     changesOpenVolumes(running, next)

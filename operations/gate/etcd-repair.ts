@@ -64,7 +64,8 @@ export async function repairEtcd(node: GateNode, options: OperationOptions, tool
  */
 async function isEtcdDown(node: GateNode, talosctl: Talosctl, isOnly = false): Promise<boolean> {
   try {
-    return isOnly ? !(await talosctl.service(node, "etcd")).isHealthy : !(await keepsRunning(node, talosctl));
+    if (!isOnly) return !(await keepsRunning(node, talosctl));
+    return (await talosctl.etcdService(node)) !== "Running" || !(await talosctl.service(node, "etcd")).isHealthy;
   } catch {
     return false;
   }

@@ -1,8 +1,9 @@
 /** Describes differences for people, with both values but without secrets. Pure functions. */
-import { minorNumber } from "../../config/compatibility.ts";
+
 import { isObject } from "../../config/is-object.ts";
 import { joinPath, pathOf } from "../../config/problems.ts";
 import { keysIn, referenceTo, replaceIn, secretReference } from "../../config/secret-text.ts";
+import { talosHas } from "../../config/talos-versions.ts";
 import { documentId, type Plain } from "../../machines/config/patches/stack-patches.ts";
 import { isReadAtBoot } from "../configuration/boot-settings.ts";
 import { isSecretSetting } from "../configuration/secret-settings.ts";
@@ -62,7 +63,10 @@ export function secretChanges(
 function needsReboot({ path, running, planned }: Difference, talos: string): boolean {
   const alone = (value: unknown): Plain[] =>
     [path.reduceRight((inner, key) => ({ [key]: inner }), value)].filter(isObject);
-  return (minorNumber(talos) < 14 && isReadAtBoot(path)) || changesStartSettings(alone(running), alone(planned), talos);
+  return (
+    (!talosHas(talos, "appliesWithoutReboot") && isReadAtBoot(path)) ||
+    changesStartSettings(alone(running), alone(planned), talos)
+  );
 }
 
 function values({ running, planned }: Difference, path: string[]): string {

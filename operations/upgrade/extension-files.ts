@@ -3,7 +3,8 @@
  * its next boot, so a node gets them while the new version boots.
  * Source: github.com/siderolabs/talos, v1.14.0: hack/release.toml, "Multipath Configuration".
  */
-import { minorNumber } from "../../config/compatibility.ts";
+
+import { talosHas } from "../../config/talos-versions.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { multipath } from "../../machines/nodes/extension-services.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
@@ -21,7 +22,7 @@ function hasExtensionFile(configuration: string): boolean {
 
 /** Adds the file of its next configuration to a node that lacks it, if its Talos version accepts it. Nothing restarts. */
 export async function supplyExtensionFile(node: NodeAddress, next: string, { talosctl, write }: Tools): Promise<void> {
-  if (!hasExtensionFile(next) || minorNumber(await talosctl.version(node)) < multipath.since) return;
+  if (!hasExtensionFile(next) || !talosHas(await talosctl.version(node), "multipathFile")) return;
   const running = await talosctl.machineConfiguration(node);
   if (hasExtensionFile(running)) return;
   const documents = [

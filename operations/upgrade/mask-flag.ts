@@ -2,9 +2,10 @@
  * Replaces the flag `node-cidr-mask-size` on running control planes before one of them boots Talos 1.14, with which its
  * controller manager would exit. Their planned configurations are only applied after the upgrade.
  */
-import { minorNumber } from "../../config/compatibility.ts";
+
+import { talosHas } from "../../config/talos-versions.ts";
 import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
-import { familyMasksSince, legacyMaskFlag, managerFlags, maskFlagOf } from "../../machines/config/node-masks.ts";
+import { legacyMaskFlag, managerFlags, maskFlagOf } from "../../machines/config/node-masks.ts";
 import { listAt, settingAt } from "../../machines/config/patches/stack-patches.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
@@ -25,7 +26,7 @@ export async function pendingMaskFlags({ nodes, waves }: Survey, { talosctl }: T
   const pending: { node: GateNode; configuration: string; talos: string }[] = [];
   for (const { node, next } of [...nodes.filter((each) => !outdated.includes(each)), ...outdated]) {
     const configuration =
-      node.role === "worker" || minorNumber(next.talos) < familyMasksSince
+      node.role === "worker" || !talosHas(next.talos, "familyMaskFlags")
         ? undefined
         : withFamilyFlag(await talosctl.machineConfiguration(node));
     if (configuration !== undefined) pending.push({ node, configuration, talos: next.talos });

@@ -2,6 +2,7 @@
 
 import { compareVersions, minorNumber, minorOf } from "../../config/compatibility.ts";
 import { valueAt } from "../../config/schema-tree.ts";
+import { talosHas } from "../../config/talos-versions.ts";
 import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { waitUntil } from "../../machines/wait.ts";
 import type { Canaries } from "../../model/canaries.ts";
@@ -160,7 +161,7 @@ export function lossesOf({ waves }: Survey, { systems }: SurveyOptions): string[
 
 /** Returns whether a node can write another system without a reboot. */
 export function writesWhileRunning({ running }: UpgradeNode): boolean {
-  return compareVersions(minorOf(running.talos), "1.13") >= 0;
+  return talosHas(running.talos, "writesWhileRunning");
 }
 
 /** Returns the lowest versions that any node runs. */

@@ -17,7 +17,7 @@ import { listContainers } from "./containers.ts";
 import { etcdCommand } from "./etcd.ts";
 import { kernelLog, serviceLog } from "./kernel-log.ts";
 import { getResources } from "./resources.ts";
-import { etcdServiceOf, listServices } from "./services.ts";
+import { etcdServiceOf, hasEtcdService, listServices } from "./services.ts";
 import { copyDatabase, recover, saveSnapshot } from "./snapshots.ts";
 import { pull, rebootMode, upgrade } from "./upgrade.ts";
 import { upgradeKubernetes } from "./upgrade-k8s.ts";
@@ -182,7 +182,7 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     if ((id !== "etcd" && id !== "kubelet") || action) {
       throw notSimulated(`talosctl service ${id} ${action ?? "status"}`);
     }
-    if (!machine.active || (id === "etcd" && machine.active.role !== "controlplane")) {
+    if (!machine.active || (id === "etcd" && !hasEtcdService(api, machine))) {
       throw new ToolFailure(`service "${id}" is not registered on any nodes`);
     }
     const { nowMs } = world.clock;

@@ -1,4 +1,5 @@
 import { parse, stringify } from "yaml";
+import { talosHas } from "../../../config/talos-versions.ts";
 import type { TalosApi } from "../../talos/api.ts";
 import { staticPods } from "../../talos/components.ts";
 import { configVersion } from "../../talos/configuration.ts";
@@ -16,13 +17,15 @@ import { notSimulated, ToolFailure } from "../tool.ts";
 import type { Session } from "./client.ts";
 import { loadedManifests } from "./manifests.ts";
 import { networkOf } from "./network.ts";
-import { heldVip, machineStatusOf } from "./services.ts";
+import { etcdMembershipOf, heldVip, machineStatusOf } from "./services.ts";
 
 interface Kind {
   type: string;
   namespace: string;
   /** Controller that creates the resources. @default not printed */
   owner?: string;
+  /** Returns whether the Talos of a machine has the type. @default every version has it */
+  isKnown?(machine: Machine): boolean;
   /** Returns the time of their last change. @default not printed */
   updatedMs?(machine: Machine): number;
   /** Returns the specifications of the resources by their ID. That of a machine configuration is text. */
@@ -43,6 +46,15 @@ const kinds: Record<string, Kind> = {
     type: "MachineStatuses.runtime.talos.dev",
     namespace: "runtime",
     items: (api, machine) => ({ machine: machineStatusOf(api, machine) }),
+  },
+  etcdmembershipstatus: {
+    type: "EtcdMembershipStatuses.etcd.talos.dev",
+    namespace: "etcd",
+    isKnown: (machine) => talosHas(talosVersionOf(machine), "etcdMembership"),
+    items: (api, machine) => {
+      const etcd = etcdMembershipOf(api, machine);
+      return etcd ? { etcd } : {};
+    },
   },
   manifests: {
     type: "Manifests.kubernetes.talos.dev",
@@ -213,7 +225,7 @@ export function getResources(
   output = "table",
 ): string {
   const kind = kinds[name] ?? kinds[`${name}s`] ?? kinds[`${name}es`] ?? kinds[name.replace(/e?s$/, "")];
-  if (!kind) throw new ToolFailure(`resource "${name}" is not registered`);
+  if (!kind || kind.isKnown?.(machine) === false) throw new ToolFailure(`resource "${name}" is not registered`);
   const isText = name === "machineconfig" && output === "jsonpath={.spec}";
   if (!["table", "yaml", "json"].includes(output) && !isText) throw notSimulated(`talosctl get --output ${output}`);
   const { type, namespace, owner } = kind;

@@ -1,7 +1,9 @@
+import { talosHas } from "../../../config/talos-versions.ts";
 import { hostOfEndpoint } from "../../../model/endpoint.ts";
 import type { TalosApi } from "../../talos/api.ts";
 import { waitsForApi } from "../../talos/api-servers.ts";
 import { isSilent, kubeletServiceOf } from "../../talos/kubelets.ts";
+import { talosVersionOf } from "../../talos/machines.ts";
 import type { Machine } from "../../talos/state.ts";
 import { goDuration, table } from "../table.ts";
 import type { Session } from "./client.ts";
@@ -38,12 +40,26 @@ export function etcdServiceOf({ etcd }: TalosApi, machine: Machine) {
     : { state: "Running", health: "Fail", event: "Health check failed: context deadline exceeded" };
 }
 
+/** Returns the resource EtcdMembershipStatus; undefined on a machine that does not have it. */
+export function etcdMembershipOf({ etcd }: TalosApi, machine: Machine) {
+  if (machine.active?.role !== "controlplane" || !talosHas(talosVersionOf(machine), "etcdMembership")) return undefined;
+  if (machine.waitsForTime) return { phase: "preparing" };
+  if (machine.etcdStopped) return { phase: "left" };
+  if (!machine.etcd) return { phase: "joining", error: "error adding etcd member: context deadline exceeded" };
+  return { phase: etcd.at(machine) && !etcd.votes(machine) ? "learner" : "member", memberID: machine.etcd.memberId };
+}
+
+export function hasEtcdService(api: TalosApi, machine: Machine): boolean {
+  const phase = etcdMembershipOf(api, machine)?.phase;
+  return machine.active?.role === "controlplane" && phase !== "preparing" && phase !== "joining";
+}
+
 /** `talosctl services`, with the services that the lab has. */
 export function listServices(api: TalosApi, { node, machine }: Session): string {
   const { nowMs } = api.world.clock;
   const services = {
     apid: { state: "Running", health: "OK", event: "Health check successful" },
-    ...(machine.active?.role === "controlplane" && { etcd: etcdServiceOf(api, machine) }),
+    ...(hasEtcdService(api, machine) && { etcd: etcdServiceOf(api, machine) }),
     ...(machine.active && { kubelet: kubeletServiceOf(machine, nowMs) }),
   };
   const age = `${goDuration(nowMs - machine.phaseSinceMs)} ago`;
@@ -64,7 +80,10 @@ export function machineStatusOf(api: TalosApi, machine: Machine) {
   if (isSilent(machine, api.world.clock.nowMs)) {
     unmetConditions.push({ name: "services", reason: "kubelet not running" });
   } else if (active?.role === "controlplane" && etcdServiceOf(api, machine).health !== "OK") {
-    unmetConditions.push({ name: "services", reason: "etcd not healthy" });
+    unmetConditions.push({
+      name: "services",
+      reason: `etcd not ${hasEtcdService(api, machine) ? "healthy" : "running"}`,
+    });
   }
   const server = machine.staticPods?.["kube-apiserver"];
   if (server?.readyAtMs === Number.MAX_SAFE_INTEGER && server.stopsAtMs <= api.world.clock.nowMs) {

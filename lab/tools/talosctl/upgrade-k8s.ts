@@ -1,5 +1,6 @@
 import { basename } from "node:path";
 import { compareVersions, kubernetesRange, minorNumber, minorOf } from "../../../config/compatibility.ts";
+import { talosHas } from "../../../config/talos-versions.ts";
 import { messageOf } from "../../../model/message.ts";
 import { addressesOf, talosVersionOf } from "../../talos/machines.ts";
 import type { TalosLab } from "../../talos/open.ts";
@@ -110,7 +111,7 @@ export async function upgradeKubernetes(
   const manifests = { provider: "talosctl", operation: "upgrade-k8s", token: "manifests", subject: "" };
   await world.faults.before(manifests, world.clock);
   if (
-    members.every((machine) => minorNumber(talosVersionOf(machine)) >= 13) &&
+    members.every((machine) => talosHas(talosVersionOf(machine), "prunesManifests")) &&
     !parsed.switches["manifests-no-prune"]
   ) {
     world.record("kubernetes.pruned", first.active?.clusterName ?? "");

@@ -1,4 +1,5 @@
 import { minorNumber } from "../../../config/compatibility.ts";
+import { talosHas } from "../../../config/talos-versions.ts";
 import { parseDuration } from "../../talos/duration.ts";
 import { TalosError } from "../../talos/errors.ts";
 import { pullImage } from "../../talos/image-store.ts";
@@ -42,7 +43,7 @@ export async function upgrade(
   const mode = rebootMode(parsed, "reboot-mode");
   const mark = world.state.records.length;
   const { boots } = machine;
-  const isLegacy = minorNumber(talosVersionOf(machine)) < 13;
+  const isLegacy = !talosHas(talosVersionOf(machine), "writesWhileRunning");
   // The error is the last line of the error output, after the progress.
   const output = isLegacy ? ["New upgrade API is not available, falling back to legacy"] : [];
   const failure = (...lines: string[]) => new ToolFailure([...output, ...lines].join("\n"));
@@ -57,8 +58,7 @@ export async function upgrade(
     if (refusal && isLegacy) throw new TalosError("Unknown", refusal);
     if (refusal) {
       const ended = "upgrade failed with exit code 1";
-      // From 1.14 on, the installer prints its error once, without a prefix. Source: cmd/installer/cmd/installer/root.go.
-      const usage = minorNumber(installation.talosVersion) < 14 ? [`Error: ${refusal}`, "Usage:"] : [];
+      const usage = talosHas(installation.talosVersion, "briefInstallerErrors") ? [] : [`Error: ${refusal}`, "Usage:"];
       const lines = [...usage, refusal, "Exit code: 1", ended].map((line) => `${node}: ${line}`);
       throw failure(...lines, `error during upgrade: node ${node}: ${ended}`);
     }

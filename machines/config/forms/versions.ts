@@ -2,7 +2,9 @@
  * The two forms of a machine configuration. Up to Talos 1.13, the main document has nearly all settings. Talos 1.14
  * generates a document for each component instead, and still reads the older keys. A cluster keeps its first form.
  */
+
 import { minorNumber, minorOf, supportedTalos } from "../../../config/compatibility.ts";
+import { talosHas } from "../../../config/talos-versions.ts";
 
 /** Last version with the older keys. The library of the Talos provider has this version. */
 export const olderForm = "v1.13";
@@ -12,7 +14,7 @@ export const documentForm = "v1.14";
 
 /** Returns whether a Talos version, or the form of that version, has the documents of Talos 1.14. */
 export function hasDocuments(version: string): boolean {
-  return minorNumber(version) >= minorNumber(documentForm);
+  return talosHas(version, "componentDocuments");
 }
 
 /** Returns the version that the secrets of a new cluster store, and from which {@link formOf} reads its form. */

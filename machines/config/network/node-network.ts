@@ -1,5 +1,6 @@
 /** Addresses, host name and nameservers of a node. */
-import { minorNumber } from "../../../config/compatibility.ts";
+
+import { talosHas } from "../../../config/talos-versions.ts";
 import { additionalMacAddress, addressInRange, otherSubnetsOf, subnetOf } from "../../../model/addressing.ts";
 import type { ClusterFacts, DeployedNode, NodePlan } from "../../../model/facts.ts";
 import { familyOf } from "../../../model/ranges.ts";
@@ -82,16 +83,12 @@ function linkOf({ macAddress, metal }: NodePlan): Pick<NetworkInterface, "interf
   return metal?.interface ? { interface: metal.interface } : { deviceSelector: { physical: true } };
 }
 
-/**
- * Sets the host name. Talos 1.12 has a document for it and rejects a name in both places; 1.11 does not support the
- * document.
- */
 export function hostnamePatch(
   { release, configurationVersion = release.talos }: ClusterFacts,
   node: NodePlan,
 ): MachinePatch | ConfigDocument {
   const hostname = node.hostName ?? node.name;
-  if (minorNumber(configurationVersion) < 12) return { machine: { network: { hostname } } };
+  if (!talosHas(configurationVersion, "hostnameDocument")) return { machine: { network: { hostname } } };
   // The generated document contains `auto: stable`, which conflicts with a name.
   return { apiVersion: "v1alpha1", kind: "HostnameConfig", auto: "off", hostname };
 }

@@ -78,7 +78,7 @@ describe("config/overrides", () => {
 
   it("finds those of the shared stack", () => {
     const next = {
-      talos: "v1.15.0",
+      talos: "v1.16.0",
       kubernetes: "1.36.0",
       cilium: "1.19.1",
       allowNewerTalos: true,

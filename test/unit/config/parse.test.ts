@@ -363,21 +363,21 @@ describe("parseShared", () => {
       ],
     },
     {
-      value: release({ talos: "v1.15.0", kubernetes: "1.36.8" }),
+      value: release({ talos: "v1.16.0", kubernetes: "1.36.8" }),
       says: [
-        'releases.stable.talos: is not a supported Talos version (found "v1.15.0", expected Talos 1.11, 1.12, 1.13 or 1.14; update Orrery, or set allowNewerTalos: true in the release to try it)',
+        'releases.stable.talos: is not a supported Talos version (found "v1.16.0", expected Talos 1.11, 1.12, 1.13, 1.14 or 1.15; update Orrery, or set allowNewerTalos: true in the release to try it)',
       ],
     },
     {
-      value: release({ talos: "v1.15.0", allowNewerTalos: true, kubernetes: "1.32.10" }),
+      value: release({ talos: "v1.16.0", allowNewerTalos: true, kubernetes: "1.32.10" }),
       says: [
-        'releases.stable.kubernetes: does not run on Talos v1.15.0 (found "1.32.10", expected Kubernetes 1.33 to 1.38 on Talos 1.15)',
+        'releases.stable.kubernetes: does not run on Talos v1.16.0 (found "1.32.10", expected Kubernetes 1.34 to 1.39 on Talos 1.16)',
       ],
     },
     {
       value: release({ talos: "v1.10.3" }),
       says: [
-        'releases.stable.talos: is not a supported Talos version (found "v1.10.3", expected Talos 1.11, 1.12, 1.13 or 1.14)',
+        'releases.stable.talos: is not a supported Talos version (found "v1.10.3", expected Talos 1.11, 1.12, 1.13, 1.14 or 1.15)',
       ],
     },
     {

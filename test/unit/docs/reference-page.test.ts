@@ -25,13 +25,13 @@ describe("docs/reference.md", () => {
   });
 
   it("has the versions that the program supports", () => {
-    const rows = [...reference.matchAll(/^\| (1\.\d+) \| (.+?) \| \| (1\.\d+) \| (.+?) \|$/gm)];
+    const rows = [...reference.matchAll(/^\| (1\.\d+) \| (.+?) \| \|(?: (1\.\d+))? \|(?: (.+?))? \|$/gm)];
     assert.deepEqual(
       rows.map(([, talos, kubernetes]) => `Kubernetes ${kubernetes} on Talos ${talos}`),
       supportedTalos.map((talos) => kubernetesRange(talos)?.text),
     );
     const versions = Array.from({ length: 100 }, (_, minor) => `1.${minor}`);
-    for (const [, , , cilium = "", kubernetes] of rows) {
+    for (const [, , , cilium = "", kubernetes] of rows.filter((row) => row[3])) {
       const tested = versions.filter((version) => isCiliumTestedWith(cilium, version));
       assert.equal(kubernetes, `${tested[0]} to ${tested.at(-1)}`, `Cilium ${cilium}`);
     }

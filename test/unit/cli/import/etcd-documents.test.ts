@@ -80,8 +80,9 @@ describe("the etcd documents of Talos 1.15", function () {
     assert.equal(file.text, (await imported(older)).text);
   });
 
-  it("need a release that allows a newer Talos", async () => {
-    await assert.rejects(imported(newer(), "v1.15.0"), /`talos: v1\.15\.0`, `allowNewerTalos: true` and/);
+  it("need a release with their Talos", async () => {
+    await assert.rejects(imported(newer(), "v1.15.0"), /`talos: v1\.15\.0` and/);
+    await assert.rejects(imported(newer(), "v1.16.0"), /`talos: v1\.16\.0`, `allowNewerTalos: true` and/);
   });
 
   it("stop an import that would change etcd", () => {

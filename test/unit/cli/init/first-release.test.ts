@@ -5,6 +5,7 @@ import { firstRelease } from "../../../../cli/init/templates.ts";
 import { isCiliumTestedWith, knownPatches, kubernetesRange } from "../../../../config/compatibility.ts";
 import { newestDefaults } from "../../../../config/defaults.ts";
 import { readStackFiles } from "../../../../config/load.ts";
+import { provenTalos } from "../../../../config/talos-versions.ts";
 import { projectFolder } from "../../../../setup/places.js";
 import { limitWarnings } from "../../../../stacks/charts/chart-warnings.ts";
 import { plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
@@ -12,8 +13,9 @@ import { plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
 describe("the release of a new site", function () {
   this.timeout(60_000);
 
-  it("has the versions of the home example, with the newest Kubernetes that they support", () => {
-    const { talos, cilium, gatewayApi } = readStackFiles(`${projectFolder}/examples/home`).shared.releases.stable;
+  it("has the proven Talos and the Cilium of the home example, with the newest Kubernetes that they support", () => {
+    const talos = provenTalos;
+    const { cilium, gatewayApi } = readStackFiles(`${projectFolder}/examples/home`).shared.releases.stable;
     const kubernetes = knownPatches("kubernetes").findLast(
       (version) => kubernetesRange(talos)?.holds(version) && isCiliumTestedWith(cilium, version),
     );
