@@ -16,6 +16,7 @@ describe("warnings about the end of support", () => {
   const on = (date: string) => Object.assign(process.env, { ORRERY_TEST_DATE: date });
   afterEach(() => delete process.env.ORRERY_TEST_DATE);
   const current = { talos: "v1.15.0", kubernetes: "1.35.12" };
+  const ended = "Talos 1.14: its community support ended on 2026-12-23";
   const ending = "Kubernetes 1.35: its support ends on 2027-02-28; upgrade to 1.36: docs/upgrade.md";
 
   it("begin 60 days before the last day, and change after it", () => {
@@ -40,7 +41,6 @@ describe("warnings about the end of support", () => {
 
   it("advise a Talos version that Orrery supports, with a Kubernetes version that runs on it", () => {
     on("2027-01-03");
-    const ended = "Talos 1.14: its community support ended on 2026-12-23";
     assert.deepEqual(
       ["1.33.13", "1.32.13"].map((kubernetes) => supportWarnings({ talos: "v1.14.9", kubernetes }, [])[0]),
       [
@@ -65,12 +65,13 @@ describe("warnings about the end of support", () => {
   });
 
   it("do not apply to the shipped clusters and examples, unless they keep an older version on purpose", () => {
-    // They have a Talos version whose `talosctl` can be built without GitHub, so this is a day before its warning.
-    on("2026-10-23");
+    on("2027-01-04");
+    // `npm start` needs a Talos version whose `talosctl` can be built without GitHub.
+    const isAvoidable = (warning: string) => !warning.startsWith("Talos 1.14:");
     const files = globSync("{.,examples/*}/Pulumi.shared.yaml", { cwd: projectFolder });
     const warned = files.flatMap((file) =>
       Object.entries(readStackFiles(join(projectFolder, dirname(file))).shared.releases).flatMap(([name, release]) =>
-        supportWarnings(release, []).length > 0 ? `${dirname(file)} ${name}` : [],
+        supportWarnings(release, []).some(isAvoidable) ? `${dirname(file)} ${name}` : [],
       ),
     );
     assert.deepEqual(warned.sort(), [
@@ -112,9 +113,10 @@ describe("warnings about the end of support", () => {
     };
     site.cluster("a", {});
     site.up("a");
-    assert.deepEqual(both(), [[ending], [ending]]);
-    site.release({ kubernetes: "1.36.8" });
-    assert.deepEqual(both(), [[], [ending]]);
+    const warnings = [`${ended}; upgrade to 1.15: docs/upgrade.md`, ending];
+    assert.deepEqual(both(), [warnings, warnings]);
+    site.release({ talos: "v1.15.0", kubernetes: "1.36.8" });
+    assert.deepEqual(both(), [[], warnings]);
     site.up("a");
     assert.deepEqual(both(), [[], []]);
   });
