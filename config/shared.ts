@@ -97,7 +97,7 @@ export const releaseSchema = z.strictObject({
   /** Cilium version. */
   cilium: z.string().regex(/^1\.(1[6-9]|[2-9]\d)\.\d+$/, 'a Cilium version from 1.16 such as "1.18.4", without v'),
   /**
-   * Gateway API version. From 1.6 on, it needs Cilium 1.20, and selects Envoy Gateway 1.9.
+   * Gateway API version. From 1.5 on, the gateways of Cilium need Cilium 1.20. From 1.6 on, it selects a supported Envoy Gateway.
    * @default 1.3.0 with Cilium 1.18, 1.4.1 with 1.19, 1.5.1 with 1.20
    */
   gatewayApi: z

@@ -1,5 +1,11 @@
 import { defineAddon, noSettings } from "../../addon.ts";
-import { downgradeWarning, gatewayApiVersion, gatewayApiWarnings, isTestedGatewayApi } from "./version.ts";
+import {
+  downgradeWarning,
+  gatewayApiVersion,
+  gatewayApiWarnings,
+  isTestedGatewayApi,
+  unservedTlsRoute,
+} from "./version.ts";
 
 export default defineAddon({
   description: "custom resource definitions of the Gateway API, standard channel",
@@ -16,6 +22,7 @@ export default defineAddon({
     manifests: { file: "standard-install.yaml", folder: "config/crd/standard" },
   },
   isTested: isTestedGatewayApi,
+  breakingVersions: [unservedTlsRoute],
   stepWarning: downgradeWarning,
   namespace: { name: "kube-system" },
   mainObject: {
@@ -25,7 +32,7 @@ export default defineAddon({
   },
   namespaceReason: "its objects have no namespace",
   settings: noSettings,
-  warnings: gatewayApiWarnings,
+  warnings: (facts, _, platform) => gatewayApiWarnings(facts, platform),
   beforeNetwork: true,
   after: [],
   provides: () => ["crd:gateway.networking.k8s.io"],

@@ -1,9 +1,10 @@
 import { plainVersion } from "../../../config/addons.ts";
 import { cli } from "../../../config/command-name.ts";
 import { compareVersions, minorNumber, minorOf } from "../../../config/compatibility.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
 import { releasedRule, releasedVersions } from "../../../model/defaults/defaults.ts";
 import { applyRule, type VersionRule, versionsInRule } from "../../../model/defaults/version-rule.ts";
-import type { ClusterFacts } from "../../addon.ts";
+import type { BreakingVersions, ClusterFacts, Platform } from "../../addon.ts";
 import { namedVersion } from "../../versions/named-version.ts";
 
 export const gatewayApiRule: VersionRule = { cilium: { "1.18": "1.3.0", "1.19": "1.4.1", "1.20": "1.5.1" } };
@@ -13,7 +14,25 @@ function byCilium(facts: ClusterFacts): string {
   return applyRule(releasedRule("gateway-api", facts) ?? gatewayApiRule, () => facts.release.cilium);
 }
 
-/** Returns the version of the Gateway API. Cilium 1.19 needs a version of TLSRoute that 1.6 does not serve. */
+/**
+ * From 1.5 on, TLSRoute `v1alpha2` is listed but not served. Cilium before 1.20 only checks the list, and then watches it.
+ * Sources: kubernetes-sigs/gateway-api, v1.5.0: config/crd/standard; cilium/cilium, v1.19.12: operator/pkg/gateway-api/cell.go.
+ */
+export const unservedTlsRoute: BreakingVersions = {
+  versions: ">=1.5",
+  effect: "the operator of Cilium before 1.20 crashes",
+  hint: "use Cilium 1.20 or Gateway API 1.4.1, or set addons.cilium.settings.gatewayApi to false",
+  when: (addons) =>
+    addons.some(
+      ({ name, chart, values }) =>
+        name === "cilium" && minorNumber(chart?.version ?? "") < 20 && valueAt(values, ["gatewayAPI", "enabled"]),
+    ),
+};
+
+/**
+ * Returns the version of the Gateway API. A release with an older Cilium only gets 1.6 once it has Cilium 1.20. With 1.5,
+ * `unservedTlsRoute` applies instead, because clusters already run that version and cannot go back.
+ */
 export function gatewayApiVersion(facts: ClusterFacts): string {
   const wanted = wantedVersion(facts);
   return minorNumber(facts.release.cilium) >= 20 || compareVersions(wanted, "1.6") < 0 ? wanted : byCilium(facts);
@@ -38,10 +57,15 @@ export function newestGatewayApiHint({ release, releaseName, charts }: ClusterFa
   return `set ${cilium}gatewayApi: 1.6.1 in the release ${releaseName}`;
 }
 
-export function gatewayApiWarnings(facts: ClusterFacts): string[] {
+export function gatewayApiWarnings(facts: ClusterFacts, platform?: Platform): string[] {
   const { cilium } = facts.release;
   const [wanted, usual] = [wantedVersion(facts), byCilium(facts)];
-  if (wanted !== gatewayApiVersion(facts)) return [`version ${wanted} needs Cilium 1.20, so the cluster gets ${usual}`];
+  const hasGateways = valueAt(platform?.settings, ["cilium", "gatewayApi"]) === true;
+  if (wanted !== gatewayApiVersion(facts)) {
+    const needed = hasGateways ? "Cilium 1.20" : "a release with Cilium 1.20, even if no gateway uses it";
+    return [`version ${wanted} needs ${needed}, so the cluster gets ${usual}`];
+  }
+  if (!hasGateways) return [];
   if (minorNumber(cilium) < 20) {
     return hasGatewayApi(facts, usual) ? [] : [`the gateways of Cilium ${cilium} need version ${usual}`];
   }
