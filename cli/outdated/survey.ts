@@ -5,6 +5,7 @@ import { ConfigError, describe, type Problem } from "../../config/problems.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { keptDefaults } from "../../stacks/charts/kept-defaults.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { leakRisks } from "../../stacks/plan/guards/upgrades/known-leaks.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 import { withValue } from "./edit-yaml.ts";
 import type { VersionSources } from "./sources.ts";
@@ -61,11 +62,13 @@ export function withUpdate(files: StackFiles, { place, to }: Pick<Update, "place
   return place.paths.reduce((all, path) => withValue(all, { path: [...top, ...path], value: to }), files);
 }
 
-/** Describes the first problem that a change of the files has caused. */
+/** Describes the first reason for a refusal that a change of the files has caused. */
 export function newProblem(before: Planned | undefined, after: Planned): string | undefined {
   const known = before?.problems.map(describe) ?? [];
   const problem = after.problems.find((each) => !known.includes(describe(each)));
-  return problem && reasonOf(problem);
+  if (problem) return reasonOf(problem);
+  const present = before?.plan ? leakRisks(before.plan) : [];
+  return after.plan && leakRisks(after.plan).find((risk) => !present.includes(risk));
 }
 
 export function reasonOf({ file, path, message, allowed, hint }: Problem): string {

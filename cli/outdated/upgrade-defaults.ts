@@ -1,7 +1,7 @@
 /** Raises releases to the newest defaults. A chart that cannot get there in one step is named with its next step. */
 
 import { refusedStep, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
-import { compareVersions } from "../../config/compatibility.ts";
+import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import { newestDefaults } from "../../config/defaults.ts";
 import type { StackFiles } from "../../config/load.ts";
 import { defaultsOf, includesDefaults } from "../../model/defaults/defaults.ts";
@@ -12,8 +12,11 @@ import { limitRefusal, stepRefusal } from "./blockers.ts";
 import { newerOf } from "./proposal.ts";
 import { byChartKey, inRelease, type Updates, type UsedRelease, usedReleases } from "./releases.ts";
 import { runningVersion } from "./running.ts";
-import { clusterOf, clustersOf, newProblem, planAll, type Survey, type Update, withUpdate } from "./survey.ts";
+import { clusterOf, clustersOf, newProblem, planAll, planIn, type Survey, type Update, withUpdate } from "./survey.ts";
 import type { Part } from "./versioned-parts.ts";
+
+/** Returns why `up` would refuse the newest defaults with another version of a part. */
+type PlanRefusal = (part: Part, version: string) => string | undefined;
 
 /**
  * @param files with the updates so far
@@ -29,8 +32,11 @@ export async function defaultsUpdates(survey: Survey, files: StackFiles, raisesN
     else if (raisesNamed) skipped.push(`release ${release.name} was not changed: ${obstacle}`);
     return !obstacle;
   });
-  const raised = [...planAll(survey, updates.reduce(withUpdate, files)).values()].flatMap(({ parts }) => parts);
-  const after = new Map(raised.map((part) => [part.id, part]));
+  const raisedFiles = updates.reduce(withUpdate, files);
+  const raised = planAll(survey, raisedFiles);
+  const after = new Map([...raised.values()].flatMap(({ parts }) => parts).map((part) => [part.id, part]));
+  const planRefusal: PlanRefusal = ({ stack, place }, to) =>
+    newProblem(raised.get(stack), planIn(survey, stack, withUpdate(raisedFiles, { place, to })));
   for (const parts of byChartKey([...before.values()].flatMap((each) => each.parts))) {
     const [{ origin, facts }] = parts;
     const isRaised = raisesNamed && releases.some((release) => release.name === facts.releaseName);
@@ -41,7 +47,7 @@ export async function defaultsUpdates(survey: Survey, files: StackFiles, raisesN
       origin === "release"
         ? isRaised
         : parts.some((part) => after.get(part.id)?.version !== part.version || (isRaised && isStuck(part)));
-    const step = isDue ? await nextStep(parts, after, survey) : undefined;
+    const step = isDue ? await nextStep(parts, after, survey, planRefusal) : undefined;
     updates.push(...(step?.updates ?? []));
     skipped.push(...(step?.skipped ?? []));
   }
@@ -83,6 +89,7 @@ async function nextStep(
   parts: [Part, ...Part[]],
   after: ReadonlyMap<string, Part>,
   { deployed, sources }: Survey,
+  planRefusal: PlanRefusal,
 ): Promise<Updates | undefined> {
   const [first] = parts;
   const { name, place, origin } = first;
@@ -112,8 +119,12 @@ async function nextStep(
 
   const published = await observe(() => newerOf({ ...first, version: from }, sources));
   const steps = published.isKnown ? published.value.filter((each) => compareVersions(each, goal) < 0) : [];
-  const to = steps.find((version) => !refusal(version)) ?? from;
-  const reason = [goal, ...steps].map(refusal).findLast(Boolean);
+  const stepsRefusal = (version: string): string | undefined =>
+    refusal(version) ?? parts.map((part) => planRefusal(part, version)).find(Boolean);
+  const to = steps.find((version) => !stepsRefusal(version)) ?? from;
+  // The reason is that against the version that comes next.
+  const next = steps.findLast((version) => compareVersions(version, to) > 0 && minorOf(version) !== minorOf(to));
+  const reason = stepsRefusal(next ?? goal) ?? refusal(goal);
   const short = `${name} does not get ${goal} yet, because ${reason}`;
   const caveat = to === from ? short : `${short}; deploy this version to all clusters, and run this command again`;
   const unknown = published.isKnown ? [] : [`the next step of ${name} is unknown: ${published.reason}`];

@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { advisories, fixOf } from "../../catalogue/versions/advisories.ts";
 import { overridesOf, spelledLike } from "../../catalogue/versions/chart-version.ts";
 import { earlierCharts } from "../../catalogue/versions/earlier-versions.compat.ts";
 import { refusedStep, versionGroup } from "../../catalogue/versions/upgrade-rules.ts";
@@ -54,12 +55,16 @@ export function publishNamedVersions(folder: string, releases: readonly Release[
   publishVersions(versions);
 }
 
-/** Returns the first patch of each minor version that the upgrade path of a chart needs between these versions. */
+/**
+ * Returns the first patch of each minor version that the upgrade path of a chart needs between these versions, and the
+ * version that fixes its known faults.
+ */
 function stepsOf(addon: string, versions: readonly string[]): string[] {
   const sorted = versions.toSorted(compareVersions);
   const [oldest = "", newest = ""] = [sorted[0], sorted.at(-1)];
   const { between } = (addon !== "cilium" && refusedStep(addon, oldest, newest)) || {};
   if (!between || oldest.split(".")[0] !== newest.split(".")[0]) return [];
   const step = spelledLike(oldest, `${between}.0`);
-  return [step, ...stepsOf(addon, [step, newest])];
+  const known = advisories.filter((each) => "chart" in each && versionGroup(addon).includes(each.chart));
+  return [step, fixOf(known, step), ...stepsOf(addon, [step, newest])];
 }

@@ -21,6 +21,11 @@ export function renderedLeakDecisions(plan: ClusterPlan): Decision[] {
   return decisionsAbout({ ...plan, addons, downstream: hasRenderedAddons(plan) ? plan.downstream : undefined });
 }
 
+/** Describes the versions that a deployed cluster would be refused. */
+export function leakRisks(plan: ClusterPlan): string[] {
+  return decisionsAbout(plan).map(({ risk }) => risk);
+}
+
 function decisionsAbout(plan: ClusterPlan): Decision[] {
   return knownLeaks(plan).flatMap(({ id, risk, fix }) => unlessAccepted(plan.config, id, risk, fix));
 }

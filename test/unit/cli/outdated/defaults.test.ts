@@ -71,7 +71,7 @@ describe("outdated and the defaults", () => {
     const goal = newest();
     site.release({ charts: { "istio-base": "1.28.1" } });
     for (const stack of ["a", "b"]) site.up(stack);
-    const published = ["1.29.1", "1.29.10", "1.30.1", "1.31.1", "1.32.1", "1.40.0"];
+    const published = ["1.29.1", "1.29.10", "1.30.10", "1.31.6", "1.32.1", "1.40.0"];
     assert.match(outdatedText(await run("defaults", { published })), /1.28.1 -> 1.29.10 .*run this command again/);
     site.up("a");
     assert.match(String((await run("defaults", { published })).skipped), /cluster b runs istio-base 1.28.1/);
