@@ -1,4 +1,6 @@
+import { isIP } from "node:net";
 import { z } from "zod";
+import { nameServer } from "../../config/values.ts";
 import type { ClusterFacts } from "../../model/facts.ts";
 import { acmeIssuer, acmeSettings, cloudflareToken } from "../acme.ts";
 import { acmeServerCheck } from "../acme-check.ts";
@@ -18,6 +20,13 @@ const vault = appRoleSettings.extend({
   path: z.string().min(1).optional(),
 });
 
+/** The chart joins the servers with commas. */
+const dnsServer = z.string().refine((text) => {
+  if (text.startsWith("https://")) return URL.canParse(text) && !/[\s,]/.test(text);
+  const [, ipv4, ipv6, port = 53] = /^(?:([\d.]+)|\[(.*:.*)\]):(\d+)$/.exec(text) ?? [];
+  return nameServer.safeParse(ipv4 ?? ipv6 ?? text).success && Number(port) > 0 && Number(port) < 65_536;
+}, 'an address that pods can reach, such as "192.168.1.1" or "[fd00::1]:5353", or a URL such as "https://dns.example.net/dns-query"');
+
 const settings = replicaSettings.extend({
   /** Issues certificates for gateways. @default true */
   gatewayApi: z.boolean().default(true),
@@ -25,6 +34,12 @@ const settings = replicaSettings.extend({
   clusterCa: z.boolean().default(true),
   /** Issuer `acme`. @default none */
   acme: acmeSettings.optional(),
+  /**
+   * DNS servers on which cert-manager looks for the records of DNS-01 challenges: `192.168.1.1`, `192.168.1.1:5353`, or
+   * a URL for DNS over HTTPS. They must return your zones as the Internet sees them, so don't use one that has an
+   * internal copy. @default Cloudflare and Quad9 over HTTPS
+   */
+  dnsServers: z.array(dnsServer).min(1).optional(),
   /** Issuer `vault`, which signs with Vault or OpenBAO. @default none */
   vault: vault.optional(),
 });
@@ -65,7 +80,7 @@ export default defineAddon({
     ...(server ? appRoleProblems(server) : []),
     ...(gatewayApi ? [] : gatewayProblems(acme, others?.["envoy-gateway"])),
   ],
-  values: (facts, { replicas, gatewayApi }) => {
+  values: (facts, { replicas, gatewayApi, dnsServers }) => {
     const replicaCount = replicasOf(facts, replicas);
     const shared = (component: string) => ({
       replicaCount,
@@ -93,7 +108,7 @@ export default defineAddon({
       ...(gatewayApi ? {} : { podAnnotations: { "orrery/gateway-api": "false" } }),
       // The cluster's DNS can return internal records for split zones; certificate authorities query public DNS.
       dns01RecursiveNameserversOnly: true,
-      dns01RecursiveNameservers: publicDns(facts),
+      dns01RecursiveNameservers: dnsServers?.map(withPort).join() ?? publicDns(facts),
     };
   },
   objects: (facts, chosen) => [
@@ -142,6 +157,12 @@ function gatewayProblems(acme: z.output<typeof settings>["acme"], envoy: unknown
   ];
   if (users.length === 0) return [];
   return [{ path: "gatewayApi", value: false, message: `is needed for ${users.join(" and ")}`, allowed: "true" }];
+}
+
+/** cert-manager does not start with an address that has no port. */
+function withPort(server: string): string {
+  if (!isIP(server)) return server;
+  return server.includes(":") ? `[${server}]:53` : `${server}:53`;
 }
 
 /** Returns the DNS servers of Cloudflare and Quad9, with IPv6 addresses if pods have no IPv4. */

@@ -57,6 +57,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
     {
       gatewayApi: false,
       clusterCa: false,
+      dnsServers: ["192.168.1.1", "fd00::1"],
       acme: { email: "a@example.net", solver: { type: "cloudflare", zones: ["example.net"] } },
       vault: { ...otherVault, path: "pki/sign/platform" },
     },

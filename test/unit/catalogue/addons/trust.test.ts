@@ -63,6 +63,24 @@ describe("catalogue: cert-manager without IPv4", () => {
   });
 });
 
+describe("catalogue: the DNS servers of cert-manager", () => {
+  it("get the port that cert-manager requires", () => {
+    const dnsServers = ["10.0.0.1", "fd00::1", "10.0.0.2:5353", "[fd00::2]:5353", "https://dns.example.net/dns-query"];
+    assert.equal(
+      planned("sol", "cert-manager", { settings: { dnsServers } }).values.dns01RecursiveNameservers,
+      "10.0.0.1:53,[fd00::1]:53,10.0.0.2:5353,[fd00::2]:5353,https://dns.example.net/dns-query",
+    );
+  });
+
+  it("are refused if cert-manager could not use them", () => {
+    const wrong = ["dns.example.net", "127.0.0.53", "10.0.0.1:0", "10.0.0.1:70000", "10.0.0.1,10.0.0.2", "https://"];
+    for (const server of [...wrong, "http://10.0.0.1", "https://a.example.net,b"]) {
+      const problems = refused("sol", { "cert-manager": { settings: { dnsServers: [server] } } });
+      assert.match(problems.join("\n"), /^addons.cert-manager.settings.dnsServers\[0\]: .*"192.168.1.1".*$/, server);
+    }
+  });
+});
+
 describe("catalogue: cert-manager without the Gateway API", () => {
   const solver = { type: "gateway", gateway: "public", namespace: "envoy-gateway-system" };
   const acme = { email: "admin@example.net", solver };
