@@ -105,11 +105,6 @@ export async function objectStatus(
   return objectProblems.length > 0 ? { objectProblems } : {};
 }
 
-/** Returns the time from which the ages of backups count. The lab's objects have the times of its own clock. */
-export function dataTimeMs(): number {
-  return Date.parse(process.env.ORRERY_LAB_TIME ?? "") || Date.now();
-}
-
 /** @param coverage undefined if the cluster does not answer */
 export async function dataStatus(
   coverage: Promise<Coverage[]> | undefined,

@@ -1,6 +1,7 @@
 /** The part of `drill` that restores volumes, databases and OpenBAO beside their originals. */
 import { orrery } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
+import { clusterTimeMs } from "../../model/cluster-time.ts";
 import { messageOf } from "../../model/message.ts";
 import { latestOf } from "../../operations/backup/data/folders.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
@@ -10,7 +11,7 @@ import { Mover } from "../../operations/backup/data/volsync/mover.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { ClusterCommand } from "../context/with-cluster.ts";
 import { withDataContext } from "./data-context.ts";
-import { dataStatus, dataTimeMs } from "./data-status.ts";
+import { dataStatus } from "./data-status.ts";
 
 type Outcome = { time: string; contents: string; seconds: number } | { skipped: string } | { error: string };
 
@@ -55,9 +56,9 @@ async function drillItem(stack: string, item: BackupItem, context: DataContext &
   const startedMs = performance.now();
   const points = await methodOf(item).list(item, context);
   const point = latestOf(points);
-  if (!point) return withoutBackup(stack, item, context, dataTimeMs());
+  if (!point) return withoutBackup(stack, item, context, clusterTimeMs());
   const listed = { ...context, stack, items: [item], pointsOf: async () => points };
-  const problem = (await dataStatus(undefined, listed, dataTimeMs())).items[0]?.problem;
+  const problem = (await dataStatus(undefined, listed, clusterTimeMs())).items[0]?.problem;
   if (problem) throw new Error(problem);
   const contents = await methodOf(item).drill(item, point, context);
   return { time: point.time, contents, seconds: Math.ceil((performance.now() - startedMs) / 1000) };

@@ -5,13 +5,13 @@ import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
 import { clusterStacksIn, readStackFiles, type StackFiles } from "../../config/load.ts";
 import { netbootServers } from "../../config/netboot.ts";
+import { clusterTimeMs } from "../../model/cluster-time.ts";
 import { messageOf } from "../../model/message.ts";
 import { once } from "../../model/once.ts";
 import { enforce } from "../../model/verdict.ts";
 import { isRehearsal } from "../../operations/backup/rehearsal.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { markRehearsal } from "../backend/rehearsal-backend.ts";
-import { dataTimeMs } from "../backup/data-status.ts";
 import { timeOf } from "../backup/restore-point.ts";
 import { readIdentities } from "../backup/snapshot-source.ts";
 import { ClusterState } from "../cluster-state/cluster-state.ts";
@@ -150,7 +150,7 @@ function recoveryOf(cluster: string, { step, warnings, findings, newKeys }: Keys
   });
   const planned = {
     snapshot: snapshot && aged(snapshot, Date.now()),
-    restored: restored.map((each) => aged(each, dataTimeMs())),
+    restored: restored.map((each) => aged(each, clusterTimeMs())),
     kept,
     missing,
   };

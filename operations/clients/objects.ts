@@ -25,6 +25,7 @@ export interface ObjectCondition {
   status: string;
   reason?: string;
   message?: string;
+  lastTransitionTime?: string;
 }
 
 export interface Requirement {

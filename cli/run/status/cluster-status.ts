@@ -1,4 +1,5 @@
 import { settingsPlace } from "../../../config/command-name.ts";
+import { clusterTimeMs } from "../../../model/cluster-time.ts";
 import { coverageAt } from "../../../operations/backup/data/coverage.ts";
 import { ownJobAccount } from "../../../operations/backup/kept-snapshots.ts";
 import type { Store } from "../../../operations/backup/store.ts";
@@ -12,7 +13,7 @@ import { readTalosCauses, withTalosCauses } from "../../../operations/observed/p
 import { otherImages } from "../../../operations/observed/running-release.ts";
 import { expiringCertificates } from "../../../operations/rotation/expiring-certificates.ts";
 import { backupStatus } from "../../backup/backup-status.ts";
-import { dataStatus, dataTimeMs, listedItems, objectStatus } from "../../backup/data-status.ts";
+import { dataStatus, listedItems, objectStatus } from "../../backup/data-status.ts";
 import { gapsIn, missingText, optOutGaps, undeployedGaps } from "../../backup/uncovered.ts";
 import { clusterFiles, storeOf } from "../../cluster-state/cluster-files.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
@@ -123,7 +124,7 @@ async function reportDataBackups(
   const listed = store && listedItems(run.stack, clusterState, store);
   const coverage = isAvailable(summary) ? coverageAt(summary.kubeconfig) : undefined;
   const [data, saved] = await Promise.all([
-    dataStatus(coverage, listed, dataTimeMs()),
+    dataStatus(coverage, listed, clusterTimeMs()),
     isAvailable(summary) ? objectStatus(listed, summary.kubeconfig) : undefined,
   ]);
   summary.data = { ...data, ...saved };

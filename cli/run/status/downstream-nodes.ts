@@ -3,6 +3,7 @@
 import { settingsPlace } from "../../../config/command-name.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
+import { clusterTimeMs } from "../../../model/cluster-time.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
 import { coverageAt } from "../../../operations/backup/data/coverage.ts";
 import { readJobAccount } from "../../../operations/backup/kept-snapshots.ts";
@@ -23,7 +24,7 @@ import { etcdProblems, readEtcdSummary } from "../../../operations/etcd/summary.
 import { stateOf } from "../../../operations/health/node-states.ts";
 import { type Observation, observe } from "../../../operations/observed/observation.ts";
 import { backupStatus } from "../../backup/backup-status.ts";
-import { dataStatus, dataTimeMs, listedItems, objectStatus } from "../../backup/data-status.ts";
+import { dataStatus, listedItems, objectStatus } from "../../backup/data-status.ts";
 import { gapsIn, missingText } from "../../backup/uncovered.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { downstreamBackups } from "../../cluster-state/downstream-command.ts";
@@ -66,7 +67,7 @@ export async function addDownstreamNodes(
       machines?.total ? observe(() => readInside(management, name)) : undefined,
       backups?.store && backupStatus(backups.store, Date.now(), isAvailable ? readAccount : undefined),
       hasData || listed
-        ? dataStatus(machines?.total ? withAccess(management, name, coverageAt) : undefined, listed, dataTimeMs())
+        ? dataStatus(machines?.total ? withAccess(management, name, coverageAt) : undefined, listed, clusterTimeMs())
         : undefined,
       // The status of the data reports a cluster without access.
       machines?.total && listed?.items.length

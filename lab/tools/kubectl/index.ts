@@ -37,7 +37,7 @@ import { contextOf, serverOf } from "./server.ts";
 const flags: FlagSet = {
   values: `kubeconfig namespace output selector field-selector timeout request-timeout raw filename type patch-file for
     cascade field-manager server tls-server-name context patch subresource container verbs replicas dry-run validate
-    grace-period`,
+    grace-period since tail`,
   switches: `all-namespaces ignore-daemonsets delete-emptydir-data force wait ignore-not-found show-managed-fields
     overwrite namespaced server-side force-conflicts stdin tty`,
   short: {
@@ -78,6 +78,7 @@ const verbs: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["wait", wait],
   ["patch", patch],
   ["scale", scale],
+  ["logs", logs],
   ["rollout", rollout],
   ["label", (command, words) => mark(command, words, "labels")],
   ["annotate", (command, words) => mark(command, words, "annotations")],
@@ -103,7 +104,7 @@ export function kubectlTool(world: World, talos: TalosLab): Tool {
     const refusal =
       cluster &&
       !lastOf(parsed, "dry-run") &&
-      !["get", "api-resources", "api-versions", "wait", "exec", "cp"].includes(name) &&
+      !["get", "api-resources", "api-versions", "wait", "exec", "cp", "logs"].includes(name) &&
       writeError(part, cluster, name === "delete");
     if (refusal) throw new ToolFailure(`Error from server: ${refusal}`);
     try {
@@ -392,6 +393,13 @@ function rollout(command: Command, [action, type = "", name = ""]: string[]): st
   const restarted = merged(object, fields) as KubernetesObject;
   command.kubernetes.replaceObject(command.clusterId, restarted, { manager: "kubectl-rollout", fields });
   return `${qualified(object)}/${name} restarted\n`;
+}
+
+/** `logs <type>/<name>`. The lab runs no containers, so each log is empty. */
+function logs(command: Command, [target = ""]: string[]): string {
+  const [type = "", name = ""] = target.includes("/") ? target.split("/") : ["pods", target];
+  byName(selected(command, type), type, name);
+  return "";
 }
 
 /** `scale <type> <name> --replicas=<number>` */

@@ -2,7 +2,14 @@
 
 import { truncateList } from "../../../model/truncate-list.ts";
 import { lostDnsFinding } from "./cluster-dns.ts";
-import { absenceFindings, memberFindings, nodeFindings, type PlatformFault, unpushed } from "./findings.ts";
+import {
+  absenceFindings,
+  memberFindings,
+  nodeFindings,
+  type PlatformFault,
+  suspensionFindings,
+  unpushed,
+} from "./findings.ts";
 import { foreignText } from "./foreign-text.ts";
 import { membersOf, versionOf } from "./members.ts";
 import {
@@ -18,11 +25,13 @@ import {
 
 /**
  * Derives the health of the add-ons, and the root causes, from the observed objects.
+ * @param faults that the objects do not show
  * @param secrets values that no text of the result may contain
  */
 export function judgePlatform(
   expected: ExpectedPlatform,
   seen: SeenPlatform,
+  faults: readonly PlatformFault[],
   secrets: readonly string[] = [],
 ): PlatformHealth {
   const members = membersOf(expected, seen.objects);
@@ -33,7 +42,11 @@ export function judgePlatform(
     ...nodeFindings(expected, seen),
     ...(seen.hasLostDns ? [lostDnsFinding(expected)] : []),
     ...members.flatMap((member) => memberFindings(member, expected, seen)),
-    ...(expected.isInstalling ? [] : expected.addons.flatMap((each) => absenceFindings(each, objectsOf(each), seen))),
+    ...members.flatMap((member) => suspensionFindings(member, expected)),
+    ...faults,
+    ...(expected.isInstalling
+      ? []
+      : expected.addons.flatMap((each) => absenceFindings(each, objectsOf(each), expected, seen))),
   ]
     .map((each): PlatformFault => ({ ...each, reason: clean.line(each.reason), log: each.log && clean.log(each.log) }))
     .sort((a, b) => Number(b.state === "failed") - Number(a.state === "failed"));
@@ -50,7 +63,7 @@ export function judgePlatform(
   // ready and the pod of its network plugin.
   const causes = merged(first.some(counts) ? first.filter(counts) : own);
   const addons = expected.addons.map((addon): AddonState => {
-    const found = [...first.filter(counts), ...own].find((finding) => finding.addon === addon);
+    const [found] = [...first.filter(counts), ...own].filter((finding) => finding.addon === addon).map(withTimeLimit);
     const version = versionOf(addon, objectsOf(addon));
     const reason = found && `${found.object}: ${found.reason}`;
     return { name: addon.name, state: found?.state ?? "ready", ...(version && { version }), ...(reason && { reason }) };
@@ -71,7 +84,8 @@ function isAwaitedFromGit({ layer, addon, state }: PlatformFault): boolean {
 /** Returns whether a finding is a consequence of another one. */
 function follows(finding: PlatformFault, other: PlatformFault, { addons }: ExpectedPlatform): boolean {
   const { layer, addon, reason } = finding;
-  if (finding.isFirst) return false;
+  if (finding.waitsFor === other.object) return true;
+  if (finding.isFirst || other.waitsFor === finding.object) return false;
   if (layer === "node") return /NetworkPluginNotReady/.test(reason) && isBaseFault(other) && !isOfNode(other);
   if (other.layer === "node") {
     return isOfNode(finding) && (finding.node === other.object || reason.startsWith("Unschedulable"));
@@ -109,9 +123,20 @@ function waitsForOther({ reason }: PlatformFault): boolean {
   return /^DependencyNotReady|Source artifact not found/.test(reason);
 }
 
+/** Turns a long wait into a failure. That comes last, because a wait can follow from a fault that a failure cannot. */
+function withTimeLimit(finding: PlatformFault): PlatformFault {
+  const { stuckSince, reason } = finding;
+  if (!stuckSince) return finding;
+  return {
+    ...finding,
+    state: "failed",
+    reason: `${reason} (waiting since ${new Date(stuckSince).toISOString().slice(0, 19)}Z)`,
+  };
+}
+
 /** Combines the findings that have the same reason and the same remedy. */
 function merged(findings: readonly PlatformFault[]): Cause[] {
-  const groups = Map.groupBy(findings, ({ reason, next, layer, state }) =>
+  const groups = Map.groupBy(findings.map(withTimeLimit), ({ reason, next, layer, state }) =>
     layer === "node" || state === "pending" ? reason : `${reason} ${next}`,
   );
   return [...groups.values()].map((group) => {

@@ -7,12 +7,26 @@ export interface Unready {
   reason: string;
   /** Whether the reason is that the node of its pod is not ready. @default false */
   isOnDownNode?: boolean;
+  /** Time at which the wait began. @default unknown */
+  since?: string;
+  /** Derived object that has reported the reason. @default the object itself */
+  source?: SeenObject;
 }
 
 export const failed = (reason: string): Unready => ({ state: "failed", reason });
-export const pending = (reason: string): Unready => ({ state: "pending", reason });
+export const pending = (reason: string, since?: string): Unready => ({ state: "pending", reason, since });
 
-export const unread: Unready = pending("its controller has not read the last change");
+/** The time of the last change is only known for an object that no controller has ever read. */
+export function unread({ metadata, status }: SeenObject): Unready {
+  return pending("its controller has not read the last change", status ? undefined : metadata.creationTimestamp);
+}
+
+/** Time after which a wait no longer counts as normal. */
+const longestWaitMs = 3_600_000;
+
+export function isOverdue(since: string | undefined, nowMs: number): boolean {
+  return nowMs - Date.parse(since ?? "") > longestWaitMs;
+}
 
 export function conditionOf(
   { status }: Pick<SeenObject, "status">,

@@ -19,6 +19,7 @@ const rules: [RegExp, Rule][] = [
   // Source: github.com/cert-manager/trust-manager: pkg/bundle/bundle.go.
   [/^trust\.cert-manager\.io Bundle$/, (object) => unmet(object, "Synced") ?? lacks(object, "Synced")],
   [/^external-secrets\.io ((Cluster)?SecretStore|(External|Push)Secret)$/, (object) => lacks(object, "Ready")],
+  [/^external-secrets\.io ClusterExternalSecret$/, ofClusterSecret],
   // The previous version of a package stays healthy while the next one cannot be installed.
   [/^pkg\.crossplane\.io (Provider|Function)$/, (object) => unmet(object, "Installed") ?? lacks(object, "Healthy")],
   [/^operator\.cluster\.x-k8s\.io \w+Provider$/, ofProvider],
@@ -45,14 +46,14 @@ function unmet(object: SeenObject, ...types: string[]): Unready | undefined {
   const found = types.map((type) => conditionOf(object, type)).find((each) => each && each.status !== "True");
   // The pods show whether they are starting or have failed.
   const isWaiting = found?.status !== "False" || /^(WaitingFor|NoPodReady)/.test(found.reason ?? "");
-  return found && (isWaiting ? pending : failed)(wordsOf(found));
+  return found && (isWaiting ? pending(wordsOf(found), found.lastTransitionTime) : failed(wordsOf(found)));
 }
 
 function lacks(object: SeenObject, type: string): Unready | undefined {
-  return conditionOf(object, type) ? undefined : unread;
+  return conditionOf(object, type) ? undefined : unread(object);
 }
 
-function textAt({ status }: SeenObject, ...path: string[]): string {
+function textAt({ status }: SeenObject, ...path: PropertyKey[]): string {
   return String(valueAt(status, path) ?? "");
 }
 
@@ -60,8 +61,14 @@ function textAt({ status }: SeenObject, ...path: string[]): string {
 function issuing(object: SeenObject): Unready | undefined {
   const unready = conditionOf(object, "Ready", "False");
   return unready && unready.reason !== "Expired" && conditionOf(object, "Issuing", "True")
-    ? pending(wordsOf(unready))
+    ? pending(wordsOf(unready), unready.lastTransitionTime)
     : undefined;
+}
+
+/** Source: github.com/external-secrets/external-secrets, v2.15.0: apis/externalsecrets/v1/clusterexternalsecret_types.go. */
+function ofClusterSecret(secret: SeenObject): Unready | undefined {
+  const [namespace, reason] = ["namespace", "reason"].map((field) => textAt(secret, "failedNamespaces", 0, field));
+  return namespace ? failed(`namespace ${namespace}: ${wordsOf({ reason })}`) : undefined;
 }
 
 /**
@@ -78,9 +85,11 @@ function ofProvider(provider: SeenObject): Unready | undefined {
 /** `Ready` only reports "Cluster Is Not Ready". Source: github.com/cloudnative-pg/cloudnative-pg: api/v1/cluster_types.go. */
 function ofDatabase(database: SeenObject): Unready | undefined {
   const phase = database.status?.phase;
-  if (!phase || !conditionOf(database, "Ready", "False")) return undefined;
+  const unready = conditionOf(database, "Ready", "False");
+  if (!phase || !unready) return undefined;
   const isActive = /^(Setting up|Creating|Upgrading|Applying|Promoting)|in progress$|being restarted/.test(phase);
-  return (isActive ? pending : failed)(wordsOf({ reason: phase, message: textAt(database, "phaseReason") }));
+  const words = wordsOf({ reason: phase, message: textAt(database, "phaseReason") });
+  return isActive ? pending(words, unready.lastTransitionTime) : failed(words);
 }
 
 /** Except for `Valid` of a network policy, a condition of Cilium is true if something is wrong. */

@@ -119,7 +119,8 @@ async function readLog(kubectl: Kubectl, pod: SeenPod, { name, state }: SeenCont
   return redactor(secrets)(Buffer.byteLength(text) < logBytes ? text : text.slice(0, text.lastIndexOf("\n") + 1));
 }
 
-async function readSecrets(kubectl: Kubectl, { metadata, spec }: SeenPod): Promise<string[]> {
+/** Returns the values of the Secrets that a pod uses. */
+export async function readSecrets(kubectl: Kubectl, { metadata, spec }: SeenPod): Promise<string[]> {
   const references = leavesOf(spec).filter(({ path }) => /\.secret(Name|(KeyRef|Ref)?\.name)$/.test(path.join(".")));
   const names = [...new Set(references.map(({ leaf }) => `${leaf}`))].filter((name) => /^\w[\w.-]*$/.test(name));
   // A chart can also write a password directly into a variable.

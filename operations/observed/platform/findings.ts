@@ -2,10 +2,11 @@
 
 import { valueAt } from "../../../config/schema-tree.ts";
 import { appsApplication, appsKustomization, platformApplication } from "../../../model/git-objects.ts";
-import { conditionOf, failed, type Unready } from "./conditions.ts";
-import { builtInKinds, chartTypes, hasOnlyStatus, isCustom } from "./lists.ts";
+import { certificateProblem, isCertificate } from "./certificates.ts";
+import { conditionOf, failed, isOverdue, type Unready } from "./conditions.ts";
+import { builtInKinds, checksSyncs, customTypesOf, hasOnlyStatus, isCustom } from "./lists.ts";
 import { isOfEngine, isSame, type Member, versionOf } from "./members.ts";
-import { applyChartAgain, deployAgain, hintOf, inspectionHint } from "./next-steps.ts";
+import { applyChartAgain, deployAgain, hintOf, inspectionHint, resumeHint } from "./next-steps.ts";
 import { claimReason, reasonIn } from "./pod-reasons.ts";
 import {
   downNodes,
@@ -17,6 +18,7 @@ import {
   undeliveredOf,
   unreadyOf,
 } from "./readiness.ts";
+import { secretWriter } from "./secret-writers.ts";
 import {
   type Cause,
   type Evidence,
@@ -39,6 +41,10 @@ export interface PlatformFault extends Omit<Cause, "addons"> {
   isOutage?: boolean;
   /** Label of the node of its pod. */
   node?: string;
+  /** Label of the object that should write the Secret that it lacks. */
+  waitsFor?: string;
+  /** Start of a wait that has lasted too long. */
+  stuckSince?: string;
 }
 
 /** The words of Argo CD and Flux for a repository that lacks the branch or the folder of the cluster. */
@@ -61,7 +67,9 @@ export function memberFindings(member: Member, expected: ExpectedPlatform, seen:
   const problem = problemOf(object, evidence, expected, seen);
   if (!problem || repeatsApps(object, problem.reason, seen)) return [];
   const { state, reason } = problem;
-  const hint = hintOf(reason, object);
+  const writer = secretWriter(reason, object, seen.objects);
+  const hint = writer ? inspectionHint("", writer) : hintOf(reason, object, problem.source);
+  const isStuck = state === "pending" && checksSyncs(expected) && isOverdue(problem.since, seen.nowMs);
   const layer = layerOf(object);
   const [main] = addon?.workloads ?? [];
   const isOwnFolder = state === "failed" && addon?.optional?.some((each) => isSame(each, object));
@@ -72,10 +80,12 @@ export function memberFindings(member: Member, expected: ExpectedPlatform, seen:
     object: labelOf(object),
     state,
     reason: evidence.failure ? `${reason}; further details cannot be read: ${evidence.failure}` : reason,
-    next: hint ?? inspectionHint(reason, object, evidence),
+    next: hint ?? inspectionHint(reason, problem.source ?? object, evidence),
     log: evidence.log?.split("\n"),
     isApplication: !isPlatform || (layer === "git" && !isOwnFolder && isAboutContent(object, reason)),
-    isFirst: hint !== undefined,
+    isFirst: hint !== undefined || problem.source !== undefined,
+    waitsFor: writer && labelOf(writer),
+    stuckSince: isStuck ? problem.since : undefined,
     [onDownNode]: problem.isOnDownNode,
     isOutage: main && isSame(main, object) && podCounts(object).ready === 0,
     node: evidence.pod && `Node ${evidence.pod.spec.nodeName}`,
@@ -83,12 +93,23 @@ export function memberFindings(member: Member, expected: ExpectedPlatform, seen:
   return [finding];
 }
 
+/** Reports that Flux no longer syncs an add-on. Users and restores suspend it on purpose, so the cluster stays healthy. */
+export function suspensionFindings({ object, addon }: Member, expected: ExpectedPlatform): PlatformFault[] {
+  if (!addon || !checksSyncs(expected) || !isOfEngine(object) || !object.spec?.suspend) return [];
+  const [reason, next] = ["it is suspended, so Flux applies no changes", resumeHint(object)];
+  return [
+    { layer: "object", object: labelOf(object), state: "pending", reason, next, isApplication: true, isFirst: true },
+  ];
+}
+
 function problemOf(
   object: SeenObject,
   evidence: Evidence,
-  { absentNodes = [], isInstalling, isDelivery }: ExpectedPlatform,
-  { objects, nowMs }: SeenPlatform,
+  expected: ExpectedPlatform,
+  { objects, nowMs, issuance }: SeenPlatform,
 ): Unready | undefined {
+  const { absentNodes = [], isInstalling, isDelivery } = expected;
+  if (checksSyncs(expected) && isCertificate(object)) return certificateProblem(object, nowMs, issuance);
   const own = isDelivery ? undeliveredOf(object) : unreadyOf(object);
   if (!own || conditionOf(object, "ReplicaFailure", "True")) return own;
   const { nodes = [], events = [] } = evidence;
@@ -144,14 +165,21 @@ function isAboutContent({ kind }: SeenObject, reason: string): boolean {
 }
 
 /** Finds what an add-on lacks. @param present its objects */
-export function absenceFindings(addon: ExpectedAddon, present: SeenObject[], seen: SeenPlatform): PlatformFault[] {
+export function absenceFindings(
+  addon: ExpectedAddon,
+  present: SeenObject[],
+  expected: ExpectedPlatform,
+  seen: SeenPlatform,
+): PlatformFault[] {
   const { name, chart, fromGit, progress, workloads: [main] = [] } = addon;
   const lack = (object: string, reason: string, rest: Partial<PlatformFault> = {}): PlatformFault => {
     const state = fromGit ? "pending" : "failed";
     return { layer: "missing", addon, object, state, reason, next: deployAgain(addon), ...rest };
   };
   const listed = [...addon.objects, ...(addon.optional ?? [])];
-  const unread = (listed.some(isCustom) || chartTypes.has(name)) && seen.customFailure;
+  const unread = customTypesOf(addon, expected)
+    .map((type) => seen.customFailures.get(type))
+    .find(Boolean);
   if (unread || progress?.state === "unknown") {
     const reason = unread ? `cannot read the custom resources: ${unread}` : `${progress?.reason}`;
     const next = "fix the other problems first, or try again";

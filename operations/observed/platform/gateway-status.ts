@@ -23,7 +23,7 @@ const waiting = /^(Pending|\w*InProgress|NoResources|NoReadyListeners|InvalidCer
 export function ofGateway(object: SeenObject): Unready | undefined {
   const own: Part = object.status ?? {};
   const isRead = conditionOf(object, object.kind === "Gateway" ? "Programmed" : "Accepted") && isCurrent(own, object);
-  return worstOf([own, ...partsOf(object, "listeners")], object) ?? (isRead ? undefined : unread);
+  return worstOf([own, ...partsOf(object, "listeners")], object) ?? (isRead ? undefined : unread(object));
 }
 
 export function ofRoute(route: SeenObject): Unready | undefined {
@@ -32,7 +32,7 @@ export function ofRoute(route: SeenObject): Unready | undefined {
   // A mesh need not report on a route whose parent is a Service.
   const references = (valueAt(route, ["spec", "parentRefs"]) ?? []) as { kind?: string }[];
   return references.some(({ kind = "Gateway" }) => kind === "Gateway")
-    ? pending("no Gateway has accepted it")
+    ? pending("no Gateway has accepted it", route.status ? undefined : route.metadata.creationTimestamp)
     : undefined;
 }
 
@@ -56,9 +56,11 @@ function worstOf(parts: readonly Part[], object: SeenObject): Unready | undefine
     const [unmet] = required.flatMap((type) => current.filter((each) => each.type === type && each.status !== "True"));
     if (!unmet) return [];
     const words = wordsOf(unmet);
-    return (unmet.status === "False" && !waiting.test(words) ? failed : pending)(
-      name ? `listener ${name}: ${words}` : words,
-    );
+    const reason = name ? `listener ${name}: ${words}` : words;
+    if (unmet.status === "False" && !waiting.test(words)) return failed(reason);
+    // The default status in the CRDs has the time 1970-01-01.
+    const since = unmet.lastTransitionTime;
+    return pending(reason, since?.startsWith("1970-") ? object.metadata.creationTimestamp : since);
   });
   return problems.find(({ state }) => state === "failed") ?? problems[0];
 }

@@ -4,9 +4,11 @@
  */
 import { isBuiltInGroup } from "../../../model/api-groups.ts";
 import { groupOf } from "../../../model/facts.ts";
+import { messageOf } from "../../../model/message.ts";
+import { syncedKinds } from "../../../model/synced-kinds.ts";
 import { failedWith } from "../../clients/errors.ts";
-import { type Kubectl, listObjects, listType } from "../../clients/kubectl.ts";
-import type { ObjectName, SeenObject, SeenPod } from "./types.ts";
+import { type Kubectl, listObjects } from "../../clients/kubectl.ts";
+import type { ExpectedAddon, ExpectedPlatform, Listed, ObjectName, SeenObject, SeenPod } from "./types.ts";
 
 const pageSize = 500;
 
@@ -32,12 +34,31 @@ export function hasOnlyStatus(object: ObjectName): boolean {
 }
 
 /** Types whose objects come from charts or operators, by the add-on with which they are listed. */
-export const chartTypes: ReadonlyMap<string, string[]> = new Map([
+const chartTypes: ReadonlyMap<string, string[]> = new Map([
   ["gateway-api", ["gateway", "grpcroute", "httproute"].map((kind) => `${kind}.gateway.networking.k8s.io`)],
   ["kube-prometheus-stack", ["alertmanager.monitoring.coreos.com", "prometheus.monitoring.coreos.com"]],
   ["longhorn", ["volume.longhorn.io"]],
   ["rook-ceph-cluster", ["cephblockpool.ceph.rook.io", "cephcluster.ceph.rook.io"]],
 ]);
+
+/** Returns whether renewals and syncs count. They say nothing about an installation or a delivery. */
+export function checksSyncs({ withCharts = false, isInstalling }: ExpectedPlatform): boolean {
+  return withCharts && !isInstalling;
+}
+
+export function isSynced({ apiVersion, kind }: ObjectName): boolean {
+  return syncedKinds.some((each) => each.kind === kind && each.group === groupOf(apiVersion));
+}
+
+/** Returns the custom types that are listed for an add-on. */
+export function customTypesOf({ name, objects, optional = [] }: ExpectedAddon, expected: ExpectedPlatform): string[] {
+  const synced = checksSyncs(expected) ? syncedKinds.filter(({ addon }) => addon === name) : [];
+  return [
+    ...[...objects, ...optional].filter(isCustom).map(typeOf),
+    ...((expected.withCharts && chartTypes.get(name)) || []),
+    ...synced.map(({ group, kind }) => `${kind.toLowerCase()}.${group}`),
+  ];
+}
 
 export async function readPage<T>(
   kubectl: Kubectl,
@@ -69,18 +90,33 @@ export async function listControlPlane(kubectl: Kubectl): Promise<(SeenObject & 
   return items.map((pod) => ({ ...pod, apiVersion: "v1", kind: "Pod" }));
 }
 
-/** Lists the custom kinds among some objects, and `more` types, with one call, unless the cluster lacks one of them. */
+/**
+ * Lists custom resources with one call. If that fails, it lists each API group and then each type on its own, so that
+ * one missing or broken type hides no other. A type that the cluster lacks has no objects.
+ * @param beforeRetry rejects if the cluster does not answer at all, so that further calls are pointless
+ */
 export async function listCustom(
   kubectl: Kubectl,
-  objects: readonly ObjectName[],
-  more: readonly string[] = [],
-): Promise<SeenObject[]> {
-  const types = [...new Set([...objects.filter(isCustom).map(typeOf), ...more])].sort();
-  if (types.length === 0) return [];
-  return listObjects<SeenObject>(kubectl, types.join(","), "--all-namespaces").catch(async (error: unknown) => {
-    if (!failedWith(error, "missing-type")) throw error;
-    return (await Promise.all(types.map((type) => listType<SeenObject>(kubectl, type)))).flat();
-  });
+  wanted: readonly string[],
+  beforeRetry?: Promise<unknown>,
+): Promise<Listed> {
+  const types = [...new Set(wanted)].sort();
+  const [type] = types;
+  if (!type) return { objects: [], failures: new Map() };
+  try {
+    return { objects: await listObjects(kubectl, types.join(","), "--all-namespaces"), failures: new Map() };
+  } catch (error) {
+    if (types.length === 1)
+      return { objects: [], failures: new Map(failedWith(error, "missing-type") ? [] : [[type, messageOf(error)]]) };
+  }
+  await beforeRetry;
+  const groups = [...Map.groupBy(types, (each) => each.slice(each.indexOf("."))).values()];
+  const parts = groups.length > 1 ? groups : types.map((each) => [each]);
+  const lists = await Promise.all(parts.map((part) => listCustom(kubectl, part)));
+  return {
+    objects: lists.flatMap(({ objects }) => objects),
+    failures: new Map(lists.flatMap(({ failures }) => [...failures])),
+  };
 }
 
 /** Returns the name of an object's type for kubectl. */

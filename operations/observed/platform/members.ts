@@ -4,6 +4,7 @@ import { groupOf } from "../../../model/facts.ts";
 import { isOfAddon, originOf } from "../origin.ts";
 import { conditionOf } from "./conditions.ts";
 import { controllerProblem } from "./controller-status.ts";
+import { checksSyncs, isSynced } from "./lists.ts";
 import { isNode, isPod, isWorkload, labelOf } from "./readiness.ts";
 import type { ExpectedAddon, ExpectedPlatform, ObjectName, SeenObject } from "./types.ts";
 
@@ -39,12 +40,15 @@ export function membersOf(expected: ExpectedPlatform, objects: readonly SeenObje
       named.get(object) ??
       byLabel.get(ownerOf(object) ?? "") ??
       addonAround(object, expected) ??
+      addonOfSource(object, expected) ??
       byClass.get(classOf(object) ?? "");
     // Talos itself can deploy the network plugin, kube-proxy and the DNS.
     const isCritical = object.spec?.template?.spec?.priorityClassName?.startsWith("system-") ?? false;
     const isPlatform =
       addon !== undefined || isPod(object) || (isCritical && object.metadata.namespace === "kube-system");
-    const isShown = !expected.isInstalling && (isWorkload(object) || isOfEngine(object));
+    const isShown =
+      !expected.isInstalling &&
+      (isWorkload(object) || isOfEngine(object) || (checksSyncs(expected) && isSynced(object)));
     return isPlatform || isShown ? [{ object, addon, isPlatform }] : [];
   });
   const rank = ({ addon }: Member): number => (addon ? expected.addons.indexOf(addon) : expected.addons.length);
@@ -74,6 +78,13 @@ function addonAround(object: SeenObject, { addons, isInstalling }: ExpectedPlatf
   const isHook = isInstalling && annotations?.["helm.sh/hook"];
   const isOfOperator = isWorkload(object) && ownerOf(object) && !/^(default|kube-system)$/.test(namespace ?? "");
   return isHook || isOfOperator ? addons.findLast((addon) => addon.chart && addon.namespace === namespace) : undefined;
+}
+
+/** The chart source of an add-on that Flux delivers has the name and the namespace of its HelmRelease. */
+function addonOfSource({ kind, metadata }: SeenObject, { addons }: ExpectedPlatform): ExpectedAddon | undefined {
+  if (!/^(Helm|OCI)Repository$/.test(kind)) return undefined;
+  const release = labelOf({ kind: "HelmRelease", metadata });
+  return addons.find(({ objects }) => objects.some((each) => labelOf(each) === release));
 }
 
 /** An operator can create workloads without an owner. They are recognized by a priority class with the add-on's name. */

@@ -1,4 +1,4 @@
-/** The next step for a reason. The patterns match the words of Kubernetes, registries and Git, and of no single add-on. */
+/** The next step for a reason. The patterns match the words of Kubernetes, registries, Git and ACME. */
 import { cli, needsRealCluster, orrery, stackFileCommand, upWithRefresh } from "../../../config/command-name.ts";
 import { hasArguments, hintedStack } from "../../../config/hint-context.ts";
 import { typeOf } from "./lists.ts";
@@ -6,12 +6,13 @@ import { isOfEngine } from "./members.ts";
 import { crashOf } from "./pod-reasons.ts";
 import type { Evidence, ExpectedAddon, ObjectName } from "./types.ts";
 
-/** Returns the step for a fault that its reason identifies, and that no other fault causes. */
-export function hintOf(reason: string, object: ObjectName): string | undefined {
+/** Returns the step for a fault that its reason identifies, and that no other fault causes. @param source of the reason */
+export function hintOf(reason: string, object: ObjectName, source?: ObjectName): string | undefined {
   const { namespace } = object.metadata;
   const [, kind = "", name] = /\b(secret|configmap)s? "([a-z0-9][a-z0-9.-]*)" not found/i.exec(reason) ?? [];
   if (name) {
-    const place = namespace ? ` in the namespace ${namespace}` : "";
+    // A ClusterIssuer reads its Secrets from cert-manager's namespace, and not from that of the Certificate.
+    const place = namespace && !source ? ` in the namespace ${namespace}` : "";
     return `create the ${/secret/i.test(kind) ? "Secret" : "ConfigMap"} ${name}${place}, or correct its name`;
   }
   const isLogin = /authentication (required|failed)|authorization failed|unable to authenticate/i.test(reason);
@@ -32,6 +33,14 @@ const hints: [RegExp, string][] = [
   [
     /Failed to pull image|ErrImage|ImagePull|InvalidImageName/,
     "correct the name and the tag of the image; for a private image, set `machine.registryCredentials`",
+  ],
+  [
+    /Waiting for DNS-01 challenge propagation/,
+    "check that the record is public, and that cert-manager reaches its DNS servers, by default those of Cloudflare and Quad9 over HTTPS; to use others, set `addons.cert-manager.settings.dnsServers`",
+  ],
+  [
+    /Waiting for HTTP-01 challenge propagation/,
+    "check that the host name resolves to the gateway, and that both the pods and the ACME server reach its port 80",
   ],
   [/repository not found/i, "create the repository, or correct its URL or its credentials"],
   [/couldn't find key/, "add the key, or correct its name"],
@@ -63,6 +72,13 @@ export function inspectionHint(reason: string, object: ObjectName, { pod, claim 
   if (claim) return `check the provisioner of its storage class: ${command(`describe pvc ${claim.metadata.name}`)}`;
   const target = pod ? `pod ${pod.metadata.name}` : `${typeOf(object)} ${object.metadata.name}`;
   return `for details, run ${command(`describe ${target}`)}`;
+}
+
+/** Returns the step for a suspended object of Flux. */
+export function resumeHint(object: ObjectName): string {
+  const { name, namespace } = object.metadata;
+  const patch = `patch ${typeOf(object)} ${name} --namespace ${namespace} --type merge --patch '{"spec":{"suspend":null}}'`;
+  return `to resume it, run \`${cli("kubectl")} ${patch}\``;
 }
 
 /** Returns the step for an add-on that lacks objects, or has outdated ones. */

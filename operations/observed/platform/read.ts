@@ -1,19 +1,29 @@
 /** Reads what runs in a cluster. Pods are only read for a limited number of workloads that are not ready. */
 
 import { cli } from "../../../config/command-name.ts";
+import { clusterTimeMs } from "../../../model/cluster-time.ts";
 import type { KubeconfigPath, KubeconfigText } from "../../../model/kubeconfig.ts";
 import { messageOf } from "../../../model/message.ts";
 import { mapConcurrently } from "../../../model/worker-pool.ts";
 import { deployedReleaseNames, unfinishedReleases } from "../../clients/helm-storage.ts";
 import { type Kubectl, listObjects, withKubectl } from "../../clients/kubectl.ts";
 import { quickRequests } from "../../clients/query-cluster.ts";
-import { observe } from "../observation.ts";
 import { judgePlatform } from "./causes.ts";
+import { certificateProblem, isCertificate, issuanceTypes } from "./certificates.ts";
 import { hasLostDns } from "./cluster-dns.ts";
+import { readDnsFaults } from "./dns-sync.ts";
 import { readEvidence } from "./evidence.ts";
 import { needsRecord } from "./findings.ts";
 import { foreignText } from "./foreign-text.ts";
-import { builtInKinds, chartTypes, hasOnlyStatus, listBuiltIn, listControlPlane, listCustom } from "./lists.ts";
+import {
+  builtInKinds,
+  checksSyncs,
+  customTypesOf,
+  hasOnlyStatus,
+  listBuiltIn,
+  listControlPlane,
+  listCustom,
+} from "./lists.ts";
 import { type Member, membersOf } from "./members.ts";
 import { containerReason } from "./pod-reasons.ts";
 import { downNodes, labelOf, unreadyOf } from "./readiness.ts";
@@ -33,9 +43,10 @@ export async function observePlatform(
 ): Promise<PlatformHealth> {
   try {
     const seen = await readPlatform(kubectl, expected);
-    const health = judgePlatform(expected, seen);
+    const faults = checksSyncs(expected) ? await readDnsFaults(kubectl, membersOf(expected, seen.objects)) : [];
+    const health = judgePlatform(expected, seen, faults);
     if (health.causes.length + health.applications.length === 0) return health;
-    return judgePlatform(expected, seen, await secrets());
+    return judgePlatform(expected, seen, faults, await secrets());
   } catch (error) {
     return unknownPlatform(expected, messageOf(error));
   }
@@ -78,12 +89,12 @@ export function unknownPlatform({ addons }: ExpectedPlatform, failure: string): 
 async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform): Promise<SeenPlatform> {
   const { addons, isInstalling, withCharts } = expected;
   const kinds = Object.keys(builtInKinds).filter((kind) => isInstalling || kind !== "Service");
-  const named = addons.flatMap(({ objects, optional = [] }) => [...objects, ...optional]);
-  const ofCharts = withCharts ? addons.flatMap(({ name }) => chartTypes.get(name) ?? []) : [];
+  const builtInLists = Promise.all(kinds.map((kind) => listBuiltIn(kubectl, kind)));
+  const customTypes = addons.flatMap((addon) => customTypesOf(addon, expected));
   const [lists, custom, pods, services, unfinished] = await Promise.all([
-    Promise.all(kinds.map((kind) => listBuiltIn(kubectl, kind))),
+    builtInLists,
     // Continue if this list fails. An add-on's conversion webhook may be down, and the workloads then show why.
-    observe(() => listCustom(kubectl, named, ofCharts)),
+    listCustom(kubectl, customTypes, builtInLists),
     expected.withControlPlane ? listControlPlane(kubectl) : [],
     withCharts ? listObjects<SeenObject>(kubectl, "apiservices.apiregistration.k8s.io") : [],
     withCharts && !isInstalling && addons.some(({ delivery }) => delivery === "direct")
@@ -94,17 +105,22 @@ async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform): Promi
   const silent = new Set([...downNodes(builtIn), ...(expected.absentNodes ?? [])]);
   const broken = pods.filter((pod) => !silent.has(pod.spec.nodeName ?? "") && containerReason(pod, []));
   const seen: SeenPlatform = {
-    objects: [...broken, ...builtIn, ...services, ...(custom.isKnown ? custom.value : [])],
-    customFailure: custom.isKnown ? undefined : custom.reason,
+    objects: [...broken, ...builtIn, ...services, ...custom.objects],
+    customFailures: custom.failures,
     hasLostDns: expected.withControlPlane && (await hasLostDns(kubectl, expected, builtIn)),
     unfinished,
     evidence: {},
-    nowMs: Date.now(),
+    nowMs: clusterTimeMs(),
   };
   const members = membersOf(expected, seen.objects);
   await mapConcurrently(suspectsOf(members), examined.atOnce, async (each) => {
     seen.evidence[labelOf(each.object)] = await readEvidence(kubectl, each, seen.objects);
   });
+  if (
+    checksSyncs(expected) &&
+    members.some(({ object }) => isCertificate(object) && certificateProblem(object, seen.nowMs))
+  )
+    seen.issuance = await listCustom(kubectl, issuanceTypes);
   const byAddon = Map.groupBy(members, ({ addon }) => addon);
   const hasUnseen = addons.some((addon) => needsRecord(addon, byAddon.get(addon)?.map(({ object }) => object) ?? []));
   if (hasUnseen && !isInstalling) seen.releases = await deployedReleaseNames(kubectl);

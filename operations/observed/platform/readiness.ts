@@ -42,11 +42,11 @@ export function unreadyOf(object: SeenObject): Unready | undefined {
 /** Like {@link unreadyOf}, without the rules for single controllers, as Flux judges the objects that it delivers. */
 export function undeliveredOf(object: SeenObject): Unready | undefined {
   const { apiVersion, kind, metadata, spec, status } = object;
-  if (metadata.deletionTimestamp) return pending("it is being deleted");
+  if (metadata.deletionTimestamp) return ofDeleted(object);
   const own = isWorkload(object) ? ofWorkload(object) : (rules[`${apiVersion} ${kind}`] ?? ofConditions)(object);
   // Flux only updates the generation after a success, so a reported problem comes first.
   const isOutdated = !spec?.suspend && Number(status?.observedGeneration) < Number(metadata.generation);
-  return own ?? (isOutdated ? unread : undefined);
+  return own ?? (isOutdated ? unread(object) : undefined);
 }
 
 const rules: Record<string, (object: SeenObject) => Unready | undefined> = {
@@ -73,6 +73,11 @@ const rules: Record<string, (object: SeenObject) => Unready | undefined> = {
     return state === "delivered" ? undefined : { state, reason };
   },
 };
+
+function ofDeleted({ metadata: { deletionTimestamp, finalizers = [] } }: SeenObject): Unready {
+  const cause = finalizers.length > 0 ? `, and waits for the finalizer ${finalizers.join(" and ")}` : "";
+  return pending(`it is being deleted${cause}`, deletionTimestamp);
+}
 
 function ofWorkload(workload: SeenObject): Unready | undefined {
   const { ready, wanted, updated } = podCounts(workload);
@@ -105,13 +110,13 @@ function ofConditions(object: SeenObject): Unready | undefined {
   const ready = conditionOf(object, "Ready") ?? conditionOf(object, "Healthy");
   if (ready?.status === "False") {
     const isWaiting = /Progressing|Pending|DependencyNotReady/.test(ready.reason ?? "") && !stalled;
-    return (isWaiting ? pending : failed)(wordsOf(ready));
+    return isWaiting ? pending(wordsOf(ready), ready.lastTransitionTime) : failed(wordsOf(ready));
   }
   // While Flux retries, `Ready` is unknown, and only this condition keeps the error.
   const failure = stalled ?? conditionOf(object, "FetchFailed", "True");
   if (failure) return failed(wordsOf(failure));
   const active = ready?.status === "True" ? undefined : (ready ?? conditionOf(object, "Reconciling", "True"));
-  return active && pending(wordsOf(active));
+  return active && pending(wordsOf(active), active.lastTransitionTime);
 }
 
 /** Returns the conditions that keep a node from running pods. */

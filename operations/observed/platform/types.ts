@@ -45,7 +45,7 @@ export interface ExpectedPlatform {
   isInstalling?: boolean;
   /** Whether the static pods of the control plane and Talos' own DNS server count. @default false */
   withControlPlane?: boolean;
-  /** Whether Helm's records count, and the APIServices, routes and storage of charts. @default false */
+  /** Whether Helm's records count, and the APIServices, routes and storage of charts. After an installation, so do renewals and syncs. @default false */
   withCharts?: boolean;
   /** Whether only the delivery counts. A push must not wait for a certificate or an address of a gateway. @default false */
   isDelivery?: boolean;
@@ -58,6 +58,7 @@ export interface SeenObject extends ObjectName {
     generation?: number;
     creationTimestamp?: string;
     deletionTimestamp?: string;
+    finalizers?: string[];
     labels?: Record<string, string>;
     annotations?: Record<string, string>;
     ownerReferences?: { kind: string; name: string }[];
@@ -136,6 +137,13 @@ export interface Evidence {
   failure?: string;
 }
 
+/** The objects of several types, of which some can be unreadable. */
+export interface Listed {
+  objects: SeenObject[];
+  /** Error of each type that could not be listed. */
+  failures: Map<string, string>;
+}
+
 export interface SeenPlatform {
   objects: SeenObject[];
   /** By the label of the object. */
@@ -144,8 +152,10 @@ export interface SeenPlatform {
   releases?: string[];
   /** Status of each Helm release whose last revision is not deployed, by `<namespace>/<name>`. */
   unfinished?: Map<string, string>;
-  /** Why the custom resources could not be listed. */
-  customFailure?: string;
+  /** Why custom resources could not be listed, by their type. */
+  customFailures: Listed["failures"];
+  /** What cert-manager has derived from Certificates. Only read if one of them has a problem. */
+  issuance?: Listed;
   /** Whether the Service for DNS exists, but no workload for it. */
   hasLostDns?: boolean;
   nowMs: number;

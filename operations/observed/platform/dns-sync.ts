@@ -1,0 +1,64 @@
+/**
+ * Finds an external-dns that runs, but no longer updates its records. It retries most errors of a provider and stays
+ * ready meanwhile, and no object reports them.
+ * Source: github.com/kubernetes-sigs/external-dns, v0.21.0 and v0.24.0: controller/controller.go (`Run`).
+ */
+import { cli, needsRealCluster } from "../../../config/command-name.ts";
+import { redactor } from "../../../config/redaction.ts";
+import type { Kubectl } from "../../clients/kubectl.ts";
+import { observe } from "../observation.ts";
+import { readSecrets } from "./evidence.ts";
+import type { PlatformFault } from "./findings.ts";
+import type { Member } from "./members.ts";
+import { labelOf, podCounts, unreadyOf } from "./readiness.ts";
+import type { SeenPod } from "./types.ts";
+
+/** A single failure is usually a rate limit or a restart of the server. */
+const fewestFailures = 2;
+
+/** Three of the usual intervals. The limit also ends a report if the log level hides the message of a recovery. */
+const recent = "--since=15m";
+
+/** Reads the log of each running external-dns, with one request while it works. */
+export async function readDnsFaults(kubectl: Kubectl, members: readonly Member[]): Promise<PlatformFault[]> {
+  const running = members.filter(
+    ({ addon, object }) =>
+      addon?.isBuiltIn &&
+      addon.name.startsWith("external-dns-") &&
+      object.kind === "Deployment" &&
+      podCounts(object).ready > 0 &&
+      !unreadyOf(object),
+  );
+  const faults = running.map(async ({ addon, object }): Promise<PlatformFault[]> => {
+    const { name, namespace } = object.metadata;
+    const place = [`deployment/${name}`, `--namespace=${namespace}`];
+    const logs = ["logs", ...place, "--container=external-dns"];
+    const seen = await observe(async () => {
+      const error = lastingError(await kubectl(...logs, recent, "--tail=500"));
+      if (!error) return undefined;
+      const { spec } = JSON.parse(await kubectl("get", ...place, "--output", "json")) as {
+        spec: { template: SeenPod };
+      };
+      return redactor(await readSecrets(kubectl, { metadata: object.metadata, spec: spec.template.spec }))(error);
+    });
+    const command = `\`${needsRealCluster(`${cli("kubectl")} ${logs.join(" ")}`)}\``;
+    const fault = { layer: "object", addon, object: labelOf(object) } as const;
+    if (!seen.isKnown) {
+      const reason = `cannot check that it updates its DNS records: ${seen.reason}`;
+      return [{ ...fault, state: "unknown", reason, next: `read its log: ${command}` }];
+    }
+    const next = `check the DNS provider and its credentials; for the failed records, run ${command}`;
+    return seen.value
+      ? [{ ...fault, state: "failed", reason: `it cannot update its DNS records: ${seen.value}`, next }]
+      : [];
+  });
+  return (await Promise.all(faults)).flat();
+}
+
+function lastingError(log: string): string | undefined {
+  const last = log.split("\n").findLast((line) => /consecutive soft errors/.test(line)) ?? "";
+  const [, error, count] = /Failed to do run once: (.*) \(consecutive soft errors: (\d+)\)/.exec(last) ?? [];
+  if (!error || Number(count) < fewestFailures) return undefined;
+  // Both log formats escape quotes and line breaks.
+  return error.replace(/\\(["\\nt])/g, (_, sign) => (/[nt]/.test(sign) ? " " : sign)).replace(/^soft error /, "");
+}
