@@ -115,6 +115,10 @@ export const fixes: Readonly<Record<string, Fix>> = {
     concerns: withAddon("talos-backup"),
     inDefaults: "v1.8",
   },
+  syncAlerts: {
+    text: "kube-prometheus-stack: new alerts report certificates, trust bundles, external secrets, GitOps sources and DNS records that are no longer renewed or synced. kube-state-metrics restarts once",
+    concerns: withAddon("kube-prometheus-stack"),
+  },
   tenantCredentials: {
     text: "crossplane: an admission policy refuses a new Secret <cluster>-proxmox without the key insecure, because Cluster API then skips TLS verification. Add that key to those that you wrote",
     concerns: ({ downstream }) => mentions(downstream?.interfaces, "orrery-proxmox-credentials"),

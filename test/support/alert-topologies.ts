@@ -76,7 +76,8 @@ export function exportedResources({ values }: Monitored): Values[] {
   const allowed = listAt(own, "rbac.extraRules").map(({ apiGroups, resources }) => `${resources}.${apiGroups}`);
   return listAt<Values>(own, "customResourceState.config.spec.resources").filter(({ groupVersionKind }) => {
     const { group, kind } = groupVersionKind as { group: string; kind: string };
-    return allowed.includes(`${kind.toLowerCase()}s.${group}`);
+    const plural = kind.endsWith("y") ? `${kind.slice(0, -1)}ies` : `${kind}s`;
+    return allowed.includes(`${plural.toLowerCase()}.${group}`);
   });
 }
 

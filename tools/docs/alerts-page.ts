@@ -1,5 +1,6 @@
 import { dataRules } from "../../catalogue/addons/kube-prometheus-stack/data-alerts.ts";
 import { missingClusterAlert } from "../../catalogue/addons/kube-prometheus-stack/metrics-receiver.ts";
+import { syncRules } from "../../catalogue/addons/kube-prometheus-stack/sync-alerts.ts";
 import { backupAddon, backupSettings } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { missingRule } from "../../catalogue/addons/talos-backup/snapshot-job.ts";
 import talosBackup from "../../catalogue/addons/talos-backup/talos-backup.ts";
@@ -36,6 +37,22 @@ const hints: Record<string, Record<string, string>> = {
     LonghornVolumeFaulted:
       "Bring back a node with a replica. If all of them are lost, [restore the volume](backups.md#restore-a-volume-or-a-database)",
   },
+  "Renewals and syncs": {
+    CertificateNotReady: `Run \`npx orrery status luna\`, which names the cause. See [certificates that aren't issued](traffic.md#if-a-certificate-isnt-issued)`,
+    CertificateRenewalOverdue:
+      "Run `npx orrery status luna`, which names the cause and the expiry date. The certificate works until then",
+    TrustBundleNotSynced:
+      "Run `npx orrery status luna`. Usually a source of the Bundle is missing in the namespace `cert-manager`",
+    ExternalSecretNotSynced: `Check that the store is reachable and unsealed, and has the key. For the error, run \`${kubectl} describe <kind> <name> -n <namespace>\``,
+    FluxNotSynced:
+      "Run `npx orrery status luna`, which quotes Flux's error. If all sources of a Git server fail, check whether its token has expired",
+    ArgoCdNotSynced:
+      "Run `npx orrery status luna`, which quotes Argo CD's error. An Application that only waits for a manual sync doesn't fire it",
+    SveltosNotSynced:
+      "Run `npx orrery status luna` for the cluster that runs Sveltos. The label `name` has the profile and its target cluster",
+    DnsRecordsNotSynced:
+      "Run `npx orrery status luna`, which quotes the DNS provider's error. Until you fix it, new hostnames get no records",
+  },
   Clusters: {
     ClusterNotReporting:
       "The label `cluster` names it. Run `npx orrery status` for it. If it is healthy, check [its URL and password](shared-services.md#collect-metrics-from-several-clusters). For a deleted cluster, the alert ends after a day",
@@ -50,6 +67,7 @@ function rules(): Rule[] {
   const all = [
     missingRule(backupAddon, backupSettings.parse(talosBackup.example)),
     ...dataRules("luna", { items, schedule: "", keepDays: 0, keepAtLeast: 0, maxAgeHours: 49 }),
+    ...syncRules,
     valueAt(missingClusterAlert, ["cluster-reports", "groups", 0, "rules"]),
   ].flat() as Rule[];
   return all.filter(({ alert }, index) => all.findIndex((other) => other.alert === alert) === index);
@@ -92,6 +110,7 @@ ${sections.join("\n\n")}
 | \`EtcdBackupMissing\` | one with the add-on \`${backupAddon}\`, which [the setting \`backup\`](backups.md) enables. A management cluster also has it for its downstream clusters |
 | the other alerts for backups | one with the setting \`backup\` |
 | those for storage | one with Rook or Longhorn, even when another tool installs it and [\`provided\`](configuration.md#orrerycluster) lists \`crd:ceph.rook.io\` or \`crd:longhorn.io\` |
+| those for renewals and syncs | every cluster. They also cover your own objects, and controllers that another tool installs. The labels \`customresource_kind\`, \`namespace\` and \`name\` identify the object |
 | \`ClusterNotReporting\` | one that [collects the metrics of others](shared-services.md#collect-metrics-from-several-clusters) |
 
 A downstream cluster only has the alerts for its data if it has [its own setting \`backup\`](backups.md#downstream-clusters).

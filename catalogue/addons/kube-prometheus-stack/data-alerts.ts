@@ -31,8 +31,8 @@ export interface Source {
 
 const sameObject = "on (cluster, namespace, name)";
 
-const time = (path: string): Values => ({ type: "Gauge", gauge: { path: path.split("."), nilIsZero: true } });
-const state = (path: string, ...list: string[]): Values => ({
+export const time = (path: string): Values => ({ type: "Gauge", gauge: { path: path.split("."), nilIsZero: true } });
+export const state = (path: string, ...list: string[]): Values => ({
   type: "StateSet",
   stateSet: { labelName: "state", path: path.split("."), list },
 });
@@ -184,9 +184,8 @@ export function withDataAlerts(
   const provided = [...external, ...addons.flatMap(({ provides }) => provides)];
   const used = sourcesFor(backups).filter(({ groupVersionKind: { group } }) => provided.includes(`crd:${group}`));
   if (!backups && used.length === 0) return addons;
-  const data = { groups: [{ name: "data", rules: dataRules(cluster, backups) }] };
   return withContent(addons, "kube-prometheus-stack", ({ values }) => ({
-    values: withMetrics(mergeValues({ additionalPrometheusRulesMap: { data, ...listedRules(values) } }, values), used),
+    values: withMetrics(withGroup(values, "data", dataRules(cluster, backups)), used),
   }));
 }
 
@@ -202,8 +201,14 @@ function sourcesFor(backups: DataBackups | undefined): Source[] {
   return [...(backups ? backupSources : []), ...storageSources];
 }
 
+/** Adds a group of rules. Rules of the stack file with the same name take precedence. */
+export function withGroup(values: Values, name: string, rules: readonly Values[]): Values {
+  const groups = [{ name, rules }];
+  return mergeValues({ additionalPrometheusRulesMap: { [name]: { groups }, ...listedRules(values) } }, values);
+}
+
 /** Returns the stack file's list of rules as a map, because the chart ignores the list if the map is set. */
-export function listedRules(values: Values): Values {
+function listedRules(values: Values): Values {
   return Object.fromEntries(listAt(values, "additionalPrometheusRules").map((each) => [each.name, each]));
 }
 
@@ -214,7 +219,7 @@ export function withMetrics(values: Values, used: readonly Source[]): Values {
   const own = (path: string): unknown[] => [valueAt(values, [chart, ...path.split(".")]) ?? []].flat();
   const extraRules = used.map(({ groupVersionKind: { group, kind } }) => ({
     apiGroups: [group],
-    resources: [`${kind.toLowerCase()}s`],
+    resources: [`${kind.toLowerCase().replace(/y$/, "ie")}s`],
     verbs: ["list", "watch"],
   }));
   const resources = used.map(({ groupVersionKind, name = "metadata.name", errorLogV, metrics }) => ({

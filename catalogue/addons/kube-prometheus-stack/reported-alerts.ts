@@ -16,10 +16,10 @@ import {
   backupTimes,
   failedJob,
   jobTimes,
-  listedRules,
   rule,
   type Source,
   sourceRules,
+  withGroup,
   withMetrics,
 } from "./data-alerts.ts";
 import { missingClusterAlert } from "./metrics-receiver.ts";
@@ -82,11 +82,6 @@ function ofReceiver(values: Values): Values {
 function withoutReporters(own: Values): Values {
   if (own.alert !== "EtcdBackupMissing") return own;
   return { ...own, expr: `${own.expr} unless on (cluster) ${maxAge}{kind="etcd"}` };
-}
-
-/** Rules of the stack file with the same name take precedence. */
-function withGroup(values: Values, name: string, rules: Values[]): Values {
-  return mergeValues({ [rulesKey]: { [name]: { groups: [{ name, rules }] }, ...listedRules(values) } }, values);
 }
 
 /** The summaries name no item, because Sveltos would evaluate a template. */

@@ -1,10 +1,11 @@
-/** Completes the alerts of a cluster for backups and storage, so that some Prometheus evaluates each of them. */
+/** Completes the alerts of a cluster for backups, storage, renewals and syncs, so that some Prometheus evaluates each of them. */
 import type { AddonPlan } from "../../../catalogue/addon.ts";
 import { withDataAlerts } from "../../../catalogue/addons/kube-prometheus-stack/data-alerts.ts";
 import {
   type ExpectedBackup,
   withReportedAlerts,
 } from "../../../catalogue/addons/kube-prometheus-stack/reported-alerts.ts";
+import { withSyncAlerts } from "../../../catalogue/addons/kube-prometheus-stack/sync-alerts.ts";
 import { backupAddon, maxAgeHours } from "../../../catalogue/addons/talos-backup/backup-store.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import { backupName } from "../../../operations/backup/data/openbao/jobs.ts";
@@ -19,7 +20,8 @@ interface Planned {
 }
 
 export function withAllAlerts({ addons, backups }: Planned, config: ClusterConfig): AddonPlan[] {
-  return withReportedAlerts(addons, [...expectedSnapshots({ addons, backups }, config), ...expectedData(backups)]);
+  const expected = [...expectedSnapshots({ addons, backups }, config), ...expectedData(backups)];
+  return withSyncAlerts(withReportedAlerts(addons, expected));
 }
 
 /**

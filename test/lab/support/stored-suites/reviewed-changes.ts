@@ -18,6 +18,7 @@ export const reviewedChanges: Readonly<Record<string, readonly string[]>> = {
   longhornSettings: ["update sol-longhorn: values"],
   openbaoFirstStart: ["update sol-openbao: values"],
   sharedSnapshots: ["update sol-talos-backup-cronjob-talos-backup: spec", "update sol-cronjob-etcd-*: spec"],
+  syncAlerts: ["update sol-kube-prometheus-stack: values"],
   tenantPodSecurity: [
     "create sol-capsule-validatingadmissionpolicy*-orrery-tenant-pod-security",
     "create sol-*-downstream-capsule-before",

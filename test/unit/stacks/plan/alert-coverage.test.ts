@@ -42,6 +42,8 @@ function dueIn(cluster: Monitored): Due[] {
     ...where(has("database"), "DatabaseBackupFailed", "DatabaseArchivingFailed"),
     ...where(provided.includes("crd:ceph.rook.io"), "CephDegraded", "CephFailed"),
     ...where(provided.includes("crd:longhorn.io"), "LonghornVolumeDegraded", "LonghornVolumeFaulted"),
+    ...where(true, "CertificateNotReady", "CertificateRenewalOverdue", "TrustBundleNotSynced", "DnsRecordsNotSynced"),
+    ...where(true, "ExternalSecretNotSynced", "FluxNotSynced", "ArgoCdNotSynced", "SveltosNotSynced"),
     ...where(isAgent(cluster), "ClusterNotReporting"),
   ];
 }

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import cloudnativePg from "../../../../catalogue/addons/cloudnative-pg.ts";
+import { syncRules } from "../../../../catalogue/addons/kube-prometheus-stack/sync-alerts.ts";
 import { ownedByGit } from "../../../../catalogue/delivery/from-git.ts";
 import { exampleKey, siteBackup } from "../../../../config/backup.ts";
 import { clusterSchema, describe as line, readStackFiles } from "../../../../config/index.ts";
 import { leavesOf } from "../../../../config/leaf-values.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
+import { syncedKinds } from "../../../../model/synced-kinds.ts";
 import { itemId } from "../../../../operations/backup/data/record.ts";
 import { bucketOf } from "../../../../stacks/plan/backups/settings.ts";
 import { receiverWarnings } from "../../../../stacks/plan/guards/addons/alert-receivers.ts";
@@ -219,14 +221,16 @@ describe("the setting backup", () => {
   });
 
   it("is not needed for the alerts of Ceph and Longhorn", () => {
-    function monitoring(...provided: string[]): unknown[] {
+    function namesWith(provided: string[]): unknown[] {
       const { addons } = planOf({ addons: { ...services, "kube-prometheus-stack": true }, provided }, false);
       const { values } = addons.find(({ name }) => name === "kube-prometheus-stack") ?? assert.fail();
       return leavesOf(values).flatMap(({ path, leaf }) =>
         /\.(alert|groupVersionKind\.kind)$/.test(path.join(".")) ? [leaf] : [],
       );
     }
-    assert.deepEqual(monitoring(), []);
+    const ofSyncs = [...syncRules.map(({ alert }) => alert), ...syncedKinds.map(({ kind }) => kind)];
+    const monitoring = (...provided: string[]) => namesWith(provided).filter((name) => !ofSyncs.includes(name));
+    assert.deepEqual(namesWith([]), ofSyncs);
     const alerts = ["CephDegraded", "CephFailed", "LonghornVolumeDegraded", "LonghornVolumeFaulted"];
     assert.deepEqual(monitoring("crd:ceph.rook.io"), [...alerts, "CephCluster"]);
     assert.deepEqual(monitoring("crd:longhorn.io"), [...alerts, "Volume"]);
@@ -264,7 +268,10 @@ describe("the setting backup", () => {
       const { values } = plan.addons.find((each) => each.name === "kube-prometheus-stack") ?? assert.fail();
       const at = (...path: (string | number)[]) =>
         valueAt(values, ["kube-state-metrics", "customResourceState", "config", "spec", "resources", ...path]);
-      assert.deepEqual([at(1), at(0, "metricNamePrefix"), at(0, "metrics", 0)], [undefined, "", { name }]);
+      const ofVolumes = (at() as (typeof resources)[number][]).filter(
+        (each) => each.groupVersionKind.kind === "Volume",
+      );
+      assert.deepEqual([ofVolumes.length, at(0, "metricNamePrefix"), at(0, "metrics", 0)], [1, "", { name }]);
       assert.match(String(at(0, "metrics", 1, "name")), /^orrery_longhorn/);
       assert.deepEqual(at(0, "metrics", 1, "labelsFromPath", "name"), ["metadata", "name"]);
     }
@@ -283,10 +290,13 @@ describe("the setting backup", () => {
       ["zitadel-database", "openbao", "library"],
     );
     const access = valueAt(values, ["kube-state-metrics", "rbac", "extraRules"]) as (typeof own)[];
-    assert.deepEqual(
-      access.flatMap(({ resources }) => resources),
-      ["shops", "replicationsources", "clusters", "backups"],
-    );
+    assert.deepEqual(access.flatMap(({ resources }) => resources).slice(0, 5), [
+      "shops",
+      "replicationsources",
+      "clusters",
+      "backups",
+      "certificates",
+    ]);
   });
 });
 
