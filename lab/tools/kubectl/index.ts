@@ -395,9 +395,11 @@ function rollout(command: Command, [action, type = "", name = ""]: string[]): st
   return `${qualified(object)}/${name} restarted\n`;
 }
 
-/** `logs <type>/<name>`. The lab runs no containers, so each log is empty. */
+/** `logs <type>/<name>`, only for external-dns, whose DNS provider never fails in the lab. */
 function logs(command: Command, [target = ""]: string[]): string {
-  const [type = "", name = ""] = target.includes("/") ? target.split("/") : ["pods", target];
+  if (lastOf(command.parsed, "container") !== "external-dns" || !lastOf(command.parsed, "since"))
+    throw notSimulated("kubectl logs");
+  const [type = "", name = ""] = target.split("/");
   byName(selected(command, type), type, name);
   return "";
 }

@@ -154,7 +154,7 @@ export interface SeenPlatform {
   unfinished?: Map<string, string>;
   /** Why custom resources could not be listed, by their type. */
   customFailures: Listed["failures"];
-  /** What cert-manager has derived from Certificates. Only read if one of them has a problem. */
+  /** Requests, Orders and Challenges of Certificates. Only read if one of them has a problem. */
   issuance?: Listed;
   /** Whether the Service for DNS exists, but no workload for it. */
   hasLostDns?: boolean;
