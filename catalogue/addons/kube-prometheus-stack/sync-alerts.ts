@@ -60,28 +60,44 @@ function unready(addon: string): string {
   return byObject(kinds.map(({ kind }) => `orrery_${readyMetric(kind)} == 0`).join(" or "));
 }
 
-const warning = (alert: string, expr: string, summary: string): Values => rule(alert, expr, "1h", "warning", summary);
-
 /** The summaries name no object, because Sveltos would evaluate a template. */
 export const syncRules: readonly Values[] = [
-  warning("CertificateNotReady", unready("cert-manager"), "A certificate or an issuer of cert-manager is not ready."),
-  warning(
+  rule(
+    "CertificateNotReady",
+    unready("cert-manager"),
+    "1h",
+    "warning",
+    "A certificate or an issuer of cert-manager is not ready.",
+  ),
+  rule(
     "CertificateRenewalOverdue",
     byObject("time() > (orrery_certificate_renewal_time > 0)"),
+    "1h",
+    "warning",
     "cert-manager has not renewed a certificate that is due.",
   ),
-  warning(
+  rule(
     "TrustBundleNotSynced",
     byObject("orrery_bundle_synced == 0"),
+    "1h",
+    "warning",
     "trust-manager cannot update a bundle of CA certificates.",
   ),
-  warning(
+  rule(
     "ExternalSecretNotSynced",
     unready("external-secrets"),
+    "1h",
+    "warning",
     "External Secrets cannot sync a Secret or use a store. Existing Secrets keep their old values.",
   ),
-  warning("FluxNotSynced", unready("flux"), "Flux cannot fetch a source, or apply a Kustomization or a HelmRelease."),
-  warning(
+  rule(
+    "FluxNotSynced",
+    unready("flux"),
+    "1h",
+    "warning",
+    "Flux cannot fetch a source, or apply a Kustomization or a HelmRelease.",
+  ),
+  rule(
     "ArgoCdNotSynced",
     byObject(
       [
@@ -90,12 +106,22 @@ export const syncRules: readonly Values[] = [
         "orrery_applicationset_error == 1",
       ].join(" or "),
     ),
+    "1h",
+    "warning",
     "Argo CD cannot read a source, sync an Application or generate those of an ApplicationSet.",
   ),
-  warning("SveltosNotSynced", byObject("orrery_clustersummary_status == 1"), "Sveltos cannot deploy a profile."),
-  warning(
+  rule(
+    "SveltosNotSynced",
+    byObject("orrery_clustersummary_status == 1"),
+    "1h",
+    "warning",
+    "Sveltos cannot deploy a profile.",
+  ),
+  rule(
     "DnsRecordsNotSynced",
     "max by (cluster, namespace, pod) (external_dns_controller_consecutive_soft_errors > 0)",
+    "1h",
+    "warning",
     "external-dns cannot update its DNS records.",
   ),
 ];
