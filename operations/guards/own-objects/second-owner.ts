@@ -141,11 +141,8 @@ export async function deletionProblem(
   };
   const releases = others.flatMap(({ object }) => (object && !isSameObject(object, live) ? object : []));
   // A release that has adopted an object has also replaced the marks of the first one, so only its manifest tells.
-  const ownReleases = isRelease(live) ? others.filter(({ isOwn, object }) => isOwn && object && isRelease(object)) : [];
-  const charted = await chartedObjects(
-    kubeconfig,
-    ownReleases.flatMap((each) => (objects.hasProvider(each, provider) && each.object) || []),
-  );
+  const neighbors = others.flatMap((each) => (objects.hasProvider(each, provider) && each.object) || []);
+  const charted = isRelease(live) ? await chartedObjects(kubeconfig, neighbors.filter(isRelease)) : [];
   for (const deleted of new Set([live, ...(await deletedObjects(kubeconfig, live))])) {
     const start = `cannot delete ${labelOf(live)}: `;
     const what = deleted === live ? "it" : `its ${labelOf(deleted)}`;

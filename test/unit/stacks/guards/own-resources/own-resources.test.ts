@@ -112,7 +112,7 @@ async function run({ planned = [], stored = [], steps, here = [], there = undefi
     objects.plan.resolve({ addons: addons.map((name) => ({ name, namespace: "shop" })), allowDataLoss: [] });
     const hooks = new Map();
     pulumi.runtime.registerStackTransformation(
-      ({ type, opts }) => void (opts.hooks?.beforeUpdate && hooks.set(type, opts.hooks)),
+      ({ type, opts }) => void (opts.hooks?.beforeUpdate && hooks.set(type, { ...hooks.get(type), ...opts.hooks })),
     );
     const providers = Object.fromEntries(
       Object.keys(clusters).map((name) => [
@@ -375,6 +375,11 @@ describe("the Kubernetes resources of the user's program", () => {
     ],
     ["nor its chart", { ...withChart, steps: [remove("web", release(), { isOfAddon: true })] }, /still has its Secret/],
     ["that their release has adopted from another one", adopted, /Helm release shop\/blog still has its Secret/],
+    [
+      "or from an add-on",
+      { ...adopted, planned: [resource("blog", release("blog"), { isOfAddon: true })] },
+      /Helm release shop\/blog still has its Secret/,
+    ],
     [
       "nor an add-on that has adopted it from one",
       { ...adopted, steps: [remove("web", release(), { isOfAddon: true })] },
