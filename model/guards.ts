@@ -265,7 +265,7 @@ export const guardGroups = {
     "partial-creation": ends(
       atStep,
       "other",
-      "creating a cluster with `--target` or `--exclude`, or excluding a new resource that others depend on",
+      "`--target` or `--exclude` for a new cluster, or leaving out a new resource or installer that others need, or the dependents of a renamed resource",
     ),
     "record-replacement": ends(atStep, "deletions", "`--replace` for the deletion guard, the firewall or the SDN"),
     "object-replacement": warns(

@@ -66,6 +66,13 @@ export function includes({ targets, excludes, withDependents }: Selection, urn: 
   return matchesAny(targets, urnOf(name, [types.stack], `${name.project}-${name.stack}`)) || undefined;
 }
 
+/** Like {@link includes}, if it is known what the resource depends on, directly or not. */
+export function includesWith(selection: Selection, urn: string, dependencies: readonly string[]): boolean {
+  const { targets, excludes } = selection;
+  const isReached = (patterns: readonly string[]): boolean => dependencies.some((each) => matchesAny(patterns, each));
+  return includes(selection, urn) ?? (targets.length > 0 ? isReached(targets) : !isReached(excludes));
+}
+
 /** Returns whether a run is certain to replace a resource of the state. */
 export function replaces(selection: Selection, urn: string): boolean {
   return matchesAny(selection.replaces, urn) && includes(selection, urn) === true;

@@ -46,7 +46,7 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
 
     // Plan the cluster as plain values, and check the plan against what runs.
     const plan = await checkedPlan(stack, files, stackInputs, run);
-    await checkSkippedCreations(stack, run.apiContext.state, plan.facts);
+    await checkSkippedCreations(stack, run.apiContext.state, plan);
     await observeRuleLists(plan);
     recoveryFile?.begin(backupStoreOf(plan) !== undefined && !run.deployed.outputs?.().backupStore);
     await backUpUpgradedAddons(plan);

@@ -1,6 +1,8 @@
 /** Names of the resources that create an image: a schematic in an Image Factory, or a build. */
 import type { Release } from "../../config/index.ts";
+import type { ClusterFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
+import { machinesIn, planInstallers } from "./image-plan.ts";
 
 const publicFactory = "https://factory.talos.dev";
 
@@ -15,4 +17,32 @@ export function imageResourceOf(release: Release, image: string): { type: string
   if (release.image.source !== "factory") return { type: types.localCommand, name: `${image}-build` };
   const host = privateFactoryOf(release)?.host;
   return { type: types.schematic, name: host ? `${image}-schematic-${host}` : `${image}-schematic` };
+}
+
+/** Returns the name of the `TalosImage` with the installers of a cluster's canaries. */
+export function canaryImageOf(cluster: string): string {
+  return `${cluster}-canaries`;
+}
+
+/** The resource of one of the cluster's own installers. */
+export interface InstallerResource {
+  /** Name of its `TalosImage`. */
+  image: string;
+  type: string;
+  name: string;
+  /** Nodes that use it. */
+  nodes: readonly string[];
+}
+
+/** @param canaries has the new release, and only the canaries as nodes. @default none */
+export function installerResources(facts: ClusterFacts, canaries?: ClusterFacts): InstallerResource[] {
+  const resourcesOf = (image: string, of: ClusterFacts): InstallerResource[] =>
+    planInstallers(of.release, machinesIn(of, "metal"), machinesIn(of, "vm")).map(({ name, machines }) => ({
+      image,
+      ...imageResourceOf(of.release, `${image}-${name}`),
+      nodes: machines,
+    }));
+  if (!canaries) return resourcesOf(facts.name, facts);
+  const nodes = facts.nodes.filter(({ name }) => !canaries.nodes.some((canary) => canary.name === name));
+  return [...resourcesOf(facts.name, { ...facts, nodes }), ...resourcesOf(canaryImageOf(facts.name), canaries)];
 }

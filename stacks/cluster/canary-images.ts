@@ -1,6 +1,7 @@
 import type { TalosClusterArgs } from "../../components/talos-cluster/args.ts";
 import { withoutDigest } from "../../components/talos-image/image-names.ts";
 import { planImage } from "../../components/talos-image/image-plan.ts";
+import { canaryImageOf } from "../../components/talos-image/resource-names.ts";
 import { TalosImage } from "../../components/talos-image.ts";
 import type { SharedFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
@@ -24,7 +25,7 @@ export function canaryImages(
   ];
   const installer = pinned.find((each) => withoutDigest(each) === published.installer) ?? published.installer;
   const args = { ...imageArgs({ ...plan, facts }), published: { ...published, installer } };
-  const name = `${facts.name}-canaries`;
+  const name = canaryImageOf(facts.name);
   const image = new TalosImage(name, args, place(types.talosImage, name));
   const own = { ...image.metalInstallers, ...image.vmInstallers };
   return { nodes, release, installers: Object.fromEntries(nodes.map((node) => [node, own[node] ?? installer])) };

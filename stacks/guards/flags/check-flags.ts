@@ -1,5 +1,4 @@
-import { machinesIn, planInstallers } from "../../../components/talos-image/image-plan.ts";
-import { imageResourceOf } from "../../../components/talos-image/resource-names.ts";
+import { installerResources } from "../../../components/talos-image/resource-names.ts";
 import { type EngineCommand, isUsersUpdate } from "../../../model/engine-command.ts";
 import type { ClusterFacts } from "../../../model/facts.ts";
 import { refusals } from "../../../model/findings.ts";
@@ -51,14 +50,17 @@ export async function checkFlags(
 }
 
 /** Like {@link checkFlags}, for the nodes and installers of a cluster's plan. */
-export async function checkSkippedCreations(stack: string, state: State, facts: ClusterFacts): Promise<void> {
+export async function checkSkippedCreations(
+  stack: string,
+  state: State,
+  { facts, canaries }: { facts: ClusterFacts; canaries?: { facts: ClusterFacts } },
+): Promise<void> {
   const command = engineCommand();
   if (!isUsersUpdate(command) || !isPartial(command.selection)) return;
-  const [urns, { release }] = [Object.keys(state), facts];
+  const urns = Object.keys(state);
   const names = facts.nodes.map(({ name }) => name);
-  const installers = planInstallers(release, machinesIn(facts, "metal"), machinesIn(facts, "vm")).map(
-    ({ name, machines }) => ({ ...imageResourceOf(release, `${facts.name}-${name}`), nodes: machines }),
-  );
-  const problem = excludedNodesProblem(command, urns, names) ?? skippedInstallersProblem(command, urns, installers);
+  const problem =
+    excludedNodesProblem(command, urns, names) ??
+    skippedInstallersProblem(command, urns, installerResources(facts, canaries?.facts));
   await enforceOnPlan(stack, "partial-creation", refusals(problem));
 }

@@ -1,8 +1,9 @@
 /** Decides which of Pulumi's flags a stack refuses, from its command and the URNs in its state. Pure functions. */
+import type { InstallerResource } from "../../../components/talos-image/resource-names.ts";
 import { settingsPlace } from "../../../config/command-name.ts";
 import { type EngineCommand, isReview } from "../../../model/engine-command.ts";
 import { isOfFamily, types } from "../../../model/resource-types.ts";
-import { includes, isPartial, matchesAny, replaces, type Selection } from "../../../model/selection.ts";
+import { includes, includesWith, isPartial, matchesAny, replaces, type Selection } from "../../../model/selection.ts";
 import { chainOf, fullTypeOf, isPartOf, nameOf, stackOf, urnOf } from "../../../model/urn.ts";
 import { guardReplacement, partialDestroy } from "../../../operations/guards/deletion-guard.ts";
 import { hasGuard } from "../../../operations/guards/deployed-stack.ts";
@@ -75,22 +76,27 @@ export function excludedNodesProblem(
 /**
  * Refuses to configure nodes without their new installer. A configuration needs its digest, but does not depend on its
  * resource, so the engine does not notice.
- * @param installers resources of the cluster's own installers, with the nodes that use each
  */
 export function skippedInstallersProblem(
   { selection }: EngineCommand,
   urns: readonly string[],
-  installers: readonly { type: string; name: string; nodes: readonly string[] }[],
+  installers: readonly InstallerResource[],
 ): string | undefined {
-  const image = urns.find((urn) => fullTypeOf(urn) === types.talosImage);
-  if (!image) return undefined;
-  const configured = urns
-    .filter((urn) => isPartOf(urn, types.talosCluster, types.configurationApply) && includes(selection, urn))
-    .map(nameOf);
-  const nodes = installers.flatMap(({ type, name, nodes }) => {
-    const urn = urnOf(stackOf(image), [...chainOf(image), type], name);
-    const isSkipped = !urns.includes(urn) && includes(selection, urn) === false;
-    return isSkipped ? nodes.filter((node) => configured.includes(node)) : [];
+  const cluster = urns.find((urn) => fullTypeOf(urn) === types.talosCluster);
+  if (!cluster) return undefined;
+  const parents = chainOf(cluster).slice(0, -1);
+  const beside = (chain: string[], name: string): string => urnOf(stackOf(cluster), [...parents, ...chain], name);
+  const above = urns.filter((urn) => chainOf(urn).every((type, index) => type === parents[index]));
+  const has = (urn: string, ...needed: string[]): boolean => includesWith(selection, urn, [...above, ...needed]);
+  const isConfigured = (node: string): boolean =>
+    has(
+      beside([types.talosCluster, types.configurationApply], node),
+      beside([types.talosCluster, types.vm], node),
+      cluster,
+    );
+  const nodes = installers.flatMap(({ image, type, name, nodes }) => {
+    const urn = beside([types.talosImage, type], name);
+    return urns.includes(urn) || has(urn, beside([types.talosImage], image)) ? [] : nodes.filter(isConfigured);
   });
   return nodes.length > 0
     ? `the run configures ${nodes.join(", ")}, but leaves out their new installer; run \`up\` without --target and --exclude`

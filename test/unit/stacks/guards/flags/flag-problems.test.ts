@@ -135,13 +135,29 @@ describe("Pulumi's flags", () => {
 
   it("only refuse to leave out an installer if it is new, and the run configures one of its nodes", () => {
     const stored = [...deployed, urn("x", types.talosImage)];
-    const installers = [{ type: types.schematic, name: "x-new-schematic", nodes: ["xwk01"] }];
+    // The state does not have xwk02 yet.
+    const installers = [{ image: "x", type: types.schematic, name: "x-new-schematic", nodes: ["xwk01", "xwk02"] }];
     const problemOf = (line, urns = stored) => skippedInstallersProblem(command(line), urns, installers);
-    const refused = ["up --target **:TalosCluster$**", "up --target **::xwk01", "up --exclude **Schematic::*"];
+    const refused = [
+      "up --target **:TalosCluster$**",
+      "up --target **::xwk01",
+      "up --target **::xwk02",
+      "up --exclude **Schematic::*",
+      "up --target **:TalosCluster::x --target-dependents",
+      "up --target **VmLegacy::xwk01 --target-dependents",
+      "up --exclude **Schematic::* --exclude-dependents",
+      "up --exclude **:TalosImage::x --exclude-dependents",
+    ];
     const others = [
       "up --target **::xcp01",
       "up --target **::xwk01 --target **Schematic::*",
+      "up --target **:TalosCluster::x",
       "up --exclude **::x-cilium",
+      "up --target **::x-cilium --target-dependents",
+      "up --target **::orrery-x --target-dependents",
+      "up --target **::xwk01 --target **:TalosImage::x --target-dependents",
+      "up --exclude **::x-cilium --exclude-dependents",
+      "up --exclude **Schematic::* --exclude **VmLegacy::xwk* --exclude-dependents",
     ];
     assert.deepEqual(
       [...refused, ...others].filter((line) => problemOf(line)),
