@@ -9,6 +9,7 @@ import { needsRealCluster } from "../../config/command-name.ts";
 import { suggestion } from "../../config/index.ts";
 import { imageStorageOf } from "../../config/shared.ts";
 import { proxmoxFailedWith } from "../../machines/proxmox/errors.ts";
+import { contentTypes } from "../../machines/proxmox/storage-content.ts";
 import { mtuOf } from "../../machines/proxmox/vms/vm-changes.ts";
 import { bridgeOf } from "../../model/addressing.ts";
 import { messageOf } from "../../model/message.ts";
@@ -120,7 +121,7 @@ export async function checkStorages(planned: Planned, get: Get, online: string[]
           `enable it there; \`${needsRealCluster("pvesm status")}\` on ${host} shows it`,
         );
       }
-      if (!storage.content.split(",").includes(content)) {
+      if (!contentTypes(storage.content).includes(content)) {
         const fix = needsRealCluster(
           `pvesm set ${name} --content ${[storage.content, content].filter(Boolean).join(",")}`,
         );

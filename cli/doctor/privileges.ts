@@ -7,6 +7,7 @@ import { shellWord } from "../../model/shell-word.ts";
 import { reachOfOwnToken } from "../../stacks/guards/proxmox/storage-reach.ts";
 import type { Guest } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { downstreamVolumeStorages, volumeStorages } from "../../stacks/plan/volume-storages.ts";
+import { readOptions } from "./datacenter-options.ts";
 import { type Diagnosis, error, type Get, type Planned, plannedVms, warning } from "./findings.ts";
 import { type Need, Permissions } from "./missing-privileges.ts";
 import { pathOfPool, placeOf, tokensOf } from "./pod-tokens.ts";
@@ -17,12 +18,12 @@ import { grantCommands, type Role, rolePrivileges, vmPrivileges } from "./roles.
  * @param version of Proxmox VE, such as `[9, 2]`
  */
 export async function checkPrivileges(planned: Planned, get: Get, account: string, version: number[], guests: Guest[]) {
-  const [user, token] = account.split("!");
-  if (token && Object.keys(await get<object>("/access/permissions")).length === 0) {
+  const isToken = account.includes("!");
+  if (isToken && Object.keys(await get<object>("/access/permissions")).length === 0) {
     return [
       error(
         `the token ${account} has no privileges`,
-        `run the script of \`${orrery(`tokens --token-id ${shellWord(account)}`)}\` on a host, and give the token the roles of its user: ${needsRealCluster(`pveum user token modify ${user} ${token} --privsep 0`)}`,
+        `run the script of \`${orrery(`tokens --token-id ${shellWord(account)}`)}\` on a host`,
       ),
     ];
   }
@@ -35,7 +36,8 @@ export async function checkPrivileges(planned: Planned, get: Get, account: strin
   const permissions = new Permissions(get, account);
   const outside = await permissions.checkMembers(planned.files.shared.proxmox.pool, existing, vmPrivileges);
   const excess = await checkImageDeletion(planned, get, account);
-  return [...(await permissions.check(needs)), ...outside, ...excess];
+  const isSeparated = isToken && Number((await readOptions(get))["token-policy"]?.["require-privilege-separation"]) === 1;
+  return [...(await permissions.check(needs, isSeparated)), ...outside, ...excess];
 }
 
 /** Reports the role that older token scripts granted on the image storage, if it reaches backups or disks there. */

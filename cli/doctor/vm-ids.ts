@@ -1,10 +1,11 @@
-/** Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources` omits guests without `VM.Audit`, `nextid`). */
+/** Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources` omits guests without `VM.Audit`). */
 import { needsRealCluster } from "../../config/command-name.ts";
 import { clusterKey, describe, locate, stackFileName } from "../../config/index.ts";
 import { placeholderCommand, unreservedRisk, volumeOwnerId } from "../../machines/proxmox/pod-volumes.ts";
-import { hasStatus } from "../../model/request-error.ts";
+import { enforcedIdsHint, type VmIdStatus, vmIdStatus } from "../../machines/proxmox/vms/vm-id-status.ts";
 import { type Guest, takenVmProblems } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { hasPodVolumes } from "../../stacks/plan/guards/storage/csi-vm-id.ts";
+import { readOptions } from "./datacenter-options.ts";
 import { type Diagnosis, error, type Get, type Planned, plannedVms, warning } from "./findings.ts";
 import { inStep } from "./steps.ts";
 
@@ -33,21 +34,34 @@ export async function checkVmIds(planned: Planned, get: Get, guests: Guest[]): P
       clusterKey,
     ).map(({ hint = otherId, allowed: _, ...problem }) => error(describe(problem), hint)),
   );
+  const statusOf = (vmId: number): Promise<VmIdStatus> => vmIdStatus({ call: (_, path) => get(path) }, vmId);
   for (const { vmId, node } of plannedVms(planned)) {
     if (guests.some((guest) => guest.vmId === vmId)) continue;
-    const isUsed = await get(`/cluster/nextid?vmid=${vmId}`).then(
-      () => false,
-      (reason: unknown) => (hasStatus(reason, 400) ? true : Promise.reject(reason)),
-    );
-    if (!isUsed) continue;
+    const status = await statusOf(vmId);
+    if (status.kind === "forbidden")
+      findings.push(error(`Proxmox VE would reject the VM ID of ${node.name}: ${status.reason}`, enforcedIdsHint));
+    if (status.kind !== "used") continue;
     findings.push(
       error(`the VM ID ${vmId} of ${node.name} is used by a guest that the credentials cannot see`, otherId),
     );
   }
-  if (needsPlaceholder(planned) && !guests.some(({ vmId }) => vmId === volumeOwnerId)) {
+  const lacksPlaceholder = needsPlaceholder(planned) && !guests.some(({ vmId }) => vmId === volumeOwnerId);
+  if (lacksPlaceholder && (await statusOf(volumeOwnerId)).kind !== "forbidden") {
     findings.push(inStep("tokens", warning(unreservedRisk, needsRealCluster(placeholderCommand))));
   }
-  return findings;
+  return [...findings, ...(await checkUniqueIds(get))];
+}
+
+/** The option only shows its effect after a VM was deleted. */
+async function checkUniqueIds(get: Get): Promise<Diagnosis[]> {
+  const { enforce, unique } = (await readOptions(get))["next-id"] ?? {};
+  if (!Number(enforce) || !Number(unique)) return [];
+  return [
+    warning(
+      "Proxmox VE rejects VM IDs that were used before (`next-id` with `enforce` and `unique`), but Orrery reuses them, so it could not recreate a lost VM, recover a cluster or roll out downstream machines",
+      enforcedIdsHint,
+    ),
+  ];
 }
 
 /** Returns whether an empty VM must reserve the ID that the volumes of proxmox-csi belong to. */

@@ -1,6 +1,8 @@
 /** Asks the user and the hosts for everything that a new site needs. It writes no file. */
+
 import { orrery } from "../../config/command-name.ts";
 import { hasCredentials, tokenSource, tokenVariable, type Variables } from "../../machines/proxmox/credentials.ts";
+import { proxmoxFailedWith } from "../../machines/proxmox/errors.ts";
 import { hostOfEndpoint } from "../../model/endpoint.ts";
 import { messageOf } from "../../model/message.ts";
 import { shellWord } from "../../model/shell-word.ts";
@@ -110,10 +112,16 @@ async function tokenFor(
   const { api, token, account, permissions, found, endpoint: url } = endpoint;
   const { pool } = planned.files.shared.proxmox;
   const needs = ownNeeds(planned, newest);
+  const onHost = (command: string): string => `${command} | ssh root@${hostOfEndpoint(url)} sh`;
   if (endpoint.createsToken) {
     const created = await createToken(api, needs, pool).catch((error: unknown) => {
+      if (proxmoxFailedWith(error, "token-needs-expiry")) return undefined;
       throw new Error(`cannot create the token at ${url}: ${messageOf(error)}; no file was written, so run init again`);
     });
+    if (!created) {
+      tell(`The token policy at ${url} requires an expiration date, so you must create the token yourself.`);
+      return { step: onHost(orrery("tokens")) };
+    }
     tell(`Created the token ${created.replace(/=.*/, "")} at ${url}.`);
     return { token: created };
   }
@@ -122,7 +130,7 @@ async function tokenFor(
   // The token of another user, such as one that may only read, must not get more privileges.
   const own = account.startsWith(`${ownUser}!`) ? token : undefined;
   const command = orrery(own ? `tokens --token-id ${shellWord(account)}` : "tokens");
-  return { token: own, step: `${command} | ssh root@${hostOfEndpoint(url)} sh` };
+  return { token: own, step: onHost(command) };
 }
 
 /** Returns a command that removes the variables which would take precedence over what `init` saves. */

@@ -4,7 +4,9 @@
  * Source: github.com/proxmox/pve-manager: PVE/API2/{Nodes,Network,Cluster,Pool}.pm; github.com/proxmox/pve-storage:
  * src/PVE/API2/Storage/Status.pm; github.com/proxmox/pve-cluster: src/PVE/API2/ClusterConfig.pm.
  */
+
 import { isIPv4 } from "node:net";
+import { contentTypes } from "../../machines/proxmox/storage-content.ts";
 import { shellWord } from "../../model/shell-word.ts";
 import type { Get } from "../doctor/findings.ts";
 import { type FoundNetwork, type Interface, networksOf } from "../doctor/host-networks.ts";
@@ -125,7 +127,7 @@ async function readStorages(host: string, get: Get, permissions: Permissions): P
     const writable = Object.entries(privileges).flatMap(([kind, privilege]) =>
       missing.includes(privilege) ? [] : kind,
     );
-    found.push({ name, content: content.split(","), writable, isShared: shared === 1, freeGiB: avail / 2 ** 30 });
+    found.push({ name, content: contentTypes(content), writable, isShared: shared === 1, freeGiB: avail / 2 ** 30 });
   }
   return found.sort((a, b) => a.name.localeCompare(b.name));
 }

@@ -1,12 +1,13 @@
 /**
  * Creates Orrery's own token through the API, with the same pool, roles and entries as the script.
- * Source: github.com/proxmox/pve-access-control, 9.1.1: src/PVE/API2/{ACL,Role,User}.pm.
+ * Source: github.com/proxmox/pve-access-control, 9.1.1: src/PVE/API2/{ACL,Role,User}.pm; src/PVE/AccessControl.pm
+ * (`assert_token_policy`, since Proxmox VE 9.3).
  */
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { proxmoxFailedWith } from "../../machines/proxmox/errors.ts";
 import type { Need, Permissions } from "../doctor/missing-privileges.ts";
 import { rolePrivileges } from "../doctor/roles.ts";
-import { entriesOf, withParents } from "./script.ts";
+import { type Entry, entriesOf, withParents } from "./script.ts";
 
 export const ownUser = "orrery@pve";
 
@@ -39,24 +40,33 @@ export async function createToken(
     await api.call("PUT", `/access/roles/${idOf(role)}`, { append: "1", privs: privileges.join(",") });
   }
   await create("/access/users", { userid: user });
-  for (const { path, roles, privileges, propagates } of entries) {
+  const grant = ({ path, roles, propagates }: Entry, who: { users: string } | { tokens: string }) =>
+    api.call("PUT", "/access/acl", {
+      path,
+      ...who,
+      roles: roles.map(idOf).join(","),
+      propagate: propagates ? "1" : "0",
+    });
+  for (const entry of entries) {
+    const { path, privileges, propagates } = entry;
     const query = new URLSearchParams({ userid: user, path });
     const granted = (await api.call<Record<string, Record<string, number>>>("GET", `/access/permissions?${query}`))[
       path
     ];
     // An unnecessary entry would replace the roles that the user inherits on the path.
     if (privileges.every((privilege) => Number(granted?.[privilege]) >= Number(propagates))) continue;
-    await api.call("PUT", "/access/acl", {
-      path,
-      users: user,
-      roles: roles.map(idOf).join(","),
-      propagate: propagates ? "1" : "0",
-    });
+    await grant(entry, { users: user });
   }
   const tokens = `/access/users/${user}/token`;
   const existing = (await api.call<{ tokenid: string }[]>("GET", tokens)).map(({ tokenid }) => tokenid);
   let name = "pulumi";
   for (let number = 2; existing.includes(name); number += 1) name = `pulumi${number}`;
-  const { value } = await api.call<{ value: string }>("POST", `${tokens}/${name}`, { privsep: "0" });
+  const add = (privsep: string) => api.call<{ value: string }>("POST", `${tokens}/${name}`, { privsep });
+  const { value } = await add("0").catch(async (error: unknown) => {
+    if (!proxmoxFailedWith(error, "token-needs-separation")) throw error;
+    const separated = await add("1");
+    for (const entry of entries) await grant(entry, { tokens: `${user}!${name}` });
+    return separated;
+  });
   return `${user}!${name}=${value}`;
 }

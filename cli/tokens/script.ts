@@ -29,6 +29,12 @@ create() {
   else
     case $output in
       *"already exists"*) ;;
+      # No guest can get the VM ID, so it needs no reservation.
+      *"of the next-id range"* | *"was used before"*) ;;
+      *"token policy requires privilege separation"*) create pveum user token add "$5" "$6" --privsep 1 ;;
+      *"token policy requires an expiration date"*)
+        printf '%s\\n' "the token policy requires an expiration date; run 'pveum user token add $5 $6 --privsep 1 --expire <Unix time>', then this script again" >&2
+        exit 1 ;;
       *) printf '%s\\n' "$output" >&2; exit 1 ;;
     esac
   fi
@@ -69,13 +75,15 @@ export function tokenScript(planned: Planned, account: string): string {
   // An import reads VMs before a stack file has them.
   const toImport = plannedVms(planned).length > 0 ? [] : creationNeeds(planned, newest, "/vms", storages);
   const ofPods = podTokens(planned);
-  const tokens = [{ account, needs: [...ownNeeds(planned, newest), ...toImport] }, ...ofPods];
+  const own = { account, needs: [...ownNeeds(planned, newest), ...toImport] };
+  const tokens = [own, ...ofPods];
   return textOf([
     [header],
     ofPods.length > 0 ? [warnAboutExcess] : [],
     groupNotes(planned),
     needsPlaceholder(planned) ? [`create ${placeholderCommand}`] : [],
     ...creationLines(planned, tokens, account),
+    ["# A token with privilege separation needs its own entries.", ...grants(account, needsOf([own]), "--tokens")],
     ...[...Map.groupBy(ofPods, (token) => token.account)].map(([token, uses]) =>
       podTokenLines(token, needsOf(uses), token === account),
     ),
@@ -164,7 +172,7 @@ function grants(user: string, needs: Need[], flag: "--users" | "--tokens" = "--u
 }
 
 /** An entry of the access control list, with the privileges for which it exists. */
-interface Entry {
+export interface Entry {
   path: string;
   roles: string[];
   privileges: string[];

@@ -60,15 +60,30 @@ export function inventory(state: ProxmoxState, pathname: string, query: URLSearc
       const { name, net0 } = state.containers?.[pathname.split("/").at(-2) ?? ""] ?? {};
       return name === undefined ? undefined : { hostname: name, net0 };
     }
-    case "/cluster/nextid":
-      if (query.get("vmid") === "9999" && !state.lacksPlaceholder) throw rejected({ vmid: "VM 9999 already exists" });
-      if (!guestsOf(state).some(({ vmid }) => String(vmid) === query.get("vmid"))) return query.get("vmid");
-      throw rejected({ vmid: `VM ${query.get("vmid")} already exists` });
+    case "/cluster/options":
+      return { "next-id": state.nextId };
+    case "/cluster/nextid": {
+      const id = Number(query.get("vmid"));
+      const isUsed = (id === 9999 && !state.lacksPlaceholder) || guestsOf(state).some(({ vmid }) => vmid === id);
+      const used = Number(state.release) >= 9.3 ? `guest ID ${id} is already in use` : `VM ${id} already exists`;
+      const reason = isUsed ? used : forbiddenIdReason(state, id);
+      if (reason) throw rejected({ vmid: reason });
+      return query.get("vmid");
+    }
     default: {
       const [, vmId] = /\/tasks\/.*:qmshutdown:(\d+):.*\/log$/.exec(decodeURIComponent(pathname)) ?? [];
       return state.vms[vmId ?? ""]?.lastShutdown?.log.map((t, index) => ({ n: index + 1, t }));
     }
   }
+}
+
+/** Source: github.com/proxmox/pve-guest-common: src/PVE/GuestID.pm. */
+export function forbiddenIdReason({ nextId = {}, usedIds = [] }: ProxmoxState, id: number): string | undefined {
+  const { lower = 100, upper = 1_000_000, unique, enforce } = nextId;
+  if (!enforce) return undefined;
+  if (id < lower) return `guest ID ${id} is below the lower boundary ${lower} of the next-id range`;
+  if (id >= upper) return `guest ID ${id} is not below the upper boundary ${upper} of the next-id range`;
+  return unique && usedIds.includes(id) ? `guest ID ${id} was used before` : undefined;
 }
 
 function guestsOf(state: ProxmoxState) {

@@ -192,6 +192,10 @@ export interface ProxmoxState {
   deletesFiles?: boolean;
   /** Whether the VM that reserves the ID 9999 is missing. The lab only shows that VM in `/cluster/nextid`. @default false */
   lacksPlaceholder?: boolean;
+  /** The datacenter option `next-id` of Proxmox VE 9.3. @default none */
+  nextId?: { lower?: number; upper?: number; unique?: 1; enforce?: 1 };
+  /** IDs of the VMs that were deleted while `nextId` was set. @default none */
+  usedIds?: number[];
   /** Whether the token of Cluster API can create VMs outside of pools. @default false */
   clonesAnywhere?: boolean;
 }

@@ -5,6 +5,7 @@ import type { DataCenter } from "./datacenter.ts";
 import { parseOptions } from "./disk-options.ts";
 import { assertUnlocked, ProxmoxError, TaskError } from "./errors.ts";
 import { blockingResources, haStateOf, purgeResource, requestState } from "./ha.ts";
+import { forbiddenIdReason } from "./inventory.ts";
 import type { VmState } from "./state.ts";
 import { hasImage, reserve } from "./storage.ts";
 import { detectedHardware, hardwareSettings, localDevices, volumesOf } from "./vm-config.ts";
@@ -353,6 +354,7 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
     const remove = () => {
       // Attached volumes of other VMs are always kept.
       delete state.vms[vmId];
+      if (state.nextId) state.usedIds = [...(state.usedIds ?? []), vmId];
       purgeResource(state, `vm:${vmId}`);
       delete state.firewall[`vm/${vmId}`];
       world.record("vm.delete", `vm/${vmId}`);
@@ -400,8 +402,9 @@ export function openVirtualMachines(dataCenter: DataCenter, power: MachinePower)
 
   function assertFree(vmId: number): void {
     const { host } = state.vms[vmId] ?? state.containers?.[vmId] ?? {};
-    const reason = `${state.vms[vmId] ? "VM" : "CT"} ${vmId} already exists on node '${host}'`;
-    if (host) throw new ProxmoxError(500, `unable to create VM ${vmId} - ${reason}`);
+    const used = `${state.vms[vmId] ? "VM" : "CT"} ${vmId} already exists on node '${host}'`;
+    const reason = host ? used : forbiddenIdReason(state, vmId);
+    if (reason) throw new ProxmoxError(500, `unable to create VM ${vmId} - ${reason}`);
   }
 }
 

@@ -3,13 +3,13 @@
  * check the name, so a machine that no longer exists endangers the VM that has its ID now.
  * Source: github.com/ionos-cloud/cluster-api-provider-proxmox, v0.9.0: internal/service/vmservice/delete.go, find.go (a VM
  * has the name of its ProxmoxMachine); github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`resources` omits guests
- * without `VM.Audit`; `nextid` needs no privilege, and fails for a used ID).
+ * without `VM.Audit`).
  */
 
 import { type Client, clientOf } from "../../machines/proxmox/group-access.ts";
+import { hiddenGuestReason } from "../../machines/proxmox/vms/vm-id-status.ts";
 import { readInventory } from "../../machines/proxmox/vms/vm-inventory.ts";
 import { defaultPool, groupName, tagPrefixes } from "../../model/machine-groups.ts";
-import { messageOf } from "../../model/message.ts";
 import type { MachineObject } from "../clients/custom-objects.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
 import { type Kubectl, listObjects } from "../clients/kubectl.ts";
@@ -63,9 +63,8 @@ export async function matchVms(kubectl: Kubectl, cluster: string, proxmox: Clien
     const guest = inRange.find((each) => each.vmId === vmId);
     if (guest && !guest.name) throw new Error(`host ${guest.host} does not report the name of VM ${vmId}`);
     if (guest) continue;
-    await api.call("GET", `/cluster/nextid?vmid=${vmId}`).catch((error: unknown) => {
-      throw new Error(`VM ${vmId} is not listed, but may exist: ${messageOf(error)}; ${roleHint}`);
-    });
+    const reason = await hiddenGuestReason(api, vmId);
+    if (reason !== undefined) throw new Error(`VM ${vmId} is not listed, but may exist: ${reason}; ${roleHint}`);
   }
   const vmOf = ({ spec }: MachineObject) => {
     const object = objects.find(({ metadata }) => metadata.name === spec.infrastructureRef?.name);

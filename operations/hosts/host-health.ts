@@ -18,6 +18,12 @@ const dangerous =
 /** Warnings that an update can cause, and that do not end without an administrator. The flags include `noout`. */
 const harmless = /^(OSDMAP_FLAGS|OSD_FLAGS|OSD_UPGRADE_FINISHED|DAEMON_OLD_VERSION|PG_NOT_(DEEP_)?SCRUBBED)$/;
 
+/**
+ * Checks of Ceph's key types, two of which are errors. Ceph 19.2.6 and 20.2.4 report them until the keys are migrated,
+ * which requires that all hosts were updated. Source: github.com/proxmox/pve-manager, 9.3.1: PVE/Ceph/Services.pm.
+ */
+const oldKeys = /^AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|SERVICE_TICKETS|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE)$/;
+
 /** Tasks that start, stop, copy or save guests. */
 const longTasks = /^(startall|stopall|migrateall|vzdump|qmigrate|vzmigrate|qmrestore|vzrestore|qmmove|qmclone)$/;
 
@@ -57,14 +63,18 @@ export class HostHealth {
     }
     const ceph = await this.ceph.health(host);
     if (!ceph) return { problems, notes };
-    const blocks = ({ name, isError }: CephHealth["checks"][number]) => isError || dangerous.test(name);
     problems.push(...cephReasons(ceph, blocks));
     const needed = hasPeers && problems.length === 0 ? await this.ceph.neededServices(host) : [];
     if (needed.length > 0) {
       problems.push(`Ceph would stop without ${needed.join(", ")} on ${host}; add monitors or replicas on other hosts`);
     }
-    const accepted = ceph.checks.filter((check) => !blocks(check)).map(({ name }) => name);
+    const accepted = ceph.checks.filter((check) => !blocks(check) && !oldKeys.test(check.name)).map(({ name }) => name);
     if (accepted.length > 0) notes.push(`Ceph has warnings that do not stop the update: ${accepted.join(", ")}`);
+    if (ceph.checks.some(({ name }) => oldKeys.test(name))) {
+      notes.push(
+        "Ceph reports old key types (AUTH_INSECURE_*), which do not stop the update; once all hosts are updated, run `pveceph auth status` on one of them to see how to migrate the keys",
+      );
+    }
     if (await this.ceph.hasNoout()) return { problems, notes };
     if (!setsNoout) {
       notes.push(
@@ -101,17 +111,23 @@ export class HostHealth {
   private async cephChanges({ warnings, upOsds }: NonNullable<Baseline["ceph"]>): Promise<string[]> {
     const ceph = await this.ceph.health(this.host);
     if (!ceph) return ["Ceph is not installed"];
-    const isNew = (name: string) => !warnings.includes(name) && !harmless.test(name);
+    const isNew = (name: string) => !warnings.includes(name) && !harmless.test(name) && !oldKeys.test(name);
     return [
       // An OSD that Ceph has marked out causes no warning.
       ...(ceph.upOsds < upOsds ? [`${ceph.upOsds} of ${upOsds} OSDs of Ceph are up`] : []),
-      ...cephReasons(ceph, ({ name, isError }) => isError || dangerous.test(name) || isNew(name)),
+      ...cephReasons(ceph, (check) => blocks(check) || isNew(check.name)),
     ];
   }
 }
 
-function cephReasons(ceph: CephHealth, blocks: (check: CephHealth["checks"][number]) => boolean): string[] {
-  const reasons = ceph.checks.filter(blocks).map(({ name, message }) => `Ceph reports ${name}: ${message}`);
+type CephCheck = CephHealth["checks"][number];
+
+function blocks({ name, isError }: CephCheck): boolean {
+  return (isError && !oldKeys.test(name)) || dangerous.test(name);
+}
+
+function cephReasons(ceph: CephHealth, isReason: (check: CephCheck) => boolean): string[] {
+  const reasons = ceph.checks.filter(isReason).map(({ name, message }) => `Ceph reports ${name}: ${message}`);
   const { inactiveGroups: count } = ceph;
   return reasons.length === 0 && count > 0 ? [`${count} placement groups of Ceph are not active`] : reasons;
 }

@@ -5,6 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { clientOf } from "../../machines/proxmox/group-access.ts";
 import { ownVm } from "../../machines/proxmox/vms/identify-vms.ts";
+import { hiddenGuestReason } from "../../machines/proxmox/vms/vm-id-status.ts";
 import type { IdentifiedVms, VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
@@ -91,18 +92,10 @@ async function guestsOf({ provider }: ConnectedGroup, deployed: Guest[]): Promis
   }
 }
 
-/**
- * Returns the deployed VMs that still exist although Proxmox VE lists no guest, because the credentials lack `VM.Audit`.
- * Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`nextid` needs no privilege, and fails for a used ID).
- */
+/** Returns the deployed VMs that can still exist although Proxmox VE lists no guest, because the credentials lack `VM.Audit`. */
 export async function hiddenVms(api: Pick<ProxmoxApi, "call">, deployed: Pick<Deployed, "nodes">): Promise<Guest[]> {
-  const found = vmsOf(deployed).map((vm) =>
-    clientOf(api, vm.host)
-      .call("GET", `/cluster/nextid?vmid=${vm.vmId}`)
-      .then(
-        () => [],
-        () => [vm],
-      ),
+  const found = vmsOf(deployed).map(async (vm) =>
+    (await hiddenGuestReason(clientOf(api, vm.host), vm.vmId)) === undefined ? [] : [vm],
   );
   return (await Promise.all(found)).flat();
 }

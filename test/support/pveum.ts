@@ -12,12 +12,18 @@ const standIn = `pveum() {
     "user permissions "*) echo "$PERMISSIONS"; return ;;
     "acl list "*) echo "$ACL"; return ;;
     "$FAILS"*) echo "no quorum" >&2; return 255 ;;
+    "user token add "*) if grep -q "^pveum user token add $4 $5 " log; then echo "Token already exists." >&2; return 255; fi
+      case "$POLICY $7" in
+        "expiry "*) echo "generating token failed: the datacenter token policy requires an expiration date" >&2; return 255 ;;
+        "separation 0") echo "generating token failed: the datacenter token policy requires privilege separation" >&2; return 255 ;;
+      esac ;;
     *" add "*) if grep -qxF "pveum $*" log; then echo "create failed: '$3' already exists" >&2; return 255; fi ;;
   esac
   printf '%s\\n' "pveum $*" >>log
   [ "$2" != token ] || printf '%s\\n' "secret of $4!$5"
 }
 qm() {
+  if [ "$POLICY" = ids ]; then echo "unable to create VM $2 - guest ID $2 was used before" >&2; return 255; fi
   if grep -q "^qm $1 $2 " log; then echo "unable to create VM $2 - VM $2 already exists on node 'pve01'" >&2; return 255; fi
   printf '%s\\n' "qm $*" >>log
 }
@@ -31,6 +37,8 @@ interface Site {
   permissions?: Record<string, number>;
   /** Start of a command that fails. */
   fails?: string;
+  /** What the options of Proxmox VE 9.3 restrict. */
+  policy?: "expiry" | "separation" | "ids";
   /** Entries of the access control list, with sorted keys. */
   acl?: object[];
   /** Entries of `/cluster/resources`. */
@@ -44,7 +52,7 @@ export function runTokenScript(script: string, site: Site = {}) {
   try {
     writeFileSync(join(cwd, "log"), earlier);
     const [PERMISSIONS, ACL, GUESTS] = [{ "/": permissions }, acl, guests].map((reply) => JSON.stringify(reply));
-    const env = { PATH: process.env.PATH, PERMISSIONS, ACL, GUESTS, FAILS: fails };
+    const env = { PATH: process.env.PATH, PERMISSIONS, ACL, GUESTS, FAILS: fails, POLICY: site.policy ?? "" };
     const { status, stdout, stderr } = spawnSync("sh", { cwd, env, input: standIn + script, encoding: "utf8" });
     return { status, stdout, stderr, commands: readFileSync(join(cwd, "log"), "utf8").slice(earlier.length) };
   } finally {

@@ -1,8 +1,8 @@
 /** Reads from Proxmox VE what `ownershipOf` needs for some claims. */
-import { messageOf } from "../../../model/message.ts";
 import { type Client, clientOf } from "../group-access.ts";
 import { type ConfiguredGuest, GuestConfigs } from "./guest-configs.ts";
 import { pathOf, type Setting } from "./vm-control.ts";
+import { hiddenGuestReason } from "./vm-id-status.ts";
 import { type Inventory, isSameVm, type ListedGuest, readInventory } from "./vm-inventory.ts";
 import { type IdentifiedVms, ownershipOf, type VmClaim } from "./vm-ownership.ts";
 import { uuidIn } from "./vm-uuid.ts";
@@ -58,23 +58,16 @@ async function withRunningUuid(
   return uuidIn(smbios1) === uuid ? { ...guest, config: { ...config, smbios1 } } : guest;
 }
 
-/**
- * Finds the claimed IDs that are in use although no listed guest has them, because the credentials lack `VM.Audit`.
- * Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`nextid` needs no privilege, and fails for a used ID).
- */
+/** Finds the claimed IDs that are in use although no listed guest has them, because the credentials lack `VM.Audit`. */
 async function hiddenIdsOf(api: Client, claims: VmClaim[], { guests, hosts }: Inventory): Promise<Map<number, string>> {
   // A standalone host can be down, or was removed with its endpoint.
   const hasEndpoint = ({ host }: VmClaim) =>
     (api.groups?.length ?? 1) < 2 || hosts.some(({ name, problem }) => name === host && !problem);
   const missing = claims.filter((claim) => hasEndpoint(claim) && !guests.some((guest) => isSameVm(guest, claim)));
-  const hidden = missing.map(({ vmId, host }) =>
-    clientOf(api, host)
-      .call("GET", `/cluster/nextid?vmid=${vmId}`)
-      .then(
-        (): [number, string][] => [],
-        (error): [number, string][] => [[vmId, `the token may lack VM.Audit for its VM: ${messageOf(error)}`]],
-      ),
-  );
+  const hidden = missing.map(async ({ vmId, host }): Promise<[number, string][]> => {
+    const reason = await hiddenGuestReason(clientOf(api, host), vmId);
+    return reason === undefined ? [] : [[vmId, `the token may lack VM.Audit for its VM: ${reason}`]];
+  });
   return new Map((await Promise.all(hidden)).flat());
 }
 

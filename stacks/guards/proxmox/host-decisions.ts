@@ -2,9 +2,9 @@
 import { needsRealCluster } from "../../../config/command-name.ts";
 import { type Client, clientOf } from "../../../machines/proxmox/group-access.ts";
 import { placeholderCommand, unreservedRisk, volumeOwnerId } from "../../../machines/proxmox/pod-volumes.ts";
+import { vmIdStatus } from "../../../machines/proxmox/vms/vm-id-status.ts";
 import type { Decision } from "../../../model/decisions.ts";
 import { messageOf } from "../../../model/message.ts";
-import { hasStatus } from "../../../model/request-error.ts";
 import type { ClusterPlan } from "../../plan/cluster-plan.ts";
 import { unlessAccepted } from "../../plan/guards/accepted-risks.ts";
 import { hasPodVolumes } from "../../plan/guards/storage/csi-vm-id.ts";
@@ -19,7 +19,7 @@ export async function hostDecisions(api: Client, plan: ClusterPlan, warn: Warn):
 
 /**
  * Orrery's token cannot reserve the ID, because it only creates VMs in its pool.
- * Source: github.com/proxmox/pve-manager: PVE/API2/Cluster.pm (`nextid` needs no privilege, and fails for a used ID).
+ * While Proxmox VE forbids the ID, neither another guest nor the placeholder can get it.
  */
 async function freeVmIdDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
   const vms = plan.facts.nodes.flatMap(({ vm }) => vm ?? []);
@@ -27,11 +27,10 @@ async function freeVmIdDecisions(api: Client, plan: ClusterPlan, warn: Warn): Pr
   const decisions = unlessAccepted(plan.config, `vm-${volumeOwnerId}-free`, unreservedRisk, fix);
   if (decisions.length === 0 || !hasPodVolumes(plan) || vms.some(({ vmId }) => vmId === volumeOwnerId)) return [];
   try {
-    await clientOf(api, vms[0]?.host).call("GET", `/cluster/nextid?vmid=${volumeOwnerId}`);
-    return decisions;
+    const { kind } = await vmIdStatus(clientOf(api, vms[0]?.host), volumeOwnerId);
+    return kind === "free" ? decisions : [];
   } catch (error) {
-    if (!hasStatus(error, 400))
-      warn(`cannot check whether the VM ID ${volumeOwnerId} is reserved for proxmox-csi: ${messageOf(error)}`);
+    warn(`cannot check whether the VM ID ${volumeOwnerId} is reserved for proxmox-csi: ${messageOf(error)}`);
     return [];
   }
 }

@@ -5,10 +5,19 @@ import type { SharedConfig } from "../../../config/index.ts";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { haHost, isManaged } from "../../../machines/proxmox/ha/anti-affinity.ts";
 import { freeingHint, isDriveOf, volumesOn } from "../../../machines/proxmox/leftover-volumes.ts";
+import { enforcedIdsHint, vmIdStatus } from "../../../machines/proxmox/vms/vm-id-status.ts";
 import type { Deployed, NodePlan } from "../../../model/facts.ts";
 import { type Finding, finding, refusals } from "../../../model/findings.ts";
+import { joinTruncated } from "../../../model/truncate-list.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import type { Guest } from "../../plan/guards/proxmox/vm-id-conflicts.ts";
+
+interface NewVm {
+  name: string;
+  vmId: number;
+  host: string;
+  storage: string;
+}
 
 /**
  * Refuses planned VMs that the hosts cannot run.
@@ -29,7 +38,11 @@ export async function checkHostRequirements(
   const places = Map.groupBy(created, ({ host, storage }) =>
     [proxmox.storages[storage]?.shared ? api.of(host).hosts[0] : host, storage].join("/"),
   );
-  const found = [checkHaVersion(api, joining), ...[...places.values()].map((vms) => checkLeftovers(api, vms))];
+  const found = [
+    checkHaVersion(api, joining),
+    checkNewIds(api, created),
+    ...[...places.values()].map((vms) => checkLeftovers(api, vms)),
+  ];
   return (await Promise.all(found)).flat();
 }
 
@@ -45,11 +58,20 @@ async function checkHaVersion(api: ProxmoxApi, joining: NodePlan[]): Promise<Fin
   );
 }
 
+async function checkNewIds(api: ProxmoxApi, vms: NewVm[]): Promise<Finding[]> {
+  const reasonOf = async ({ name, vmId, host }: NewVm): Promise<string[]> => {
+    const status = await vmIdStatus(api.of(host), vmId);
+    return status.kind === "forbidden" ? [`${name} (${status.reason})`] : [];
+  };
+  const found = await observe(async () => (await Promise.all(vms.map(reasonOf))).flat());
+  if (!found.isKnown)
+    return [finding.unknown(`cannot check whether Proxmox VE accepts the new VM IDs: ${found.reason}`)];
+  if (found.value.length === 0) return [];
+  return refusals(`Proxmox VE would reject the VM ID of ${joinTruncated(found.value, 3)}; ${enforcedIdsHint}`);
+}
+
 /** @param vms on the same storage */
-async function checkLeftovers(
-  api: ProxmoxApi,
-  vms: { name: string; vmId: number; host: string; storage: string }[],
-): Promise<Finding[]> {
+async function checkLeftovers(api: ProxmoxApi, vms: NewVm[]): Promise<Finding[]> {
   const { host = "", storage = "" } = vms[0] ?? {};
   const volumes = await observe(() => volumesOn(api, host, storage));
   if (!volumes.isKnown)

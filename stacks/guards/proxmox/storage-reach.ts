@@ -17,7 +17,14 @@ import { unlessAccepted } from "../../plan/guards/accepted-risks.ts";
 import { expectedSecrets } from "../../plan/secrets.ts";
 import { downstreamVolumeStorages, volumeStorages } from "../../plan/volume-storages.ts";
 
-const exposed: Record<string, string> = { backup: "backups", images: "VM disks", rootdir: "container disks" };
+const exposed: Record<string, string> = {
+  backup: "backups",
+  images: "VM disks",
+  "vm-vol": "VM disks",
+  "vm-state": "saved VM states",
+  rootdir: "container disks",
+  "ct-vol": "container disks",
+};
 
 const separate = "orrery-iso";
 

@@ -54,6 +54,7 @@ async function findings(changes: Record<string, unknown> = {}, withoutRole = "",
     "/pools": [],
     "/cluster/resources": [],
     "/cluster/nextid": "101011",
+    "/cluster/options": { "next-id": { unique: 1 } },
     ...changes,
   };
   const get = async (request: string) => {
@@ -74,6 +75,15 @@ async function findings(changes: Record<string, unknown> = {}, withoutRole = "",
 
 describe("doctor", () => {
   it("finds nothing with the token of the manual", async () => assert.deepEqual(await findings(), []));
+
+  it("accepts a storage that only allows the disks of VMs", async () =>
+    assert.deepEqual(await findings({ "/nodes/*/storage": [local, { ...lvm, content: "vm-vol" }] }), []));
+
+  it("grants a missing role to the token too if tokens must be separated", async () => {
+    const options = { "/cluster/options": { "token-policy": { "require-privilege-separation": 1 } } };
+    assert.match((await findings(options, "OrreryUploads")).join(), /--users orrery@pve --tokens 'orrery@pve!pulumi'/);
+    assert.doesNotMatch((await findings({}, "OrreryUploads")).join(), /--tokens/);
+  });
 
   it("leaves out a host and a machine that wait for repair", async () => {
     const metal = [{ role: "worker", suffix: 31, installDisk: "/dev/sda", interface: "enp1s0", offline: true }];
@@ -175,7 +185,7 @@ describe("doctor", () => {
     ],
     [{ "/version": refusal("unable to verify the first certificate") }, /pve-root-ca\.pem/],
     [{ "/version": { version: "8.1.4" } }, /^error: Proxmox VE 8\.1\.4 is too old/],
-    [{ "/access/permissions": {} }, /has no privileges; .*pveum user token modify orrery@pve pulumi --privsep 0$/],
+    [{ "/access/permissions": {} }, /has no privileges; run the script of .* tokens --token-id .* on a host$/],
     [{ "/nodes": [host("pve01"), host("pve2")] }, /^error: host pve02 does not exist; correct proxmox\.hosts/],
     [{ "/nodes": [host("pve01"), { node: "pve02", status: "offline" }] }, /^error: host pve02 is not online/],
     [{ "/nodes": ["pve01", "pve02"].map((name) => host(name, { maxcpu: 2 })) }, /^error: solcp01 has 4 cores, but/],
@@ -200,7 +210,20 @@ describe("doctor", () => {
       { "/cluster/resources": [{ type: "qemu", vmid: 101011, node: "pve02", name: "solcp01" }] },
       /^error: .* outside the resource pool orrery: 101011; pveum pool modify orrery --vms 101011 /,
     ],
-    [{ "/cluster/nextid": refusal("400 Parameter verification failed.") }, /101011 of solcp01 is used by a guest that/],
+    [{ "/cluster/nextid": refusal("400 vmid: VM 101011 already exists") }, /101011 of solcp01 is used by a guest that/],
+    [
+      {
+        "/cluster/nextid": refusal(
+          "400 vmid: guest ID 101011 is not below the upper boundary 999 of the next-id range",
+        ),
+      },
+      /^error: .* reject the VM ID of solcp01: guest ID 101011 is not below .*; remove `enforce=1` from `next-id`/,
+    ],
+    [
+      { "/cluster/options": { "next-id": { enforce: 1, unique: 1 } } },
+      /^warning: Proxmox VE rejects VM IDs that were used before .*; remove `enforce=1`/,
+    ],
+    [{ "/nodes/*/storage": [local, { ...lvm, content: "vm-state" }] }, /local-lvm does not accept the content images/],
   ];
   for (const [changes, expected] of cases) {
     it(`finds ${expected.source.replace(/[\\^$]|\.\*/g, "")}`, async () => {

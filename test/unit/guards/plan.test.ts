@@ -171,6 +171,10 @@ describe("the guards of a cluster's plan", () => {
     up({ next: worker, api: { content: [{ volid: `lvm:vm-${isHarmful ? 50_021 : 100}-cloudinit` }] } }),
   );
 
+  testGuard("unfit-hosts", /reject the VM ID of xwk01 \(guest ID 50021 was used before\); remove/, (isHarmful) =>
+    up({ next: worker, api: { nextid: isHarmful ? new Error("400 vmid: guest ID 50021 was used before") : "50021" } }),
+  );
+
   it("reports a storage that cannot be checked for leftover volumes, and lets `up` start", async () => {
     const verdicts = [];
     const warn = (_text, meaning) => verdicts.push(...(meaning?.verdict ? [meaning.verdict] : []));

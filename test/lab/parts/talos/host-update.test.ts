@@ -103,6 +103,22 @@ describe("the update of a host", () => {
     assert.equal(ceph.noout, true);
   });
 
+  it("continues if Ceph only reports old key types, which the update itself can cause", async () => {
+    const errors = ["SERVICE_KEY_TYPE", "SERVICE_TICKETS"];
+    const names = [...errors, "CLIENT_KEY_TYPE", "ROTATING_SERVICE_KEY_TYPE", "KEYS_ALLOWED", "KEYS_CREATABLE"];
+    const checks = Object.fromEntries(
+      names.map((name) => [`AUTH_INSECURE_${name}`, errors.includes(name) ? "HEALTH_ERR" : "HEALTH_WARN"]),
+    );
+    const ceph: NonNullable<typeof rig.state.ceph> = {};
+    rig.state.ceph = ceph;
+    await withoutNodes(rebooting(0, () => Object.assign(ceph, { checks }))).run();
+    const plan = await withoutNodes().plan();
+    assert.deepEqual(plan.problems, []);
+    assert.match(JSON.stringify(plan), /old key types .* run `pveceph auth status`/);
+    Object.assign(checks, { AUTH_BAD_CAPS: "HEALTH_ERR" });
+    assert.match(await problems(), /^Ceph reports AUTH_BAD_CAPS: [^\n]*$/);
+  });
+
   it("refuses if Ceph or high availability cannot lose the host", async () => {
     rig.state.ceph = { checks: { PG_DEGRADED: "HEALTH_WARN", OSD_NEARFULL: "HEALTH_WARN", OSD_FULL: "HEALTH_ERR" } };
     assert.match(await problems(), /^Ceph reports OSD_FULL: .*\nCeph reports PG_DEGRADED: [^\n]*$/);

@@ -27,6 +27,7 @@ describe("the comparison of machines with VMs", () => {
   const proxmox = (guests: object[], hidden?: number): Client => ({
     async call<T>(_: string, path: string): Promise<T> {
       if (path.endsWith(`=${hidden}`)) throw new Error("already exists");
+      if (path.endsWith("=101502")) throw new Error("400 vmid: guest ID 101502 was used before");
       return (path.startsWith("/cluster/resources") ? guests : []) as T;
     },
   });

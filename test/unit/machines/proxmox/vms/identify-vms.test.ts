@@ -10,10 +10,15 @@ describe("the search for a stack's VMs", () => {
   const others = { 200: nas, 201: {}, 202: { name: "wk-notes" }, 300: { name: "wk", isContainer: true } };
 
   /** Returns what is found, and the IDs of the guests that were read. */
-  async function search(claims: object[], configs: object, { usedIds = [] as number[], hosts = [], groups = 1 } = {}) {
+  async function search(
+    claims: object[],
+    configs: object,
+    { usedIds = [] as number[], hosts = [], groups = 1, rejection = "" } = {},
+  ) {
     const read: number[] = [];
     const call = async (_: string, path: string) => {
       const id = Number(/\d+/.exec(path)?.[0]);
+      if (path.includes("nextid") && rejection) throw new Error(rejection);
       if (path.includes("nextid")) return usedIds.includes(id) ? assert.fail(`VM ${id} already exists`) : id;
       read.push(id);
       return configs[id].isBusy ? assert.fail("busy") : configs[id];
@@ -53,6 +58,14 @@ describe("the search for a stack's VMs", () => {
   const hosts = [{ name: "a" }, { name: "b" }];
   for (const [situation, options, expected] of [
     ["its ID is free", {}, "lost"],
+    ["Proxmox VE never reuses an ID", { rejection: "400 vmid: guest ID 100 was used before" }, "lost"],
+    [
+      "its ID is out of range",
+      { rejection: "guest ID 100 is below the lower boundary 500 of the next-id range" },
+      "lost",
+    ],
+    ["Proxmox VE 9.3 hides the guest", { rejection: "400 vmid: guest ID 100 is already in use" }, "unknown"],
+    ["its ID is rejected for another reason", { rejection: "400 Parameter verification failed." }, "unknown"],
     ["the token cannot see the guest with its ID", { usedIds: [100] }, "unknown"],
     ["that guest is on one of two standalone hosts", { usedIds: [100], hosts, groups: 2 }, "unknown"],
     [

@@ -38,6 +38,9 @@ describe("the reach of Orrery's own token on the image storage", () => {
   const table = [
     ["backups", {}, asks],
     ["VM disks", { content: "iso,images" }, asks],
+    ["only the disks of VMs", { content: "iso,vm-vol" }, asks],
+    ["saved VM states", { content: "iso,vm-state" }, asks],
+    ["only the volumes of containers", { content: "iso,ct-vol" }, asks],
     ["container disks", { content: "iso,rootdir" }, asks],
     ["only images and templates", { content: "iso,vztmpl" }, []],
     ["a token of the current script", { granted: uploads }, []],
@@ -77,6 +80,7 @@ describe("the VM ID of the volumes of proxmox-csi", () => {
   const table = [
     ["is free", {}, ["acceptRisks.vm-9999-free"]],
     ["is used", { nextid: used() }, []],
+    ["is forbidden for new guests", { nextid: new Error("400 vmid: guest ID 9999 was used before") }, []],
     ["is free without such volumes", { cluster: {} }, []],
     ["is planned for a node", { edit: node }, []],
     ["is accepted", { cluster: { ...cluster, acceptRisks: { "vm-9999-free": true } }, nextid: new Error("x") }, []],

@@ -41,6 +41,7 @@ describe("tokens", () => {
 
   it("reserves the VM ID of the volumes of proxmox-csi with a protected VM", () => {
     assert.match(runTokenScript(script).commands, /^qm create 9999 --name proxmox-csi-volumes --protection 1 /m);
+    assert.equal(runTokenScript(script, { policy: "ids" }).status, 0);
     const withoutCsi = scriptOf(({ clusters: { sol } }) => {
       sol.addons = {};
       delete sol.downstream;
