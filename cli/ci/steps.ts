@@ -52,7 +52,7 @@ async function deploy(job: Job): Promise<number> {
   if (job.lab) return up(job);
   const [project, stack] = [projectFolder(job), job.names[0] as string];
   await requireCurrentSettings(project, stack);
-  requirePassphrase();
+  requirePassphrase(project, [stack]);
   return keepingSnapshots(project, stack, () => up(job));
 }
 
@@ -134,9 +134,9 @@ function previewStacks(job: Job, ...words: string[]): Promise<Result> {
   return runWithState(job, "preview", ...(job.push ? ["--push"] : []), "--format", "markdown", ...words);
 }
 
-function runWithState({ commands, lab }: Job, command: string, ...words: string[]): Promise<Result> {
-  if (!lab) requirePassphrase();
-  return commands.run(command, ...words);
+function runWithState(job: Job, command: string, ...words: string[]): Promise<Result> {
+  if (!job.lab) requirePassphrase(projectFolder(job));
+  return job.commands.run(command, ...words);
 }
 
 function readStages(job: Job): Stages {

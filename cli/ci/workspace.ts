@@ -1,17 +1,32 @@
 /** Prepares the checkout of a job. The job's last step deletes `.orrery`, and the next checkout all ignored files. */
-import { cpSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync, symlinkSync } from "node:fs";
 import { homedir } from "node:os";
 import { join, relative } from "node:path";
-import { stackFileName } from "../../config/load.ts";
+import { keyServiceOf } from "../../config/key-service.ts";
+import { readStackFiles, stackFileName } from "../../config/load.ts";
 import { realPath } from "../../config/locations.ts";
+import { readText } from "../../config/text-file.ts";
 import { gitInSite } from "../../machines/tools/git.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { StepError, variable } from "./github.ts";
 
-/** @throws StepError without a passphrase, because Pulumi would encrypt a new stack with an empty one */
-export function requirePassphrase(): void {
-  if (!process.env.PULUMI_ACCESS_TOKEN && !process.env.PULUMI_CONFIG_PASSPHRASE)
-    throw new StepError("PULUMI_CONFIG_PASSPHRASE: set this secret, or PULUMI_ACCESS_TOKEN for Pulumi Cloud");
+/**
+ * @param clusters whose states the job opens, in addition to that of `shared`. @default all
+ * @throws StepError if a stack has neither a KMS key nor a passphrase, because Pulumi would use an empty one for a new stack
+ */
+export function requirePassphrase(project: string, clusters?: string[]): void {
+  if (process.env.PULUMI_ACCESS_TOKEN || process.env.PULUMI_CONFIG_PASSPHRASE) return;
+  const stacks = [...new Set([sharedStack, ...(clusters ?? Object.keys(readStackFiles(project).clusters))])];
+  const others = stacks.filter((stack) => {
+    const file = join(project, stackFileName(stack));
+    return !existsSync(file) || !keyServiceOf(readText(file));
+  });
+  if (others.length === 0) return;
+  const alternative =
+    others.length < stacks.length
+      ? `give ${others.join(", ")} a KMS key too; see docs/state.md#use-a-kms-as-the-secrets-provider`
+      : "PULUMI_ACCESS_TOKEN for Pulumi Cloud";
+  throw new StepError(`PULUMI_CONFIG_PASSPHRASE: set this secret, or ${alternative}`);
 }
 
 /** @throws StepError if the stack's settings have changed on the branch since the commit of this run */

@@ -1,4 +1,5 @@
 /** Checks before the first `up` what would otherwise fail halfway. */
+import { keyServiceOf } from "../../config/key-service.ts";
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { usesProxmox } from "../../config/index.ts";
@@ -57,7 +58,7 @@ async function runChecks(
 ): Promise<CheckResult[]> {
   const { plans, texts } = selection;
   const lab = probes === undefined;
-  const hasKeyService = lab || Object.values(texts).every((text) => /^secretsprovider: *(?!passphrase)\S/m.test(text));
+  const hasKeyService = lab || Object.values(texts).every(keyServiceOf);
   const [backend, { results, guests, api }] = await Promise.all([
     checkBackend(folder, hasKeyService),
     checkProxmox(selection, folder),

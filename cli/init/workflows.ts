@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { isInstalled } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { sharedKey, sharedSchema } from "../../config/index.ts";
+import { keyServiceOf } from "../../config/key-service.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { parseStackYaml } from "../../config/stack-yaml.ts";
 import { usualTokenVariable } from "../../machines/proxmox/credentials.ts";
@@ -49,13 +50,22 @@ function withSuffix(text: string, suffix: string): string {
   return text.replace(/^name: .+|^ +environment: \w+|\borrery-(stack|review|preview)\b/gm, `$&${suffix}`);
 }
 
+/** Variables of Pulumi's secrets providers. AWS KMS uses the keys that the workflows already have for S3. */
+const keyServiceSecrets: Record<string, string[]> = {
+  hashivault: ["VAULT_SERVER_URL", "VAULT_SERVER_TOKEN"],
+  gcpkms: ["GOOGLE_CREDENTIALS"],
+  azurekeyvault: ["AZURE_TENANT_ID", "AZURE_CLIENT_ID", "AZURE_CLIENT_SECRET"],
+};
+
 /**
- * Adds the token of each group of hosts with its own endpoint. A workflow only gets the secrets that it names.
+ * Adds the token of each group of hosts with its own endpoint, and the credentials of the site's KMS. A workflow only gets
+ * the secrets that it names.
  * @param sharedText of Pulumi.shared.yaml. Other commands report its problems
  */
-export function withHostTokens(workflows: Files, sharedText: string): Files {
+export function withSiteSecrets(workflows: Files, sharedText: string): Files {
   const proxmox = proxmoxIn(sharedText);
-  const names = (proxmox ? hostGroups(proxmox) : []).filter(({ endpoint }) => endpoint).map(usualTokenVariable);
+  const tokens = (proxmox ? hostGroups(proxmox) : []).filter(({ endpoint }) => endpoint).map(usualTokenVariable);
+  const names = [...tokens, ...(keyServiceSecrets[keyServiceOf(sharedText) ?? ""] ?? [])];
   const extend = (line: string) => line + names.map((name) => line.replaceAll("PROXMOX_VE_API_TOKEN", name)).join("");
   return Object.fromEntries(
     Object.entries(workflows).map(([file, text]) => [file, text.replace(/^ *PROXMOX_VE_API_TOKEN: .*\n/gm, extend)]),

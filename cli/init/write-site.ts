@@ -24,7 +24,7 @@ import { completedRenovateFile, renovateFiles } from "./renovate.ts";
 import { teamBackend, teamBackendText } from "./team-backend.ts";
 import { entryText, projectText, typeScriptText } from "./templates.ts";
 import { placeNotes, type WorkflowPlace, workflowPlace } from "./workflow-place.ts";
-import { githubWorkflows, withHostTokens, withoutPins } from "./workflows.ts";
+import { githubWorkflows, withoutPins, withSiteSecrets } from "./workflows.ts";
 
 /**
  * @param writeNewestPatches updates the versions of a new site, and returns lines for the user
@@ -98,7 +98,7 @@ function needsLocalBackend(folder: string, options: InitOptions, site: NewSite |
 
 function workflowFiles(folder: string, repository: WorkflowPlace & { root: string }, site: NewSite | undefined): Files {
   const sharedText = site?.files["Pulumi.shared.yaml"] ?? textOf(join(folder, "Pulumi.shared.yaml"));
-  const generated = Object.entries(withHostTokens(githubWorkflows(undefined, repository), sharedText));
+  const generated = Object.entries(withSiteSecrets(githubWorkflows(undefined, repository), sharedText));
   return Object.fromEntries(generated.map(([file, text]) => [relative(folder, join(repository.root, file)), text]));
 }
 

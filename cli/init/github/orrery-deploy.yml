@@ -14,7 +14,8 @@ jobs:
     if: github.ref == format('refs/heads/{0}', github.event.repository.default_branch)
     runs-on: &runner ${{ vars.ORRERY_RUNNER || 'self-hosted' }}
     environment: staging
-    concurrency: orrery-stack-shared # Two jobs must never deploy a stack at once.
+    # Two jobs must never deploy a stack at once. Without the queue, a merge would cancel a waiting promotion.
+    concurrency: { group: orrery-stack-shared, queue: max }
     timeout-minutes: 7200 # The default would cancel an upgrade after six hours.
     outputs:
       staging: ${{ steps.plan.outputs.staging }}
@@ -52,7 +53,7 @@ jobs:
     strategy: { fail-fast: false, matrix: { stack: "${{ fromJSON(needs.shared.outputs.staging) }}" } }
     runs-on: *runner
     environment: staging
-    concurrency: orrery-stack-${{ matrix.stack }}
+    concurrency: { group: "orrery-stack-${{ matrix.stack }}", queue: max }
     timeout-minutes: 7200
     permissions: { contents: write }
     env: { STACK: "${{ matrix.stack }}" }
@@ -89,7 +90,7 @@ jobs:
     strategy: { fail-fast: false, matrix: { stack: "${{ fromJSON(needs.shared.outputs.production) }}" } }
     runs-on: *runner
     environment: production
-    concurrency: orrery-stack-${{ matrix.stack }}
+    concurrency: { group: "orrery-stack-${{ matrix.stack }}", queue: max }
     timeout-minutes: 7200
     permissions: { contents: write }
     env: { STACK: "${{ matrix.stack }}" }

@@ -118,7 +118,9 @@ describe("the workflows for GitHub", function () {
     };
     for (const [name, text] of Object.entries(files)) writeAtomically(join(root, name), text);
     const paths = [...Object.keys(files), ...globSync(join(projectFolder, ".github/workflows/*.yml"))];
-    const args = ["-shellcheck", testTool("shellcheck"), ...paths];
+    // actionlint 1.7.12 is older than this key: docs.github.com, "Control the concurrency of workflows and jobs".
+    const ignore = ["-ignore", 'unexpected key "queue" for "concurrency" section'];
+    const args = ["-shellcheck", testTool("shellcheck"), ...ignore, ...paths];
     const { status, stdout, stderr } = spawnSync(testTool("actionlint"), args, { cwd: root, encoding: "utf8" });
     assert.equal(status, 0, stdout + stderr);
   });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
-import { githubWorkflows, withHostTokens } from "../../../../cli/init/workflows.ts";
+import { githubWorkflows, withSiteSecrets } from "../../../../cli/init/workflows.ts";
 import { eventOf, runWorkflow, workflowOf } from "../../../support/github.ts";
 import { table } from "../../../support/tables.ts";
 
@@ -56,13 +56,21 @@ describe("the settings of the workflows", () => {
       new URL("../../../lab/cases/standalone-hosts/Pulumi.shared.yaml", import.meta.url),
       "utf8",
     );
-    for (const text of Object.values(withHostTokens(githubWorkflows(), shared))) {
+    for (const text of Object.values(withSiteSecrets(githubWorkflows(), shared))) {
       assert.match(
         JSON.stringify(parse(text)),
         /"PROXMOX_VE_API_TOKEN_PVE2":"\$\{\{ secrets.PROXMOX_VE_API_TOKEN_PVE2 \}\}"/,
       );
     }
-    assert.deepEqual(withHostTokens(githubWorkflows(), "config: ["), githubWorkflows());
+    assert.deepEqual(withSiteSecrets(githubWorkflows(), "config: ["), githubWorkflows());
+  });
+
+  it("pass on the credentials of the site's KMS", () => {
+    for (const text of Object.values(withSiteSecrets(githubWorkflows(), "secretsprovider: hashivault://orrery\n"))) {
+      for (const name of ["VAULT_SERVER_URL", "VAULT_SERVER_TOKEN"])
+        assert.ok(JSON.stringify(parse(text)).includes(`"${name}":"\${{ secrets.${name} }}"`));
+    }
+    assert.deepEqual(withSiteSecrets(githubWorkflows(), "secretsprovider: passphrase\n"), githubWorkflows());
   });
 
   it("pass on the value for a rollback", () => {
@@ -74,7 +82,7 @@ describe("the settings of the workflows", () => {
   it("let only jobs of the same stack wait for each other, and give them more than six hours", () => {
     assert.equal(deploy.concurrency, undefined);
     for (const job of Object.values(deploying)) {
-      assert.equal(job.concurrency, `orrery-stack-${job.env.STACK}`);
+      assert.deepEqual(job.concurrency, { group: `orrery-stack-${job.env.STACK}`, queue: "max" });
       assert.ok(job["timeout-minutes"] > 360);
     }
   });
