@@ -1,11 +1,12 @@
 import { orrery } from "../../config/command-name.ts";
+import { noticeDays } from "../../model/credential-renewal.ts";
 import { expiryOf, isExpired } from "../../operations/rotation/valid-credentials.ts";
 import type { StackOutputs } from "../engine/engine.ts";
 
 const names = ["kubeconfig", "talosconfig"];
 
 /** Reports the credentials in the state that have expired, or expire within a number of days. */
-export function expiryNotices(stack: string, outputs: StackOutputs, days = 60): string[] {
+export function expiryNotices(stack: string, outputs: StackOutputs, days = noticeDays): string[] {
   const expired = names.filter((name) => isExpired(outputs[name]));
   const expiring = names.flatMap((name) => {
     const end = expiryOf(outputs[name]);

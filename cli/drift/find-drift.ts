@@ -1,5 +1,6 @@
 import { orrery } from "../../config/command-name.ts";
 import { describeCanaries } from "../../model/canaries.ts";
+import { renewalDays } from "../../model/credential-renewal.ts";
 import { type Condition, describeCondition } from "../../operations/conditions/conditions.ts";
 import { refusalOf } from "../../operations/conditions/table.ts";
 import { expiringCertificates } from "../../operations/rotation/expiring-certificates.ts";
@@ -55,9 +56,6 @@ export interface Drift {
   /** Backend in which the stacks were searched. Only if a cluster is not deployed, and not in the lab. */
   backend?: AskedBackend;
 }
-
-/** `up` renews certificates in their last days. */
-const renewalDays = 30;
 
 /** Compares the stack files with the running resources and nodes. Changes neither them nor the state. */
 export async function findDrift(request: Omit<RunRequest, "verb">, options: RunOptions): Promise<Drift> {

@@ -1,4 +1,5 @@
 /** Combines the stacks of `status --json` to clusters and hosts. Pure functions. */
+import { noticeDays, renewalDays } from "../../model/credential-renewal.ts";
 import { counted } from "../../model/counted.ts";
 import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
@@ -204,5 +205,5 @@ export function expiryOf(expires: string, nowMs: number): Note {
   if (leftMs <= 0) return { level: "bad", text: "expired" };
   const days = leftMs / 86_400_000;
   const text = `${days > 730 ? counted(Math.floor(days / 365), "year") : span(leftMs)} left`;
-  return { level: days <= 30 ? "bad" : days <= 60 ? "warn" : "ok", text };
+  return { level: days <= renewalDays ? "bad" : days <= noticeDays ? "warn" : "ok", text };
 }

@@ -13,12 +13,14 @@ import { stackFileName } from "../../config/load.ts";
 import { tokenVariable } from "../../machines/proxmox/credentials.ts";
 import { imagesFolder, sha256 } from "../../machines/tools/checksums.ts";
 import { rollBackVariable } from "../../model/checkout.ts";
+import { renewalDays } from "../../model/credential-renewal.ts";
 import { types } from "../../model/resource-types.ts";
 import { revealed } from "../../model/secret-marks.ts";
 import { deployedSteps, missingItems } from "../../operations/backup/data/step-record.ts";
 import type { Wait } from "../../operations/downstream/control-plane-waits.ts";
 import { waitsIn } from "../../operations/downstream/rollout-steps.ts";
 import { savedKeys } from "../../operations/downstream/saved-keys.ts";
+import { expiryOf } from "../../operations/rotation/valid-credentials.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { checkCluster } from "../../stacks/plan/plan.ts";
 import { clusterFiles, hasClusterFiles } from "../cluster-state/cluster-files.ts";
@@ -133,7 +135,15 @@ export async function recordUp(run: StackRun, stack: EngineStack): Promise<void>
   if (!run.context.options.skipUpToDate) return;
   const state = await stack.state.read();
   if (leavesDecisions(run, stack, state)) return;
+  if (isRenewalNear(run)) return clearLastUp(run, stack);
   await stack.setTag(tag, `${today()} ${await fingerprintOf(run, state)}`);
+}
+
+/** Returns whether credentials become due while the record is valid. `drift` then advises an `up`, which must not be skipped. */
+function isRenewalNear({ context, stack }: StackRun): boolean {
+  const limitMs = Date.now() + (renewalDays + validDays) * 86_400_000;
+  const ends = Object.values(clusterFiles(context.engine.folders, stack)).map((file) => expiryOf(textOf(file)));
+  return ends.some((end) => end !== undefined && end.getTime() < limitMs);
 }
 
 /** A repair succeeds with open decisions, so the next run must not be skipped. */

@@ -1,12 +1,14 @@
 import { documentsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { issueCertificate } from "../../operations/rotation/client-certificate.ts";
 import { type ClientCredentials, decode, encode } from "./client-credentials.ts";
+import { parseDuration } from "./duration.ts";
 import type { Yaml } from "./interface.ts";
 
 /** Returns a kubeconfig for the administrator of a cluster, from a control plane's machine configuration. */
 export function kubeconfigOf(machineConfiguration: string): string {
   const { cluster }: Yaml = mainDocumentOf(machineConfiguration);
-  const [fromMs, untilMs] = [Date.now() - 10_000, Date.now() + 365 * 86_400_000];
+  const lifetimeMs = parseDuration(String(cluster.adminKubeconfig?.certLifetime)) || 365 * 86_400_000;
+  const [fromMs, untilMs] = [Date.now() - 10_000, Date.now() + lifetimeMs];
   const user = issueCertificate(cluster.ca, { user: "admin", group: "system:masters", fromMs, untilMs });
   const accepted: { crt: string }[] = [...(cluster.acceptedCAs ?? []), cluster.ca];
   const name: string = cluster.clusterName;

@@ -13,6 +13,7 @@ import { isWritten, type PlacedPatch, type Plain } from "../patches/stack-patche
 import { validate } from "../talos-validation.ts";
 import type { Generation } from "../talosctl-generate.ts";
 import type { PatchContext } from "../types.ts";
+import { shortKubeconfig } from "./admin-kubeconfig.ts";
 import {
   componentFlags,
   dnsService,
@@ -37,7 +38,7 @@ const checks: Check[] = [
   ...[missingFiles, unwritableMounts, kubeletKeys, evictionThresholds, kubeletConflicts, componentFlags],
   ...[unregisteredNodes, closedPorts, systemDiskVolumes, partitionedDisks, unencryptedPartitions, nodeLink],
   ...[overridingFlags, otherDns, taintsOfWorkers, unreachableEtcd, proxiedCluster, maskFlags, vlanSelectors],
-  ...[droppedProvisioning, systemMounts],
+  ...[droppedProvisioning, systemMounts, shortKubeconfig],
 ];
 
 /** Start of the warning for a missing `talosctl`. */

@@ -6,6 +6,8 @@ import { mock } from "node:test";
 import type { EngineStack } from "../../../../cli/engine/engine.ts";
 import { clearLastUp, isUpToDate, recordUp } from "../../../../cli/run/last-up.ts";
 import type { StackRun } from "../../../../cli/run/stack-run.ts";
+import { issueCertificate } from "../../../../operations/rotation/client-certificate.ts";
+import { certificate, key } from "../../machines/proxmox/test-certificate.ts";
 
 const project = join(import.meta.dirname, "../../../..");
 
@@ -45,13 +47,26 @@ describe("cli/last-up", () => {
     const context = {
       options: { skipUpToDate: true },
       request: {},
-      engine: { folders: { project: folder, work: folder }, sharedOutputs: async () => outputs },
+      engine: { folders: { project: folder, work: folder, root: folder }, sharedOutputs: async () => outputs },
       selection: { files: { shared, clusters: { luna: cluster } }, texts: {}, plans: { luna: {} } },
     };
     const run = { stack: name, context } as unknown as StackRun;
     await record(run, stack);
     return { run, stack, outputs, ...context };
   }
+
+  it("plans a cluster whose kubeconfig becomes due within the week after an `up`", async () => {
+    const isSkippedWith = async (days: number) => {
+      const client = { user: "admin", group: "system:masters", fromMs: 0, untilMs: Date.now() + days * 86_400_000 };
+      const { crt } = issueCertificate({ crt: btoa(certificate), key: btoa(key) }, client);
+      mkdirSync(join(folder, "luna"), { recursive: true });
+      const kubeconfig = { users: [{ user: { "client-certificate-data": crt } }] };
+      writeFileSync(join(folder, "luna/kubeconfig"), JSON.stringify(kubeconfig));
+      const { run, stack } = await deployed();
+      return isUpToDate(run, stack);
+    };
+    assert.deepEqual([await isSkippedWith(38), await isSkippedWith(36)], [true, false]);
+  });
 
   const { assign } = Object;
   const setDay = (day: number) => mock.timers.setTime(Date.UTC(2026, 0, day));

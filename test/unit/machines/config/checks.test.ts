@@ -153,7 +153,17 @@ describe("patches that need something else", () => {
 });
 
 describe("patches that no longer fit the cluster", () => {
+  const lifetime = (certLifetime: string) => ({ cluster: { adminKubeconfig: { certLifetime } } });
+  for (const short of ["8h", "1440h"]) {
+    it(`refuses a kubeconfig that only lasts ${short}`, () =>
+      assert.match(
+        findings([lifetime(short)]).join("\n"),
+        /^\[0\].cluster.adminKubeconfig.certLifetime: also limits Orrery's own kubeconfig, .* more than 1440h [^\n]*credentials/,
+      ));
+  }
   check([
+    [lifetime("2160h"), []],
+    [lifetime("0s"), []],
     [
       { cluster: { apiServer: { extraArgs: { "secure-port": 443, "bind-address": "0.0.0.0" } } } },
       [

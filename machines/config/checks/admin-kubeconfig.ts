@@ -1,0 +1,24 @@
+/**
+ * Orrery's own kubeconfig comes from Talos, and so has the lifetime that a patch sets. A short one would always be due for
+ * renewal, and could expire during an upgrade.
+ * Source: github.com/siderolabs/terraform-provider-talos, v0.11.0: pkg/talos/talos_cluster_kubeconfig_resource.go.
+ */
+import { orrery } from "../../../config/command-name.ts";
+import { noticeDays } from "../../../model/credential-renewal.ts";
+import { settingAt } from "../patches/stack-patches.ts";
+import { secondsOf } from "./kubelet-fields.ts";
+import { type Check, findingAt } from "./subject.ts";
+
+const key = "cluster.adminKubeconfig.certLifetime";
+
+export const shortKubeconfig: Check = (subject) => {
+  // Cluster API issues the kubeconfigs of its clusters itself.
+  if (subject.role === "worker" || !subject.node) return [];
+  // Zero selects Talos' default of a year.
+  const seconds = secondsOf(settingAt(subject.main, key));
+  if (!seconds || seconds > noticeDays * 86_400) return [];
+  return findingAt(subject, key, {
+    message: `also limits Orrery's own kubeconfig, which must be valid for more than ${noticeDays * 24}h`,
+    hint: `remove it from the patch, and use \`${orrery("credentials")}\` for short-lived kubeconfigs`,
+  });
+};
