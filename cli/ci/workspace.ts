@@ -1,5 +1,15 @@
 /** Prepares the checkout of a job. The job's last step deletes `.orrery`, and the next checkout all ignored files. */
-import { cpSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync, symlinkSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmdirSync,
+  rmSync,
+  symlinkSync,
+} from "node:fs";
 import { homedir } from "node:os";
 import { join, relative } from "node:path";
 import { keyServiceOf } from "../../config/key-service.ts";

@@ -1,8 +1,9 @@
 /** Checks before the first `up` what would otherwise fail halfway. */
-import { keyServiceOf } from "../../config/key-service.ts";
+
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
 import { usesProxmox } from "../../config/index.ts";
+import { keyServiceOf } from "../../config/key-service.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import {
   accountOf,

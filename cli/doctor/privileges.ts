@@ -36,7 +36,8 @@ export async function checkPrivileges(planned: Planned, get: Get, account: strin
   const permissions = new Permissions(get, account);
   const outside = await permissions.checkMembers(planned.files.shared.proxmox.pool, existing, vmPrivileges);
   const excess = await checkImageDeletion(planned, get, account);
-  const isSeparated = isToken && Number((await readOptions(get))["token-policy"]?.["require-privilege-separation"]) === 1;
+  const isSeparated =
+    isToken && Number((await readOptions(get))["token-policy"]?.["require-privilege-separation"]) === 1;
   return [...(await permissions.check(needs, isSeparated)), ...outside, ...excess];
 }
 

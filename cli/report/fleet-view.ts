@@ -1,6 +1,7 @@
 /** Combines the stacks of `status --json` to clusters and hosts. Pure functions. */
-import { noticeDays, renewalDays } from "../../model/credential-renewal.ts";
+
 import { counted } from "../../model/counted.ts";
+import { noticeDays, renewalDays } from "../../model/credential-renewal.ts";
 import { type Condition, plannedAbsence } from "../../operations/conditions/conditions.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { causeLine, stateOf } from "../../operations/observed/platform/causes.ts";

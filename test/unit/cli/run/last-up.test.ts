@@ -60,8 +60,7 @@ describe("cli/last-up", () => {
       const client = { user: "admin", group: "system:masters", fromMs: 0, untilMs: Date.now() + days * 86_400_000 };
       const { crt } = issueCertificate({ crt: btoa(certificate), key: btoa(key) }, client);
       mkdirSync(join(folder, "luna"), { recursive: true });
-      const kubeconfig = { users: [{ user: { "client-certificate-data": crt } }] };
-      writeFileSync(join(folder, "luna/kubeconfig"), JSON.stringify(kubeconfig));
+      writeFileSync(join(folder, "luna/kubeconfig"), `users:\n- user:\n    client-certificate-data: ${crt}\n`);
       const { run, stack } = await deployed();
       return isUpToDate(run, stack);
     };
@@ -152,6 +151,7 @@ describe("cli/last-up", () => {
       "config/default-time-servers.ts",
       "config/load.ts",
       "model/checkout.ts",
+      "model/credential-renewal.ts",
       "model/resource-types.ts",
       "model/secret-marks.ts",
       "cli/engine/stack-secrets.ts",
@@ -164,6 +164,7 @@ describe("cli/last-up", () => {
       "operations/backup/data/step-record.ts",
       "operations/downstream/rollout-steps.ts",
       "operations/downstream/saved-keys.ts",
+      "operations/rotation/valid-credentials.ts",
       "stacks/names.ts",
       "stacks/plan/plan.ts",
     ]) {
