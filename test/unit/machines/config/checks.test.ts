@@ -157,13 +157,13 @@ describe("patches that no longer fit the cluster", () => {
   for (const short of ["8h", "1440h"]) {
     it(`refuses a kubeconfig that only lasts ${short}`, () =>
       assert.match(
-        findings([lifetime(short)]).join("\n"),
+        findings([lifetime(short)], { release: "next" }).join("\n"),
         /^\[0\].cluster.adminKubeconfig.certLifetime: also limits Orrery's own kubeconfig, .* more than 1440h [^\n]*credentials/,
       ));
   }
   check([
-    [lifetime("2160h"), []],
-    [lifetime("0s"), []],
+    [lifetime("2160h"), [], { release: "next" }],
+    [lifetime("0s"), [], { release: "next" }],
     [
       { cluster: { apiServer: { extraArgs: { "secure-port": 443, "bind-address": "0.0.0.0" } } } },
       [
