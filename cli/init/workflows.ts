@@ -59,7 +59,7 @@ const keyServiceSecrets: Record<string, string[]> = {
 
 /**
  * Adds the token of each group of hosts with its own endpoint, and the credentials of the site's KMS. A workflow only gets
- * the secrets that it names.
+ * the secrets that it lists.
  * @param sharedText of Pulumi.shared.yaml. Other commands report its problems
  */
 export function withSiteSecrets(workflows: Files, sharedText: string): Files {

@@ -37,7 +37,7 @@ interface Site {
   permissions?: Record<string, number>;
   /** Start of a command that fails. */
   fails?: string;
-  /** What the options of Proxmox VE 9.3 restrict. */
+  /** Restriction in the datacenter options of Proxmox VE 9.3. */
   policy?: "expiry" | "separation" | "ids";
   /** Entries of the access control list, with sorted keys. */
   acl?: object[];
