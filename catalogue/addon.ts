@@ -119,6 +119,16 @@ export interface BreakingVersions {
   preventedSince?: Defaults;
 }
 
+/** The folder on the nodes in which an add-on stores data. */
+interface DataFolder {
+  /** Path of the chart value. */
+  value: readonly string[];
+  /** Setting for it, below `addons.<name>.settings`. @default none: the folder is small, and needs no disk of its own */
+  setting?: string;
+  /** Returns whether a node in `runsOn` stores data there. @default all do */
+  isUsedOn?: (node: NodePlan, values: Values) => boolean;
+}
+
 /** The largest steps from the running version of a chart that its project supports. */
 export interface UpgradePath {
   up: "minor" | "any";
@@ -246,6 +256,8 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   needs?: (facts: ClusterFacts, settings: z.output<Settings>, values?: Values) => Need[];
   /** Nodes on which it uses its folders. Only their user volumes must be ready for it. @default all */
   runsOn?: (facts: ClusterFacts, values: Values) => NodePlan[];
+  /** Compared with the nodes' disks before the first installation. @default only the kubelet's mounts in `machine` are */
+  dataFolder?: DataFolder;
   /** Capabilities to wait for if an enabled add-on provides them. @default the cluster's DNS */
   after?: readonly string[];
   /** Capabilities that the add-on provides. @default nothing */

@@ -40,6 +40,13 @@ export function describeDecisions(stack: string, decisions: readonly Decision[],
   ].join("\n");
 }
 
+/** Returns a fix as part of a sentence: "set `a.b: true`". */
+export function describeFix(fix: Decision["fix"]): string {
+  if (typeof fix === "string") return fix;
+  const lines = Object.entries(fix.set).map(([path, value]) => `\`${path}: ${flowYaml(value)}\``);
+  return `set ${lines.join(" and ")}${fix.note ? ` (${fix.note})` : ""}`;
+}
+
 /** JSON is YAML. Only a word that no parser reads as a number or a boolean can do without its quotes. */
 function flowYaml(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(flowYaml).join(", ")}]`;

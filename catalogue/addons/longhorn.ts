@@ -11,6 +11,7 @@ import { daemonNodes, dataCopiesOf, replicasOf, tolerationsOf } from "../placeme
 import { reclaimPolicyCheck } from "../reclaim-policy.ts";
 
 const drivers = ["driver.longhorn.io"];
+const pathValue = ["defaultSettings", "defaultDataPath"];
 
 const settings = z.strictObject({
   /**
@@ -37,6 +38,12 @@ function managerNodes(facts: ClusterFacts, values: Values = {}): NodePlan[] {
   const tolerations = chosen("tolerations");
   const selector = (chosen("nodeSelector") ?? {}) as Values;
   return daemonNodes(facts, Array.isArray(tolerations) ? tolerations : tolerationsOf(facts.nodes), selector);
+}
+
+/** Source: github.com/longhorn/website, advanced-resources/default-disk-and-node-config.md. */
+function hasDefaultDisk({ settings: { labels } }: NodePlan, values: Values): boolean {
+  const needsLabel = String(valueAt(values, ["defaultSettings", "createDefaultDiskLabeledNodes"])) === "true";
+  return !needsLabel || labels?.["node.longhorn.io/create-default-disk"] === "true";
 }
 
 export default defineAddon({
@@ -102,6 +109,7 @@ export default defineAddon({
       managerNodes(facts, values),
     ),
   runsOn: managerNodes,
+  dataFolder: { value: pathValue, setting: "dataPath", isUsedOn: hasDefaultDisk },
   after: ["dns", "crd:snapshot.storage.k8s.io"],
   provides: (_, { defaultClass }) => [...storageClass("longhorn", defaultClass), "crd:longhorn.io"],
   providesWith: { "default-storage-class": "defaultClass" },
@@ -116,7 +124,7 @@ export default defineAddon({
     ],
     copies: { "new volumes": Number(valueAt(values, ["persistence", "defaultClassReplicaCount"]) ?? 3) },
   }),
-  fixedSettings: { dataPath: { value: ["defaultSettings", "defaultDataPath"], reason: fixedFolder } },
+  fixedSettings: { dataPath: { value: pathValue, reason: fixedFolder } },
   definitions: {
     "longhorn.io/v1beta2": {
       namespaced: `BackingImage BackingImageDataSource BackingImageManager Backup BackupBackingImage BackupTarget

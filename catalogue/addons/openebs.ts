@@ -6,6 +6,7 @@ import { daemonNodes, tolerationsOf } from "../placement.ts";
 import { reclaimPolicyCheck } from "../reclaim-policy.ts";
 
 const drivers = ["openebs.io/local"];
+const pathValue = ["localpv", "basePath"];
 
 const settings = z.strictObject({
   /**
@@ -56,9 +57,10 @@ export default defineAddon({
   // The kubelet cannot mount the volumes without the add-on's folder.
   volumeDrivers: drivers,
   remaining: [reclaimPolicyCheck(drivers)],
-  fixedSettings: { path: { value: ["localpv", "basePath"], reason: fixedFolder } },
+  fixedSettings: { path: { value: pathValue, reason: fixedFolder } },
   workloads: () => [{ kind: "Deployment", name: "openebs-localpv-provisioner" }],
   // Any pod can get a volume, also on a node with taints.
   runsOn: (facts) => daemonNodes(facts, tolerationsOf(facts.nodes)),
+  dataFolder: { value: pathValue, setting: "path" },
   machine: (_, { path }) => [nodeFolder(path, "openebs creates volumes there, and the kubelet mounts them")],
 });

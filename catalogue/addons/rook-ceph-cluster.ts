@@ -15,7 +15,7 @@ import { managerPoolCheck } from "../ceph-pools.ts";
 import { daemonRequests } from "../ceph-requests.ts";
 import { inRange } from "../charts/version-range.ts";
 import { classProblems, storageClass } from "../common-needs.ts";
-import { controlPlaneToleration, tolerationsOf } from "../placement.ts";
+import { controlPlaneToleration, daemonNodes, tolerationsOf } from "../placement.ts";
 import { reclaimPolicyCheck } from "../reclaim-policy.ts";
 import { expressionProblems } from "../regular-expressions.ts";
 import { chartVersionOf } from "../versions/chart-version.ts";
@@ -90,6 +90,8 @@ export default defineAddon({
   namespaceReason: "the names of its CSI drivers contain the namespace",
   settings,
   example: { disks: { by: "path", filter: "^/dev/disk/by-path/.*-scsi-0:0:0:1$" } },
+  dataFolder: { value: ["cephClusterSpec", "dataDirHostPath"] },
+  runsOn: (facts) => daemonNodes(facts, []),
   hazards: (_, { disks }) => (disks.by === "path" ? expressionProblems("disks.filter", disks.filter) : []),
   check,
   warnings: unusedDiskWarnings,

@@ -31,6 +31,7 @@ import { undecidedReaders } from "./guards/addons/login-readers.ts";
 import { downstreamMachineProblems } from "./guards/downstream/new-machines.ts";
 import { hazardsOf, splitHazards } from "./guards/hazards.ts";
 import { openDecisions } from "./guards/open-decisions.ts";
+import { checkAddonFolders } from "./guards/storage/addon-folders.ts";
 import { planNodeImages } from "./images/node-images.ts";
 import { planMachines } from "./machines.ts";
 import { netbootProblems } from "./netboot.ts";
@@ -161,13 +162,15 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...withoutEmpty({ patchWarnings, imageWarnings }),
   };
   const nameWarnings = checkNames(draft, plan);
-  const tolerated = checkHazards(draft, plan);
+  const folders = checkAddonFolders(draft, plan);
+  const tolerated = [...checkHazards(draft, plan), ...folders.warnings];
 
   const complete = { ...plan, ...(backups && { backups }), ...withoutEmpty({ tolerated }) };
   const decisions = [
     ...openDecisions(complete, draft.known, draft.existing.guests, site.clusters),
     ...readers.decisions,
     ...patchDecisions,
+    ...folders.decisions,
   ];
 
   const reported = withoutRangeEffects(draft.problems, machines.addressProblems, config);

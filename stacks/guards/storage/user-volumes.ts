@@ -8,9 +8,9 @@ import { plannedVolumes, volumesOfAddon } from "../../../machines/config/planned
 import type { Deployed, NodePlan } from "../../../model/facts.ts";
 import { type Finding, finding, refusals } from "../../../model/findings.ts";
 import { onlineNodes } from "../../../model/offline.ts";
-import { nameOf } from "../../../model/urn.ts";
 import { askDeployed } from "../../../operations/nodes/query-nodes.ts";
 import { describeVolumeCause, volumeCausesOf } from "../../../operations/observed/platform/volume-causes.ts";
+import { isInstalled } from "../../plan/guards/addons/installed.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 
 type Plan = Pick<ClusterPlan, "facts" | "config" | "addons">;
@@ -31,13 +31,6 @@ export function volumeNeeds(plan: Plan, deployed: Deployed): VolumeNeed[] {
     const volumes = new Map(entries.filter(([, names]) => names.length > 0));
     return volumes.size === 0 || isInstalled(plan.facts.name, addon, deployed) ? [] : { addon, volumes };
   });
-}
-
-function isInstalled(cluster: string, addon: AddonPlan, { chartOf, outputs, urns }: Deployed): boolean {
-  const { addons = [] } = (outputs?.() ?? {}) as { addons?: { name: string }[] };
-  if (chartOf?.(addon.name) || addons.some(({ name }) => name === addon.name)) return true;
-  // Of an add-on from Git, an unfinished `up` only stores the namespace.
-  return addon.fromGit === true && urns.some((urn) => nameOf(urn) === `${cluster}-namespace-${addon.namespace.name}`);
 }
 
 /** Refuses a new add-on whose volume has failed, unless the same run can repair it. */

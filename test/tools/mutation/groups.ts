@@ -335,6 +335,16 @@ export const groups: Group[] = [
     tests: ["test/unit/stacks/plan/guards/hazard-tables.test.ts"],
   },
   {
+    name: "folders of add-ons",
+    guards: ["open-decisions"],
+    sources: [
+      "stacks/plan/guards/addons/installed.ts",
+      "stacks/plan/guards/storage/addon-folders.ts",
+      "stacks/plan/guards/storage/misplaced-folders.ts",
+    ],
+    tests: ["test/unit/stacks/plan/guards/storage/addon-folders.test.ts"],
+  },
+  {
     name: "settings that machines and data depend on",
     guards: ["fixed-settings", "removed-clusters", "removed-router", "fixed-disks", "addon-data"],
     sources: [
