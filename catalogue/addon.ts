@@ -8,6 +8,7 @@ import type { StartCheck } from "../operations/addons/start-check.ts";
 import type { StorageLayout } from "../operations/guards/storage-fit.ts";
 import type { AddonCheck } from "../operations/pending-settings/cluster-view.ts";
 import type { Chart } from "./charts/archive.ts";
+import type { ClaimFacts, OutsideClaim } from "./outside-claims.ts";
 import type { PodRequests } from "./requests.ts";
 
 export type { Problem } from "../config/problems.ts";
@@ -187,6 +188,11 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   namespaceReason?: string;
   /** Returns what it does outside the cluster with these values. A rehearsal of a recovery refuses that. @default nothing */
   actsOutside?: (values: Values) => string | undefined;
+  /**
+   * Returns what it owns outside the cluster, which is compared between all clusters of the site. `overrides` has the
+   * values of the stack file. @default nothing, or only things that have the cluster's name
+   */
+  owns?: (facts: ClaimFacts, settings: z.output<Settings>, overrides: Values) => OutsideClaim[];
   /** Why the software gets no more fixes, and what to use instead. Previews show it as a warning. @default it is maintained */
   retired?: string;
   /**

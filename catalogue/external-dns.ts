@@ -3,6 +3,7 @@ import { compareVersions } from "../config/compatibility.ts";
 import { type Problem, problemIf } from "../config/problems.ts";
 import { isInZone } from "../model/dns-zones.ts";
 import { type ClusterFacts, deployments, secretPlaceholder, type Values } from "./addon.ts";
+import { type ClaimFacts, type OutsideClaim, serverOf } from "./outside-claims.ts";
 import { gatewayApiNeed } from "./routes.ts";
 import { chartVersionOf } from "./versions/chart-version.ts";
 
@@ -15,6 +16,8 @@ const sourceKinds = ["service", "ingress", "gateway-httproute", "gateway-grpcrou
 
 /** The default of external-dns up to 0.21, which the other add-ons use. Later versions ignore it, and delete those records. */
 export const usualPrefix = "external-dns.alpha.kubernetes.io/";
+
+const ownerPrefix = "%{record_type}-owner.";
 
 const chart = { repository: "https://kubernetes-sigs.github.io/external-dns", name: "external-dns", version: "1.21.1" };
 
@@ -56,7 +59,7 @@ export const ownedRecordSettings = externalDnsSettings.extend({
 type ExternalDnsSettings = z.output<typeof ownedRecordSettings>;
 
 /** Only depends on the stack files, so that a recovery and a rendering without the state get the same owner. */
-export function defaultOwner({ name, siteId }: ClusterFacts): string {
+export function defaultOwner({ name, siteId }: ClaimFacts): string {
   return siteId ? `${name}.${siteId}` : name;
 }
 
@@ -74,6 +77,54 @@ export function sharedZoneHazards(facts: ClusterFacts, { domains = [], ownerId }
     message: `is outside the cluster's domain, and external-dns would change or delete the records of any other cluster named ${name} there`,
     hint: `set ownerId to a name that no other cluster has, or to ${name} if this one already has records`,
   });
+}
+
+/**
+ * Returns the records that an instance treats as its own. With the policy `sync`, it deletes those that its cluster does
+ * not have: all with its owner in their TXT record, or simply all if it has no registry. Another owner would strand the
+ * records of a running instance, because it never updates those of the previous one.
+ * Source: github.com/kubernetes-sigs/external-dns, v0.21.0: plan/plan.go (`calculateChanges`), plan/policy.go,
+ * registry/txt/registry.go, endpoint/domain_filter.go (`matchFilter`: no filter matches everything).
+ * @param overrides chart values that replace those from the settings
+ */
+export function dnsClaim(
+  system: string,
+  facts: ClaimFacts,
+  {
+    domains = facts.domain ? [facts.domain] : [],
+    ...chosen
+  }: Pick<ExternalDnsSettings, "domains" | "policy" | "ownerId">,
+  overrides: Values,
+): OutsideClaim {
+  const { registry = "txt", policy = chosen.policy, txtPrefix = ownerPrefix } = overrides;
+  const { txtOwnerId = chosen.ownerId ?? defaultOwner(facts), domainFilters = domains, excludeDomains } = overrides;
+  const listOf = (value: unknown): string[] => [value ?? []].flat().map(String);
+  const partOf = (domain: string): string => domain.toLowerCase().split(".").filter(Boolean).reverse().join("/");
+  const pathOf = (value: string, setting: string) => (value in overrides ? `values.${value}` : `settings.${setting}`);
+  const filters = listOf(domainFilters);
+  const hasOwner = registry !== "noop";
+  const reason = hasOwner ? `both have the ownerId ${txtOwnerId}` : "its policy is sync, and the records have no owner";
+  const harm = (others: string): string =>
+    `deletes the DNS records of ${others} in ${filters.join(", ") || "all domains"}, because ${reason}`;
+  return {
+    system: `dns ${system}`,
+    parts: filters.length > 0 ? filters.map(partOf) : [""],
+    excludedParts: listOf(excludeDomains).map(partOf),
+    ...(hasOwner && { owner: `${txtPrefix} ${txtOwnerId}` }),
+    ...(policy === "sync" && { harm }),
+    fix: (isNew) => {
+      const ownerId = defaultOwner(facts);
+      if (isNew && hasOwner && ownerId !== txtOwnerId) return { set: { [pathOf("txtOwnerId", "ownerId")]: ownerId } };
+      if (policy !== "sync") return undefined;
+      const note =
+        "this keeps all records; every cluster that already shares them needs it: docs/traffic.md#clusters-that-share-a-zone";
+      return { set: { [pathOf("policy", "policy")]: "upsert-only" }, note };
+    },
+  };
+}
+
+export function powerDnsSystem(cluster: string, { url, serverId }: { url: string; serverId: string }): string {
+  return `${serverOf(url, cluster)} ${serverId}`;
 }
 
 export const externalDnsSources: readonly string[] = [
@@ -142,7 +193,7 @@ export function externalDnsValues(
     registry: "txt",
     txtOwnerId: ownerId ?? defaultOwner(facts),
     // A TXT record cannot have the same name as a CNAME.
-    txtPrefix: "%{record_type}-owner.",
+    txtPrefix: ownerPrefix,
     // Processes changed objects immediately, and all objects every five minutes, because providers limit requests.
     triggerLoopOnEvent: true,
     interval: "5m",

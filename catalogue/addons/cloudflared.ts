@@ -50,6 +50,17 @@ export default defineAddon({
     tunnelId: "6ff42ae2-765d-4adf-8112-31c55c1551ef",
     ingress: [{ hostname: "*.example.net", service: "https://public.envoy-gateway-system.svc:443" }],
   },
+  // Cloudflare treats all connectors of a tunnel as replicas, and sends a request to any of them, whatever its host name.
+  // Source: github.com/cloudflare/cloudflare-docs, "Tunnel availability and failover".
+  owns: ({ name: cluster }, { tunnelId }) => [
+    {
+      system: `tunnel ${tunnelId.toLowerCase()}`,
+      parts: [""],
+      harm: (others) => `takes requests that are meant for ${others}, because both have the tunnelId ${tunnelId}`,
+      fix: () =>
+        `unless the tunnel is this cluster's, run \`cloudflared tunnel create ${cluster}\`, set the new tunnel's ID and secret, and point this cluster's host names at it`,
+    },
+  ],
   hazards: (_, { ingress }) =>
     ingress.flatMap(({ service }, index) => targetProblems(`ingress[${index}].service`, service)),
   check: (_, { ingress }, others) => {

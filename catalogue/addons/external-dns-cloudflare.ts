@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { defineAddon } from "../addon.ts";
 import {
+  dnsClaim,
   externalDnsEntry,
   externalDnsSources,
   externalDnsValues,
@@ -49,6 +50,7 @@ export default defineAddon({
   movable: true,
   settings,
   hazards: sharedZoneHazards,
+  owns: (facts, chosen, overrides) => [dnsClaim(provider.name, facts, chosen, overrides)],
   values: (facts, chosen) => ({
     ...externalDnsValues(name, provider, facts, chosen),
     labelFilter:

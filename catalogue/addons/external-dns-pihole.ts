@@ -1,12 +1,14 @@
 import { z } from "zod";
 import { defineAddon } from "../addon.ts";
 import {
+  dnsClaim,
   externalDnsEntry,
   externalDnsSettings,
   externalDnsSources,
   externalDnsValues,
   hasExternalDnsChart,
 } from "../external-dns.ts";
+import { serverOf } from "../outside-claims.ts";
 import { extraPathWarnings } from "../url-paths.ts";
 
 const settings = externalDnsSettings.extend({
@@ -43,6 +45,9 @@ export default defineAddon({
   settings,
   example: { url: "http://pihole.example.net" },
   warnings: (_, { url }) => extraPathWarnings("url", url, /\/(admin|api)(\/.*)?$/),
+  owns: (facts, chosen, overrides) => [
+    dnsClaim(serverOf(chosen.url, facts.name), facts, chosen, { registry: "noop", ...overrides }),
+  ],
   check: (_, { policy, domains }) => {
     if (policy !== "sync" || domains) return [];
     const message = "also deletes records that were created by hand, currently in the whole domain of the cluster";

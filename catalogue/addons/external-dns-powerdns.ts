@@ -2,10 +2,12 @@ import { z } from "zod";
 import { isInZone } from "../../model/dns-zones.ts";
 import { type ClusterFacts, defineAddon, type Platform } from "../addon.ts";
 import {
+  dnsClaim,
   externalDnsEntry,
   externalDnsSources,
   externalDnsValues,
   ownedRecordSettings,
+  powerDnsSystem,
   sharedZoneHazards,
 } from "../external-dns.ts";
 import { extraPathWarnings } from "../url-paths.ts";
@@ -40,6 +42,7 @@ export default defineAddon({
   ],
   settings,
   hazards: sharedZoneHazards,
+  owns: (facts, chosen, overrides) => [dnsClaim(powerDnsSystem(facts.name, chosen), facts, chosen, overrides)],
   example: { url: "https://dns.example.net:8081" },
   warnings: (facts, chosen, platform) => [
     ...extraPathWarnings("url", chosen.url, /\/api(\/v1(\/.*)?|\/)?$/),

@@ -15,6 +15,7 @@ import {
 } from "../addon.ts";
 import { inRange } from "../charts/version-range.ts";
 import { sshProblems, usesSsh } from "../git-access.ts";
+import { gitClaims } from "../outside-claims.ts";
 import { repositoryPathWarnings } from "../url-paths.ts";
 
 const settings = z.strictObject({
@@ -83,6 +84,16 @@ export default defineAddon({
   settings,
   example: { repository: { url: "https://git.example.net/clusters.git", username: "flux" } },
   warnings: (_, { repository }) => repositoryPathWarnings("repository.url", repository?.url),
+  owns: ({ name }, { repository }) => {
+    if (!repository) return [];
+    const { url, branch, path, appsPath, takesOver } = repository;
+    const platform = `clusters/${name}/flux/platform`;
+    const read = {
+      path: { folder: path ?? platform, usual: platform },
+      appsPath: { folder: appsPath, usual: `clusters/${name}/flux/apps` },
+    };
+    return gitClaims({ url, branch, read, written: takesOver ? [platform] : [] });
+  },
   check: (facts, { repository }, _, existingSecrets = false) =>
     repository
       ? [

@@ -28,6 +28,7 @@ import { checkedLookups, deadlockProblems, localNameProblems } from "./dns/name-
 import { type Draft, draftOf, type Existing } from "./draft.ts";
 import { unlessAccepted } from "./guards/accepted-risks.ts";
 import { undecidedReaders } from "./guards/addons/login-readers.ts";
+import { sharedClaimDecisions } from "./guards/addons/shared-claims.ts";
 import { downstreamMachineProblems } from "./guards/downstream/new-machines.ts";
 import { hazardsOf, splitHazards } from "./guards/hazards.ts";
 import { openDecisions } from "./guards/open-decisions.ts";
@@ -171,6 +172,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...readers.decisions,
     ...patchDecisions,
     ...folders.decisions,
+    ...sharedClaimDecisions(draft, plan),
   ];
 
   const reported = withoutRangeEffects(draft.problems, machines.addressProblems, config);

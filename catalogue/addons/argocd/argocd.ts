@@ -26,6 +26,7 @@ import {
   removedSlashWarnings,
   secretOfClient,
 } from "../../login.ts";
+import { gitClaims } from "../../outside-claims.ts";
 import { budgetValues, replicasOf } from "../../placement.ts";
 import { extraPathWarnings, repositoryPathWarnings } from "../../url-paths.ts";
 import { clusterApps } from "./cluster-apps.ts";
@@ -118,6 +119,13 @@ export default defineAddon({
     ...extraPathWarnings("login.issuer", wanted?.issuer, discoveryPath),
     ...(wanted ? removedSlashWarnings(facts, wanted) : []),
   ],
+  owns: (facts, chosen) => {
+    const { url, revision, layout, takesOver } = chosen.repository;
+    if (layout.startsWith("downstream")) return [];
+    const folder = folderOf(facts, chosen);
+    const read = { path: { folder, usual: usualFolder(facts) } };
+    return gitClaims({ url, branch: revision, read, written: takesOver ? [`${folder}/platform`] : [] });
+  },
   check: (facts, { login: wanted, repository: { url, username, layout } }, _, existingSecrets = false) => [
     ...problemIf(layout.startsWith("downstream") && !facts.clusterApi, {
       path: "repository.layout",
@@ -306,8 +314,12 @@ const layouts = {
     clusterApps([{ name, layout: "workloads" }], repository, true),
 };
 
-function folderOf({ name }: ClusterFacts, { repository }: Settings): string {
-  return repository.path ?? `clusters/${name}/apps`;
+function folderOf(facts: Pick<ClusterFacts, "name">, { repository }: Settings): string {
+  return repository.path ?? usualFolder(facts);
+}
+
+function usualFolder({ name }: Pick<ClusterFacts, "name">): string {
+  return `clusters/${name}/apps`;
 }
 
 /** The files of `render`. In Argo CD's patterns, `*` also matches slashes. */

@@ -335,6 +335,17 @@ export const groups: Group[] = [
     tests: ["test/unit/stacks/plan/guards/hazard-tables.test.ts"],
   },
   {
+    name: "what clusters own outside themselves",
+    guards: ["open-decisions"],
+    sources: [
+      "catalogue/external-dns.ts#dnsClaim",
+      "catalogue/outside-claims.ts",
+      "stacks/plan/guards/addons/shared-claims.ts",
+      "stacks/plan/site-claims.ts",
+    ],
+    tests: ["test/unit/stacks/plan/guards/addons/shared-claims.test.ts"],
+  },
+  {
     name: "folders of add-ons",
     guards: ["open-decisions"],
     sources: [
