@@ -89,7 +89,8 @@ export const releaseSchema = z.strictObject({
   talos: z.string().regex(/^v1\.\d+\.\d+(-[a-z]+\.\d+)?$/, 'a Talos version such as "v1.11.5"'),
   /**
    * Allows a Talos minor version that this version of Orrery doesn't support yet. Orrery validates with that version's
-   * `talosctl`, and assumes that the Kubernetes range has moved up by one minor version.
+   * `talosctl`, and assumes that the Kubernetes range has moved up by one minor version. It stops as soon as a node
+   * gives an answer that it doesn't know.
    */
   allowNewerTalos: z.boolean().optional(),
   /** Kubernetes version. It must be in the range of the Talos version. */

@@ -16,8 +16,8 @@ interface Minor {
 export const talosMinors: Readonly<Record<string, Minor>> = {
   "1.11": { kubernetes: { lowest: 29, highest: 34 }, latestPatch: "v1.11.6", supportEnds: "2025-12-22" },
   "1.12": { kubernetes: { lowest: 30, highest: 35 }, latestPatch: "v1.12.12", supportEnds: "2026-04-27" },
-  "1.13": { kubernetes: { lowest: 31, highest: 36 }, latestPatch: "v1.13.12", supportEnds: "2026-09-03" },
-  "1.14": { kubernetes: { lowest: 32, highest: 37 }, latestPatch: "v1.14.5", supportEnds: "2026-12-23" },
+  "1.13": { kubernetes: { lowest: 31, highest: 36 }, latestPatch: "v1.13.14", supportEnds: "2026-09-03" },
+  "1.14": { kubernetes: { lowest: 32, highest: 37 }, latestPatch: "v1.14.9", supportEnds: "2026-12-23" },
   "1.15": { kubernetes: { lowest: 33, highest: 38 }, latestPatch: "v1.15.0" },
 };
 
@@ -52,11 +52,21 @@ const firstVersions = {
   multipathFile: "1.14",
   /** The installer prints its error once, without the usage. Source: cmd/installer/cmd/installer/root.go. */
   briefInstallerErrors: "1.14",
+  /** The container runtime, and with it etcd and the kubelet, waits for each volume that has a TPM key. */
+  waitsForTpmVolumes: "1.14.9",
   /**
    * A resource reports the membership in etcd. The service only exists once the node has a cluster, and the boot does not
    * wait for it. Source: controllers/etcd/membership.go.
    */
   etcdMembership: "1.15",
+  /** etcd restarts as soon as its flags change, whatever the other members do. */
+  restartsEtcd: "1.15",
+  /** New certificate authorities have ECDSA keys on the curve P-384. */
+  p384Authorities: "1.15",
+  /** The kubelet deletes images between 65% and 75% of the disk, unless its configuration has one of these thresholds. */
+  lowerImageThresholds: "1.15",
+  /** containerd's configuration has version 4, in which the settings of its servers belong to plug-ins. */
+  containerdConfigV4: "1.15",
 } as const;
 
 type TalosFact = keyof typeof firstVersions;

@@ -72,7 +72,7 @@ export async function rotate(cluster: string, given: RotateRequest, terminal: Te
       await lock.use(async () => {
         if (!stored.record) {
           await requireStartable(options, [...stored.deployed.nodes.keys()], apis.includes("kubernetes"));
-          await stored.save(newRecord(apis, 0));
+          await stored.save(newRecord(apis, 0, found.cluster.talos));
           await publishSerial(found.clusterState.stack);
         }
         while (stored.record) await finish(stored.record, stored, request, { ...options, lock });
@@ -171,9 +171,9 @@ async function currentTalosconfig(stored: StoredRotation, { cluster }: ClusterCo
   return withCredentials(await cluster.talosconfig(), client);
 }
 
-function newRecord(apis: Api[], index: number): RotationRecord {
+function newRecord(apis: Api[], index: number, talos: string): RotationRecord {
   const api = apis[index] as Api;
-  return { apis, api, step: "accept", rebooted: [], authority: createAuthority(api) };
+  return { apis, api, step: "accept", rebooted: [], authority: createAuthority(api, talos) };
 }
 
 /** Runs the remaining steps for one API. The state records each step before the next one starts. */
@@ -201,7 +201,7 @@ async function finish(first: RotationRecord, stored: StoredRotation, request: Ro
     const following = apis.indexOf(api) + 1;
     if (next) await stored.save({ ...record(), step: next }, credentials);
     else {
-      const nextRecord = following < apis.length ? newRecord(apis, following) : undefined;
+      const nextRecord = following < apis.length ? newRecord(apis, following, common.cluster.talos) : undefined;
       await stored.finish(change, credentials, request.without, nextRecord);
     }
   }

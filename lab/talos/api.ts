@@ -208,7 +208,7 @@ export function openTalosApi(
 
   /** Starts a new etcd cluster with the machine as its first member. */
   function bootstrap(machine: Machine): void {
-    if (machine.phase !== "running" || world.clock.nowMs < machine.phaseSinceMs + criMs) {
+    if (machine.phase !== "running" || machine.waitsForVolume || world.clock.nowMs < machine.phaseSinceMs + criMs) {
       throw new TalosError("FailedPrecondition", "bootstrap is not available yet");
     }
     if (machine.active?.role === "worker") {

@@ -45,7 +45,7 @@ export function openEtcd(world: World, part: TalosPart) {
   /** Returns whether the member's machine runs with the member's data and is reachable. */
   function runs(member: EtcdMember): boolean {
     const machine = part.machines[member.machine];
-    if (machine?.etcdExits || machine?.waitsForTime) return false;
+    if (machine?.etcdExits || machine?.waitsForTime || machine?.waitsForVolume) return false;
     return machine?.phase === "running" && !machine.disconnected && machine.etcd?.memberId === member.id;
   }
 
@@ -177,8 +177,8 @@ export function openEtcd(world: World, part: TalosPart) {
   }
 
   /** Returns whether a control plane runs without etcd data, and its cluster exists. */
-  function canJoin({ phase, active, etcd, etcdStopped, etcdExits, waitsForTime }: Machine): boolean {
-    if (waitsForTime) return false;
+  function canJoin({ phase, active, etcd, etcdStopped, etcdExits, waitsForTime, waitsForVolume }: Machine): boolean {
+    if (waitsForTime || waitsForVolume) return false;
     if (phase !== "running" || active?.role !== "controlplane" || etcd || etcdStopped || etcdExits) return false;
     return hasQuorum(active.clusterId);
   }

@@ -38,13 +38,16 @@ export function openKubelets(world: World, machines: Machines, etcd: Etcd) {
 }
 
 /** Returns whether Kubernetes has noticed that the kubelet of a machine does not run. */
-export function isSilent({ kubelet, waitsForTime }: Machine, nowMs: number): boolean {
-  if (waitsForTime) return true;
+export function isSilent({ kubelet, waitsForTime, waitsForVolume }: Machine, nowMs: number): boolean {
+  if (waitsForTime || waitsForVolume) return true;
   return kubelet?.crashes === true && nowMs >= kubelet.silentAtMs;
 }
 
-export function kubeletServiceOf({ kubelet, waitsForTime }: Machine, nowMs: number) {
+export const waitingForRuntime = { state: "Waiting", health: "?", event: 'Waiting for service "cri" to be "up"' };
+
+export function kubeletServiceOf({ kubelet, waitsForTime, waitsForVolume }: Machine, nowMs: number) {
   if (waitsForTime) return { state: "Waiting", health: "?", event: "Waiting for time sync" };
+  if (waitsForVolume) return waitingForRuntime;
   const { startsAtMs = 0, crashes = false } = kubelet ?? {};
   const started = (pid: number) => `Started task kubelet (PID ${2000 + (pid % 30_000)}) for container kubelet`;
   const healthy = { state: "Running", health: "OK", event: "Health check successful" };

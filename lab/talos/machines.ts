@@ -13,7 +13,7 @@ import type { MachineHardware } from "./interface.ts";
 import { isWithoutPort } from "./ports.ts";
 import type { ConfigurationFacts, EtcdCluster, Installation, Machine, MachinePhase, TalosPart } from "./state.ts";
 import { registryError, timeError } from "./uplink.ts";
-import { dropPartition, growVolumes, provision } from "./user-volumes.ts";
+import { dropPartition, growVolumes, pendingTpmVolume, provision } from "./user-volumes.ts";
 import { partitionWith } from "./volumes.ts";
 
 /** Duration of the phases in virtual time. */
@@ -110,6 +110,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
       erase(machine, disk);
     }
     machine.hardware.disks = disks;
+    retryVolume(machine);
   }
 
   function isIdle(key: string): boolean {
@@ -161,6 +162,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     machine.persisted = facts;
     if (when === "now") activate(machine, facts);
     provision(machine);
+    retryVolume(machine);
     const { clusterName: cluster, hash, kubeletVersion: kubelet } = facts;
     world.record("node.configure", facts.nodeName, { cluster, when, hash, kubelet });
     machines.onChange(machine.hardware.key);
@@ -179,7 +181,15 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
   function activate(machine: Machine, facts: ConfigurationFacts): void {
     if (!isDeepStrictEqual(machine.active?.uplink?.nameServers, facts.uplink?.nameServers))
       machine.resolversChangedMs = world.clock.nowMs;
+    const restartsEtcd =
+      talosHas(talosVersionOf(machine), "restartsEtcd") &&
+      machine.etcd !== undefined &&
+      !isDeepStrictEqual(machine.active?.components?.etcd, facts.components?.etcd);
     machine.active = facts;
+    if (!restartsEtcd) return;
+    world.record("etcd.restart", facts.nodeName);
+    etcd.readFlags(machine);
+    etcd.observe();
   }
 
   function stopTrialTimer(machine: Machine): void {
@@ -192,6 +202,13 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     machine.active = machine.beforeTrial;
     delete machine.beforeTrial;
     changed(machine);
+  }
+
+  function retryVolume(machine: Machine): void {
+    if (!machine.waitsForVolume || pendingTpmVolume(machine)) return;
+    delete machine.waitsForVolume;
+    changed(machine);
+    etcd.considerJoins(machine.active?.clusterId ?? "");
   }
 
   /** Once a machine has had the time, or its `bootTimeout` is over, it counts as synchronized until its next boot. */
@@ -330,6 +347,7 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     delete machine.resolversChangedMs;
     delete machine.apiFault;
     delete machine.waitsForTime;
+    delete machine.waitsForVolume;
     stopTrialTimer(machine);
     machine.active = machine.installed ? machine.persisted : undefined;
     if (!machine.active) {
@@ -367,6 +385,8 @@ export function openMachines(world: World, part: TalosPart, etcd: Etcd) {
     const member = etcd.at(machine)?.members.find(({ id }) => id === machine.etcd?.memberId);
     if (member) member.name = shortName(nodeName);
     if (timeError(part, machine)) machine.waitsForTime = true;
+    const pending = talosHas(talosVersionOf(machine), "waitsForTpmVolumes") && pendingTpmVolume(machine);
+    if (pending) machine.waitsForVolume = pending;
     enter(machine, "running");
     retryTime(machine);
     world.record("node.running", nodeName, { cluster: clusterName, talos: talosVersionOf(machine) });

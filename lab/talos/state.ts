@@ -97,6 +97,8 @@ export interface WantedVolume {
   minGiB: number;
   /** @default no limit */
   maxGiB?: number;
+  /** @default false */
+  hasTpmKey?: true;
   /** Whether its creation leaves `maxGiB` free instead. @default false */
   isMaxSpared?: boolean;
   /** Limit for its creation, as a part of the free space. @default 1 */
@@ -168,12 +170,14 @@ export interface Machine {
   etcd?: { etcdId: string; memberId: string };
   /** Whether the machine has left etcd. It only joins again when etcd starts at the next boot. @default false */
   etcdStopped?: boolean;
-  /** Whether etcd exits because of its flags, which Talos only reads at a boot and a bootstrap. @default false */
+  /** Whether etcd exits because of its flags, which Talos up to 1.14 only reads at a boot and a bootstrap. @default false */
   etcdExits?: boolean;
   /** Quota with which etcd has started, in bytes. @default 2 GiB */
   etcdQuota?: number;
   /** Whether it has had no time since its boot, so that etcd and the kubelet have not started. @default false */
   waitsForTime?: boolean;
+  /** Volume with a TPM key for which containerd has waited since the boot, and with it etcd and the kubelet. @default none */
+  waitsForVolume?: string;
   /** Configuration that becomes active again when a trial ends. @default none */
   beforeTrial?: ConfigurationFacts;
   /** Time at which its nameservers have changed after its boot. @default they have not */

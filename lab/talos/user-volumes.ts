@@ -16,14 +16,15 @@ const prefixes: Record<string, string> = { UserVolumeConfig: "u-", RawVolumeConf
 export function wantedVolumes(documents: Yaml[]): WantedVolume[] {
   const gibOf = (size: unknown): number | undefined =>
     /^\d[^%]*$/.test(String(size)) ? bytesIn(String(size)) / 2 ** 30 : undefined;
-  const volumeOf = ({ provisioning = {} }: Yaml, usual: WantedVolume): WantedVolume => {
+  const volumeOf = ({ provisioning = {}, encryption }: Yaml, usual: WantedVolume): WantedVolume => {
     const { diskSelector: { match = usual.match } = {}, minSize, maxSize, grow = usual.grows } = provisioning;
     const [, minus, amount] = /^(-?)(.*)$/.exec(String(maxSize)) ?? [];
     const part = amount?.endsWith("%") ? Number.parseInt(amount, 10) / 100 : undefined;
     const share = part === undefined ? {} : { maxShare: minus ? 1 - part : part };
     // Only the creation reads the minus sign of a size.
     const limit = { maxGiB: gibOf(amount), ...(minus && part === undefined && { isMaxSpared: true }) };
-    return { ...usual, match, minGiB: gibOf(minSize) ?? usual.minGiB, ...limit, ...share, grows: grow };
+    const key = encryption?.keys?.some(({ tpm }: Yaml) => tpm) ? { hasTpmKey: true as const } : {};
+    return { ...usual, match, minGiB: gibOf(minSize) ?? usual.minGiB, ...limit, ...share, ...key, grows: grow };
   };
   const volumes = documents
     .filter(({ kind, volumeType = "partition" }) => kind in prefixes && volumeType === "partition")
@@ -60,7 +61,16 @@ export function provision(machine: Machine): Record<string, object> {
 }
 
 export function hasFailed(machine: Machine, volume: string): boolean {
-  return (provision(machine)[`u-${volume}`] as Yaml | undefined)?.phase === "failed";
+  return isFailed(machine, `u-${volume}`);
+}
+
+function isFailed(machine: Machine, label: string): boolean {
+  return (provision(machine)[label] as Yaml | undefined)?.phase === "failed";
+}
+
+/** Returns the label of a volume that has a TPM key and is not ready. */
+export function pendingTpmVolume(machine: Machine): string | undefined {
+  return volumesOf(machine).find(({ label, hasTpmKey }) => hasTpmKey && isFailed(machine, label))?.label;
 }
 
 /** Only a boot enlarges a partition, and only into the space directly behind it. */

@@ -1,5 +1,5 @@
 /** Kinds of documents that a version of Talos reads. */
-import { minorNumber, minorOf } from "../../config/compatibility.ts";
+import { minorNumber, minorOf, minorsAhead } from "../../config/compatibility.ts";
 import type { Problem } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { addedKinds, kindOf, sectionOf, sections } from "./forms/sections.ts";
@@ -31,7 +31,19 @@ const otherKinds: Record<string, string | undefined> = {
   UdevRulesConfig: "machine.udev.rules",
 };
 
-const newerKinds = [otherKinds, addedKinds, ...sections.map(({ kinds }) => kinds)].flatMap(Object.keys);
+/** Documents of later versions, with the first version that reads them. */
+const laterKinds: Record<string, { since: string; older?: string }> = {
+  ...Object.fromEntries(
+    `ContentLibraryConfig CPUPartitionConfig CPUScalingConfig DiskSMARTConfig InlineDataVolumeConfig
+    KubeAuthenticationWebhookConfig MacVLANConfig NetworkLinkIngressConfig StaticEndpointsConfig StoragePoolConfig
+    VirtualMachineConfig VirtualMachineProfileConfig VXLANConfig WorkloadResourceConfig`
+      .split(/\s+/)
+      .map((kind) => [kind, { since: "v1.15" }]),
+  ),
+  SeccompProfileConfig: { since: "v1.15", older: "machine.seccompProfiles" },
+};
+
+const newerKinds = [otherKinds, laterKinds, addedKinds, ...sections.map(({ kinds }) => kinds)].flatMap(Object.keys);
 
 /** @param talos version of the release; undefined for a downstream cluster */
 export function documentKindProblems(place: string, kind: unknown, talos?: string): Problem[] {
@@ -39,13 +51,13 @@ export function documentKindProblems(place: string, kind: unknown, talos?: strin
   const at = { path: `${place}.kind`, value: kind };
   if (!newerKinds.includes(kind)) {
     // Only `talosctl` knows the documents of later versions.
-    if (talos && minorNumber(talos) > minorNumber(documentForm)) return [];
+    if (talos && minorsAhead(talos) > 0) return [];
     const hint = suggestion(kind, [...olderKinds, ...newerKinds]);
     return [{ ...at, message: "is not a configuration document of Talos", ...(hint ? { hint } : {}) }];
   }
-  const since = sectionOf(kind)?.since ?? documentForm;
+  const since = laterKinds[kind]?.since ?? sectionOf(kind)?.since ?? documentForm;
   if (talos && minorNumber(talos) >= minorNumber(since)) return [];
-  const older = olderKeyOf(kind);
+  const older = laterKinds[kind]?.older ?? olderKeyOf(kind);
   const message = talos
     ? `needs Talos ${minorOf(since)}, but the release has ${talos}`
     : "is not supported: the Talos provider of Cluster API only reads documents of Talos 1.13 and earlier";

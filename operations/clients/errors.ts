@@ -18,6 +18,7 @@ const kinds = {
   "missing-service": /not defined/,
   "missing-talos-service": /service "\S+" is not registered/,
   "missing-talos-type": /resource "\S+" is not registered/,
+  "unknown-usage": /unknown (flag|command)\b/,
   "existing-etcd": /AlreadyExists|etcd data directory is not empty/,
   "damaged-disk": /input\/output error/,
   grpc: /rpc error/,

@@ -6,6 +6,7 @@ import { describeUnmet, LastingError, type Unmet } from "../../machines/wait.ts"
 import { messageOf } from "../../model/message.ts";
 import { RequestError } from "../../model/request-error.ts";
 import { failedWith } from "./errors.ts";
+import { UnknownAnswer } from "./unknown-answer.ts";
 
 export interface Progress {
   (message: string): void;
@@ -19,8 +20,12 @@ const repeatMs = 30_000;
 /** Time after which a normal phase is shown with its cause, in milliseconds. */
 const normalMs = 180_000;
 
-/** Treats an error as an unmet condition. It is normal that requests fail while a server starts. */
+/**
+ * Treats an error as an unmet condition. It is normal that requests fail while a server starts.
+ * @throws UnknownAnswer, which ends the wait
+ */
 export function unmetBy(error: unknown, text = messageOf(error)): Unmet {
+  if (error instanceof UnknownAnswer) throw error;
   const silent = (server: string): Unmet => ({
     text,
     phase: `${server} has not answered yet`,

@@ -3,6 +3,7 @@
  * v1.11.5.
  */
 
+import { minorsAhead } from "../../config/compatibility.ts";
 import { talosHas } from "../../config/talos-versions.ts";
 import { documentsOf } from "../../machines/config/configuration-diff.ts";
 import { ownPartitions } from "../../machines/nodes/system-partitions.ts";
@@ -24,6 +25,7 @@ import { failedWith } from "./errors.ts";
 import { etcdServiceState } from "./etcd-membership.ts";
 import { type EtcdStatus, etcdStatusIn, isHealthyMember } from "./etcd-status.ts";
 import { type Disk, parseResources, type TalosResource, type TalosType } from "./talos-resources.ts";
+import { machineStages, serviceStates, UnknownAnswer } from "./unknown-answer.ts";
 
 export interface NodeAddress {
   name: string;
@@ -158,7 +160,7 @@ export class Talosctl {
     if (answer.code !== 0) throw failure("talosctl get etcdmembershipstatus", node, answer);
     const membership = parseResources<"etcdmembershipstatus">(answer.stdout)[0]?.spec;
     const state = etcdServiceState(membership, service);
-    if (!state) throw new LastingError(`etcd on ${node.name} is in the unknown phase ${membership?.phase}`);
+    if (!state) throw new UnknownAnswer(this.talos, `etcd on ${node.name} is in the phase "${membership?.phase}"`);
     return state;
   }
 
@@ -166,7 +168,8 @@ export class Talosctl {
   async service(node: NodeAddress, id: string): Promise<ServiceStatus> {
     const { stdout } = await this.call(node, ["service", id], quick);
     const state = stdout.match(/^STATE\s+(\S+)/m)?.[1];
-    if (!state) throw new ToolError(`talosctl service ${id} returned no state for node ${node.name}`);
+    if (!state) throw this.unreadable(`talosctl service ${id} returned no state for node ${node.name}`);
+    this.requireKnown(state, serviceStates, `the service ${id} on ${node.name} is in the state`);
     return {
       state,
       isHealthy: state === "Running" && /^HEALTH\s+OK/m.test(stdout),
@@ -184,7 +187,7 @@ export class Talosctl {
   async hasEtcdData(node: NodeAddress): Promise<boolean> {
     const { stdout } = await this.call(node, ["list", "/var/lib/etcd"]);
     const names = stdout.split("\n").map((line) => line.trim().split(/\s+/).at(-1));
-    if (!names.includes(".")) throw new ToolError(`talosctl list returned no folder for node ${node.name}`);
+    if (!names.includes(".")) throw this.unreadable(`talosctl list returned no folder for node ${node.name}`);
     return names.some((name) => name !== "" && name !== "." && name !== "NAME");
   }
 
@@ -248,19 +251,20 @@ export class Talosctl {
   }
 
   async machineStatus(node: NodeAddress, options: RunOptions = quick): Promise<MachineStatus> {
-    return statusIn((await this.call(node, ["get", "machinestatus", "-o", "json"], options)).stdout);
+    return this.statusIn(node, (await this.call(node, ["get", "machinestatus", "-o", "json"], options)).stdout);
   }
 
   /** Like {@link machineStatus}, but only for a machine without a configuration. */
   async maintenanceStatus(node: NodeAddress, options: RunOptions = quick): Promise<MachineStatus> {
-    return statusIn(
+    return this.statusIn(
+      node,
       (await this.call(leased(node), ["get", "machinestatus", "-o", "json", "--insecure"], options)).stdout,
     );
   }
 
   /** Like {@link machineStatus}, but also for a machine without a configuration. */
   async anyStatus(node: NodeAddress): Promise<MachineStatus> {
-    return statusIn(await this.getFromAny(node, "machinestatus"));
+    return this.statusIn(node, await this.getFromAny(node, "machinestatus"));
   }
 
   /** Returns the ID that the kernel has chosen for this boot. */
@@ -272,7 +276,7 @@ export class Talosctl {
   async version(node: NodeAddress): Promise<string> {
     const { stdout } = await this.call(node, ["version"]);
     const version = stdout.match(/^Server:[\s\S]*?^\s*Tag:\s+(\S+)/m)?.[1];
-    if (!version) throw new ToolError(`talosctl version on ${node.name} returned no server version`);
+    if (!version) throw this.unreadable(`talosctl version on ${node.name} returned no server version`);
     return version;
   }
 
@@ -421,7 +425,9 @@ export class Talosctl {
     const text = answer.stdout + answer.stderr;
     const details = text.match(/Applied configuration (with|without) a reboot/);
     if (!details)
-      throw new ToolError(`talosctl apply-config --dry-run returned no mode for node ${node.name}: ${reasonOf(text)}`);
+      throw this.unreadable(
+        `talosctl apply-config --dry-run returned no mode for node ${node.name}: ${reasonOf(text)}`,
+      );
     return { reboot: details[1] === "with" };
   }
 
@@ -442,6 +448,28 @@ export class Talosctl {
     return JSON.parse((await this.call(node, ["get", ...resource, "-o", "json"], options)).stdout);
   }
 
+  private statusIn(node: NodeAddress, output: string): MachineStatus {
+    const { metadata, spec }: TalosResource<"machinestatus"> = JSON.parse(output);
+    this.requireKnown(String(spec?.stage), machineStages, `${node.name} is in the stage`);
+    return {
+      stage: spec?.stage ?? "unknown",
+      ready: spec?.status?.ready === true,
+      unmetConditions: spec?.status?.unmetConditions ?? [],
+      bootedAt: metadata?.created ?? "",
+    };
+  }
+
+  /** Returns the error for output that lacks what it should have. On a supported version, the next request can succeed. */
+  private unreadable(problem: string): Error {
+    return minorsAhead(this.talos) > 0 ? new UnknownAnswer(this.talos, problem) : new ToolError(problem);
+  }
+
+  /** @throws UnknownAnswer if a version that Orrery does not support yet reports a new value */
+  private requireKnown(value: string, known: readonly string[], what: string): void {
+    if (minorsAhead(this.talos) > 0 && !known.includes(value))
+      throw new UnknownAnswer(this.talos, `${what} "${value}"`);
+  }
+
   /** Runs a command for a node. @throws ToolError with the reason if it fails */
   async call(node: NodeAddress, args: string[], options: RunOptions = {}): Promise<ToolResult> {
     const answer = await this.tryCall(node, args, options);
@@ -456,23 +484,15 @@ export class Talosctl {
     const what = `talosctl ${commandOf(args)} on ${node.name} (${node.address})`;
     const attempt = () =>
       run(this.program, [...target, ...args], { signal: this.signal, what, server: node.name, ...options });
-    try {
-      return await attempt();
-    } catch (error) {
+    const answer = await attempt().catch((error: unknown) => {
       if (error instanceof ToolTimeout && repeatable.test(args.join(" "))) return attempt();
       throw error;
-    }
+    });
+    const isRemoved = answer.code !== 0 && failedWith(answer.stderr, "unknown-usage", "missing-talos-type");
+    if (isRemoved && minorsAhead(this.talos) > 0)
+      throw new UnknownAnswer(this.talos, `${what} failed: ${reasonOf(answer.stderr)}`);
+    return answer;
   }
-}
-
-function statusIn(output: string): MachineStatus {
-  const { metadata, spec }: TalosResource<"machinestatus"> = JSON.parse(output);
-  return {
-    stage: spec?.stage ?? "unknown",
-    ready: spec?.status?.ready === true,
-    unmetConditions: spec?.status?.unmetConditions ?? [],
-    bootedAt: metadata?.created ?? "",
-  };
 }
 
 function leased({ name, address, leasedAddress = address }: NodeAddress): NodeAddress {

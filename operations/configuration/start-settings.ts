@@ -1,8 +1,8 @@
 /**
  * Settings that Talos accepts without a reboot, but only reads when the node or one of its services starts. A wrong value
  * would reach all nodes unnoticed, and stop them together after the next power failure. Talos' API restarts neither etcd
- * nor containerd, so the node must reboot.
- * Source: github.com/siderolabs/talos, v1.11.6 to v1.14.1. The paths are in internal/app/machined/pkg.
+ * nor containerd, so the node must reboot. Talos 1.15 restarts etcd itself, which the cluster must tolerate like a reboot.
+ * Source: github.com/siderolabs/talos, v1.11.6 to v1.15.0. The paths are in internal/app/machined/pkg.
  */
 
 import { isDeepStrictEqual } from "node:util";
@@ -58,6 +58,7 @@ function systemSettingsOf(documents: Documents): unknown[] {
     new Map(mounted.map(({ name, mount }) => [name, mount])),
     environmentOf(documents),
     ofKind(documents, "SecurityProfileConfig").some(({ workloadIsolation }) => workloadIsolation === true),
+    ofKind(documents, "CPUPartitionConfig"),
     // Talos reads the authorities again, but containerd loads them once, like every Go program.
     new Set(ofKind(documents, "TrustedRootsConfig").map(({ certificates }) => certificates)),
   ];

@@ -1,4 +1,5 @@
 /** Reads the secrets of a cluster from the machine configuration of a control plane. */
+import { X509Certificate } from "node:crypto";
 import { talosYaml } from "../../config/go-yaml.ts";
 import { documentsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { etcdSection, sectionOf } from "../../machines/config/forms/sections.ts";
@@ -53,7 +54,23 @@ export function secretsBundleOf(configuration: string, node: string): string {
       os: pair("machine.ca"),
     },
   };
+  // The library of the Talos provider cannot read such a key.
+  if (keyTypeOf(bundle.certs.os.crt)?.startsWith("ml-dsa")) {
+    throw new Error(
+      `cannot use the secrets of ${node}: its Talos CA is post-quantum (ML-DSA), which the Talos provider does not support; ` +
+        "replace it with `talosctl rotate-ca --with-pqc=false --kubernetes=false --dry-run=false`, and use the talosconfig that this writes",
+    );
+  }
   return talosYaml(bundle);
+}
+
+/** Returns undefined for an invalid certificate, which `talosctl` reports. */
+function keyTypeOf(certificate: string): string | undefined {
+  try {
+    return new X509Certificate(atob(certificate)).publicKey.asymmetricKeyType;
+  } catch {
+    return undefined;
+  }
 }
 
 /** @throws Error if the etcd documents of Talos 1.15 say something that `cluster.etcd`, which Orrery writes, cannot say */

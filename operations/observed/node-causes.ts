@@ -14,7 +14,7 @@ import { dnsProblem, probeTag, timeProblem } from "./connectivity.ts";
 export interface NodeCause {
   node: string;
   /** `silent` means that the state of the node is unknown. Every node that starts is `silent`, and then `waiting`. */
-  kind: "silent" | "waiting" | "dns" | "time" | "pull" | "installer";
+  kind: "silent" | "waiting" | "dns" | "time" | "pull" | "installer" | "volume";
   /** A clause about the node, such as `it has no time`. */
   problem: string;
   /** The error in the words of Talos. @default none */
@@ -44,7 +44,7 @@ const quick = { timeoutSeconds: 10 };
 const mostNodes = 3;
 
 /** Age at which an error counts as resolved, measured from the end of the log. Talos repeats lasting errors sooner. */
-const lastingMs = { time: 120_000, pull: 1_200_000 };
+const lastingMs = { time: 120_000, pull: 1_200_000, volume: 360_000 };
 
 const dnsHint = "check that the node can reach its DNS servers, which needs a route or NAT";
 const apiServerHint = "; revert the last change of the API server, or give the node more memory if it has run out";
@@ -57,6 +57,8 @@ const timeError = /(?:time query error|failed looking up ).*"error": "(.*)"/;
 const pullError = new RegExp(
   `retrying error: (failed to pull (?!.*(?:context canceled|commit failed: EOF|:${probeTag})).*)`,
 );
+/** Source: github.com/siderolabs/talos, v1.14.9: controllers/hardware/pcr_status.go. */
+const volumeWait = /TPM is not locked yet.*"waiting_for": \[(.*)\]/;
 const ntsError = /^NTS session (refresh )?for /;
 const installerError = /(?:task install \(\d+\/\d+\): failed|failed to run installer): (.*)/;
 
@@ -129,6 +131,16 @@ export function causesIn(
   if (pull) add("pull", "its last pull has failed", pull, adviceFor(pull, "the registry"));
   if (time) causes.push(timeCause(node, "it has no time", time));
   if (failure && !pull) causes.push(failure);
+  const volumes = canPull && lastError(log.split("TPM is locked to").at(-1) ?? "", volumeWait, lastingMs.volume);
+  if (volumes) {
+    const hint = `attach the volume's disk, or correct its selector; see \`${command} -n ${node.address} get volumestatus\``;
+    add(
+      "volume",
+      "it starts no container until its volumes with TPM keys are ready",
+      volumes.replace(/\\?"/g, ""),
+      hint,
+    );
+  }
   // Report only the first unmet condition, because each one depends on those before it.
   const [name, verb] = Object.entries(inspections).find(([each]) => unmet(each) !== undefined) ?? [];
   if (causes.length === 0 && name) {

@@ -2,9 +2,11 @@
  * Issues certificates for the APIs of Talos and Kubernetes. `talosctl gen crt` cannot do this: it only supports Ed25519
  * authorities and Talos' own roles, and it writes no name. Certificates and keys are PEM, base64 encoded.
  */
+
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate } from "node:crypto";
 import { createRequire } from "node:module";
 import type { Extension, Name } from "@peculiar/asn1-x509";
+import { talosHas } from "../../config/talos-versions.ts";
 import type { Api, Authority } from "./record.ts";
 
 interface Client {
@@ -24,10 +26,11 @@ interface Template extends Pick<Client, "fromMs" | "untilMs"> {
 const organization = "2.5.4.10";
 const commonName = "2.5.4.3";
 
-/** Signature algorithms by the type of the authority's key. */
+/** Signature algorithms by the curve or the type of the authority's key. */
 const algorithms: Record<string, { algorithm: string; parameters?: null; digest: string | null }> = {
   ed25519: { algorithm: "1.3.101.112", digest: null },
   ec: { algorithm: "1.2.840.10045.4.3.2", digest: "sha256" },
+  secp384r1: { algorithm: "1.2.840.10045.4.3.3", digest: "sha384" },
   rsa: { algorithm: "1.2.840.113549.1.1.11", parameters: null, digest: "sha256" },
 };
 
@@ -46,13 +49,15 @@ export function issueCertificate(authority: Authority, { user, group, fromMs, un
 }
 
 /**
- * Returns a new authority, with the same properties as those of Talos.
- * Source: github.com/siderolabs/talos, v1.14.1: pkg/machinery/config/generate/secrets/ca.go.
+ * Returns a new authority, with the same properties as those of a Talos version.
+ * Source: github.com/siderolabs/talos, v1.14.1 and v1.15.0: pkg/machinery/config/generate/secrets/ca.go.
  */
-export function createAuthority(api: Api): Authority {
+export function createAuthority(api: Api, talos: string): Authority {
   const x509 = library();
   const subject = nameOf({ [organization]: api });
-  const keys = api === "talos" ? generateKeyPairSync("ed25519") : generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const namedCurve = talosHas(talos, "p384Authorities") ? "P-384" : "P-256";
+  const isEdwards = api === "talos" && namedCurve === "P-256";
+  const keys = isEdwards ? generateKeyPairSync("ed25519") : generateKeyPairSync("ec", { namedCurve });
   const { digitalSignature, keyCertSign } = x509.KeyUsageFlags;
   const extensions = [
     extension(x509.id_ce_keyUsage, new x509.KeyUsage(digitalSignature | keyCertSign), true),
@@ -95,7 +100,8 @@ function certificateOf(content: Omit<Template, "keys">, key: KeyObject, issuer: 
   const { subject, extensions, fromMs, untilMs } = content;
   const x509 = library();
   const { AsnConvert } = x509;
-  const { digest, ...identifier } = algorithms[signer.asymmetricKeyType ?? ""] ?? {};
+  const { digest, ...identifier } =
+    algorithms[signer.asymmetricKeyDetails?.namedCurve ?? ""] ?? algorithms[signer.asymmetricKeyType ?? ""] ?? {};
   if (digest === undefined) throw new Error(`cannot sign with a key of the type ${signer.asymmetricKeyType}`);
   const signatureAlgorithm = new x509.AlgorithmIdentifier(identifier);
   const publicKey = key.export({ type: "spki", format: "der" });

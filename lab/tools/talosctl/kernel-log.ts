@@ -5,8 +5,8 @@ import { timestamp } from "../../world/clock.ts";
 import type { Session } from "./client.ts";
 
 /**
- * `talosctl dmesg`, with only the lines that Talos 1.14.1 logs if it cannot reach its NTP servers or its registry, or if its
- * installer fails. Talos stops its API right after that failure, so only `--follow` shows it. The lab does not wait.
+ * `talosctl dmesg`, with only the lines that Talos 1.14.9 logs if it cannot reach its NTP servers or its registry, if it
+ * waits for a volume, or if its installer fails. Talos stops its API right after that failure, so only `--follow` shows it. The lab does not wait.
  */
 export function kernelLog({ part, world }: TalosApi, { node, machine }: Session, follows = false): string {
   const time = timeError(part, machine);
@@ -17,6 +17,9 @@ export function kernelLog({ part, world }: TalosApi, { node, machine }: Session,
   return [
     time && `[talos] ${message} {${fields}, "error": "${time}"}`,
     pull && `[talos] retrying error: ${pull}`,
+    machine.waitsForVolume &&
+      "[talos] TPM is not locked yet, privileged processes can unseal TPM-sealed disk encryption keys, CRI won't start until the TPM is locked " +
+        `{"component": "controller-runtime", "controller": "hardware.PCRStatusController", "waiting_for": ${JSON.stringify([`volume "${machine.waitsForVolume}" (failed: no disks matched selector for volume)`])}}`,
     fault,
     fault && '[talos] task install (1/1): failed: task "upgrade" failed: exit code 7',
   ]

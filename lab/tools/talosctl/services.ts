@@ -2,7 +2,7 @@ import { talosHas } from "../../../config/talos-versions.ts";
 import { hostOfEndpoint } from "../../../model/endpoint.ts";
 import type { TalosApi } from "../../talos/api.ts";
 import { waitsForApi } from "../../talos/api-servers.ts";
-import { isSilent, kubeletServiceOf } from "../../talos/kubelets.ts";
+import { isSilent, kubeletServiceOf, waitingForRuntime } from "../../talos/kubelets.ts";
 import { talosVersionOf } from "../../talos/machines.ts";
 import type { Machine } from "../../talos/state.ts";
 import { goDuration, table } from "../table.ts";
@@ -14,6 +14,7 @@ import type { Session } from "./client.ts";
  */
 export function etcdServiceOf({ etcd }: TalosApi, machine: Machine) {
   if (machine.waitsForTime) return { state: "Waiting", health: "?", event: "Waiting for time sync" };
+  if (machine.waitsForVolume) return waitingForRuntime;
   if (machine.etcdStopped) return { state: "Finished", health: "?", event: "Service finished successfully" };
   if (machine.etcdExits && machine.etcd) {
     const event = 'Error running Containerd(etcd), going to restart forever: task "etcd" failed: exit code 2';

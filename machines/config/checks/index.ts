@@ -23,6 +23,7 @@ import {
   missingModules,
   unregisteredNodes,
 } from "./components.ts";
+import { movedContainerdSettings } from "./containerd-sections.ts";
 import { missingFiles, unwritableMounts } from "./files.ts";
 import { closedPorts } from "./firewall.ts";
 import { evictionThresholds, kubeletConflicts, kubeletKeys } from "./kubelet.ts";
@@ -38,7 +39,7 @@ const checks: Check[] = [
   ...[missingFiles, unwritableMounts, kubeletKeys, evictionThresholds, kubeletConflicts, componentFlags],
   ...[unregisteredNodes, closedPorts, systemDiskVolumes, partitionedDisks, unencryptedPartitions, nodeLink],
   ...[overridingFlags, otherDns, taintsOfWorkers, unreachableEtcd, proxiedCluster, maskFlags, vlanSelectors],
-  ...[droppedProvisioning, systemMounts, shortKubeconfig],
+  ...[droppedProvisioning, systemMounts, movedContainerdSettings, shortKubeconfig],
 ];
 
 /** Start of the warning for a missing `talosctl`. */

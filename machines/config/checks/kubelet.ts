@@ -3,8 +3,10 @@
  * Source: github.com/kubernetes/kubernetes: pkg/kubelet/apis/config/validation/validation.go and
  * pkg/kubelet/eviction/helpers.go (`ParseThresholdConfig`).
  */
+
 import { minorNumber } from "../../../config/compatibility.ts";
 import { suggestion } from "../../../config/suggest.ts";
+import { talosHas } from "../../../config/talos-versions.ts";
 import { olderForm } from "../forms/versions.ts";
 import { settingAt } from "../patches/stack-patches.ts";
 import { kubeletFields, secondsOf } from "./kubelet-fields.ts";
@@ -74,8 +76,10 @@ export const kubeletConflicts: Check = (subject) => {
     findings.push(...conflict(places, `contradicts maxParallelImagePulls: ${pulls}`, "set maxParallelImagePulls to 1"));
   }
 
-  const low = Number(get("imageGCLowThresholdPercent", "image-gc-low-threshold") ?? 80);
-  const high = Number(get("imageGCHighThresholdPercent", "image-gc-high-threshold") ?? 85);
+  const hasThreshold = entriesAt(subject.main, config).some(([key]) => /^imageGC\w+ThresholdPercent$/.test(key));
+  const isLowered = talosHas(subject.release.talos, "lowerImageThresholds") && !hasThreshold;
+  const low = Number(get("imageGCLowThresholdPercent", "image-gc-low-threshold") ?? (isLowered ? 65 : 80));
+  const high = Number(get("imageGCHighThresholdPercent", "image-gc-high-threshold") ?? (isLowered ? 75 : 85));
   if (low >= high) {
     const places = ["High", "Low"].flatMap((side) => [
       `${flags}.image-gc-${side.toLowerCase()}-threshold`,

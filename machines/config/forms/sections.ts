@@ -57,7 +57,7 @@ export const nodeKind = "KubeNodeConfig";
 
 /**
  * Talos 1.15 generates these documents instead of `cluster.etcd`, which it still accepts. Orrery reads them, and always
- * writes the older keys. Source: github.com/siderolabs/talos, 987903dc (before v1.15.0): pkg/machinery/config/types/etcd.
+ * writes the older keys. Source: github.com/siderolabs/talos, v1.15.0: pkg/machinery/config/types/etcd.
  */
 export const etcdSection: Section = {
   olderKeys: ["cluster.etcd"],

@@ -21,7 +21,7 @@ const files = globSync(
   [
     "{catalogue,components,examples,machines,operations,stacks}/**/*.ts",
     "examples/*/Pulumi.*.yaml",
-    "config/compatibility.ts",
+    "config/{compatibility,talos-versions}.ts",
     "model/defaults/images.ts",
     "cli/init/templates.ts",
   ],
@@ -53,6 +53,8 @@ const notPinned = [
   "components/downstream-clusters/crossplane/placeholders.ts 0.990801.0",
   "components/downstream-clusters/crossplane/placeholders.ts v0.990802.0",
   "config/compatibility.ts 0.0.0",
+  "config/talos-versions.ts 1.14.9",
+  `config/talos-versions.ts ${firstRelease.talos}`,
   "operations/sdk-patches/supported-sdk.ts 3.279.0",
   "stacks/guards/references/reassigned-addresses.ts 1.18.2",
   "stacks/guards/references/reassigned-addresses.ts 1.20.0",

@@ -1,5 +1,7 @@
 /** The configurations come from `talosctl` 1.14, with etcd's settings moved to where the source of Talos 1.15 has them. */
+
 import assert from "node:assert/strict";
+import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import { parse, stringify } from "yaml";
 import { locateNodes } from "../../../../cli/import/found-nodes.ts";
 import { describeCluster, type StackFile } from "../../../../cli/import/stack-file.ts";
@@ -13,9 +15,11 @@ import type { Plain } from "../../../../machines/config/patches/stack-patches.ts
 import { generate } from "../../../../machines/config/talosctl-generate.ts";
 import { rebootsOn } from "../../../../operations/configuration/boot-settings.ts";
 import { changedValues } from "../../../../operations/configuration/changed-values.ts";
+import { editedConfiguration } from "../../../../operations/configuration/edited-configuration.ts";
 import { publicRecord } from "../../../../operations/configuration/public-values.ts";
 import type { NodeDetails } from "../../../../operations/import/running-node.ts";
 import { secretsBundleOf } from "../../../../operations/import/secrets-bundle.ts";
+import { createAuthority, extendCertificate } from "../../../../operations/rotation/client-certificate.ts";
 import { projectFolder } from "../../../../setup/places.js";
 import { document } from "../../machines/config/planned.ts";
 
@@ -83,6 +87,20 @@ describe("the etcd documents of Talos 1.15", function () {
   it("need a release with their Talos", async () => {
     await assert.rejects(imported(newer(), "v1.15.0"), /`talos: v1\.15\.0` and/);
     await assert.rejects(imported(newer(), "v1.16.0"), /`talos: v1\.16\.0`, `allowNewerTalos: true` and/);
+  });
+
+  it("can come with P-384 keys, but not with a post-quantum Talos CA", () => {
+    const withAuthority = (crt: string, key: string) =>
+      editedConfiguration(newer(), (main) => main.setIn(["machine", "ca"], { crt, key }));
+    const { crt, key } = createAuthority("talos", "v1.15.0");
+    assert.deepEqual(parse(secretsBundleOf(withAuthority(crt, key), "cp1")).certs.os, { crt, key });
+    const { publicKey } = generateKeyPairSync("ml-dsa-65");
+    const quantum = extendCertificate(
+      { raw: new X509Certificate(atob(crt)).raw, publicKey } as X509Certificate,
+      key,
+      1,
+    );
+    assert.throws(() => secretsBundleOf(withAuthority(quantum, key), "cp1"), /post-quantum.*--with-pqc=false/);
   });
 
   it("stop an import that would change etcd", () => {

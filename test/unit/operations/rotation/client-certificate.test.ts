@@ -3,11 +3,18 @@ import { X509Certificate } from "node:crypto";
 import { createAuthority, issueCertificate, privateKeyOf } from "../../../../operations/rotation/client-certificate.ts";
 
 describe("the issuer of certificates", () => {
-  for (const [api, label] of Object.entries({ talos: "ED25519", kubernetes: "EC" })) {
-    it(`creates an authority for ${api}, and a client that OpenSSL accepts`, () => {
-      const authority = createAuthority(api);
+  for (const [talos, api, label, curve] of [
+    ["v1.14.9", "talos", "ED25519", undefined],
+    ["v1.14.9", "kubernetes", "EC", "prime256v1"],
+    ["v1.15.0", "talos", "EC", "secp384r1"],
+    ["v1.15.0", "kubernetes", "EC", "secp384r1"],
+  ] as const) {
+    it(`creates an authority for ${api} on Talos ${talos}, and a client that OpenSSL accepts`, () => {
+      const authority = createAuthority(api, talos);
       const ca = new X509Certificate(atob(authority.crt));
       assert.deepEqual([ca.ca, ca.subject, ca.verify(ca.publicKey)], [true, `O=${api}`, true]);
+      assert.equal(ca.publicKey.asymmetricKeyDetails?.namedCurve, curve);
+      if (curve === "secp384r1") assert.equal(ca.signatureAlgorithm, "ecdsa-with-SHA384");
       assert.ok(atob(authority.key).startsWith(`-----BEGIN ${label} PRIVATE KEY-----`));
 
       // From 2050 on, times have another encoding.
