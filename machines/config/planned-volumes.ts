@@ -32,7 +32,7 @@ function volumesIn(documents: readonly Plain[]): Plain[] {
   return volumes.filter(({ name }) => volumes.findLast((each) => each.name === name)?.$patch !== "delete");
 }
 
-export interface Mount {
+interface Mount {
   folder: string;
   /** False for a directory, a share, or a volume that selects the system disk. */
   isOnDataDisk: boolean;

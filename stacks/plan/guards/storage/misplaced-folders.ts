@@ -23,7 +23,7 @@ export interface FolderCluster {
   settingOf: (addon: string, setting: string, value: readonly string[]) => string;
 }
 
-export interface MisplacedFolder {
+interface MisplacedFolder {
   /** Names of the nodes that would have the data on their system disk. */
   nodes: string[];
   risk: string;
