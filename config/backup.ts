@@ -20,12 +20,16 @@ export const ageKey = z
     error: "one key; write several keys as a list: [age1..., age1...]",
     abort: true,
   })
-  .refine((key) => !key.startsWith("age1pq1"), {
-    error: "an X25519 key; post-quantum keys are not supported, so create a pair with age-keygen, without -pq",
-    abort: true,
-  })
-  .regex(/^age1[02-9ac-hj-np-z]{58}$/, { error: expectedKey, abort: true })
+  .regex(/^age1([02-9ac-hj-np-z]{58}|pq1[02-9ac-hj-np-z]{1952})$/, { error: expectedKey, abort: true })
   .refine(hasChecksum, "a public key with a correct checksum; copy it again from age-keygen -y <file>");
+
+export const keysOfOneKind =
+  "either only post-quantum keys (age1pq1...) or only classic ones, which age-keygen -pq=false creates";
+
+/** age refuses to mix the kinds, because a classic key would undo the protection of a post-quantum one. */
+export function isOneKind(keys: readonly string[]): boolean {
+  return new Set(keys.map((key) => key.startsWith("age1pq1"))).size < 2;
+}
 
 /** Settings that the site and the add-on talos-backup have in common. */
 export const bucketSettings = z.strictObject({
@@ -59,7 +63,7 @@ export const bucketSettings = z.strictObject({
    * Your age public key (from `age-keygen`), which encrypts the snapshots. With a list, any of the matching private
    * keys can decrypt them. Keep the private keys outside the cluster and the state.
    */
-  publicKey: z.union([ageKey, z.array(ageKey).min(1)]),
+  publicKey: z.union([ageKey, z.array(ageKey).min(1).refine(isOneKind, keysOfOneKind)]),
   /** Allows a key that an earlier `up` has removed from `publicKey`. Remove it afterwards. @default false */
   allowRetiredKeys: z.boolean().optional(),
   /** Hours between two snapshots. After two missed ones, an alert fires. @default 1 */

@@ -66,13 +66,10 @@ export function readIdentities(file: string | undefined, env = process.env): str
     throw new UsageError("--key must be the path of a file from age-keygen");
   }
   const text = file === undefined ? env.ORRERY_BACKUP_KEY : readText(file);
-  const keys = text?.match(/AGE-SECRET-KEY-1[0-9A-Z]{58}\b/g);
+  const keys = text?.match(/AGE-SECRET-KEY-(PQ-)?1[0-9A-Z]{58}\b/g);
   if (keys) return keys;
   if (file === undefined && !text) {
     throw new UsageError("the snapshot is encrypted with age; add --key <file>, or set ORRERY_BACKUP_KEY");
   }
-  const found = text?.includes("AGE-SECRET-KEY-PQ-1")
-    ? "only has a post-quantum key, which Orrery does not use for backups; use the private key of backup.publicKey"
-    : "has no age private key";
-  throw new UsageError(`${file ?? "ORRERY_BACKUP_KEY"} ${found}, which starts with AGE-SECRET-KEY-1`);
+  throw new UsageError(`${file ?? "ORRERY_BACKUP_KEY"} has no age private key, which starts with AGE-SECRET-KEY-`);
 }

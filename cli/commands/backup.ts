@@ -1,4 +1,4 @@
-import { ageKey, exampleKey } from "../../config/backup.ts";
+import { ageKey, exampleKey, isOneKind, keysOfOneKind } from "../../config/backup.ts";
 import { keysIn } from "../../config/public-keys.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand } from "../command-line/command.ts";
@@ -53,6 +53,7 @@ settings. If etcd has lost quorum, it copies the database from a control plane n
       const expected = each === exampleKey ? "your own key" : ageKey.safeParse(each).error?.issues[0]?.message;
       if (expected) throw new UsageError(`--public-key must be ${expected}`);
     }
+    if (!isOneKind(keysIn(key))) throw new UsageError(`--public-key must have ${keysOfOneKind}`);
   },
   async run({ names: [cluster], options }) {
     const [{ openTerminal }, { backupLines, fullBackup }, { interruptible, report }] = await Promise.all([

@@ -1,7 +1,7 @@
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import talosBackup from "../../catalogue/addons/talos-backup/talos-backup.ts";
 
-export const ownBackupKey: string = await generateIdentity();
+export const ownBackupKey: string = await generateX25519Identity();
 
 /** Settings of talos-backup that `up` accepts. */
 export const ownBackupSettings = {

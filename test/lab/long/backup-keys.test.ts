@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { saveRecoveryFile, withSite } from "../../../cli/backup/recovery-file.ts";
 import { withOutputs } from "../../../cli/recover/prune-state.ts";
 import { findExposures } from "../../../cli/recovery-file/exposure.ts";
@@ -27,7 +27,7 @@ describe("the backup key of one of two clusters", function () {
   let key: string;
 
   before(async () => {
-    key = await generateIdentity();
+    key = await generateX25519Identity();
     bucket.publicKey = await identityToRecipient(key);
     await site.deploy("luna");
     site.addStack("terra");
@@ -90,7 +90,7 @@ describe("a retired backup key", function () {
 
   it("opens nothing that an old checkout saves, and is only deployed again on request", async () => {
     const old = readFileSync(await addBucket(site), "utf8");
-    const keys = [await generateIdentity(), await generateIdentity()];
+    const keys = [await generateX25519Identity(), await generateX25519Identity()];
     site.edit("luna", (config) => Object.assign(config, { controlPlanes: { count: 1 }, workers: {}, addons: {} }));
     await site.deploy("luna");
     // Version 1.2 had no such output.

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { driftOf } from "../days/conditions.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { startVms, stopVms, withLab } from "../support/outside-pulumi.ts";
@@ -43,7 +43,7 @@ describe("commands for a downstream cluster", () => {
   const recover = `recover --key ${key} --yes`;
 
   before(async () => {
-    const identity = await generateIdentity();
+    const identity = await generateX25519Identity();
     writeFileSync(key, identity);
     const publicKey = await identityToRecipient(identity);
     const backup = { endpoint: "https://s3.example.net", bucket: "backups", accessKeyId: "orrery", publicKey };

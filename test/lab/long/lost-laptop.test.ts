@@ -13,7 +13,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { Decrypter, generateIdentity, identityToRecipient } from "age-encryption";
+import { Decrypter, generateX25519Identity, identityToRecipient } from "age-encryption";
 import { fitsSalt } from "../../../cli/backend/any-salt.ts";
 import { savedTokens, saveToken } from "../../../cli/project/saved-access.ts";
 import { type RecoveryFile, seal, unseal } from "../../../cli/recovery-file/archive.ts";
@@ -26,7 +26,7 @@ import { projectFolder } from "../../../setup/places.js";
 import { TestSite } from "../support/site.ts";
 import { checkOutput } from "../support/unexpected-output.ts";
 
-const key = await generateIdentity();
+const key = await generateX25519Identity();
 const publicKey = await identityToRecipient(key);
 
 describe("a site whose laptop is lost", function () {
@@ -127,7 +127,7 @@ describe("a site whose laptop is lost", function () {
   it("changes nothing with a wrong key, a damaged or foreign file, or without a confirmation", async () => {
     loseLaptop();
     assert.match(
-      await orrery(1, "recover --yes", { ORRERY_BACKUP_KEY: await generateIdentity() }),
+      await orrery(1, "recover --yes", { ORRERY_BACKUP_KEY: await generateX25519Identity() }),
       /it was encrypted for another key/,
     );
     const changed = async (change: Partial<RecoveryFile>) =>
@@ -242,7 +242,7 @@ describe("a site whose laptop is lost", function () {
     const earlier = files();
     const lastOld = earlier.findLast((name) => !name.includes("unrelated")) ?? assert.fail();
     const stolen = await unseal("", bucket.read(lastOld) ?? assert.fail(), [key]);
-    const newKey = await generateIdentity();
+    const newKey = await generateX25519Identity();
     const newPublicKey = await identityToRecipient(newKey);
     const withNewKey = { ORRERY_BACKUP_KEY: newKey };
 

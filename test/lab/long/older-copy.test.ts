@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { types } from "../../../model/resource-types.ts";
 import { serialIn } from "../../../model/serial.ts";
 import { oneNodeSite } from "../support/common-sites.ts";
@@ -167,7 +167,7 @@ describe("an older copy of a cluster's state", function () {
 
   it("is replaced by `recover --state-only`, although Pulumi has written it later", async () => {
     const [key, saved] = ["key.txt", "saved.tar.age"].map((name) => join(site.folder, name));
-    const identity = await generateIdentity();
+    const identity = await generateX25519Identity();
     writeFileSync(key, identity);
     await orrery(0, `backup --to ${saved} --public-key ${await identityToRecipient(identity)}`);
     const latest = serial();

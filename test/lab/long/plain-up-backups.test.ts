@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { unseal } from "../../../cli/recovery-file/archive.ts";
 import { deployedOf } from "../../../cli/state/deployed.ts";
 import { readStackFiles } from "../../../config/load.ts";
@@ -14,7 +14,7 @@ import { addProgram } from "../../support/add-program.ts";
 import { TestSite } from "../support/site.ts";
 import { checkOutput } from "../support/unexpected-output.ts";
 
-const key = await generateIdentity();
+const key = await generateX25519Identity();
 const publicKey = await identityToRecipient(key);
 
 describe("backups that plain `pulumi up` sets up", function () {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { parse, stringify } from "yaml";
 import { mergeValues } from "../../../catalogue/merge.ts";
 import { commandsIn, labCommandsOf, sectionOf, stepsIn } from "../../support/page-commands.ts";
@@ -31,7 +31,7 @@ describe(`a new user who follows ${section}`, function () {
   it("gets a file back after destroying its node's VM, with the steps that status prints", async () => {
     const [application, fill, lose, repair, check] = stepsIn(sectionOf(section));
     await type(labCommandsOf("docs/first-cluster.md").filter((command) => command.includes(" init ")));
-    const publicKey = await identityToRecipient(await generateIdentity());
+    const publicKey = await identityToRecipient(await generateX25519Identity());
     const { backup } = settingsIn(sectionOf("docs/backups.md#set-up-backups"));
     addSettings("shared", "orrery:shared", { backup: { ...backup, publicKey } });
     addSettings("luna", "orrery:cluster", settingsIn(application));

@@ -1,7 +1,7 @@
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { runFolder } from "../../support/run-folder.ts";
 
 interface Site {
@@ -12,7 +12,7 @@ interface Site {
 /** Returns the first key that any worker has generated, so that sites with a bucket can have the same files. */
 async function keyOfRun(): Promise<string> {
   const file = join(runFolder(), "backup-keys");
-  appendFileSync(file, `${await generateIdentity()}\n`);
+  appendFileSync(file, `${await generateX25519Identity()}\n`);
   return readFileSync(file, "utf8").replace(/\n.*/s, "");
 }
 

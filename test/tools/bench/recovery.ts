@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { parseDocument } from "yaml";
 import { loseEverything } from "../../lab/support/recovery-site.ts";
 import { measureRun } from "./measured-run.ts";
@@ -23,7 +23,7 @@ export async function measureRecovery(folder: string, nodes = 6): Promise<Recove
     content.setIn(["config", name === stack ? "orrery:cluster" : "orrery:shared", ...path.split(".")], value);
     writeFileSync(file, String(content));
   };
-  const key = await generateIdentity();
+  const key = await generateX25519Identity();
   const publicKey = await identityToRecipient(key);
   set("shared", "backup", { endpoint: "https://s3.example.net", bucket: "backups", accessKeyId: "orrery", publicKey });
   set(stack, "domain", "example.net");

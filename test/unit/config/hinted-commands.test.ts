@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { commandTable, loadCommands } from "../../../cli/dispatch/command-table.ts";
 import { parseCall, splitCommand, unknownCommand } from "../../../cli/dispatch/parser.ts";
 import {
@@ -30,7 +30,7 @@ const samples: Samples = {
 
 /** Values for the placeholders that the parser checks. */
 const placeholders: Record<string, string> = {
-  "<key>": await identityToRecipient(await generateIdentity()),
+  "<key>": await identityToRecipient(await generateX25519Identity()),
   "<time>": "2026-01-02T03:04:05Z",
 };
 

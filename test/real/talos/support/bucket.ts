@@ -11,7 +11,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { createServer } from "node:tls";
-import { generateIdentity, identityToRecipient } from "age-encryption";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import type { TestSite } from "../../../lab/support/site.ts";
 import { startWeed } from "../../../support/s3.ts";
 import { privateAuthority } from "./private-authority.ts";
@@ -71,7 +71,7 @@ export async function startBucket(folder: string, secretKey: string): Promise<Ou
 export async function startBucketOf(site: TestSite): Promise<OutsideBucket> {
   const [key, secret] = [join(site.folder, "key.txt"), join(site.folder, "secret.txt")];
   if (!existsSync(key)) {
-    writeFileSync(key, await generateIdentity());
+    writeFileSync(key, await generateX25519Identity());
     writeFileSync(secret, randomUUID());
   }
   const started = await startBucket(join(site.folder, "bucket"), readFileSync(secret, "utf8"));

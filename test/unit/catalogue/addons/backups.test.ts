@@ -100,12 +100,8 @@ describe("catalogue: backups", () => {
     }
     assert.doesNotMatch(errorFor({ publicKey: [`# created\n${key}`] }), new RegExp(key.slice(16, 26)));
     const postQuantum = await identityToRecipient(await generateHybridIdentity());
-    for (const publicKey of [postQuantum, [postQuantum]]) {
-      assert.match(
-        errorFor({ publicKey }),
-        /^.{0,200}expected an X25519 key; post-quantum keys are not supported.*-pq/,
-      );
-    }
+    const classic = await identityToRecipient(key);
+    assert.match(errorFor({ publicKey: [postQuantum, classic] }), /^.{0,400}only post-quantum keys .* -pq=false/);
     assert.match(errorFor({ publicKey: `age1${"q".repeat(58)}` }), /expected a public key with a correct checksum/);
     assert.equal(
       errorFor({ endpoint: "s3.example.net", bucket: "Home-Backups" }),

@@ -4,7 +4,9 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { zstdCompressSync } from "node:zlib";
-import { generateX25519Identity, identityToRecipient } from "age-encryption";
+import { Decrypter, generateHybridIdentity, generateX25519Identity, identityToRecipient } from "age-encryption";
+import { readIdentities } from "../../../../cli/backup/snapshot-source.ts";
+import { ageKey } from "../../../../config/backup.ts";
 import { sha256 } from "../../../../machines/tools/checksums.ts";
 import { exposedWarnings } from "../../../../operations/backup/exposed-snapshots.compat.ts";
 import { identityOf, passwordOf } from "../../../../operations/backup/identity.ts";
@@ -36,6 +38,28 @@ describe("files with an etcd snapshot", () => {
 
   it("opens those with the cluster's password, and those with the password of earlier versions", async () => {
     for (const password of ["own", oldPassword]) assert.ok(snapshot.equals(await opened(encrypted("file", password))));
+  });
+
+  it("opens what Orrery 2.0 has encrypted with age-encryption 0.3.1, for a key and for a password", async () => {
+    const key = "AGE-SECRET-KEY-1RVUZYYSE4CRGJ4MEAVKCCK7C6FK6HU43LH6WZYMMRXESKVDRT5ZSCCZQU4";
+    const forKey =
+      "YWdlLWVuY3J5cHRpb24ub3JnL3YxCi0+IFgyNTUxOSBocEZCRmtCV1d6VHh2d1ZBVHdWMm44UUhKdWY0MTZVN2Y0bnhsN09xY2tRClZ2M2JNaHNpOVdyMWs4cEhzTTZOQ1lQR0NsWnJ4dWNITjJNMk5Hb2xIZVEKLS0tIG11Rk11ckdpL0FKWE9TZmRrSDRvRk92SmlNMDJGRDVJd3oxWXhhM3VJNWcKuugzWSmtybFVtSx8/SpZO1MZXPLqxGlKfgJIW/alFcW4UMv0VvyeWBzUCbIsv12FmmTz9EJNsaAOm+7iblMN3fFhcFzMne73/Br2cHb5pYVMyTGM";
+    writeFileSync(join(folder, "old.age"), forKey, "base64");
+    assert.deepEqual((await opened(join(folder, "old.age"), [key])).subarray(0, 512), Buffer.alloc(512));
+    const forPassword =
+      "YWdlLWVuY3J5cHRpb24ub3JnL3YxCi0+IHNjcnlwdCBmQnFxT0dMaHYwSmVIWCsrNVZwaEtRIDEwCjZYOW1RZlAxSmNxWWdMZjN5WlhaWDkvMmZBTGdnYWVZbWEyTFg3TU9VQzQKLS0tIDBUWVdFN080UytlWGdzaVU0L1hHYUV6T1dUQ3N2ejd6aXJHTTl5N3ZQbDQKeZk3uACgwkeF1WcNBzawlReOQ3slEyxnn2tPqH+YDZQNqiWc0xQT";
+    const decrypter = new Decrypter();
+    decrypter.addPassphrase("own");
+    assert.equal(await decrypter.decrypt(Buffer.from(forPassword, "base64"), "text"), "objects");
+  });
+
+  it("opens one for a post-quantum key, which age-keygen 1.4 creates by default", async () => {
+    const [plain, file] = [join(folder, "a.snap"), join(folder, "a.snap.age")];
+    const key = await generateHybridIdentity();
+    writeFileSync(plain, snapshot);
+    await encrypt(plain, file, ageKey.parse(await identityToRecipient(key)));
+    const identities = readIdentities(undefined, { ORRERY_BACKUP_KEY: `# created: today\n${key}\n` });
+    assert.ok(snapshot.equals(await opened(file, identities)));
   });
 
   it("opens one for several keys with each of them", async () => {
