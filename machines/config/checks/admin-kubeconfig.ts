@@ -19,6 +19,6 @@ export const shortKubeconfig: Check = (subject) => {
   if (!seconds || seconds > noticeDays * 86_400) return [];
   return findingAt(subject, key, {
     message: `also limits Orrery's own kubeconfig, which must be valid for more than ${noticeDays * 24}h`,
-    hint: `remove it from the patch, and use \`${orrery("credentials <cluster> <name>")}\` for short-lived kubeconfigs`,
+    hint: `remove it from the patch, and use \`${orrery("credentials <cluster> <colleague>")}\` for short-lived kubeconfigs`,
   });
 };

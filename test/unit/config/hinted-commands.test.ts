@@ -31,6 +31,7 @@ const samples: Samples = {
 /** Values for the placeholders that the parser checks. */
 const placeholders: Record<string, string> = {
   "<key>": await identityToRecipient(await generateX25519Identity()),
+  "<colleague>": "ada",
   "<time>": "2026-01-02T03:04:05Z",
 };
 
