@@ -32,8 +32,10 @@ export default defineAddon({
   chart: {
     repository: "oci://ghcr.io/projectcapsule/charts",
     name: "capsule-proxy",
-    version: chartVersionFor("kubernetes", { "1.31": "0.13.1", "1.33": "0.14.0" }),
+    version: chartVersionFor("kubernetes", { "1.31": "0.13.1", "1.33": "0.16.0" }),
   },
+  // Each version belongs to the Capsule with the same minor version.
+  kubernetes: { "0.13": { from: "1.31" }, "0.14 - 0.16": { from: "1.33" } },
   namespace: { name: namespace, podSecurity: "restricted" },
   movable: true,
   settings,

@@ -5,6 +5,7 @@ import type { ClusterFacts } from "../../model/facts.ts";
 import { acmeIssuer, acmeSettings, cloudflareToken } from "../acme.ts";
 import { acmeServerCheck } from "../acme-check.ts";
 import { chartVersionFor, defineAddon, deployments, type KubernetesObject, type Problem } from "../addon.ts";
+import { inRange } from "../charts/version-range.ts";
 import { authorityNeed } from "../common-needs.ts";
 import { budgetValues, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
 import { gatewayApiNeed, gatewayNeed } from "../routes.ts";
@@ -59,14 +60,25 @@ export default defineAddon({
   chart: {
     repository: "https://charts.jetstack.io",
     name: "cert-manager",
-    version: chartVersionFor("kubernetes", { "1.31": "v1.19.6", "1.33": "v1.21.4" }),
+    version: chartVersionFor("kubernetes", {
+      "1.31": "v1.19.6",
+      "1.32": "v1.20.5",
+      "1.33": "v1.21.4",
+      "1.34": "v1.22.0",
+    }),
   },
   kubernetes: {
     "1.18": { from: "1.29", to: "1.33" },
     "1.19": { from: "1.31", to: "1.35" },
     "1.20": { from: "1.32", to: "1.35" },
     "1.21": { from: "1.33", to: "1.36" },
+    "1.22": { from: "1.34", to: "1.38" },
   },
+  // Source: cert-manager.io/docs/releases/upgrading/upgrading-1.21-1.22.
+  stepWarning: (from, to) =>
+    inRange(from, "<1.22") && inRange(to, ">=1.22")
+      ? "from 1.22 on, ECDSA certificates without privateKey.size get P-384 keys when they are renewed, and the webhook rejects duplicate DNS names"
+      : undefined,
   namespace: { name: namespace, podSecurity: "restricted" },
   namespaceReason: "other add-ons read its certificate authorities there",
   settings,

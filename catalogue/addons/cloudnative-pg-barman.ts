@@ -7,7 +7,7 @@ export default defineAddon({
     "https://github.com/cloudnative-pg/charts, plugin-barman-cloud-v0.7.0 (0.13.0): charts/plugin-barman-cloud/values.yaml, templates/",
     "https://github.com/cloudnative-pg/plugin-barman-cloud, v0.13.0: web/docs/installation.mdx: needs cert-manager, and the namespace of the operator",
   ],
-  chart: { repository: "https://cloudnative-pg.github.io/charts", name: "plugin-barman-cloud", version: "0.7.0" },
+  chart: { repository: "https://cloudnative-pg.github.io/charts", name: "plugin-barman-cloud", version: "0.9.0" },
   namespace: { name: "cnpg-system", podSecurity: "restricted" },
   movable: true,
   // The plugin's own manifest has another Deployment than its chart.

@@ -57,7 +57,7 @@ export default defineAddon({
   chart: {
     repository: "https://kubernetes-sigs.github.io/cluster-api-operator",
     name: "cluster-api-operator",
-    version: "0.28.0",
+    version: "0.30.1",
   },
   namespace: { name: namespace, podSecurity: "baseline" },
   settings,

@@ -34,7 +34,7 @@ export default defineAddon({
     "https://github.com/siderolabs/talos, v1.11.5: cluster.coreDNS; internal/app/machined/pkg/controllers/k8s/internal/k8stemplates/coredns.go: its Deployment coredns and Service kube-dns, IPv4 first",
     "https://github.com/siderolabs/talos, v1.11.5 and v1.13.0: internal/app/machined/pkg/controllers/k8s/manifest_apply.go: existing objects are neither changed nor deleted",
   ],
-  chart: { repository: "https://coredns.github.io/helm", name: "coredns", version: "1.46.2" },
+  chart: { repository: "https://coredns.github.io/helm", name: "coredns", version: "1.50.10" },
   namespace: { name: "kube-system" },
   namespaceReason: "it is a part of the cluster itself",
   settings,

@@ -25,7 +25,7 @@ export default defineAddon({
     "https://github.com/crossplane-contrib/function-auto-ready, v0.7.0: package/crossplane.yaml",
     "https://github.com/crossplane-contrib/provider-kubernetes, v1.2.1: package/crossplane.yaml, package/crds/, examples/namespaced/provider/",
   ],
-  chart: { repository: "https://charts.crossplane.io/stable", name: "crossplane", version: "2.3.4" },
+  chart: { repository: "https://charts.crossplane.io/stable", name: "crossplane", version: "2.5.0" },
   // Source: crossplane/docs, guides/upgrade-to-crossplane-v2.md.
   upgradePath: { up: "minor", down: "minor" },
   namespace: { name: "crossplane-system", podSecurity: "baseline" },

@@ -76,7 +76,7 @@ const byCilium = chartVersionFor("cilium", {
 });
 
 /** Versions for Gateway API v1.6. From 1.9 on, Lua extensions only run with `enableLua`. */
-const byKubernetes = chartVersionFor("kubernetes", { "1.33": "v1.9.3", "1.34": "v1.10.0" });
+const byKubernetes = chartVersionFor("kubernetes", { "1.33": "v1.9.5", "1.34": "v1.10.1" });
 
 const chart = {
   repository: "oci://docker.io/envoyproxy",

@@ -66,13 +66,14 @@ export default defineAddon({
   chart: {
     repository: "https://fluxcd-community.github.io/helm-charts",
     name: "flux2",
-    version: chartVersionFor("kubernetes", { "1.31": "2.16.4", "1.33": "2.18.3", "1.34": "2.19.1" }),
+    version: chartVersionFor("kubernetes", { "1.31": "2.16.4", "1.33": "2.18.3", "1.34": "2.19.1", "1.35": "2.20.0" }),
   },
-  // These charts have Flux 2.6, 2.8 and 2.9.
+  // These charts have Flux 2.6, 2.8, 2.9 and 2.10.
   kubernetes: {
     "2.16": { from: "1.31", to: "1.33" },
     "2.18": { from: "1.33", to: "1.35" },
     "2.19": { from: "1.34", to: "1.36" },
+    "2.20": { from: "1.35" },
   },
   // Source: fluxcd.io/blog/2026/06/flux-v2.9.0.
   stepWarning: (from, to) =>

@@ -33,7 +33,7 @@ export default defineAddon({
   sources: [
     "https://github.com/harvester/charts, release: charts/harvester-csi-driver 0.1.31: values.yaml, templates/",
   ],
-  chart: { repository: "https://charts.harvesterhci.io", name: "harvester-csi-driver", version: "0.1.31" },
+  chart: { repository: "https://charts.harvesterhci.io", name: "harvester-csi-driver", version: "0.1.36" },
   // Talos exempts the namespace from pod security, and the driver mounts volumes for all pods.
   namespace: { name: "kube-system" },
   settings,

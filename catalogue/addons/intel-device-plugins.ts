@@ -19,7 +19,7 @@ const settings = z.strictObject({
 const chart = {
   repository: "https://intel.github.io/helm-charts",
   name: "intel-device-plugins-operator",
-  version: "0.36.0",
+  version: "0.37.3",
 };
 const drivers = ["siderolabs/i915", "siderolabs/xe"];
 const gpuLabel = "intel.feature.node.kubernetes.io/gpu";

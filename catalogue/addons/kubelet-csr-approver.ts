@@ -19,7 +19,7 @@ export default defineAddon({
   chart: {
     repository: "https://postfinance.github.io/kubelet-csr-approver",
     name: "kubelet-csr-approver",
-    version: "1.2.14",
+    version: "1.3.0",
   },
   namespace: { name: "kube-system" },
   namespaceReason: "it is a part of the cluster itself",

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { valueAt } from "../../config/schema-tree.ts";
 import { listAt } from "../../machines/config/patches/stack-patches.ts";
 import { nodesForPods } from "../../model/scheduling.ts";
-import { type ClusterFacts, defineAddon, type NodePlan, type Values } from "../addon.ts";
+import { type ClusterFacts, chartVersionFor, defineAddon, type NodePlan, type Values } from "../addon.ts";
 import { fixedFolder, nodeFolder, nodeFolderPath, storageClass } from "../common-needs.ts";
 import { missingExtensions } from "../extensions.ts";
 import { replicaCheck, settingsCheck, usualSettings } from "../longhorn-checks.ts";
@@ -56,7 +56,11 @@ export default defineAddon({
     "https://github.com/longhorn/website, content/docs/1.12.1/references/settings.md: node drain policy",
   ],
   // Versions up to 1.11 do not support dual-stack clusters.
-  chart: { repository: "https://charts.longhorn.io", name: "longhorn", version: "1.12.1" },
+  chart: {
+    repository: "https://charts.longhorn.io",
+    name: "longhorn",
+    version: chartVersionFor("kubernetes", { "1.31": "1.12.2", "1.34": "1.13.1" }),
+  },
   kubernetes: { "1.12": { from: "1.25" }, "1.13": { from: "1.34" } },
   // The manager does not start after another step. Source: longhorn/longhorn-manager, upgrade/util/util.go.
   upgradePath: { up: "minor", down: "none" },

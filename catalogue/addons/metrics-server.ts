@@ -1,4 +1,4 @@
-import { defineAddon } from "../addon.ts";
+import { chartVersionFor, defineAddon } from "../addon.ts";
 import { budgetValues, replicaSettings, replicasOf, spreadOverNodes } from "../placement.ts";
 
 const settings = replicaSettings;
@@ -13,9 +13,9 @@ export default defineAddon({
   chart: {
     repository: "https://kubernetes-sigs.github.io/metrics-server",
     name: "metrics-server",
-    version: "3.13.1",
+    version: chartVersionFor("kubernetes", { "1.31": "3.13.1", "1.34": "3.14.0" }),
   },
-  kubernetes: { "3.13": { from: "1.31" } },
+  kubernetes: { "3.13": { from: "1.31" }, "3.14": { from: "1.34" } },
   namespace: { name: "kube-system" },
   movable: true,
   settings,

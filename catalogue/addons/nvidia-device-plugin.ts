@@ -40,7 +40,7 @@ export default defineAddon({
   chart: {
     repository: "https://nvidia.github.io/k8s-device-plugin",
     name: "nvidia-device-plugin",
-    version: "0.20.0",
+    version: "0.20.2",
   },
   // The plugin accesses devices of the host.
   namespace: { name: "nvidia-device-plugin", podSecurity: "privileged" },

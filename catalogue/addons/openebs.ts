@@ -34,7 +34,7 @@ export default defineAddon({
   chart: {
     repository: "https://openebs.github.io/dynamic-localpv-provisioner",
     name: "localpv-provisioner",
-    version: "4.1.1",
+    version: "4.6.0",
   },
   // Helper pods create and delete folders on the host.
   namespace: { name: "openebs", podSecurity: "privileged" },

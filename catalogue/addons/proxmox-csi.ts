@@ -82,7 +82,7 @@ export default defineAddon({
     // operations/gate/disk-gate.ts explains why nodes are drained before their disks change.
     "https://github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/utils.go: volumes take the first free interface from scsi1 on; pkg/config/config.go: they belong to VM ID 9999",
   ],
-  chart: { repository: "oci://ghcr.io/sergelogvinov/charts", name: "proxmox-csi-plugin", version: "0.5.9" },
+  chart: { repository: "oci://ghcr.io/sergelogvinov/charts", name: "proxmox-csi-plugin", version: "0.5.17" },
   // The node plugin mounts disks for all pods.
   namespace: { name: "csi-proxmox", podSecurity: "privileged" },
   movable: true,

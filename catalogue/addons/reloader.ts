@@ -16,7 +16,7 @@ export default defineAddon({
     "https://github.com/stakater/Reloader, chart-v2.2.16 (v1.4.21): deployments/kubernetes/chart/reloader/values.yaml, templates/deployment.yaml",
     "https://github.com/stakater/Reloader, chart-v2.2.16: README.md: Kubernetes 1.19 and newer",
   ],
-  chart: { repository: "https://stakater.github.io/stakater-charts", name: "reloader", version: "2.2.16" },
+  chart: { repository: "https://stakater.github.io/stakater-charts", name: "reloader", version: "2.2.21" },
   namespace: { name: "reloader", podSecurity: "restricted" },
   movable: true,
   settings,

@@ -67,7 +67,7 @@ type Settings = z.output<typeof settings>;
 
 const namespace = "rook-ceph";
 const drivers = ["rook-ceph.rbd.csi.ceph.com", "rook-ceph.cephfs.csi.ceph.com"];
-const chart = { repository: "https://charts.rook.io/release", name: "rook-ceph-cluster", version: "v1.20.7" };
+const chart = { repository: "https://charts.rook.io/release", name: "rook-ceph-cluster", version: "v1.20.11" };
 
 /** The chart's names for its snapshot classes, by the key of their values. */
 const snapshotClasses = {

@@ -6,7 +6,7 @@ import { inRange } from "../charts/version-range.ts";
 import { replicasOf, tolerationsOf } from "../placement.ts";
 import { chartVersionOf } from "../versions/chart-version.ts";
 
-const chart = { repository: "https://charts.rook.io/release", name: "rook-ceph", version: "v1.20.7" };
+const chart = { repository: "https://charts.rook.io/release", name: "rook-ceph", version: "v1.20.11" };
 
 export default defineAddon({
   description: "operator for Ceph storage; rook-ceph-cluster creates the cluster on the nodes' disks",
@@ -19,10 +19,10 @@ export default defineAddon({
   ],
   chart,
   kubernetes: {
-    "1.17": { from: "1.28", to: "1.32" },
-    "1.18": { from: "1.29", to: "1.33" },
+    "1.17": { from: "1.28", to: "1.33" },
+    "1.18": { from: "1.29", to: "1.34" },
     "1.19": { from: "1.30", to: "1.35" },
-    "1.20": { from: "1.31", to: "1.36" },
+    "1.20": { from: "1.31", to: "1.37" },
   },
   breakingVersions: [
     {

@@ -28,7 +28,7 @@ export default defineAddon({
     "https://github.com/piraeusdatastore/helm-charts, snapshot-controller-5.2.0: charts/snapshot-controller/values.yaml, templates/; the project itself has no chart",
     "https://github.com/piraeusdatastore/helm-charts, snapshot-controller-5.2.0: Chart.yaml: Kubernetes 1.25 and newer, controller v8.6.0",
   ],
-  chart: { repository: "https://piraeus.io/helm-charts", name: "snapshot-controller", version: "5.2.0" },
+  chart: { repository: "https://piraeus.io/helm-charts", name: "snapshot-controller", version: "5.4.1" },
   namespace: { name: "kube-system" },
   movable: true,
   settings,

@@ -18,7 +18,8 @@ export default defineAddon({
     "https://github.com/projectsveltos/register-mgmt-cluster, main.go: SveltosCluster mgmt in the namespace mgmt",
     "https://projectsveltos.github.io/sveltos/: the namespace must be projectsveltos",
   ],
-  chart: { repository: "https://projectsveltos.github.io/helm-charts", name: "projectsveltos", version: "1.14.0" },
+  // From 1.19 on, its Helm rejects a schema that refers to a URL, as that of Zitadel's chart does.
+  chart: { repository: "https://projectsveltos.github.io/helm-charts", name: "projectsveltos", version: "1.18.4" },
   namespace: { name: "projectsveltos", podSecurity: "baseline" },
   namespaceReason: "Orrery creates its objects there",
   settings,

@@ -30,7 +30,7 @@ export default defineAddon({
   sources: [
     "https://github.com/cert-manager/trust-manager, v0.24.0: deploy/charts/trust-manager (values.yaml, Chart.yaml: Kubernetes 1.25 and newer, CRD of Bundle)",
   ],
-  chart: { repository: "https://charts.jetstack.io", name: "trust-manager", version: "v0.24.0" },
+  chart: { repository: "https://charts.jetstack.io", name: "trust-manager", version: "v0.26.0" },
   // Reads its sources from cert-manager's namespace.
   namespace: { name: "cert-manager", podSecurity: "restricted" },
   movable: true,

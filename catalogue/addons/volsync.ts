@@ -15,7 +15,7 @@ export default defineAddon({
     "https://github.com/backube/volsync, v0.16.0: helm/volsync/values.yaml, templates/, README.md: needs the snapshot controller",
     "https://github.com/backube/volsync, v0.16.0: helm/volsync/Chart.yaml: every Kubernetes 1 from 1.20 on",
   ],
-  chart: { repository: "https://backube.github.io/helm-charts", name: "volsync", version: "0.16.0" },
+  chart: { repository: "https://backube.github.io/helm-charts", name: "volsync", version: "0.17.0" },
   // Movers run in the namespaces of the volumes.
   namespace: { name: "volsync-system", podSecurity: "restricted" },
   movable: true,

@@ -13,6 +13,7 @@ import { namespacesOf } from "../plan/namespaces.ts";
 import { inWave, serverSideDiff } from "./argocd.ts";
 import { isOci } from "./delivered.ts";
 import { yamlText } from "./manifests.ts";
+import { schemaOptions } from "./remote-schemas.ts";
 import { factAnnotations } from "./sveltos-cluster.ts";
 import {
   type ClusterSelector,
@@ -136,7 +137,7 @@ function chartSource(addon: AddonPlan, facts: ClusterFacts): Record<string, unkn
     repoURL: isOci(chart) ? chart.repository.slice("oci://".length) : chart.repository,
     chart: chart.name,
     targetRevision: chart.version,
-    helm: { releaseName: name, values: chartText(addon, facts) },
+    helm: { releaseName: name, values: chartText(addon, facts), ...schemaOptions(chart) },
   };
 }
 

@@ -6,11 +6,13 @@
  * `SkipDryRunOnMissingResource`), docs/user-guide/sync-waves.md, docs/operator-manual/health.md. The same fields are in
  * 3.2, which the catalogue pins.
  */
+
 import { annotated } from "../../model/annotated.ts";
 import { isPruneDisabled } from "../../operations/observed/gitops-objects.ts";
 import { partOf } from "../../operations/observed/origin.ts";
 import type { KubernetesObject } from "../addon.ts";
 import { type DeliveredAddon, type DeliveredChart, isOci } from "./delivered.ts";
+import { schemaOptions } from "./remote-schemas.ts";
 
 export const engineNamespace = "argocd";
 
@@ -61,7 +63,7 @@ export function argoApplication(addon: DeliveredChart): KubernetesObject {
         repoURL: isOci(chart) ? chart.repository.slice("oci://".length) : chart.repository,
         chart: chart.name,
         targetRevision: chart.version,
-        helm: { releaseName: addon.name, valuesObject: addon.values },
+        helm: { releaseName: addon.name, valuesObject: addon.values, ...schemaOptions(chart) },
       },
       destination: { server: "https://kubernetes.default.svc", namespace: addon.namespace },
       syncPolicy: {

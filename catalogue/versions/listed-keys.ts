@@ -10,5 +10,7 @@ export function hasListedKeys(addon: Versioned, version: string, facts: ClusterF
   if (!addon.chart) return true;
   const listed = listedVersions[addon.name] ?? sourceVersion(addon, facts);
   const isReleased = version === versionInDefaults(addon, withDefaults(facts, newestDefaults));
-  return version === listed || (isReleased && minorOf(version) === minorOf(listed));
+  // The lists keep the keys of these charts, which most sites run.
+  const isEarlier = !listedVersions[addon.name] && version === versionInDefaults(addon, withDefaults(facts, "v2.0"));
+  return version === listed || isEarlier || (isReleased && minorOf(version) === minorOf(listed));
 }

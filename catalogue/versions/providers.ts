@@ -44,7 +44,7 @@ function provider(kind: Provider["kind"], objectName: string, version: string, p
 }
 
 export const commonProviders: readonly Provider[] = [
-  provider("CoreProvider", "cluster-api", "v1.14.2", "kubernetes-sigs/cluster-api"),
+  provider("CoreProvider", "cluster-api", "v1.14.5", "kubernetes-sigs/cluster-api"),
   provider("BootstrapProvider", "talos", "v0.6.12", "siderolabs/cluster-api-bootstrap-provider-talos"),
   provider("ControlPlaneProvider", "talos", "v0.5.13", "siderolabs/cluster-api-control-plane-provider-talos"),
 ];

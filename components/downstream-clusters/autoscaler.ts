@@ -20,7 +20,7 @@ import { isAutoscaled } from "../../model/machine-groups.ts";
 export const autoscalerChart = {
   repository: "https://kubernetes.github.io/autoscaler",
   name: "cluster-autoscaler",
-  version: "9.59.0",
+  version: "9.61.0",
 } as const;
 
 /** Latest autoscaler for each Kubernetes version. All of them support v1beta2 of Cluster API. */

@@ -11,7 +11,7 @@ config:
         image: { source: factory }
         # Renovate proposes newer versions of the charts that are named here.
         charts:
-          reloader: 2.2.16
+          reloader: 2.2.21
 
     # A bucket outside the house for etcd, the listed volumes and the recovery file: docs/backups.md.
     backup:

@@ -4,25 +4,25 @@ import { type DefaultsFacts, defaultsOf, releasedVersions } from "./defaults.ts"
 
 /** With the tags of the defaults `next`. */
 export const images: Readonly<Record<ImageName, string>> = {
-  cloudflared: "docker.io/cloudflare/cloudflared:2026.8.2",
-  curl: "docker.io/curlimages/curl:8.21.0",
+  cloudflared: "docker.io/cloudflare/cloudflared:2026.12.2",
+  curl: "docker.io/curlimages/curl:8.24.0",
   "external-dns": "registry.k8s.io/external-dns/external-dns:v0.21.0",
-  "function-auto-ready": "xpkg.crossplane.io/crossplane-contrib/function-auto-ready:v0.7.0",
+  "function-auto-ready": "xpkg.crossplane.io/crossplane-contrib/function-auto-ready:v0.7.6",
   "function-go-templating": "xpkg.crossplane.io/crossplane-contrib/function-go-templating:v0.12.2",
   kubectl: "docker.io/alpine/kubectl:1.35.4",
   minio: "docker.io/pgsty/minio:RELEASE.2026-08-04T00-00-00Z",
   "minio-client": "docker.io/pgsty/mc:RELEASE.2026-09-16T00-00-00Z",
-  openbao: "quay.io/openbao/openbao:2.6.6",
+  openbao: "quay.io/openbao/openbao:2.7.4",
   "postgres-client": "docker.io/library/postgres:17.11-alpine3.24",
-  powerdns: "docker.io/powerdns/pdns-auth-50:5.0.7",
+  powerdns: "docker.io/powerdns/pdns-auth-50:5.0.11",
   "provider-helm": "xpkg.crossplane.io/crossplane-contrib/provider-helm:v1.4.0",
   "provider-kubernetes": "xpkg.crossplane.io/crossplane-contrib/provider-kubernetes:v1.2.1",
   // Based on Alpine, so it has a shell.
   rclone: "docker.io/rclone/rclone:1.71.2",
-  seaweedfs: "docker.io/chrislusf/seaweedfs:4.55",
+  seaweedfs: "docker.io/chrislusf/seaweedfs:4.60",
   // A build of the main branch. The last release sends checksums that several S3 services refuse.
   "talos-backup": "ghcr.io/siderolabs/talos-backup:v0.1.0-beta.3-10-gb9fd478",
-  "vault-k8s": "docker.io/hashicorp/vault-k8s:1.7.2",
+  "vault-k8s": "docker.io/hashicorp/vault-k8s:1.7.7",
   zitadel: "ghcr.io/zitadel/zitadel:v4.23.2",
   "zitadel-kubectl": "docker.io/alpine/k8s:1.35.6",
 };

@@ -150,6 +150,10 @@ export const fixes: Readonly<Record<string, Fix>> = {
       mentions(plan.downstream?.interfaces, "close-registration") ||
       withAddon("crossplane-helm", (addon) => mentions(addon, "close-registration"))(plan),
   },
+  zitadelSchema: {
+    text: "zitadel: its Application skips the schema of the chart, which Argo CD 3.6.6 and later can't read. No pod restarts",
+    concerns: withAddon("zitadel", ({ delivery }) => delivery === "argocd"),
+  },
   zitadelSignUp: {
     text: 'zitadel: a new instance has registration disabled, and Zitadel restarts once. This one keeps its login settings, so disable "User Registration allowed" in its console',
     concerns: withAddon("zitadel"),

@@ -86,8 +86,8 @@ export default defineAddon({
   description: "continuous delivery from a Git repository with Argo CD",
   tested: "process",
   sources: [
-    "https://github.com/argoproj/argo-helm, argo-cd-9.3.7 (3.2), argo-cd-10.1.1 (3.4) and argo-cd-10.4.0 (3.5): charts/argo-cd/values.yaml",
-    "https://github.com/argoproj/argo-cd, v3.4.7 and v3.5.1: docs/operator-manual/tested-kubernetes-versions.md",
+    "https://github.com/argoproj/argo-helm, argo-cd-9.3.7 (3.2), argo-cd-10.1.1 (3.4), argo-cd-10.4.0 (3.5) and argo-cd-10.21.3 (3.6): charts/argo-cd/values.yaml",
+    "https://github.com/argoproj/argo-cd, v3.4.19 and v3.6.7: docs/operator-manual/tested-kubernetes-versions.md",
     "https://github.com/argoproj-labs/argocd-agent, acb60cd: install/kubernetes/argo-cd/: principal and agents use Redis",
     "https://argo-cd.readthedocs.io/en/stable/operator-manual/declarative-setup/: Application, repository Secret",
     "https://github.com/argoproj/argo-cd, v3.2.3: docs/operator-manual/health.md (health of Application), user-management/index.md (oidc.config), rbac.md, applicationset/Generators-Git.md",
@@ -95,21 +95,19 @@ export default defineAddon({
   chart: {
     repository: "https://argoproj.github.io/argo-helm",
     name: "argo-cd",
-    version: chartVersionFor("kubernetes", { "1.31": "9.3.7", "1.32": "10.1.1", "1.36": "10.4.0" }),
+    version: chartVersionFor("kubernetes", { "1.31": "9.3.7", "1.32": "10.2.2", "1.33": "10.11.7", "1.34": "10.21.3" }),
   },
   kubernetes: {
     // Argo CD 3.2
     "9.1 - 9.3": { from: "1.31", to: "1.34" },
     // Argo CD 3.3 or 3.4
-    "9.4 - 10.1": { from: "1.32", to: "1.35" },
+    "9.4 - 10.2.2": { from: "1.32", to: "1.35" },
     // Argo CD 3.5
-    "10.3 - 10.11": { from: "1.33", to: "1.36" },
+    "10.2.3 - 10.11": { from: "1.33", to: "1.36" },
+    // Argo CD 3.6
+    "10.12 - 10.21": { from: "1.34", to: "1.37" },
   },
-  // Source: argoproj/argo-cd, v3.5.1: docs/operator-manual/upgrading/3.4-3.5.md, and issue 29068.
-  stepWarning: (from, to) =>
-    compareVersions(from, "10.3") < 0 && compareVersions(to, "10.3") >= 0
-      ? `from 3.5 on, Argo CD renders charts with Helm 4, which treats null values differently and needs insecureOCIForceHttp for registries without TLS; to postpone the upgrade, set charts.argocd to ${from} in the release`
-      : undefined,
+  stepWarning,
   namespace: { name: namespace, podSecurity: "restricted" },
   namespaceReason: "Orrery creates its objects there",
   settings,
@@ -398,4 +396,16 @@ function appOfFolders(facts: ClusterFacts, chosen: Settings): KubernetesObject {
       },
     },
   };
+}
+
+/** Sources: argoproj/argo-cd, v3.6.7: docs/operator-manual/upgrading/3.4-3.5.md and 3.5-3.6.md, and issue 29068. */
+function stepWarning(from: string, to: string): string | undefined {
+  const notes = Object.entries({
+    "10.2.3":
+      "from 3.5 on, Argo CD renders charts with Helm 4, which treats null values differently and needs insecureOCIForceHttp for registries without TLS",
+    "10.20.9":
+      "from 3.6.6 on, your Applications need helm.skipSchemaValidation for a chart whose schema refers to a URL",
+  }).flatMap(([first, note]) => (compareVersions(from, first) < 0 && compareVersions(to, first) >= 0 ? note : []));
+  if (notes.length === 0) return undefined;
+  return `${notes.join("; ")}; to postpone the upgrade, set charts.argocd to ${from} in the release`;
 }

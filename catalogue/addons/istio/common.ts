@@ -3,7 +3,9 @@
  * this order: definitions, control plane, CNI plugin and ztunnel, the proxy of each node.
  */
 
-const istioVersion = "1.31.4";
+import { chartVersionFor } from "../../addon.ts";
+
+const istioVersion = chartVersionFor("kubernetes", { "1.32": "1.31.6", "1.33": "1.32.2" });
 
 /**
  * Values of the webhook that validates Istio's resources, in the two charts that contain it. By default it accepts
@@ -28,7 +30,8 @@ export function istioEntry({ name, folder }: { name: string; folder: string }, .
     chart: { repository: "https://blob.istio.io/istio-release/charts", name, version: istioVersion },
     kubernetes: {
       "1.29": { from: "1.31", to: "1.35" },
-      "1.30 - 1.31": { from: "1.32", to: "1.36" },
+      "1.30": { from: "1.32", to: "1.36" },
+      "1.31": { from: "1.32", to: "1.37" },
       "1.32": { from: "1.33", to: "1.37" },
     },
     // Source: istio/istio.io, docs/setup/upgrade/in-place.

@@ -85,7 +85,7 @@ export default defineAddon({
   chart: {
     repository: "https://prometheus-community.github.io/helm-charts",
     name: "kube-prometheus-stack",
-    version: "88.5.3",
+    version: "97.3.1",
   },
   // The node exporter reads the host's network, processes and file systems.
   namespace: { name: namespace, podSecurity: "privileged" },

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { type Problem, problemIf } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { dnsName } from "../../../config/values.ts";
-import { earlierTag, imageParts } from "../../../model/defaults/images.ts";
+import { earlierTag, imageParts, imageVersion } from "../../../model/defaults/images.ts";
 import type { ClusterFacts } from "../../../model/facts.ts";
 import { nodesForPods } from "../../../model/scheduling.ts";
 import { untrustedNamesProblem } from "../../acme.ts";
@@ -63,7 +63,7 @@ const settings = z.strictObject({
 type Settings = z.output<typeof settings>;
 
 const { name, tlsSecret, setUpMap, unsealSecret, adminSecret } = openbaoNames;
-const chart = { repository: "https://openbao.github.io/openbao-helm", name: "openbao", version: "0.29.6" };
+const chart = { repository: "https://openbao.github.io/openbao-helm", name: "openbao", version: "0.30.9" };
 
 export default defineAddon({
   description: "secret store with certificate authority and injector, highly available, with integrated storage",
@@ -75,7 +75,12 @@ export default defineAddon({
     "https://github.com/argoproj/argo-cd, v3.2.3: docs/user-guide/diffing.md",
   ],
   chart,
-  kubernetes: { "0.29": { from: "1.30" } },
+  kubernetes: { "0.29 - 0.30": { from: "1.30" } },
+  // Source: openbao/openbao, v2.7.4: CHANGELOG.md.
+  stepWarning: (from, to) =>
+    inRange(from, "<0.30") && inRange(to, ">=0.30")
+      ? "OpenBAO 2.7 needs plugins for LDAP, Kerberos, RADIUS, and seals with PKCS#11 or a cloud's KMS; if you use any of them, install those first"
+      : undefined,
   // An older server may be unable to read the data. Source: openbao/openbao, v2.6.2, upgrade guide.
   upgradePath: { up: "any", down: "patch" },
   namespace: { name, podSecurity: "restricted" },
@@ -175,13 +180,15 @@ function hasChart(facts: ClusterFacts, range: string): boolean {
 }
 
 /**
- * A tag of the release applies to any chart. The default only replaces the image of the one chart whose OpenBAO is known
- * to be an earlier patch: with another, it could be a downgrade or an unwanted upgrade. The user's own repository may
+ * A tag of the release applies to any chart. The default only replaces the image of a chart whose OpenBAO is known to
+ * be no newer, and of the same minor version: with another, it could be a downgrade or an unwanted upgrade. The user's own repository may
  * have neither tag.
  */
 function patchedImage(facts: ClusterFacts, overrides: unknown, key: "image" | "agentImage"): Values {
   const isOwn = ["registry", "repository", "tag"].some((part) => valueAt(overrides, [key, part]));
-  const isPatched = hasChart(facts, "=0.29.6") && !earlierTag("openbao", facts);
+  const isPatched =
+    hasChart(facts, inRange(imageVersion("openbao", facts), "<2.7") ? "=0.29.6" : "=0.30.9") &&
+    !earlierTag("openbao", facts);
   const applies = !isOwn && (isPatched || facts.release.imageTags?.openbao !== undefined);
   return applies ? { [key]: { tag: imageParts("openbao", facts).tag } } : {};
 }

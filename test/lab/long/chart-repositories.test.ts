@@ -40,7 +40,7 @@ describe("a cluster while all chart repositories are down", () => {
   it("has the charts of the first up", () => {
     assert.deepEqual(site.read(`${archives}/SHA256SUMS`).match(/\S+\.tgz/g), [
       "cilium-1.20.5.tgz",
-      "coredns-1.46.2.tgz",
+      "coredns-1.50.10.tgz",
       "gateway-api-1.6.1.tgz",
       "spegel-0.7.4.tgz",
     ]);
@@ -68,19 +68,19 @@ describe("a cluster while all chart repositories are down", () => {
     assert.deepEqual(
       failure?.causes.map(({ message }) => message),
       [
-        "add-on reloader: cannot download chart reloader 2.2.16: https://stakater.github.io/stakater-charts/index.yaml: HTTP status 503; retry when https://stakater.github.io/stakater-charts is available, or copy the archive to vendor/charts/reloader-2.2.16.tgz",
+        "add-on reloader: cannot download chart reloader 2.2.21: https://stakater.github.io/stakater-charts/index.yaml: HTTP status 503; retry when https://stakater.github.io/stakater-charts is available, or copy the archive to vendor/charts/reloader-2.2.16.tgz",
       ],
     );
   });
 
   it("rejects a changed archive", async () => {
     choose({});
-    writeFileSync(join(site.folder, archives, "coredns-1.46.2.tgz"), "tampered");
+    writeFileSync(join(site.folder, archives, "coredns-1.50.10.tgz"), "tampered");
     const { failure } = await run("preview luna");
     assert.deepEqual(
       failure?.causes.map(({ message }) => message),
       [
-        "add-on coredns: vendor/charts/coredns-1.46.2.tgz does not match its checksum in vendor/charts/SHA256SUMS; restore the file from Git, or delete it to download it again",
+        "add-on coredns: vendor/charts/coredns-1.50.10.tgz does not match its checksum in vendor/charts/SHA256SUMS; restore the file from Git, or delete it to download it again",
       ],
     );
   });

@@ -9,7 +9,10 @@ import { defaultsSite } from "../../support/defaults-site.ts";
 describe("the defaults of rendered files", () => {
   const site = defaultsSite();
   const edit = (values = {}) =>
-    site.cluster("a", { addons: { flux: true, "istio-base": { delivery: "flux", values } } });
+    site.cluster("a", {
+      addons: { flux: true, "istio-base": { delivery: "flux", values } },
+      acceptRisks: { "ISTIO-SECURITY-2026-011": true },
+    });
   const states = async (work) => ({
     isKnown: true,
     value: await work(async (stack) => site.deployed.get(stack) ?? deployedIn({})),

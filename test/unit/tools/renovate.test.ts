@@ -38,6 +38,8 @@ function foundIn(file: string, managers = customManagers) {
 
 /** Limits, examples and placeholders. */
 const notPinned = [
+  "catalogue/addons/argocd/argocd.ts 10.2.3",
+  "catalogue/addons/argocd/argocd.ts 10.20.9",
   "catalogue/addons/cilium/announcing-nodes.ts 1.20.2",
   "catalogue/addons/cilium/announcing-nodes.ts 1.21.0",
   "catalogue/addons/cilium/upgrade-compatibility.ts 1.20.0",
@@ -45,7 +47,7 @@ const notPinned = [
   "catalogue/addons/gateway-api/version.ts 1.6.1",
   "catalogue/delivery/argocd-downstream.ts 1.0.0",
   "catalogue/plan/own-sources.ts 1.2.3",
-  "examples/home/Pulumi.shared.yaml 2.2.16",
+  "examples/home/Pulumi.shared.yaml 2.2.21",
   "examples/own-flux/Pulumi.luna.yaml 31.0.1",
   "examples/own-flux/Pulumi.luna.yaml 0.49.0",
   "catalogue/versions/providers.ts 0.6.12",

@@ -49,6 +49,7 @@ describe("the way to the newest defaults", () => {
     "cloudnative-pg": true,
     crossplane: true,
     "istio-base": true,
+    "kube-prometheus-stack": true,
     longhorn: true,
     openbao: { settings: { replicas: 1 } },
     "rook-ceph": true,

@@ -57,7 +57,7 @@ describe("the hints during a raise of the defaults", () => {
       deploy(name, { defaults: newestDefaults });
       const goal = site.version("a", name);
       const [major, minor] = goal.split(".");
-      const published = [3, 2, 1].map((back) => `${major}.${minor - back}.1`);
+      const published = [3, 2, 1].map((back) => `${major}.${minor - back}.99`);
       deploy(name, { charts: { [name]: published[0] } });
       const deployed = new Map(site.deployed);
       deploy(name, { defaults: newestDefaults });

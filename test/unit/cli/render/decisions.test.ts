@@ -33,6 +33,8 @@ describe("the open decisions of render", () => {
   });
 
   it("include the readers of a login that the files have opened to every account", () => {
+    // The chart of older defaults needs a separate decision.
+    site.release({ charts: { "kube-prometheus-stack": "97.3.1" } });
     const define = (more = {}) => {
       const login = { issuer: "https://auth.example.net", clientId: "7", ...more };
       const monitoring = { delivery: "flux", settings: { login } };

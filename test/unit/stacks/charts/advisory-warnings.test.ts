@@ -64,7 +64,7 @@ describe("warnings about security faults", () => {
   it("stay while the cluster or Git is behind the state, also for one chart of a group", () => {
     site.cluster("a", { addons: { ...storage, seaweedfs: true, "istio-base": true, istiod: true } });
     const inGit = site.plan("a").addons.flatMap(({ objects }) => objects);
-    site.release({ defaults: "v1.5" });
+    site.release({ defaults: "v2.1" });
     site.up("a");
     assert.deepEqual([running("seaweedfs"), running("istio-base")], [[], []]);
     assert.match(String(running("seaweedfs", { inGit })), /version 4.18 .* not deployed yet$/);

@@ -243,7 +243,7 @@ describe("limits of charts", () => {
     assert.deepEqual(warningsOf(cluster), []);
     assert.deepEqual(warningsOf(cluster, { kubernetes: "1.36.8", cilium: "1.19.11" }).sort(), [
       "add-on cilium: version 1.19.11 supports Kubernetes 1.32 to 1.35, not 1.36.8; for that, use version 1.20",
-      "add-on istio-base: version 1.29.10 supports Kubernetes 1.31 to 1.35, not 1.36.8; for that, use version 1.30 - 1.31 or 1.32",
+      "add-on istio-base: version 1.29.10 supports Kubernetes 1.31 to 1.35, not 1.36.8; for that, use version 1.30 or 1.31 or 1.32",
       "add-on rook-ceph: version v1.19.10 supports Kubernetes 1.30 to 1.35, not 1.36.8; for that, use version 1.20",
     ]);
     assert.deepEqual(warningsOf({}, { kubernetes: "1.37.4", cilium: "1.99.0" }), []);
@@ -260,7 +260,7 @@ describe("limits of charts", () => {
     const plan = planCluster("sol", site, { target: "repository" });
     assert.deepEqual(
       limitWarnings(plannedCharts(plan)).filter((text) => text.includes("supports")),
-      ["add-on media/capsule: version 0.13.1 supports Kubernetes 1.31 to 1.35, not 1.36.8; for that, use version 0.14"],
+      ["add-on media/capsule: version 0.13.1 supports Kubernetes 1.31 to 1.35, not 1.36.8; for that, use version 0.14 - 0.15 or 0.16"],
     );
     assert.match(
       (await checkChartSteps("sol", plan, deployedIn({})).then(problemIn)) ?? "",

@@ -232,3 +232,5 @@ home:
   objects/1/spec/source/repoURL: https://git.example.net/home/clusters.git
   objects/1/spec/source/path: clusters/home/apps
   objects/1/spec/syncPolicy/automated/allowEmpty: null
+sol with v2.1:
+  chart/version: 10.21.3

@@ -84,3 +84,5 @@ home:
   values/extraManifests/0/spec/ports: null
   values/extraManifests/0/spec/maxUnavailable: 1
   values/extraManifests/1: null
+sol with v2.1:
+  chart/version: 0.16.0

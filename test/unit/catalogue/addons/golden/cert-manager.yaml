@@ -166,3 +166,5 @@ home:
         api-token: "{value}"
 sol with v2.0:
   chart/version: v1.21.4
+sol with v2.1:
+  chart/version: v1.22.0

@@ -62,3 +62,5 @@ home:
   objects/0/metadata/namespace: network
   secrets/0/namespace: network
   secrets/0/keys/credentials.json: '{"AccountTag":"0123456789abcdef0123456789abcdef","TunnelID":"6ff42ae2-765d-4adf-8112-31c55c1551ef","TunnelName":"home","TunnelSecret":"{value}"}'
+sol with v2.1:
+  values/image/tag: 2026.12.2

@@ -74,3 +74,7 @@ sol:
 luna: {}
 terra: {}
 home: {}
+sol with v2.1:
+  chart/version: 0.30.1
+  objects/0/spec/version: v1.14.5
+  objects/0/spec/fetchConfig/url: https://github.com/kubernetes-sigs/cluster-api/releases/v1.14.5/core-components.yaml

@@ -93,3 +93,5 @@ home:
   values/service/clusterIPs/0: 10.43.0.10
   values/service/clusterIPs/1: null
   values/service/ipFamilyPolicy: SingleStack
+sol with v2.1:
+  chart/version: 1.50.10

@@ -66,3 +66,6 @@ sol:
 luna: {}
 terra: {}
 home: {}
+sol with v2.1:
+  chart/version: 2.5.0
+  objects/0/spec/package: xpkg.crossplane.io/crossplane-contrib/function-auto-ready:v0.7.6

@@ -170,3 +170,5 @@ home:
       name: public-wildcard-example-net
 sol with v1.5:
   chart/version: v1.10.0
+sol with v2.1:
+  chart/version: v1.10.1

@@ -72,3 +72,5 @@ home:
   objects/1/spec/path: ./clusters/home/flux/platform
 sol with v1.5:
   chart/version: 2.19.1
+sol with v2.1:
+  chart/version: 2.20.0

@@ -31,3 +31,5 @@ sol:
 luna: {}
 terra: {}
 home: {}
+sol with v2.1:
+  chart/version: 0.1.36

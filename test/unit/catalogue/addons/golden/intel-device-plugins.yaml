@@ -83,3 +83,6 @@ home:
           nodeLabels:
             intel.feature.node.kubernetes.io/gpu: "true"
       reason: the node has an Intel GPU
+sol with v2.1:
+  chart/version: 0.37.3
+  objects/0/spec/image: intel/intel-gpu-plugin:0.37.3

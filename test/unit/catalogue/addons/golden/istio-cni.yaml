@@ -22,3 +22,5 @@ home:
   values/ambient/ipv6: false
 sol with v1.5:
   chart/version: 1.31.4
+sol with v2.1:
+  chart/version: 1.32.2

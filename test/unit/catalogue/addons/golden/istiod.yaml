@@ -53,3 +53,5 @@ home:
   values/global/multiCluster/clusterName: home
 sol with v1.5:
   chart/version: 1.31.4
+sol with v2.1:
+  chart/version: 1.32.2

@@ -232,3 +232,5 @@ home:
   machine/0/patch/cluster/controllerManager/extraArgs/bind-address: 0.0.0.0
   machine/0/patch/cluster/scheduler/extraArgs/bind-address: 0.0.0.0
   machine/0/patch/cluster/etcd/extraArgs/listen-metrics-urls: http://0.0.0.0:2381
+sol with v2.1:
+  chart/version: 97.3.1

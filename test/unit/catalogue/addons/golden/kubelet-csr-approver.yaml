@@ -45,3 +45,5 @@ home:
   values/providerRegex: ^(home[a-z]{2,6}[0-9]{2,3}|k8s-1|k8s-2|k8s-3|k8s-5|k8s-6|k8s-7|k8s-8|k8s-9)$
   values/providerIpPrefixes/0: 10.0.60.0/24
   values/providerIpPrefixes/1: null
+sol with v2.1:
+  chart/version: 1.3.0

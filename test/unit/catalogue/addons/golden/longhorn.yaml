@@ -48,3 +48,5 @@ sol:
 luna: {}
 terra: {}
 home: {}
+sol with v2.1:
+  chart/version: 1.13.1

@@ -20,3 +20,5 @@ sol:
 luna: {}
 terra: {}
 home: {}
+sol with v2.1:
+  chart/version: 3.14.0

@@ -175,3 +175,6 @@ terra:
   objects/6/spec/template/spec/containers/0/env/2/value: auth/downstream-terra
 home:
   objects/6/spec/template/spec/containers/0/env/2/value: auth/downstream-home
+sol with v2.1:
+  objects/6/spec/template/spec/containers/0/image: docker.io/hashicorp/vault-k8s:1.7.7
+  objects/6/spec/template/spec/containers/0/env/3/value: quay.io/openbao/openbao:2.7.4

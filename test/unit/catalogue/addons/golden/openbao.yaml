@@ -1158,3 +1158,7 @@ home:
         }
       ]
     }
+sol with v2.1:
+  chart/version: 0.30.9
+  values/injector/agentImage/tag: 2.7.4
+  values/server/image/tag: 2.7.4

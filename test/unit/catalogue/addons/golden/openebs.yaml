@@ -42,3 +42,5 @@ luna: {}
 terra: {}
 home:
   namespace/name: openebs-system
+sol with v2.1:
+  chart/version: 4.6.0

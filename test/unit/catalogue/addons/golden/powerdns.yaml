@@ -361,3 +361,7 @@ home:
   objects/1/spec/ipFamilyPolicy: SingleStack
   objects/1/spec/ipFamilies/0: IPv4
   objects/1/spec/ipFamilies/1: null
+sol with v2.1:
+  objects/0/spec/template/spec/initContainers/0/image: docker.io/powerdns/pdns-auth-50:5.0.11
+  objects/0/spec/template/spec/initContainers/2/image: docker.io/powerdns/pdns-auth-50:5.0.11
+  objects/0/spec/template/spec/containers/0/image: docker.io/powerdns/pdns-auth-50:5.0.11

@@ -105,3 +105,5 @@ terra:
   machine/5/nodes/name: terrawk03
 home:
   machine: null
+sol with v2.1:
+  chart/version: 0.5.17

@@ -41,3 +41,5 @@ terra: {}
 home:
   namespace/name: kube-system
   namespace/podSecurity: null
+sol with v2.1:
+  chart/version: 2.2.21

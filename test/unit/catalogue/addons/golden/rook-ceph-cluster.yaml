@@ -132,3 +132,5 @@ home:
   values/cephFileSystemVolumeSnapshotClass/enabled: true
 sol with v1.5:
   chart/version: v1.20.7
+sol with v2.1:
+  chart/version: v1.20.11

@@ -379,3 +379,5 @@ sol with v1.5:
           priorityClassName: system-cluster-critical
           replicas: 2
           tolerations: []
+sol with v2.1:
+  chart/version: v1.20.11

@@ -173,3 +173,5 @@ sol with v1.5:
   objects/4/spec/template/spec/containers/0/image: docker.io/chrislusf/seaweedfs:4.55
   objects/4/spec/template/spec/containers/0/command/12: -master.telemetry=false
   objects/4/spec/template/spec/containers/0/command/13: -s3.port.lance=0
+sol with v2.1:
+  objects/4/spec/template/spec/containers/0/image: docker.io/chrislusf/seaweedfs:4.60

@@ -55,3 +55,5 @@ home:
   objects/1/metadata/annotations/orrery/name: home
   objects/1/metadata/annotations/orrery/endpoint: 10.0.60.10
   objects/1/metadata/annotations/orrery/pods: 10.42.0.0/16
+sol with v2.1:
+  chart/version: 1.18.4

@@ -18,3 +18,5 @@ sol:
 luna: {}
 terra: {}
 home: {}
+sol with v2.1:
+  chart/version: 0.17.0

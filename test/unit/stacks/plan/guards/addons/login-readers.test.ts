@@ -19,8 +19,9 @@ describe("an account without a group", () => {
       argocd: { settings: { repository: { url: "https://git.example.net/a.git" }, login }, values },
       "kube-prometheus-stack": { settings: { login: { ...login } } },
     };
-    // The Zitadel of these defaults needs a separate decision.
-    site.release({ defaults: "v1.8", imageTags: { zitadel: "v4.23.2" } });
+    // The Zitadel and the Grafana of these defaults need separate decisions.
+    const charts = { "kube-prometheus-stack": "97.3.1" };
+    site.release({ defaults: "v1.8", imageTags: { zitadel: "v4.23.2" }, charts });
     site.cluster("a", { domain: "a.example.net", addons });
   };
   const chartValue = (addon: string, ...path: string[]) =>
