@@ -70,11 +70,11 @@ export const advisories: readonly Advisory[] = [
   { chart: "flux", versions: "<2.17", fix: "2.18.3", text: unsupported },
   // Source: istio.io/latest/news: the support for 1.29 ended on 12 October 2026; the bulletins 2026-009 to 2026-011.
   { chart: "istio-base", versions: "<1.30", fix: "1.30.10", text: unsupported },
+  { chart: "istio-base", versions: ">=1.30.0 <1.30.8", fix: "1.30.8", ...plainText },
+  { chart: "istio-base", versions: ">=1.31.0 <1.31.4", fix: "1.31.4", ...plainText },
   { chart: "istio-base", versions: ">=1.30.0 <1.30.10", fix: "1.30.10", ...istioPolicies },
   { chart: "istio-base", versions: ">=1.31.0 <1.31.6", fix: "1.31.6", ...istioPolicies },
   { chart: "istio-base", versions: ">=1.32.0 <1.32.2", fix: "1.32.2", ...istioPolicies },
-  { chart: "istio-base", versions: ">=1.30.0 <1.30.8", fix: "1.30.8", ...plainText },
-  { chart: "istio-base", versions: ">=1.31.0 <1.31.4", fix: "1.31.4", ...plainText },
   // Source: github.com/prometheus-community/helm-charts, charts/kube-prometheus-stack/UPGRADE.md: from 94.x to 95.x.
   {
     chart: "kube-prometheus-stack",

@@ -107,7 +107,7 @@ describe("the way to the newest defaults", () => {
     }
 
     it("takes that patch if the cluster accepts the risk", async () => {
-      deploy({ acceptRisks: { "ISTIO-SECURITY-2026-009": true } });
+      deploy({ acceptRisks: { "ISTIO-SECURITY-2026-011": true } });
       await run("defaults", published);
       assert.equal(site.version("a", "istio-base"), "1.30.7");
     });
