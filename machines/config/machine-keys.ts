@@ -1,11 +1,11 @@
 /** Keys of the machine configuration by path, for suggestions. Talos itself validates the configuration. */
 
-// Source: yaml tags in pkg/machinery/config/types/v1alpha1/v1alpha1_types.go of siderolabs/talos at v1.12.0; v1.11.5 has the same.
+// Source: yaml tags in pkg/machinery/config/types/v1alpha1/v1alpha1_types.go of siderolabs/talos at v1.11.5 to v1.15.0.
 const table: Record<string, string> = {
   machine: `type token ca acceptedCAs certSANs controlPlane kubelet pods network disks install files env time sysctls sysfs registries
     systemDiskEncryption features udev logging kernel seccompProfiles baseRuntimeSpecOverrides nodeLabels nodeAnnotations nodeTaints`,
   "machine.features": `rbac stableHostname kubernetesTalosAPIAccess apidCheckExtKeyUsage diskQuotaSupport kubePrism hostDNS imageCache
-    nodeAddressSortAlgorithm`,
+    nodeAddressSortAlgorithm trustdCheckExtKeyUsage`,
   "machine.install": "disk diskSelector extraKernelArgs image extensions wipe legacyBIOSSupport grubUseUKICmdline",
   "machine.kubelet": `image clusterDNS extraArgs extraMounts extraConfig credentialProviderConfig
     defaultRuntimeSeccompProfileEnabled registerWithFQDN nodeIP skipNodeRegistration disableManifestsDirectory`,

@@ -1,11 +1,11 @@
-import { bootstrap } from "../../../../operations/nodes/bootstrap.ts";
-import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Backup } from "../../../../operations/backup/backup.ts";
 import { bootstrapState } from "../../../../operations/clients/bootstrap-state.ts";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
 import { describeBroken } from "../../../../operations/health/broken-nodes.ts";
+import { bootstrap } from "../../../../operations/nodes/bootstrap.ts";
 import { Restore } from "../../../../operations/restore/restore.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 

@@ -17,6 +17,7 @@ import { rebootsOn } from "../../../../operations/configuration/boot-settings.ts
 import { changedValues } from "../../../../operations/configuration/changed-values.ts";
 import { editedConfiguration } from "../../../../operations/configuration/edited-configuration.ts";
 import { publicRecord } from "../../../../operations/configuration/public-values.ts";
+import { differencesOf, writtenDocuments } from "../../../../operations/import/differences.ts";
 import type { NodeDetails } from "../../../../operations/import/running-node.ts";
 import { secretsBundleOf } from "../../../../operations/import/secrets-bundle.ts";
 import { createAuthority, extendCertificate } from "../../../../operations/rotation/client-certificate.ts";
@@ -87,6 +88,21 @@ describe("the etcd documents of Talos 1.15", function () {
   it("need a release with their Talos", async () => {
     await assert.rejects(imported(newer(), "v1.15.0"), /`talos: v1\.15\.0` and/);
     await assert.rejects(imported(newer(), "v1.16.0"), /`talos: v1\.16\.0`, `allowNewerTalos: true` and/);
+  });
+
+  it("come with further default documents, which become patches", () => {
+    const added = [
+      document("KubePrismConfig", { readinessCheck: true }),
+      document("DiskSMARTConfig", { interval: "30m0s" }),
+      document("WorkloadResourceConfig", { reserved: { memory: "512MiB" } }),
+    ];
+    const running = newer({}, [etcd]).replace("kind: KubePrismConfig\n", "$&readinessCheck: true\n");
+    const text = [running, ...added.slice(1).map((each) => stringify(each))].join("---\n");
+    const patches = differencesOf(writtenDocuments(text), writtenDocuments(older)).map(
+      ({ running }) => running as Plain,
+    );
+    assert.deepEqual(patches, added);
+    assert.deepEqual(patchProblems("patches", patches, { talos: "v1.15.0", hasOtherCni: true }), []);
   });
 
   it("can come with P-384 keys, but not with a post-quantum Talos CA", () => {
