@@ -60,7 +60,8 @@ describe("the scope of the check", () => {
       [
         ["gateway-api", ["home", "luna", "sol", "terra"]],
         ["gateway-api", ["frr"]],
-        ["longhorn", ["frr", "frr with other settings", "home", "luna", "luna with other settings", "sol", "terra"]],
+        ["longhorn", ["home", "luna", "luna with other settings", "sol", "terra"]],
+        ["longhorn", ["frr", "frr with other settings"]],
       ],
     );
   });
@@ -89,7 +90,8 @@ describe("the scope of the check", () => {
       ["luna with one node and IPv6 alone", "1.36.8"],
       ["luna with taints", "1.36.8"],
     ]);
-    const [metrics, volumes] = plannedCharts(casesOf(plans, entriesOf(["metrics-server", "proxmox-csi"]), others));
+    const charts = plannedCharts(casesOf(plans, entriesOf(["metrics-server", "proxmox-csi"]), others));
+    const [metrics, volumes] = [charts[0], charts.at(-1)];
     const valuesIn = (title: string, chart?: PlannedChart) =>
       chart?.uses.find(({ clusters }) => clusters.includes(title))?.values;
     const { node } = valuesIn("luna with taints", volumes) as { node: { tolerations: { key: string }[] } };
@@ -107,8 +109,8 @@ describe("the scope of the check", () => {
   });
 
   it("includes the keys that add-ons list", () => {
-    const [cilium, longhorn] = plannedCharts(casesOf(sol, entriesOf(["cilium", "longhorn"])));
-    assert.deepEqual([cilium?.followsRelease, longhorn?.followsRelease], [true, false]);
+    const [cilium, reloader] = plannedCharts(casesOf(sol, entriesOf(["cilium", "reloader"])));
+    assert.deepEqual([cilium?.followsRelease, reloader?.followsRelease], [true, false]);
     assert.ok(cilium?.valueKeys?.includes("hubble"), String(cilium?.valueKeys));
     const scaler = plannedCharts([], named(sol)).find(({ entry }) => entry === "cluster-autoscaler");
     assert.ok(scaler?.valueKeys?.includes("autoDiscovery"));
