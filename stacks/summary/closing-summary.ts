@@ -38,13 +38,15 @@ export async function withClosingSummary(
   const { verb } = engineCommand();
   const steps = new PlannedSteps();
   let comparison: Comparison | undefined;
-  const show = async (): Promise<void> => {
+  /** @param thrown errors of the program */
+  const show = async (thrown: string[] = []): Promise<void> => {
     const isDestroy = [...record.deletions].some((urn) => chainOf(urn).includes(types.deletionGuard));
     if (isDestroy || verb === "destroy") return;
     const plan = planOf(stack, record, steps.changes(record.deletions), comparison);
     const review: Reports["review"] = { comparison, overrides: plan.overrides, moves: plan.moves };
     void pulumi.log.debug(encodeReport({ kind: "review", review }));
-    const text = summaryOf(plan, comparison !== undefined && record.errors.length === 0);
+    const failure = { causes: [...record.errors, ...thrown.map((message) => ({ message }))] };
+    const text = summaryOf({ ...plan, failure }, comparison !== undefined && record.errors.length === 0);
     if (text) await pulumi.log.info(withoutColorTags(printable(text)));
   };
   const warn = (error: unknown): Promise<void> => pulumi.log.warn(`the summary is incomplete: ${messageOf(error)}`);
@@ -60,10 +62,13 @@ export async function withClosingSummary(
   aroundDeletions(
     () => compare().catch(warn),
     // The last reports still wait for their URNs.
-    () => nextTurn().then(show).catch(warn),
+    () =>
+      nextTurn()
+        .then(() => show())
+        .catch(warn),
   );
   return running.catch((error: unknown) => {
-    void show().catch(warn);
+    void show([messageOf(error)]).catch(warn);
     throw error;
   });
 }
@@ -91,10 +96,13 @@ function planOf(stack: string, record: PreviewRecord, steps: Change[], compariso
   return plan;
 }
 
-/** Returns undefined if there is nothing to report. The program cannot tell that from the preview of a refresh. */
+/**
+ * Returns undefined if there is nothing to report. The program cannot tell that from the preview of a refresh.
+ * It leaves out the error that has ended a preview early, which Pulumi prints beside it.
+ */
 function summaryOf(plan: Plan, isComplete: boolean): string | undefined {
   const lines = [...planLines(plan, isComplete, "ORRERY_VERBOSE=1"), ...findingLines(plan)];
-  if (lines.length === 0) return undefined;
+  if (lines.length === 0 && !isRefused(plan)) return undefined;
   const counts = isComplete && plan.changes.length > 0 ? countChanges(plan.changes, true) : undefined;
   // The changes leave out components, but Pulumi counts those of the releases.
   const hasNewVersions = plan.comparison && changedReleases(plan.comparison).length > 0;

@@ -97,9 +97,9 @@ describe("plain Pulumi with a deployed cluster", function () {
     assert.equal(await summaryOf(() => program({ folder })), "x: 1 to delete\n  - delete  step own");
   });
 
-  it("reports a guard that ends the preview, without counts", async () => {
+  it("reports a guard that ends the preview, without counts and without repeating its error", async () => {
     const summary = await summaryOf(() => program({ folder }), { replace: ["**::x-secrets"] });
-    assert.match(summary, /^x: the change is refused\n.*refused: .*cannot be replaced.*x: failed with/s);
+    assert.match(summary, /^x: the change is refused\s*x: failed with .*cannot be replaced/s);
   });
 
   it("has no summary for a destroy", async () => {
