@@ -7,7 +7,9 @@
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/source_eval.go (`SignalAndWaitForShutdown`, `Cancel`).
  */
 import { AsyncResource } from "node:async_hooks";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import { inlineRun } from "./run-store.ts";
 
 interface Monitor {
   signalAndWaitForShutdown(request: unknown, answer: (...result: unknown[]) => void): void;
@@ -24,4 +26,20 @@ export function aroundDeletions(before: () => Promise<void>, after: () => Promis
   const end = AsyncResource.bind(after);
   monitor.signalAndWaitForShutdown = (request, answer) =>
     void before().then(() => signal(request, (...result) => void end().then(() => answer(...result))));
+}
+
+/**
+ * Keeps the engine from deleting anything if an inline update gets an error from now on. The SDK only fails such a
+ * program after the deletions, which include each resource whose registration has failed. A preview deletes nothing,
+ * and logs its refusals as errors.
+ */
+export function deleteNothingAfterErrors(): void {
+  const store = inlineRun();
+  const monitor = pulumi.runtime.getMonitor() as Partial<Monitor> | undefined;
+  const signal = monitor?.signalAndWaitForShutdown?.bind(monitor);
+  if (!store || !monitor || !signal || pulumi.runtime.isDryRun()) return;
+  const errors = store.logErrorCount;
+  // Rejections are reported after the microtasks that cause them.
+  monitor.signalAndWaitForShutdown = (request, answer) =>
+    void nextTurn().then(() => (store.logErrorCount === errors ? signal(request, answer) : answer(null)));
 }

@@ -9,6 +9,8 @@ import type { ResourceTransform } from "@pulumi/pulumi";
 export interface RunStore {
   /** Set when a call to the engine fails because of the connection. */
   terminated?: boolean;
+  /** Number of logged errors, which include the unhandled rejections of an inline program. */
+  logErrorCount?: number;
   /** Calls that the SDK waits for before a program ends. */
   settings?: { rpcDone: Promise<unknown> };
   /** Functions that the engine can call. */

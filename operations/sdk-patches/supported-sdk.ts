@@ -52,6 +52,7 @@ const ofInlinePrograms: Reliance[] = [
     code: [/\brun\(call, callback\)/, /\(this\.program\)/, /withLocalStorage\b/, /process\.on\("unhandledRejection"/],
   },
   { file: "runtime/settings.js", name: "getMonitor", code: [/grpcClientOptions/] },
+  { file: "log/index.js", name: "hasErrors", code: [/\.logErrorCount\b/] },
 ];
 
 /** Code that the other patches rely on. A change of it cannot delete anything, so it only causes a warning. */

@@ -7,6 +7,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import { deleteNothingAfterErrors } from "./end-of-plan.ts";
 import { hideLaterRejections, withoutStackTrace } from "./failed-calls.ts";
 import { lostEngine } from "./lost-engine.ts";
 import { isMocked } from "./mock-monitor.ts";
@@ -53,6 +54,8 @@ export function registerAllResources<T>(build: () => Promise<T>): Promise<T> {
     await waitForRPCs();
     // Rejections are reported after the microtasks that cause them.
     await new Promise(setImmediate);
+    // The user's program can add resources after this has returned.
+    deleteNothingAfterErrors();
     return outputs;
   }).finally(() => waitingRuns.delete(store));
 }

@@ -1,0 +1,96 @@
+/** Inline programs with the SDK's own server. The engine deletes what is not registered as soon as it gets the signal. */
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { createRequire } from "node:module";
+import { promisify } from "node:util";
+import { Server, ServerCredentials } from "@grpc/grpc-js";
+
+const require = createRequire(import.meta.url);
+const { EngineService } = require("@pulumi/pulumi/proto/engine_grpc_pb.js");
+const { ResourceMonitorService } = require("@pulumi/pulumi/proto/resource_grpc_pb.js");
+
+/** Runs each case as a stack of its name, one after the other, and prints their results. */
+const script = `
+  import { setTimeout as sleep } from "node:timers/promises";
+  import * as pulumi from "@pulumi/pulumi";
+  import { LanguageServer } from "@pulumi/pulumi/automation/server.js";
+  import language from "@pulumi/pulumi/proto/language_pb.js";
+  import { holdProgram } from "../../../../operations/sdk-patches/held-program.ts";
+  import { guardRegistrations } from "../../../../operations/sdk-patches/registrations.ts";
+  import { registerAllResources } from "../../../../operations/sdk-patches/whole-program.ts";
+
+  const thing = (name, value) => new pulumi.CustomResource("test:index:Thing", name, { value });
+  const orrery = (onRegistered) => registerAllResources(async () => {
+    guardRegistrations({ problemOf: ({ urn }) => (urn.endsWith("::refused") ? "it is refused" : undefined), noteId() {} });
+    await thing("cluster").urn.promise();
+    onRegistered?.();
+  });
+  const cluster = () => {
+    const hold = holdProgram();
+    orrery(hold.release).catch(hold.fail);
+  };
+  const broken = () => pulumi.output(sleep(50)).apply(() => { throw new Error("it is broken"); });
+  const cases = {
+    async harmless() { await orrery(); thing("own", sleep(50)); },
+    async loggedBefore() { await registerAllResources(() => pulumi.log.error("an add-on has failed")); },
+    async refusedAfter() { await orrery(); thing("refused", sleep(50)); },
+    async brokenAfter() { await orrery(); thing("own", broken()); },
+    async brokenBeside() { cluster(); thing("own", broken()); },
+  };
+  process.on("unhandledRejection", () => {});
+  const results = {};
+  for (const [name, program] of Object.entries(cases)) {
+    const address = process.argv[1];
+    const request = new language.RunRequest().setProject("test").setStack(name).setMonitorAddress(address);
+    request.setArgsList([address]);
+    const ended = new Promise((resolve) => new LanguageServer(program).run({ request }, resolve));
+    results[name] = await Promise.race([ended.then((error) => error?.message ?? "succeeded"), sleep(20_000, "hangs")]);
+  }
+  console.log(JSON.stringify(results));
+  process.exit();
+`;
+
+describe("an inline program", () => {
+  const server = new Server();
+  const deleting: string[] = [];
+  let results: Record<string, string>;
+
+  before(async () => {
+    const emptyAnswers = (service) =>
+      Object.fromEntries(
+        Object.keys(service).map((name) => [name, (_, answer) => answer(null, new service[name].responseType())]),
+      );
+    const monitor = emptyAnswers(ResourceMonitorService);
+    let stack = "";
+    server.addService(EngineService, emptyAnswers(EngineService));
+    server.addService(ResourceMonitorService, {
+      ...monitor,
+      registerResource({ request }, answer) {
+        if (request.getType() === "pulumi:pulumi:Stack") stack = request.getName().slice("test-".length);
+        const urn = `urn:pulumi:${stack}::test::${request.getType()}::${request.getName()}`;
+        answer(null, new ResourceMonitorService.registerResource.responseType().setUrn(urn));
+      },
+      signalAndWaitForShutdown(call, answer) {
+        deleting.push(stack);
+        monitor.signalAndWaitForShutdown(call, answer);
+      },
+    });
+    const port = await promisify(server.bindAsync).call(server, "127.0.0.1:0", ServerCredentials.createInsecure());
+    const args = ["--input-type=module", "--eval", script, `127.0.0.1:${port}`];
+    results = JSON.parse((await promisify(execFile)(process.execPath, args, { cwd: import.meta.dirname })).stdout);
+  });
+  after(() => server.forceShutdown());
+
+  for (const [title, name, result, deletes] of [
+    ["succeeds with resources after Orrery's", "harmless", /^succeeded$/, true],
+    ["finishes its steps after the failed check of an add-on", "loggedBefore", /errors occurred/, true],
+    ["deletes nothing if a resource after Orrery's is refused", "refusedAfter", /it is refused/, false],
+    ["deletes nothing if the input of such a resource fails", "brokenAfter", /it is broken/, false],
+    ["deletes nothing if the input of that resource fails", "brokenBeside", /it is broken/, false],
+  ]) {
+    it(title, () => {
+      assert.match(results[name], result);
+      assert.equal(deleting.includes(name), deletes);
+    });
+  }
+});
