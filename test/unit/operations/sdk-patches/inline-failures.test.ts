@@ -9,7 +9,7 @@ const require = createRequire(import.meta.url);
 const { EngineService } = require("@pulumi/pulumi/proto/engine_grpc_pb.js");
 const { ResourceMonitorService } = require("@pulumi/pulumi/proto/resource_grpc_pb.js");
 
-/** Runs each case as a stack of its name, one after the other, and prints their results. */
+/** Runs each case as a stack of its name, one at a time, and prints their results. */
 const script = `
   import { setTimeout as sleep } from "node:timers/promises";
   import * as pulumi from "@pulumi/pulumi";
