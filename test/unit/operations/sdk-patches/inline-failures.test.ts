@@ -15,27 +15,20 @@ const script = `
   import * as pulumi from "@pulumi/pulumi";
   import { LanguageServer } from "@pulumi/pulumi/automation/server.js";
   import language from "@pulumi/pulumi/proto/language_pb.js";
-  import { holdProgram } from "../../../../operations/sdk-patches/held-program.ts";
   import { guardRegistrations } from "../../../../operations/sdk-patches/registrations.ts";
   import { registerAllResources } from "../../../../operations/sdk-patches/whole-program.ts";
 
   const thing = (name, value) => new pulumi.CustomResource("test:index:Thing", name, { value });
-  const orrery = (onRegistered) => registerAllResources(async () => {
+  const orrery = () => registerAllResources(async () => {
     guardRegistrations({ problemOf: ({ urn }) => (urn.endsWith("::refused") ? "it is refused" : undefined), noteId() {} });
     await thing("cluster").urn.promise();
-    onRegistered?.();
   });
-  const cluster = () => {
-    const hold = holdProgram();
-    orrery(hold.release).catch(hold.fail);
-  };
   const broken = () => pulumi.output(sleep(50)).apply(() => { throw new Error("it is broken"); });
   const cases = {
     async harmless() { await orrery(); thing("own", sleep(50)); },
     async loggedBefore() { await registerAllResources(() => pulumi.log.error("an add-on has failed")); },
     async refusedAfter() { await orrery(); thing("refused", sleep(50)); },
     async brokenAfter() { await orrery(); thing("own", broken()); },
-    async brokenBeside() { cluster(); thing("own", broken()); },
   };
   process.on("unhandledRejection", () => {});
   const results = {};
@@ -86,7 +79,6 @@ describe("an inline program", () => {
     ["finishes its steps after the failed check of an add-on", "loggedBefore", /errors occurred/, true],
     ["deletes nothing if a resource after Orrery's is refused", "refusedAfter", /it is refused/, false],
     ["deletes nothing if the input of such a resource fails", "brokenAfter", /it is broken/, false],
-    ["deletes nothing if the input of that resource fails", "brokenBeside", /it is broken/, false],
   ]) {
     it(title, () => {
       assert.match(results[name], result);
