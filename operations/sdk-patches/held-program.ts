@@ -5,14 +5,26 @@
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { inlineRun } from "./run-store.ts";
+import { inlineRun, type RunStore } from "./run-store.ts";
+
+type Settings = NonNullable<RunStore["settings"]>;
 
 interface Hold {
+  /** Lets the program end as soon as its open calls have. */
   release(): void;
   /** Returns whether the engine would report the reason of {@link fail}. */
   canFail(): boolean;
-  /** Fails the program, even if it has already returned. */
+  /** Returns whether the SDK still waits for the outputs of the program, which only their rejection can end. */
+  awaitsOutputs(): boolean;
+  /** Fails the program, even if it has already returned, or waits for calls that never end. The first reason counts. */
   fail(reason: unknown): void;
+}
+
+const holds = new WeakMap<RunStore, Hold>();
+
+/** Returns the hold of a run, if it has one. */
+export function holdOf(store: RunStore): Hold | undefined {
+  return holds.get(store);
 }
 
 /**
@@ -21,42 +33,66 @@ interface Hold {
  * until its work ends, and an unhandled rejection makes it fail.
  */
 export function holdProgram(): Hold {
-  const settings = inlineRun()?.settings;
-  if (!settings) return { release() {}, canFail: () => false, fail() {} };
-  const { promise: held, resolve, reject } = Promise.withResolvers<void>();
-  // It can fail before the calls ahead of it have ended. The SDK then still gets its rejection.
-  held.catch(() => {});
-  const hold = (): void => {
-    settings.rpcDone = settings.rpcDone.then(() => held);
-  };
-  const failReturned = async (reason: unknown): Promise<void> => {
-    // The SDK now waits for the hold. After its failure, the SDK waits once more, to close its connections.
-    await nextTurn();
-    settings.rpcDone.catch(() => {});
-    settings.rpcDone = Promise.resolve();
-    reject(reason);
-  };
-  hold();
+  const store = inlineRun();
+  const settings = store?.settings;
+  if (!store || !settings) return { release() {}, canFail: () => false, awaitsOutputs: () => false, fail() {} };
+  const interrupt = makeInterruptible(settings);
+  const release = openCall(settings);
   const stack = pulumi.runtime.getStackResource() as unknown as { outputs: { promise(): Promise<unknown> } };
-  let isReleased = false;
-  let hasFailed = false;
-  stack.outputs.promise().catch(() => (hasFailed = true));
-  return {
-    canFail: () => !isReleased && !hasFailed,
-    release() {
-      isReleased = true;
-      resolve();
+  // `apply` would handle rejections that Node.js has already reported, which prints a warning.
+  const hasReturned = stack.outputs.promise().then(
+    () => true,
+    () => false,
+  );
+  let returned: boolean | undefined;
+  void hasReturned.then((value) => (returned = value));
+  let isFailing = false;
+
+  const hold: Hold = {
+    release,
+    canFail: () => returned !== false,
+    awaitsOutputs: () => returned === undefined,
+    async fail(reason) {
+      if (isFailing) return;
+      isFailing = true;
+      // The first call may have been released, and a lost connection empties the list of open calls.
+      const close = openCall(settings);
+      if (await hasReturned) {
+        // After this turn, the SDK waits for the open calls.
+        await nextTurn();
+        interrupt(reason);
+      }
+      // If the program has failed by itself, the SDK only has to finish its calls.
+      release();
+      close();
     },
-    fail(reason) {
-      if (isReleased) return;
-      // A lost connection has emptied the list of open calls.
-      hold();
-      // If the program fails itself, the SDK only has to finish its calls. `apply` would handle rejections
-      // that Node.js has already reported, which prints a warning.
-      stack.outputs.promise().then(
-        () => failReturned(reason),
-        () => resolve(),
-      );
+  };
+  holds.set(store, hold);
+  return hold;
+}
+
+/** Adds a call that the SDK waits for, and returns the function that ends it. */
+function openCall(settings: Settings): () => void {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  settings.rpcDone = settings.rpcDone.then(() => promise);
+  return resolve;
+}
+
+/** Returns a function that rejects each wait for the open calls, including one that has already begun. */
+function makeInterruptible(settings: Settings): (reason: unknown) => void {
+  const { promise: interruption, reject } = Promise.withResolvers<never>();
+  let calls = settings.rpcDone;
+  Object.defineProperty(settings, "rpcDone", {
+    configurable: true,
+    get: () => calls,
+    set(value: Promise<unknown>) {
+      calls = Promise.race([value, interruption]);
+      calls.catch(() => {});
     },
+  });
+  return (reason) => {
+    // After the rejection, the SDK waits once more, to close its connections.
+    Object.defineProperty(settings, "rpcDone", { value: Promise.resolve(), writable: true });
+    reject(reason);
   };
 }

@@ -8,6 +8,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { types } from "../../model/resource-types.ts";
 import { chainOf, urnOf } from "../../model/urn.ts";
+import { holdOf } from "./held-program.ts";
 import { currentRun } from "./run-store.ts";
 import { endRegistrations } from "./whole-program.ts";
 
@@ -38,7 +39,10 @@ interface RegistrationGuard {
   noteId(urn: string): void;
 }
 
-/** Only the first refusal is reported. It ends the program, so later refused resources get no answer. */
+/**
+ * Only the first refusal is reported, and it ends the program. A refused resource gets no answer unless the program can't
+ * end without one, because the SDK prints the error again for outputs that are rejected.
+ */
 export function guardRegistrations(guard: RegistrationGuard): void {
   const stack = { project: pulumi.getProject(), stack: pulumi.getStack() };
   const monitor = pulumi.runtime.getMonitor() as unknown as {
@@ -46,7 +50,8 @@ export function guardRegistrations(guard: RegistrationGuard): void {
   };
   const register = monitor.registerResource.bind(monitor);
   const store = currentRun();
-  let isRefused = false;
+  let refusal: Error | undefined;
+  let isEnded = false;
   monitor.registerResource = (request, answer) => {
     const parents = chainOf(request.getParent()).filter((type) => type !== types.stack);
     const urn = urnOf(stack, [...parents, request.getType()], request.getName());
@@ -59,10 +64,17 @@ export function guardRegistrations(guard: RegistrationGuard): void {
         if (response?.getId()) guard.noteId(urn);
         answer(error, response);
       });
-    } else if (!isRefused) {
-      isRefused = true;
-      const refusal = new pulumi.RunError(problem);
-      if (!endRegistrations(store, refusal)) answer(refusal);
+      return;
     }
+    const hold = holdOf(store);
+    if (!refusal) {
+      refusal = new pulumi.RunError(problem);
+      // The SDK prints the stack trace of an error that comes after the program has returned.
+      refusal.stack = problem;
+      hold?.fail(refusal);
+      isEnded = endRegistrations(store, refusal) || hold !== undefined;
+    }
+    // An answer with the error would reject the outputs with another one, which has a stack trace.
+    if (!isEnded || hold?.awaitsOutputs()) throw refusal;
   };
 }
