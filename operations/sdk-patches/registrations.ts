@@ -7,16 +7,21 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import { types } from "../../model/resource-types.ts";
-import { chainOf, urnOf } from "../../model/urn.ts";
+import { chainOf, fullTypeOf, nameOf, type StackName, urnOf } from "../../model/urn.ts";
 import { holdOf } from "./held-program.ts";
-import { currentRun } from "./run-store.ts";
+import { currentRun, inlineRun } from "./run-store.ts";
 import { endRegistrations } from "./whole-program.ts";
 
 export interface Registration {
   urn: string;
   parent: string;
-  hasAliases: boolean;
-  /** URNs, including those of its parent and its provider. */
+  /** URN of its provider; empty for the default one. */
+  provider: string;
+  /** Whether it is a component whose children a provider registers. The guard does not see those. */
+  isRemote: boolean;
+  /** The former types and names that the resource itself lists. */
+  aliases: { type: string; name: string }[];
+  /** URNs, including that of its parent. */
   dependencies: string[];
 }
 
@@ -25,9 +30,16 @@ interface Request {
   getName(): string;
   getParent(): string;
   getProvider(): string;
+  getRemote(): boolean;
   getDeletedwith(): string;
   getDependenciesList(): string[];
-  getAliasesList(): unknown[];
+  getReplaceWithList(): string[];
+  getAliasesList(): Alias[];
+}
+
+interface Alias {
+  getUrn(): string;
+  getSpec(): { getType(): string; getName(): string } | undefined;
 }
 
 type Answer = (error: Error | null, response?: { getId(): string }) => void;
@@ -50,18 +62,16 @@ export function guardRegistrations(guard: RegistrationGuard): void {
   };
   const register = monitor.registerResource.bind(monitor);
   const store = currentRun();
+  // With `--parallel 1`, all later calls of the process wait for the answer, even those of other runs.
+  const isAwaited = inlineRun() !== undefined && pulumi.runtime.serialize();
   let refusal: Error | undefined;
   let isEnded = false;
   monitor.registerResource = (request, answer) => {
-    const parents = chainOf(request.getParent()).filter((type) => type !== types.stack);
-    const urn = urnOf(stack, [...parents, request.getType()], request.getName());
-    const provider = request.getProvider().replace(/::[^:]*$/, "");
-    const dependencies = [request.getParent(), provider, request.getDeletedwith(), ...request.getDependenciesList()];
-    const hasAliases = request.getAliasesList().length > 0;
-    const problem = guard.problemOf({ urn, parent: request.getParent(), hasAliases, dependencies });
+    const registration = registrationOf(stack, request);
+    const problem = guard.problemOf(registration);
     if (problem === undefined) {
       register(request, (error, response) => {
-        if (response?.getId()) guard.noteId(urn);
+        if (response?.getId()) guard.noteId(registration.urn);
         answer(error, response);
       });
       return;
@@ -75,6 +85,22 @@ export function guardRegistrations(guard: RegistrationGuard): void {
       isEnded = endRegistrations(store, refusal) || hold !== undefined;
     }
     // An answer with the error would reject the outputs with another one, which has a stack trace.
-    if (!isEnded || hold?.awaitsOutputs()) throw refusal;
+    if (!isEnded || isAwaited || hold?.awaitsOutputs()) throw refusal;
+  };
+}
+
+function registrationOf(stack: StackName, request: Request): Registration {
+  const [type, name, parent] = [request.getType(), request.getName(), request.getParent()];
+  const parents = chainOf(parent).filter((each) => each !== types.stack);
+  return {
+    urn: urnOf(stack, [...parents, type], name),
+    parent,
+    provider: request.getProvider().replace(/::[^:]*$/, ""),
+    isRemote: request.getRemote(),
+    aliases: request.getAliasesList().map((alias) => ({
+      type: alias.getSpec()?.getType() || fullTypeOf(alias.getUrn()) || type,
+      name: alias.getSpec()?.getName() || nameOf(alias.getUrn()) || name,
+    })),
+    dependencies: [parent, request.getDeletedwith(), ...request.getReplaceWithList(), ...request.getDependenciesList()],
   };
 }

@@ -15,27 +15,37 @@ const script = `
   import * as pulumi from "@pulumi/pulumi";
   import { LanguageServer } from "@pulumi/pulumi/automation/server.js";
   import language from "@pulumi/pulumi/proto/language_pb.js";
+  import { holdProgram } from "../../../../operations/sdk-patches/held-program.ts";
   import { guardRegistrations } from "../../../../operations/sdk-patches/registrations.ts";
   import { registerAllResources } from "../../../../operations/sdk-patches/whole-program.ts";
 
   const thing = (name, value) => new pulumi.CustomResource("test:index:Thing", name, { value });
-  const orrery = () => registerAllResources(async () => {
+  const orrery = (onRegistered) => registerAllResources(async () => {
     guardRegistrations({ problemOf: ({ urn }) => (urn.endsWith("::refused") ? "it is refused" : undefined), noteId() {} });
     await thing("cluster").urn.promise();
+    onRegistered?.();
   });
+  const cluster = () => {
+    const hold = holdProgram();
+    orrery(hold.release).catch(hold.fail);
+  };
   const broken = () => pulumi.output(sleep(50)).apply(() => { throw new Error("it is broken"); });
   const cases = {
     async harmless() { await orrery(); thing("own", sleep(50)); },
     async loggedBefore() { await registerAllResources(() => pulumi.log.error("an add-on has failed")); },
     async refusedAfter() { await orrery(); thing("refused", sleep(50)); },
     async brokenAfter() { await orrery(); thing("own", broken()); },
+    async refusedBeside() { cluster(); thing("refused", sleep(50)); },
+    async brokenBeside() { cluster(); thing("own", broken()); },
+    async refusedSerially() { cluster(); thing("refused", sleep(50)); },
+    async next() { await orrery(); },
   };
   process.on("unhandledRejection", () => {});
   const results = {};
   for (const [name, program] of Object.entries(cases)) {
     const address = process.argv[1];
     const request = new language.RunRequest().setProject("test").setStack(name).setMonitorAddress(address);
-    request.setArgsList([address]);
+    request.setArgsList([address]).setParallel(name === "refusedSerially" ? 1 : 10);
     const ended = new Promise((resolve) => new LanguageServer(program).run({ request }, resolve));
     results[name] = await Promise.race([ended.then((error) => error?.message ?? "succeeded"), sleep(20_000, "hangs")]);
   }
@@ -79,6 +89,10 @@ describe("an inline program", () => {
     ["finishes its steps after the failed check of an add-on", "loggedBefore", /errors occurred/, true],
     ["deletes nothing if a resource after Orrery's is refused", "refusedAfter", /it is refused/, false],
     ["deletes nothing if the input of such a resource fails", "brokenAfter", /it is broken/, false],
+    ["deletes nothing if a resource beside a cluster is refused", "refusedBeside", /it is refused/, false],
+    ["deletes nothing if the input of that resource fails", "brokenBeside", /it is broken/, false],
+    ["ends after a refusal with --parallel 1", "refusedSerially", /it is refused/, false],
+    ["runs after that in the same process", "next", /^succeeded$/, true],
   ]) {
     it(title, () => {
       assert.match(results[name], result);
