@@ -1,6 +1,7 @@
 /** Versions with a known vulnerability, or without support. */
 import { compareVersions } from "../../config/compatibility.ts";
 import type { ImageName } from "../../config/defaults.ts";
+import { valueAt } from "../../config/schema-tree.ts";
 import { inRange } from "../charts/version-range.ts";
 
 export type Advisory = ({ chart: string } | { image: ImageName }) & {
@@ -14,6 +15,8 @@ export type Advisory = ({ chart: string } | { image: ImageName }) & {
   fix: string;
   /** For a chart that is only affected while its values lack `image.tag`: that image, of which `fix` is a tag. @default none */
   inImage?: ImageName;
+  /** Returns whether a chart with these values runs the affected software. @default it always does */
+  appliesTo?: (values: object) => boolean;
 };
 
 const secondFactor = { text: "can skip the second factor of a login (CVE-2026-85056)", leak: "CVE-2026-85056" };
@@ -82,6 +85,7 @@ export const advisories: readonly Advisory[] = [
     fix: "97.3.1",
     text: "gives Grafana's admin password to anyone who can create a ConfigMap (GHSA-w924-56xw-8jfv)",
     leak: "GHSA-w924-56xw-8jfv",
+    appliesTo: (values) => valueAt(values, ["grafana", "enabled"]) !== false,
   },
   // Source: github.com/openbao/openbao, v2.6.3 to v2.6.6, and v2.7.1 to v2.7.4.
   { image: "openbao", versions: "<2.6.6", fix: "2.6.6", text: lacksFixes },

@@ -102,7 +102,7 @@ function faultsIn(
 function chartFaults(planned: PlannedChart, known: readonly Advisory[]): Fault[] {
   const { addon, cluster, chart, values, releaseName } = planned;
   const name = versionGroup(addon)[0] ?? addon;
-  const own = known.filter((each) => "chart" in each && each.chart === name);
+  const own = known.filter((each) => "chart" in each && each.chart === name && (each.appliesTo?.(values) ?? true));
   const ofChart = own.filter(({ inImage }) => !inImage);
   const ofImage = valueAt(values, ["image", "tag"])
     ? []

@@ -55,6 +55,17 @@ describe("a version with a known leak", () => {
     assert.equal(asked(), "");
   });
 
+  it("includes Grafana only in a cluster that runs it", () => {
+    const askedWith = (monitoring: object) => {
+      site.cluster("a", { addons: { ...storage, "kube-prometheus-stack": monitoring } });
+      return asked();
+    };
+    site.release({ defaults: "v2.0" });
+    assert.match(askedWith({}), /acceptRisks.GHSA-w924-56xw-8jfv: true/);
+    assert.equal(askedWith({ settings: { report: { url: "https://metrics.example.net/api/v1/write" } } }), "");
+    assert.equal(askedWith({ values: { grafana: { enabled: false } } }), "");
+  });
+
   it("does not stop a cluster that waits for its fix", () => {
     site.cluster("b", {});
     site.cluster("a", { addons, after: "b" });
