@@ -76,6 +76,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...onlyKeptWarnings(plan),
     ...(plan.imageWarnings ?? []),
     ...(plan.nameWarnings ?? []),
+    ...(plan.folderWarnings ?? []),
     ...nameServerWarnings(plan),
     ...ineffectiveLabels(config, catalogue()).map(describe),
     ...bucketRegionWarnings(config),

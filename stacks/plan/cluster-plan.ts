@@ -21,6 +21,8 @@ export interface ClusterPlan {
   imageWarnings?: string[];
   /** Warnings about names that cannot be resolved. For a cluster that is known to be new, they are problems. @default none */
   nameWarnings?: string[];
+  /** Warnings about add-ons that can already have their data on the system disk. @default none */
+  folderWarnings?: string[];
   /** Harmful settings that the cluster already has, or whose state is unknown. @default none */
   tolerated?: (Problem & { onlyWarns?: true })[];
   /** Risks that the stack file neither fixes nor accepts. Only `up` waits for them. @default none */

@@ -163,21 +163,21 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     ...withoutEmpty({ patchWarnings, imageWarnings }),
   };
   const nameWarnings = checkNames(draft, plan);
-  const folders = checkAddonFolders(draft, plan);
-  const tolerated = [...checkHazards(draft, plan), ...folders.warnings];
+  const { folderDecisions, folderWarnings } = checkAddonFolders(draft, plan);
+  const tolerated = checkHazards(draft, plan);
 
   const complete = { ...plan, ...(backups && { backups }), ...withoutEmpty({ tolerated }) };
   const decisions = [
     ...openDecisions(complete, draft.known, draft.existing.guests, site.clusters),
     ...readers.decisions,
     ...patchDecisions,
-    ...folders.decisions,
+    ...folderDecisions,
     ...sharedClaimDecisions(draft, plan),
   ];
 
   const reported = withoutRangeEffects(draft.problems, machines.addressProblems, config);
   return {
-    plan: { ...complete, ...withoutEmpty({ nameWarnings, decisions }) },
+    plan: { ...complete, ...withoutEmpty({ nameWarnings, folderWarnings, decisions }) },
     problems: locate(reported, file, clusterKey),
     refusedBy: reported.map((problem) => draft.guards.guardOf.get(problem)),
   };

@@ -1,7 +1,7 @@
 /** Asks before an add-on starts to store data on the system disks next to a disk that is meant for it. Pure functions. */
 import type { AddonPlan, NodePlan } from "../../../../catalogue/addon.ts";
 import { entryOf } from "../../../../catalogue/versions/upgrade-rules.ts";
-import type { ClusterConfig, DownstreamClusterConfig, Problem } from "../../../../config/index.ts";
+import { type ClusterConfig, type DownstreamClusterConfig, describe } from "../../../../config/index.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
 import type { Plain } from "../../../../machines/config/patches/stack-patches.ts";
 import { volumeSources } from "../../../../machines/config/planned-volumes.ts";
@@ -16,13 +16,13 @@ import { isFirstInstallation } from "../addons/installed.ts";
 import { type FolderCluster, misplacedFolder } from "./misplaced-folders.ts";
 
 interface Checked {
-  decisions: Decision[];
+  folderDecisions: Decision[];
   /** For add-ons that can already have data, which only a reinstallation moves. */
-  warnings: (Problem & { onlyWarns: true })[];
+  folderWarnings: string[];
 }
 
 export function checkAddonFolders(draft: Pick<Draft, "known" | "delivered" | "existing">, plan: ClusterPlan): Checked {
-  const checked: Checked = { decisions: [], warnings: [] };
+  const checked: Checked = { folderDecisions: [], folderWarnings: [] };
   const { known } = draft;
   const isNewNode = (name: string): boolean =>
     known?.isBootstrapped === true && !known.isRebuilt && !known.nodes.has(name);
@@ -32,13 +32,17 @@ export function checkAddonFolders(draft: Pick<Draft, "known" | "delivered" | "ex
       const name = `${addon.name}-on-system-disk${child ? `-in-${child}` : ""}`;
       if (!found || plan.config.acceptRisks?.[name]) continue;
       const risk = child ? `cluster ${child}: ${found.risk}` : found.risk;
-      if (isFirstInstallation(draft, plan, addon, child) || (!child && found.nodes.every(isNewNode))) {
-        checked.decisions.push(...unlessAccepted(plan.config, name, risk, found.fix));
+      const concernsNewNodes = !child && !found.movesFolder && found.nodes.every(isNewNode);
+      if (isFirstInstallation(draft, plan, addon, child) || concernsNewNodes) {
+        checked.folderDecisions.push(...unlessAccepted(plan.config, name, risk, found.fix));
         continue;
       }
       const keep = describeFix({ set: { [`acceptRisks.${name}`]: true } });
-      const hint = `if it has no data there yet, ${describeFix(found.fix)}; to keep the system disk, ${keep}`;
-      checked.warnings.push({ path: `${addonsPath(child)}.${addon.name}`, message: found.risk, hint, onlyWarns: true });
+      const fix = found.movesFolder
+        ? `to fix it, ${describeFix(found.fix)}; if it is already installed, copy its data and remove it first`
+        : `if it has no data there yet, ${describeFix(found.fix)}`;
+      const [path, hint] = [`${addonsPath(child)}.${addon.name}`, `${fix}; to keep the system disk, ${keep}`];
+      checked.folderWarnings.push(describe({ path, message: found.risk, hint }));
     }
   }
   return checked;

@@ -28,6 +28,8 @@ interface MisplacedFolder {
   nodes: string[];
   risk: string;
   fix: Decision["fix"];
+  /** Whether the fix selects another folder, which `up` refuses for an installed add-on. */
+  movesFolder: boolean;
 }
 
 const guide = "docs/volumes.md#user-volumes";
@@ -73,10 +75,12 @@ function compare(
     : isOnVolume
       ? "where no user volume is mounted"
       : "because the data disks have no user volume";
+  const movesFolder = setting !== undefined && target !== folder;
   return {
     nodes: lacking.map(({ name }) => name),
     risk: `${addon.name} stores its data in ${folder} on the system disk of ${namesOf(lacking)}, ${cause}`,
-    fix: fixOf(cluster, target, without(target), setting && target !== folder ? setting : undefined),
+    fix: fixOf(cluster, target, without(target), movesFolder ? setting : undefined),
+    movesFolder,
   };
 }
 

@@ -22,7 +22,7 @@ const longhorn = (dataPath?: string, values = {}) => ({ longhorn: { settings: { 
 const openebs = (path?: string) => ({ openebs: { settings: { path } } });
 const cluster = (wk: object, addons: object, pools = {}) => ({ workers: { wk, ...pools }, addons });
 const compute = { compute: { count: 1, firstSuffix: 41 } };
-const isOurs = ({ risk, message }: { risk?: string; message?: string }) => /system disk/.test(risk ?? message ?? "");
+const isOurs = ({ risk }: { risk: string }) => /system disk/.test(risk);
 const fresh = { deployed: deployedIn({}) };
 
 describe("the folder of an add-on", () => {
@@ -31,7 +31,9 @@ describe("the folder of an add-on", () => {
     const site = { shared: sharedWith(release), clusters: { x: clusterWith(value) } };
     const { plan, problems } = checkCluster("x", site, existing);
     assert.deepEqual(problems.map(describeProblem), []);
-    return { decisions: (plan.decisions ?? []).filter(isOurs), warnings: (plan.tolerated ?? []).filter(isOurs) };
+    // The CLI plans without the state first, and refuses these for a new cluster, even one that adopts the add-on.
+    assert.equal(plan.tolerated, undefined);
+    return { decisions: (plan.decisions ?? []).filter(isOurs), warnings: plan.folderWarnings ?? [] };
   }
   const nothing = { decisions: [], warnings: [] };
   const ignored = cluster(pool("longhorn"), longhorn());
@@ -116,6 +118,12 @@ describe("the folder of an add-on", () => {
   const label = { labels: { "node.longhorn.io/create-default-disk": "true" } };
   const patched = (patch: object) => ({ count: 1, dataDisksGiB: [500], patches: [patch] });
   const provisioning = { diskSelector: { match: "!system_disk" }, minSize: "10GiB" };
+  const smallEphemeral = {
+    apiVersion: "v1alpha1",
+    kind: "VolumeConfig",
+    name: "EPHEMERAL",
+    provisioning: { maxSize: "40GiB" },
+  };
   table(
     "passes",
     check,
@@ -125,7 +133,7 @@ describe("the folder of an add-on", () => {
       "on one of two volumes": cluster(pool("a", "b"), openebs("/var/mnt/b/local")),
       "next to the volume of another add-on": cluster(pool("bulk"), { ...longhorn("/var/mnt/bulk"), ...openebs() }),
       "next to a volume on the system disk": cluster(
-        { count: 1, userVolumes: [volume("scratch", "system_disk")] },
+        { count: 1, userVolumes: [volume("scratch", "system_disk")], patches: [smallEphemeral] },
         openebs(),
       ),
       "next to the disks of Ceph": cluster(forCeph, { ...ceph(), ...openebs() }),
@@ -165,7 +173,7 @@ describe("the folder of an add-on", () => {
     "only stops a first installation:",
     ([value, existing]) => {
       const { decisions, warnings } = check(value, existing());
-      return [...decisions.map(() => "decision"), ...warnings.map(({ onlyWarns }) => onlyWarns && "warning")];
+      return [...decisions.map(() => "decision"), ...warnings.map(() => "warning")];
     },
     [
       ["in a running cluster", [ignored, () => ({ deployed: deploy(ignored, release) })], ["decision"]],
@@ -183,6 +191,14 @@ describe("the folder of an add-on", () => {
         [cluster({ ...pool("longhorn"), count: 3 }, longhorn()), () => ({ deployed: installed(ignored) })],
         ["warning"],
       ],
+      [
+        "not new nodes that would need another folder",
+        [
+          { workers: { big: { ...pool("longhorn"), firstSuffix: 41 } }, addons: longhorn() },
+          () => ({ deployed: installed(cluster({ count: 2 }, longhorn())) }),
+        ],
+        ["warning"],
+      ],
       ["in Git", [inGit, () => rendered("cilium")], ["decision"]],
       ["not one that Git already has", [inGit, () => rendered("longhorn")], ["warning"]],
       ["not a rendering of one that Pulumi applies", [ignored, () => rendered("cilium")], ["warning"]],
@@ -190,11 +206,18 @@ describe("the folder of an add-on", () => {
   );
 
   it("names both answers if the state is unknown", () => {
-    assert.deepEqual(
-      check(ignored, {}).warnings.map(({ path, hint }) => `${path}: ${hint}`),
-      [
-        `addons.longhorn: if it has no data there yet, ${useVolume}; to keep the system disk, set \`acceptRisks.longhorn-on-system-disk: true\``,
-      ],
+    const hintOf = (value) =>
+      check(value, {})
+        .warnings.join()
+        .replace(/^addons\.longhorn: [^(]*\((.*)\)$/, "$1");
+    const keep = "to keep the system disk, set `acceptRisks.longhorn-on-system-disk: true`";
+    assert.equal(
+      hintOf(ignored),
+      `to fix it, ${useVolume}; if it is already installed, copy its data and remove it first; ${keep}`,
+    );
+    assert.match(
+      hintOf(cluster(pool("longhorn"), onVolume.addons, compute)),
+      /^if it has no data there yet, set `workers.compute.dataDisksGiB/,
     );
   });
 });
