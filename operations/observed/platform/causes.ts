@@ -11,6 +11,7 @@ import {
   unpushed,
 } from "./findings.ts";
 import { foreignText } from "./foreign-text.ts";
+import { kubeletRequestFindings } from "./kubelet-requests.ts";
 import { membersOf, versionOf } from "./members.ts";
 import {
   type AddonState,
@@ -43,6 +44,7 @@ export function judgePlatform(
     ...(seen.hasLostDns ? [lostDnsFinding(expected)] : []),
     ...members.flatMap((member) => memberFindings(member, expected, seen)),
     ...members.flatMap((member) => suspensionFindings(member, expected)),
+    ...kubeletRequestFindings(expected, seen),
     ...faults,
     ...(expected.isInstalling
       ? []

@@ -29,6 +29,7 @@ const rules: [RegExp, Rule][] = [
   [/^ceph\.rook\.io CephCluster$/, ofCeph],
   [/^ceph\.rook\.io CephBlockPool$/, ofRook],
   [/^longhorn\.io Volume$/, ofLonghorn],
+  [/^longhorn\.io BackupTarget$/, ofBackupTarget],
   // Source: github.com/perfectra1n/volsync: kopiamaintenance_controller.go.
   [/^volsync\.backube KopiaMaintenance$/, (object) => unmet(object, "MaintenanceHealthy")],
   [/^lib\.projectsveltos\.io SveltosCluster$/, ofSveltos],
@@ -122,6 +123,15 @@ function ofLonghorn(volume: SeenObject): Unready | undefined {
   if (textAt(volume, "robustness") !== "faulted") return undefined;
   const [namespace, claim] = ["namespace", "pvcName"].map((field) => textAt(volume, "kubernetesStatus", field));
   return failed(`faulted: ${claim ? `PVC ${namespace}/${claim}` : "it"} has no working replica`);
+}
+
+/**
+ * The default target is also unavailable if it has no URL.
+ * Source: github.com/longhorn/longhorn-manager, v1.13.1: controller/backup_target_controller.go.
+ */
+function ofBackupTarget(target: SeenObject): Unready | undefined {
+  const fault = valueAt(target, ["spec", "backupTargetURL"]) ? conditionOf(target, "Unavailable", "True") : undefined;
+  return fault && failed(`Longhorn cannot store backups there: ${wordsOf({ message: fault.message })}`);
 }
 
 /** Source: github.com/projectsveltos/libsveltos: api/v1beta1/sveltoscluster_type.go. */

@@ -5,6 +5,7 @@
  */
 import { cli, needsRealCluster } from "../../../config/command-name.ts";
 import { redactor } from "../../../config/redaction.ts";
+import { mapConcurrently } from "../../../model/worker-pool.ts";
 import type { Kubectl } from "../../clients/kubectl.ts";
 import { observe } from "../observation.ts";
 import { readSecrets } from "./evidence.ts";
@@ -19,17 +20,14 @@ const fewestFailures = 2;
 /** Three of the usual intervals. The limit also ends a report if the log level hides the message of a recovery. */
 const recent = "--since=15m";
 
+const logsAtOnce = 4;
+
 /** Reads the log of each running external-dns, with one request while it works. */
 export async function readDnsFaults(kubectl: Kubectl, members: readonly Member[]): Promise<PlatformFault[]> {
-  const running = members.filter(
-    ({ addon, object }) =>
-      addon?.isBuiltIn &&
-      addon.name.startsWith("external-dns-") &&
-      object.kind === "Deployment" &&
-      podCounts(object).ready > 0 &&
-      !unreadyOf(object),
-  );
-  const faults = running.map(async ({ addon, object }): Promise<PlatformFault[]> => {
+  const running = members
+    .filter(isExternalDns)
+    .filter(({ object }) => podCounts(object).ready > 0 && !unreadyOf(object));
+  const faults = await mapConcurrently(running, logsAtOnce, async ({ addon, object }): Promise<PlatformFault[]> => {
     const { name, namespace } = object.metadata;
     const place = [`deployment/${name}`, `--namespace=${namespace}`];
     const logs = ["logs", ...place, "--container=external-dns"];
@@ -52,7 +50,13 @@ export async function readDnsFaults(kubectl: Kubectl, members: readonly Member[]
       ? [{ ...fault, state: "failed", reason: `it cannot update its DNS records: ${seen.value}`, next }]
       : [];
   });
-  return (await Promise.all(faults)).flat();
+  return faults.flat();
+}
+
+/** With `downstream.dns`, the management cluster also runs one for each downstream cluster. */
+function isExternalDns({ addon, object: { kind, metadata } }: Member): boolean {
+  if (!addon?.isBuiltIn || kind !== "Deployment") return false;
+  return addon.name === "downstream-services" ? metadata.name.endsWith("-dns") : addon.name.startsWith("external-dns-");
 }
 
 function lastingError(log: string): string | undefined {

@@ -41,6 +41,12 @@ const chartTypes: ReadonlyMap<string, string[]> = new Map([
   ["rook-ceph-cluster", ["cephblockpool.ceph.rook.io", "cephcluster.ceph.rook.io"]],
 ]);
 
+/** Types that only count with the renewals and syncs, but have no alert. */
+const statusTypes: ReadonlyMap<string, string[]> = new Map([
+  ["kubelet-csr-approver", ["certificatesigningrequest.certificates.k8s.io"]],
+  ["longhorn", ["backuptarget.longhorn.io"]],
+]);
+
 /** Returns whether renewals and syncs count. They say nothing about an installation or a delivery. */
 export function checksSyncs({ withCharts = false, isInstalling }: ExpectedPlatform): boolean {
   return withCharts && !isInstalling;
@@ -56,6 +62,7 @@ export function customTypesOf({ name, objects, optional = [] }: ExpectedAddon, e
   return [
     ...[...objects, ...optional].filter(isCustom).map(typeOf),
     ...((expected.withCharts && chartTypes.get(name)) || []),
+    ...((checksSyncs(expected) && statusTypes.get(name)) || []),
     ...synced.map(({ group, kind }) => `${kind.toLowerCase()}.${group}`),
   ];
 }

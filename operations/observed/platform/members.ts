@@ -70,10 +70,10 @@ function namedAddon(object: SeenObject, { addons, downstream }: ExpectedPlatform
   );
 }
 
-/** Finds the add-on of an operator's workload or failed volume, or of a Helm hook, by its namespace, because nothing else links them. */
+/** Finds the add-on of an operator's workload, failed volume or backup target, or of a Helm hook, by its namespace, because nothing else links them. */
 function addonAround(object: SeenObject, { addons, isInstalling }: ExpectedPlatform): ExpectedAddon | undefined {
   const { namespace, annotations } = object.metadata;
-  if (object.kind === "Volume" && controllerProblem(object))
+  if (/^(Volume|BackupTarget)$/.test(object.kind) && controllerProblem(object))
     return addons.find((addon) => addon.chart && addon.namespace === namespace);
   const isHook = isInstalling && annotations?.["helm.sh/hook"];
   const isOfOperator = isWorkload(object) && ownerOf(object) && !/^(default|kube-system)$/.test(namespace ?? "");

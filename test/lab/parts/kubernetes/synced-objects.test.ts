@@ -35,7 +35,7 @@ describe("renewals and syncs of a working platform", () => {
   it("are read with one request for each cluster, and have no problem", async () => {
     const labels = { "cert-manager": "true", "trust-manager": "true", capsule: "true" };
     const clusters = { dev: { id: 2, workers: 1, labels } };
-    const config = platformConfig({ clusters }, { flux: true, "trust-manager": true });
+    const config = platformConfig({ clusters }, { flux: true, "kubelet-csr-approver": true, "trust-manager": true });
     const plan = await rig.up(config);
     rig.render(config);
     rig.git.push({ "clusters/sol/apps/README.md": "Applications" });

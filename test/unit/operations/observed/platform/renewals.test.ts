@@ -43,7 +43,8 @@ async function observe(addons: ExpectedAddon[], given: Open[], { fails, error, l
       });
     if (types === "secrets" && path === "s") return JSON.stringify({ data: { token: btoa("of-the-pod") } });
     const list = (type: string): Open[] => objects.filter(({ kind }) => `${kind.toLowerCase()}s` === type);
-    const items = objects.filter((each) => types.split(",").includes(typeOf(each)));
+    const wanted = types.replace(".certificates.k8s.io", "").split(",");
+    const items = objects.filter((each) => wanted.includes(typeOf(each)));
     return rawList(path, list) ?? JSON.stringify({ items });
   };
   const health = await observePlatform(kubectl, { addons, withCharts: true, ...rest });
@@ -250,10 +251,78 @@ describe("a running external-dns", () => {
     }
   });
 
+  it("is also checked if the management cluster runs it for a downstream cluster", async () => {
+    const objects = [deployment("media-dns"), deployment("media-machines")];
+    const services = { name: "downstream-services", delivery: "direct", objects, isBuiltIn: true };
+    const { lines } = await observe([services], objects, { log: failure(2) });
+    assert.match(
+      lines.join("\n"),
+      /^failed add-on downstream-services: Deployment n\/media-dns: it cannot update[^\n]*$/,
+    );
+  });
+
   it("is unknown if its log or its Secrets cannot be read", async () => {
     for (const fails of [/^logs/, /^get secrets s /]) {
       const { state, lines } = await observe(addons, [], { log: failure(2), fails });
       assert.deepEqual([state, lines.join().includes("of-the-pod")], ["unknown", false]);
     }
+  });
+});
+
+describe("a kubelet's requests for a serving certificate", () => {
+  const addons = [addon("kubelet-csr-approver")];
+  const node = {
+    apiVersion: "v1",
+    kind: "Node",
+    metadata: { name: "a" },
+    status: { conditions: [has("Ready", "True")] },
+  };
+  const request = (hours: number, decision?: string, spec = {}): Open =>
+    object("certificates.k8s.io/v1", "CertificateSigningRequest", "csr", {
+      metadata: { namespace: undefined, creationTimestamp: ago(hours) },
+      spec: { signerName: "kubernetes.io/kubelet-serving", username: "system:node:a", ...spec },
+      status: decision ? { conditions: [has(decision, "True", "", "wrong address")] } : {},
+    });
+  const start =
+    "failed add-on kubelet-csr-approver: CertificateSigningRequest csr: the kubelet of a gets no serving certificate";
+
+  it("are reported if they are denied, or stay pending", async () => {
+    const denied = await observe(addons, [node, request(0.5, "Approved"), request(0.1, "Denied"), request(0)]);
+    assert.deepEqual(denied.lines, [`${start}: wrong address`]);
+    assert.match(denied.next, /providerIpPrefixes/);
+    const { lines, next } = await observe(addons, [node, request(0.25), request(0)]);
+    assert.deepEqual(lines, [`${start}: it has not been approved`]);
+    assert.match(next, /describe certificatesigningrequest\S* csr`/);
+  });
+
+  it("don't count if they are new, abandoned, followed by an approved one, or not those of a node", async () => {
+    for (const requests of [
+      [request(0.01)],
+      [request(5)],
+      [request(0.5), request(0.4, "Denied"), request(0.3, "Approved")],
+      [request(0.5, "Denied", { username: "system:node:removed" }), request(0.5, "Denied", { signerName: "other" })],
+    ])
+      assert.deepEqual((await observe(addons, [node, ...requests])).lines, []);
+  });
+
+  it("don't count during an installation, or for a node that is off on purpose", async () => {
+    for (const expected of [{ isInstalling: true }, { absentNodes: ["a"] }])
+      assert.deepEqual((await observe(addons, [node, request(0.5, "Denied")], expected)).lines, []);
+  });
+});
+
+describe("a backup target of Longhorn", () => {
+  const addons = [{ ...addon("longhorn", deployment("longhorn")), namespace: "n", chart: { version: "1.13.1" } }];
+  const linesOf = async (backupTargetURL: string, unavailable: string): Promise<string[]> => {
+    const status = { conditions: [has("Unavailable", unavailable, "Unavailable", "AccessDenied")] };
+    const target = object("longhorn.io/v1beta2", "BackupTarget", "default", { spec: { backupTargetURL }, status });
+    return (await observe(addons, [target])).lines;
+  };
+
+  it("is reported if it is unavailable, unless it has no URL", async () => {
+    assert.deepEqual(await linesOf("s3://backups@eu/", "True"), [
+      "failed add-on longhorn: BackupTarget n/default: Longhorn cannot store backups there: AccessDenied",
+    ]);
+    assert.deepEqual([await linesOf("s3://backups@eu/", "False"), await linesOf("", "True")], [[], []]);
   });
 });
