@@ -401,7 +401,7 @@ export const guardGroups = {
     "new-keys-vms": withoutPreview(
       strict,
       "deletions",
-      "deleting a VM that is protected or unknown, or that owns pod volumes",
+      "deleting a VM that is protected or unknown, owns pod volumes, or could not get its ID again",
     ),
     "new-keys-resume": withoutPreview(strict, "data", "resuming with old backups while all VMs are running"),
   },

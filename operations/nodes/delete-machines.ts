@@ -1,9 +1,11 @@
 /** Deletes the VMs of a cluster and resets its bare metal. Each step follows from what the machines report. */
 
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import { clientOf } from "../../machines/proxmox/group-access.ts";
 import { volumeOwnerId } from "../../machines/proxmox/pod-volumes.ts";
 import { identifyVms } from "../../machines/proxmox/vms/identify-vms.ts";
 import { pathOf, type VmConfig, VmControl } from "../../machines/proxmox/vms/vm-control.ts";
+import { enforcedIdsHint, reuseProblem } from "../../machines/proxmox/vms/vm-id-status.ts";
 import type { ListedGuest } from "../../machines/proxmox/vms/vm-inventory.ts";
 import { requireUnlocked } from "../../machines/proxmox/vms/vm-lock.ts";
 import { ownershipOf, type VmClaim } from "../../machines/proxmox/vms/vm-ownership.ts";
@@ -15,6 +17,7 @@ import { allowed, enforce, refused, refusedIf } from "../../model/verdict.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
 import { describeMissing, findMachine } from "../observed/find-machine.ts";
+import { observe } from "../observed/observation.ts";
 import { unprovenProblem } from "../observed/owned-vms.ts";
 import { VmDeletions } from "../observed/vm-deletions.ts";
 
@@ -32,7 +35,7 @@ export interface Machines {
 
 type Vm = ListedGuest & { node: string; config: VmConfig };
 
-/** @throws Error if Proxmox VE would refuse to delete one of the VMs, or would delete more than its disks */
+/** @throws Error if Proxmox VE would refuse to delete or to recreate one of the VMs, or would delete more than its disks */
 export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
   const { vms, deployed, log } = machines;
   if (vms.length === 0) return [];
@@ -59,10 +62,21 @@ export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
     found.push({ ...vm, node: known.name });
   }
   problems.push(...textsOf((await Promise.all(disks)).flat(), "refusal", "unknown"));
+  problems.push(...(await recreationProblems(api, found)));
   enforce(decided("new-keys-vms", refusedIf(problems.join("\n"))));
   for (const vm of found.filter(({ config }) => config.lock === "backup"))
     await requireUnlocked(api, vm, `the VM of ${vm.node} was not deleted`, log);
   return found;
+}
+
+async function recreationProblems(api: ProxmoxApi, vms: readonly Vm[]): Promise<string[]> {
+  const problems = vms.map(async ({ node, host, vmId }) => {
+    const seen = await observe(() => reuseProblem(clientOf(api, host), vmId));
+    const refusal = `the VM of ${node} was not deleted, because`;
+    if (!seen.isKnown) return `${refusal} it is unknown whether a new VM can get its ID: ${seen.reason}`;
+    return seen.value ? `${refusal} a new VM may not get its ID ${vmId}: ${seen.value}; ${enforcedIdsHint}` : [];
+  });
+  return (await Promise.all(problems)).flat();
 }
 
 /** @throws Error if all VMs still run. Their data is then newer than the backups of an interrupted command */

@@ -629,7 +629,8 @@ export const groups: Group[] = [
       "cli/recover/new-keys/decide.ts",
       "cli/recover/new-keys/verify.ts#backupsVerdict,takeBackups,takeBackup",
       "cli/recover/new-keys/steps.ts#requireDeployable",
-      "operations/nodes/delete-machines.ts#requireDeletableVms,requireBegunDeletion",
+      "operations/nodes/delete-machines.ts#requireDeletableVms,recreationProblems,requireBegunDeletion",
+      "machines/proxmox/vms/vm-id-status.ts#reuseProblem",
     ],
     tests: [
       "test/unit/cli/recover/new-keys.test.ts",

@@ -43,8 +43,10 @@ describe("the guards of recover", () => {
       ({ url = "", method }, response) => {
         const last = url.replace(/.*\/|\?.*/g, "");
         if (method !== "GET") changes.push(`${method} ${last}`);
+        const reply = replies[last];
+        if (reply instanceof Error) return void response.writeHead(400).end(JSON.stringify({ message: reply.message }));
         if (last === "stop") replies.current = { status: "stopped" };
-        response.end(JSON.stringify({ data: method === "GET" ? (replies[last] ?? {}) : "UPID:a:1" }));
+        response.end(JSON.stringify({ data: method === "GET" ? (reply ?? {}) : "UPID:a:1" }));
       },
       await freePort(),
     );
@@ -115,6 +117,26 @@ describe("the guards of recover", () => {
     const silent = { hosts: [isHarmful ? "a" : "b"], call: () => Promise.reject(new Error("no route to host")) };
     const api = { groups: [silent, apiWith({ nodes: [{ node: "pve", status: "online" }] })] };
     return requireDeletableVms({ ...machinesWith(), api: async () => api });
+  });
+
+  for (const [says, harmful, harmless] of [
+    [/forbids IDs that were used before/, { enforce: 1, unique: "1" }, { enforce: "0", unique: 1 }],
+    [/only allows IDs from 100 to 102010/, { enforce: 1, upper: 102_011 }, { enforce: 1, upper: 102_012 }],
+    [/only allows IDs from 102012 to 999999/, { enforce: "1", lower: "102012" }, { enforce: 1, lower: 102_011 }],
+  ] as const) {
+    testGuard("new-keys-vms", new RegExp(`its ID 102011: .*${says.source}; remove .enforce=1`), (isHarmful) => {
+      replies.options = { "next-id": isHarmful ? harmful : harmless };
+      return remove(isHarmful);
+    });
+  }
+  testGuard("new-keys-vms", /only a token with Sys.Audit on . can read it/, (isHarmful) => {
+    if (isHarmful)
+      replies.nextid = new Error("guest ID 999999999 is not below the upper boundary 1000000 of the next-id range");
+    return remove(isHarmful);
+  });
+  testGuard("new-keys-vms", /unknown whether a new VM can get its ID: .*no quorum/, (isHarmful) => {
+    if (isHarmful) replies.options = new Error("no quorum");
+    return remove(isHarmful);
   });
 
   testGuard("new-keys-vms", /would delete scsi3 .* attached by hand/, (isHarmful) => {
