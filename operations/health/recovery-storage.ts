@@ -3,7 +3,7 @@ import { LastingError, type Unmet } from "../../machines/wait.ts";
 import type { CephCluster } from "../clients/custom-objects.ts";
 import type { Kubectl } from "../clients/kubectl.ts";
 import { describeFindings, type Shortage, shortageOf, unchangedNodes } from "../guards/storage-fit.ts";
-import { awaitedReport, errorCodes, isReportDisabled } from "../observed/storage/ceph-report.ts";
+import { awaitedReport, dataErrorCodes, isReportDisabled } from "../observed/storage/ceph-report.ts";
 import { cephDriver } from "../observed/storage/volume-ceph.ts";
 import { readVolumeCopies } from "../observed/storage/volume-copies.ts";
 import { type LonghornVolume, longhornDriver } from "../observed/storage/volume-longhorn.ts";
@@ -62,7 +62,7 @@ export class StorageRecovery {
     const name = `Ceph cluster ${metadata.namespace}/${metadata.name}`;
     if (!this.firstChecked.has(name)) this.firstChecked.set(name, lastChecked);
     const codes = new Set([
-      ...errorCodes(cluster),
+      ...dataErrorCodes(cluster),
       ...Object.keys(details).filter((code) => lostRedundancy.test(code)),
     ]);
     if (codes.size > 0)

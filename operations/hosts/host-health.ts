@@ -1,8 +1,10 @@
 /** Checks whether Proxmox VE and Ceph can lose a host, and whether a host is as healthy as before its update. */
+
 import { Ceph, type CephHealth } from "../../machines/proxmox/ceph.ts";
 import { clientOf } from "../../machines/proxmox/group-access.ts";
 import { HostControl } from "../../machines/proxmox/host-control.ts";
 import type { VmControl } from "../../machines/proxmox/vms/vm-control.ts";
+import { isKeyTypeCheck } from "../../model/ceph-key-checks.ts";
 
 /** A host before its update. Problems that it already had do not stop the update. */
 export interface Baseline {
@@ -17,12 +19,6 @@ const dangerous =
 
 /** Warnings that an update can cause, and that do not end without an administrator. The flags include `noout`. */
 const harmless = /^(OSDMAP_FLAGS|OSD_FLAGS|OSD_UPGRADE_FINISHED|DAEMON_OLD_VERSION|PG_NOT_(DEEP_)?SCRUBBED)$/;
-
-/**
- * Checks of Ceph's key types, two of which are errors. Ceph 19.2.6 and 20.2.4 report them until the keys are migrated,
- * which requires that all hosts were updated. Source: github.com/proxmox/pve-manager, 9.3.1: PVE/Ceph/Services.pm.
- */
-const oldKeys = /^AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|SERVICE_TICKETS|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE)$/;
 
 /** Tasks that start, stop, copy or save guests. */
 const longTasks = /^(startall|stopall|migrateall|vzdump|qmigrate|vzmigrate|qmrestore|vzrestore|qmmove|qmclone)$/;
@@ -68,9 +64,11 @@ export class HostHealth {
     if (needed.length > 0) {
       problems.push(`Ceph would stop without ${needed.join(", ")} on ${host}; add monitors or replicas on other hosts`);
     }
-    const accepted = ceph.checks.filter((check) => !blocks(check) && !oldKeys.test(check.name)).map(({ name }) => name);
+    const accepted = ceph.checks
+      .filter((check) => !blocks(check) && !isKeyTypeCheck(check.name))
+      .map(({ name }) => name);
     if (accepted.length > 0) notes.push(`Ceph has warnings that do not stop the update: ${accepted.join(", ")}`);
-    if (ceph.checks.some(({ name }) => oldKeys.test(name))) {
+    if (ceph.checks.some(({ name }) => isKeyTypeCheck(name))) {
       notes.push(
         "Ceph reports old key types (AUTH_INSECURE_*), which do not stop the update; once all hosts are updated, run `pveceph auth status` on one of them to see how to migrate the keys",
       );
@@ -111,7 +109,7 @@ export class HostHealth {
   private async cephChanges({ warnings, upOsds }: NonNullable<Baseline["ceph"]>): Promise<string[]> {
     const ceph = await this.ceph.health(this.host);
     if (!ceph) return ["Ceph is not installed"];
-    const isNew = (name: string) => !warnings.includes(name) && !harmless.test(name) && !oldKeys.test(name);
+    const isNew = (name: string) => !warnings.includes(name) && !harmless.test(name) && !isKeyTypeCheck(name);
     return [
       // An OSD that Ceph has marked out causes no warning.
       ...(ceph.upOsds < upOsds ? [`${ceph.upOsds} of ${upOsds} OSDs of Ceph are up`] : []),
@@ -123,7 +121,7 @@ export class HostHealth {
 type CephCheck = CephHealth["checks"][number];
 
 function blocks({ name, isError }: CephCheck): boolean {
-  return (isError && !oldKeys.test(name)) || dangerous.test(name);
+  return (isError && !isKeyTypeCheck(name)) || dangerous.test(name);
 }
 
 function cephReasons(ceph: CephHealth, isReason: (check: CephCheck) => boolean): string[] {

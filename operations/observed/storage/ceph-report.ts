@@ -6,6 +6,7 @@
 import { cli } from "../../../config/command-name.ts";
 import { parseDuration } from "../../../config/units.ts";
 import type { Unmet } from "../../../machines/wait.ts";
+import { isKeyTypeCheck } from "../../../model/ceph-key-checks.ts";
 import type { CephCluster } from "../../clients/custom-objects.ts";
 import { type Kubectl, listType } from "../../clients/kubectl.ts";
 
@@ -36,7 +37,7 @@ export function isReportOld(cluster: CephCluster, nowMs: number): boolean {
 }
 
 /**
- * Returns the codes of the errors that can concern the data, or the health if Ceph names none. A crashed module of the
+ * Returns the codes of the errors that need an administrator, or the health if Ceph names none. A crashed module of the
  * manager is an error that harms no data, and that does not end by itself.
  */
 export function errorCodes({ status }: CephCluster): string[] {
@@ -44,6 +45,11 @@ export function errorCodes({ status }: CephCluster): string[] {
   if (/^HEALTH_(OK|WARN)$/.test(health)) return [];
   const codes = Object.keys(details).filter((code) => details[code]?.severity !== "HEALTH_WARN");
   return codes.length > 0 ? codes.filter((code) => code !== "MGR_MODULE_ERROR") : [health];
+}
+
+/** Like {@link errorCodes}, but only those with which no node may stop. */
+export function dataErrorCodes(cluster: CephCluster): string[] {
+  return errorCodes(cluster).filter((code) => !isKeyTypeCheck(code));
 }
 
 /**

@@ -8,7 +8,7 @@
 import type { CephCluster } from "../../clients/custom-objects.ts";
 import { type Kubectl, listObjects, listType } from "../../clients/kubectl.ts";
 import type { Metadata, WorkloadObject } from "../../clients/objects.ts";
-import { errorCodes, isReportOld, newReportHint, uncheckedReason } from "./ceph-report.ts";
+import { dataErrorCodes, isReportOld, newReportHint, uncheckedReason } from "./ceph-report.ts";
 import type { Copy, Harm, Holding, Spread, StorageNode, Toleration, UsedVolume, VolumeCopies } from "./volume-types.ts";
 
 interface PoolSpec {
@@ -174,7 +174,7 @@ function poolHarm({ cluster, isOld }: Report, pool: PoolSpec, osds: Copy[], lost
   // OSDs that are down explain degraded data, and no longer serve any. Those of a node that is not ready can still run.
   const areDown = "OSD_DOWN" in details && !lost.some((copy) => copy.isUsable);
   const codes = ["PG_AVAILABILITY", "OBJECT_UNFOUND", ...(areDown ? [] : ["PG_DEGRADED"])];
-  const problem = errorCodes(cluster)[0] ?? codes.find((code) => code in details);
+  const problem = dataErrorCodes(cluster)[0] ?? codes.find((code) => code in details);
   return problem
     ? { what, hint: `Ceph has ${problem}, so wait until it has recovered, or purge the OSDs that are lost: ${guide}` }
     : undefined;

@@ -244,9 +244,11 @@ describe("the wait for the storage while a node is offline", () => {
     assert.deepEqual(await reasons(longhorn(["xwk03"], { robustness: "faulted", more: ["xwk01"] })), []);
   });
 
-  it("only names the errors of Ceph, and ignores a crashed module", async () => {
+  it("only names the errors of Ceph, and ignores a crashed module and old key types", async () => {
     const details = {
       AUTH_INSECURE_KEYS_ALLOWED: { severity: "HEALTH_WARN" },
+      AUTH_INSECURE_SERVICE_KEY_TYPE: { severity: "HEALTH_ERR" },
+      AUTH_INSECURE_SERVICE_TICKETS: { severity: "HEALTH_ERR" },
       MGR_MODULE_ERROR: { severity: "HEALTH_ERR" },
     };
     const text = async (more = {}) =>
