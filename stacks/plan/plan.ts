@@ -208,9 +208,10 @@ function planAlone(stack: string, { site, shared }: Draft): ClusterPlan | undefi
 function checkPatches(draft: Draft, context: PatchContext): { patchWarnings: string[]; patchDecisions: Decision[] } {
   const { problems, warnings, risks = [] } = checkConfigurations(context, draft.problems);
   draft.problems.push(...problems);
-  const patchDecisions = risks.flatMap(({ risk = "", path, message, hint }) =>
-    unlessAccepted(draft.config, risk, `${path} ${message}`, `${hint}, and replace the nodes that already have it`),
-  );
+  const patchDecisions = risks.flatMap(({ risk = "", path, message, hint = "", needsNewNodes }) => {
+    const fix = needsNewNodes ? `${hint}, and replace the nodes that already have it` : hint;
+    return unlessAccepted(draft.config, risk, `${path} ${message}`, fix);
+  });
   return { patchWarnings: warnings, patchDecisions };
 }
 

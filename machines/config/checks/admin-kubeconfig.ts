@@ -4,7 +4,7 @@
  * Source: github.com/siderolabs/terraform-provider-talos, v0.11.0: pkg/talos/talos_cluster_kubeconfig_resource.go.
  */
 import { orrery } from "../../../config/command-name.ts";
-import { noticeDays } from "../../../model/credential-renewal.ts";
+import { noticeDays, renewalDays } from "../../../model/credential-renewal.ts";
 import { settingAt } from "../patches/stack-patches.ts";
 import { secondsOf } from "./kubelet-fields.ts";
 import { type Check, findingAt } from "./subject.ts";
@@ -17,8 +17,15 @@ export const shortKubeconfig: Check = (subject) => {
   // Zero selects Talos' default of a year.
   const seconds = secondsOf(settingAt(subject.main, key));
   if (!seconds || seconds > noticeDays * 86_400) return [];
+  const isAlwaysDue = seconds <= renewalDays * 86_400;
+  const effect = isAlwaysDue
+    ? "is then always drift, and can expire during an upgrade"
+    : "is then always reported as expiring";
+  // An error would also stop the repair and the recovery of a cluster that has the patch.
   return findingAt(subject, key, {
-    message: `also limits Orrery's own kubeconfig, which must be valid for more than ${noticeDays * 24}h`,
+    isWarning: true,
+    ...(isAlwaysDue && { risk: "short-kubeconfig" }),
+    message: `also limits Orrery's own kubeconfig, which ${effect}`,
     hint: `remove it from the patch, and use \`${orrery("credentials <cluster> <colleague>")}\` for short-lived kubeconfigs`,
   });
 };

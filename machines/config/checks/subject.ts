@@ -28,6 +28,8 @@ export interface MachineConfigProblem extends Problem {
   isWarning?: true;
   /** Name in `acceptRisks`, for a warning that needs a decision. @default it needs none */
   risk?: string;
+  /** Whether the fix of a risk only reaches new nodes. @default false */
+  needsNewNodes?: true;
 }
 
 export type Check = (subject: Subject) => MachineConfigProblem[];

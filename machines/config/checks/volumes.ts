@@ -47,6 +47,7 @@ export const unencryptedPartitions: Check = (subject) => {
     hint: "set encryption in this document too",
     isWarning: true,
     risk: "unencrypted-partitions",
+    needsNewNodes: true,
   } as const;
   return ownPartitions(subject.documents)
     .filter((label) => !isEncrypted(label))

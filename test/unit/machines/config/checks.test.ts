@@ -154,13 +154,19 @@ describe("patches that need something else", () => {
 
 describe("patches that no longer fit the cluster", () => {
   const lifetime = (certLifetime: string) => ({ cluster: { adminKubeconfig: { certLifetime } } });
-  for (const short of ["8h", "1440h"]) {
-    it(`refuses a kubeconfig that only lasts ${short}`, () =>
-      assert.match(
-        findings([lifetime(short)], { release: "next" }).join("\n"),
-        /^\[0\].cluster.adminKubeconfig.certLifetime: also limits Orrery's own kubeconfig, .* more than 1440h [^\n]*credentials/,
-      ));
-  }
+  it("needs a decision for a kubeconfig that is always due, which only stops `up`", () => {
+    const planOf = (duration: string, more = {}) =>
+      planned({ release: "next", machine: { patches: [lifetime(duration)] }, ...more });
+    const { plan, problems } = planOf("720h");
+    assert.deepEqual(problems, []);
+    assert.deepEqual(plan.decisions[0].accept.set, { "acceptRisks.short-kubeconfig": true });
+    assert.match(plan.decisions[0].risk, /adminKubeconfig.certLifetime also limits .* always drift/);
+    assert.match(plan.decisions[0].fix, /^remove it from the patch, .*credentials.* for short-lived kubeconfigs$/);
+    assert.equal(planOf("720h", { acceptRisks: { "short-kubeconfig": true } }).plan.decisions, undefined);
+    const longer = planOf("1440h");
+    assert.equal(longer.plan.decisions, undefined);
+    assert.match(longer.warnings.join(), /certLifetime: .* always reported as expiring/);
+  });
   check([
     [lifetime("2160h"), [], { release: "next" }],
     [lifetime("0s"), [], { release: "next" }],
