@@ -67,6 +67,8 @@ const firstVersions = {
   lowerImageThresholds: "1.15",
   /** containerd's configuration has version 4, in which the settings of its servers belong to plug-ins. */
   containerdConfigV4: "1.15",
+  /** IPVS is no longer built into the kernel, and its modules are only loaded if the configuration has them. */
+  ipvsModules: "1.15",
 } as const;
 
 type TalosFact = keyof typeof firstVersions;

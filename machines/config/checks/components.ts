@@ -1,4 +1,6 @@
 /** Components that a patch keeps from starting, disables without a replacement, or makes depend on a missing add-on. */
+import { minorOf } from "../../../config/compatibility.ts";
+import { talosHas } from "../../../config/talos-versions.ts";
 import { foldedPatch } from "../forms/fold.ts";
 import { legacyMaskFlag, managerFlags, maskFlagOf } from "../node-masks.ts";
 import { listAt, settingAt } from "../patches/stack-patches.ts";
@@ -169,3 +171,17 @@ export function missingModules(subject: Subject, extensions: readonly string[]):
     return findingAt({ patches }, "machine.kernel.modules", finding);
   });
 }
+
+/** Talos gives no pod the capability to load a module, so kube-proxy cannot do that itself. */
+export const unloadedIpvs: Check = (subject) => {
+  const { main, release, role } = subject;
+  if (role === "worker" || !talosHas(release.talos, "ipvsModules")) return [];
+  const isLoaded = listAt(main, "machine.kernel.modules").some(({ name }) => /^ip_vs(_|$)/.test(String(name)));
+  if (isLoaded || settingAt(main, "cluster.proxy.disabled") === true) return [];
+  const key = ["cluster.proxy.extraArgs.proxy-mode", "cluster.proxy.mode"].find((each) => settingAt(main, each));
+  if (!key || settingAt(main, key) !== "ipvs") return [];
+  return findingAt(subject, key, {
+    message: `needs kernel modules that Talos ${minorOf(release.talos)} does not load, so kube-proxy would not start`,
+    hint: "use the mode nftables, or add ip_vs and ip_vs_rr to machine.kernel.modules on all nodes; deploy that before you upgrade Talos",
+  });
+};

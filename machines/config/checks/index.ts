@@ -21,6 +21,7 @@ import {
   maskFlags,
   missingDependencies,
   missingModules,
+  unloadedIpvs,
   unregisteredNodes,
 } from "./components.ts";
 import { movedContainerdSettings } from "./containerd-sections.ts";
@@ -39,7 +40,7 @@ const checks: Check[] = [
   ...[missingFiles, unwritableMounts, kubeletKeys, evictionThresholds, kubeletConflicts, componentFlags],
   ...[unregisteredNodes, closedPorts, systemDiskVolumes, partitionedDisks, unencryptedPartitions, nodeLink],
   ...[overridingFlags, otherDns, taintsOfWorkers, unreachableEtcd, proxiedCluster, maskFlags, vlanSelectors],
-  ...[droppedProvisioning, systemMounts, movedContainerdSettings, shortKubeconfig],
+  ...[droppedProvisioning, systemMounts, movedContainerdSettings, shortKubeconfig, unloadedIpvs],
 ];
 
 /** Start of the warning for a missing `talosctl`. */

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { unloadedIpvs } from "../../../../machines/config/checks/components.ts";
 import { movedContainerdSettings } from "../../../../machines/config/checks/containerd-sections.ts";
 import { kubeletConflicts } from "../../../../machines/config/checks/kubelet.ts";
 import type { Check, Subject } from "../../../../machines/config/checks/subject.ts";
@@ -26,6 +27,24 @@ describe("patches for Talos 1.15", () => {
     assert.deepEqual(findings(movedContainerdSettings, metrics, "v1.14.9"), []);
     for (const harmless of [containerdPatch(), custom('[debug]\nlevel = "debug"'), custom("[")])
       assert.deepEqual(findings(movedContainerdSettings, harmless), []);
+  });
+
+  it("must load the modules for a kube-proxy with IPVS", () => {
+    const proxy = (settings: object) => ({ cluster: { proxy: settings } });
+    const ipvs = proxy({ mode: "ipvs" });
+    assert.match(
+      findings(unloadedIpvs, ipvs).join(),
+      /^patches\[0\].cluster.proxy.mode: needs kernel modules .*ip_vs_rr/,
+    );
+    assert.match(findings(unloadedIpvs, proxy({ extraArgs: { "proxy-mode": "ipvs" } })).join(), /proxy-mode.*: needs/);
+    assert.deepEqual(findings(unloadedIpvs, ipvs, "v1.14.9"), []);
+    for (const harmless of [
+      { ...ipvs, machine: { kernel: { modules: [{ name: "ip_vs_rr" }] } } },
+      proxy({ mode: "ipvs", disabled: true }),
+      proxy({ mode: "ipvs", extraArgs: { "proxy-mode": "nftables" } }),
+      proxy({}),
+    ])
+      assert.deepEqual(findings(unloadedIpvs, harmless), []);
   });
 
   it("are compared with its lower thresholds for deleting images", () => {
