@@ -21,8 +21,12 @@ export function clusterApiProblems(
     },
   );
   const own = { path: "release", kubernetes: facts.release.kubernetes, role: "management" as const };
+  const [, ranges] =
+    Object.entries(kubernetesByCore).findLast(
+      ([first]) => minorOf(first) === minorOf(version) && compareVersions(version, first) >= 0,
+    ) ?? [];
   return [own, ...downstream].flatMap(({ path, kubernetes, role }) => {
-    const range = kubernetesByCore[minorOf(version)]?.[role];
+    const range = ranges?.[role];
     return problemIf(minorsOutside(kubernetes, range) > 0, {
       path,
       message: `has Kubernetes ${minorOf(kubernetes)}, which Cluster API ${version} does not support`,

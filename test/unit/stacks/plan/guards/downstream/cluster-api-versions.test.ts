@@ -15,6 +15,14 @@ describe("a Kubernetes version that Cluster API does not support", () => {
     assert.deepEqual(check({}, release, deployedIn({})).problems, []);
   });
 
+  it("depends on the patch version of Cluster API", () => {
+    const isRefused = (kubernetes: string) => (version: string) =>
+      clusterApiProblems({ facts: { release: { kubernetes } }, addons: [] }, {}, {}, version).length > 0;
+    const versions = ["v1.14.5", "v1.14.6", "v1.14.10", "v1.15.0", "v1.15.1", "v1.16.0", ""];
+    assert.deepEqual(versions.filter(isRefused("1.38.0")), ["v1.14.5", "v1.15.0"]);
+    assert.deepEqual(versions.filter(isRefused("1.33.1")), ["v1.15.0", "v1.15.1"]);
+  });
+
   it("is a warning for a deployed one", () => {
     const { problems, plan } = check(management, release, deploy(management, release));
     assert.deepEqual([problems, plan.tolerated?.map(({ path }) => path)], [[], ["release"]]);
