@@ -32,6 +32,27 @@ export function gpuNodes(
   });
 }
 
+/** Node Feature Discovery labels the nodes too, and so can the user. */
+const discovery = "node-feature-discovery";
+
+function hasOwnLabel({ settings }: NodePlan, { label }: GpuVendor): boolean {
+  return settings.labels?.[label] === "true";
+}
+
+/**
+ * Returns whether a plugin can get a node.
+ * @param addons settings of the enabled add-ons, by name
+ */
+export function canRunPlugin(
+  facts: Facts,
+  mappings: readonly string[] | undefined,
+  vendor: GpuVendor,
+  addons: Platform["settings"] = {},
+): boolean {
+  const isLabeled = discovery in addons || facts.nodes.some((node) => hasOwnLabel(node, vendor));
+  return isLabeled || gpuNodes(facts, mappings, vendor).length > 0;
+}
+
 /** Reports a plugin that runs on no node, and the VMs that have a GPU of `mappings` without its driver. */
 export function gpuWarnings(
   facts: Facts,
@@ -39,12 +60,9 @@ export function gpuWarnings(
   vendor: GpuVendor,
   platform?: Platform,
 ): string[] {
-  // Node Feature Discovery labels the nodes too, and so can the user.
-  if (platform && "node-feature-discovery" in platform.settings) return [];
+  if (platform && discovery in platform.settings) return [];
   const selected = gpuNodes(facts, mappings, vendor);
-  const others = facts.nodes.filter(
-    (node) => !selected.includes(node) && node.settings.labels?.[vendor.label] !== "true",
-  );
+  const others = facts.nodes.filter((node) => !selected.includes(node) && !hasOwnLabel(node, vendor));
   const hasNode = others.length < facts.nodes.length;
   // Without `mappings`, a device can be anything, so it only counts if the plugin has no other node.
   const lacking = others.filter(({ settings }) =>

@@ -69,6 +69,11 @@ const firstVersions = {
   containerdConfigV4: "1.15",
   /** IPVS is no longer built into the kernel, and its modules are only loaded if the configuration has them. */
   ipvsModules: "1.15",
+  /**
+   * The extension nvidia-container-toolkit only has the driver's libraries, and containerd has no runtime `nvidia`.
+   * Source: github.com/siderolabs/extensions, v1.15.0: nvidia-gpu/nvidia-container-toolkit.
+   */
+  lacksNvidiaRuntime: "1.15",
 } as const;
 
 type TalosFact = keyof typeof firstVersions;

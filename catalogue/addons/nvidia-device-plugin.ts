@@ -1,7 +1,10 @@
 import { z } from "zod";
+import { minorOf } from "../../config/compatibility.ts";
+import { problemIf } from "../../config/problems.ts";
+import { talosHas } from "../../config/talos-versions.ts";
 import { defineAddon, type MachineRequirement } from "../addon.ts";
 import { missingExtensions } from "../extensions.ts";
-import { gpuNodes, gpuWarnings } from "../gpu-nodes.ts";
+import { canRunPlugin, gpuNodes, gpuWarnings } from "../gpu-nodes.ts";
 import { tolerationsOf } from "../placement.ts";
 
 const settings = z.strictObject({
@@ -23,15 +26,17 @@ const runtimeClass = {
 const drivers = [
   "siderolabs/nvidia-open-gpu-kernel-modules-lts",
   "siderolabs/nvidia-open-gpu-kernel-modules-production",
+  "siderolabs/nvidia-open-gpu-kernel-modules-new-feature",
   "siderolabs/nonfree-kmod-nvidia-lts",
   "siderolabs/nonfree-kmod-nvidia-production",
 ];
+const toolkits = ["lts", "production", "new-feature"].map((branch) => `siderolabs/nvidia-container-toolkit-${branch}`);
 const gpuLabel = "nvidia.com/gpu.present";
 // A node that loads the modules without having a GPU never finishes its boot.
 const vendor = { drivers, label: gpuLabel, countsRelease: false };
 
 export default defineAddon({
-  description: "makes NVIDIA GPUs of the nodes available to pods",
+  description: "makes NVIDIA GPUs of the nodes available to pods, up to Talos 1.14",
   tested: "objects",
   sources: [
     "https://github.com/NVIDIA/k8s-device-plugin, v0.20.0: deployments/helm/nvidia-device-plugin/values.yaml, README.md: Kubernetes 1.10 and newer",
@@ -46,6 +51,12 @@ export default defineAddon({
   namespace: { name: "nvidia-device-plugin", podSecurity: "privileged" },
   movable: true,
   settings,
+  check: (facts, { mappings }, others) =>
+    problemIf(talosHas(facts.release.talos, "lacksNvidiaRuntime") && canRunPlugin(facts, mappings, vendor, others), {
+      path: "",
+      message: `Talos ${minorOf(facts.release.talos)} lacks NVIDIA's container runtime, so the plugin and pods with a GPU cannot start`,
+      hint: "use Talos 1.14, or replace the add-on with NVIDIA's GPU Operator: docs/clusters.md#nvidia-gpus-on-talos-115",
+    }),
   // The chart already sets the priority system-node-critical and selects nodes with the label below.
   values: (facts, { mappings }) => ({
     runtimeClassName: "nvidia",
@@ -56,12 +67,7 @@ export default defineAddon({
     ],
     resources: { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "256Mi" } },
   }),
-  needs: (facts, { mappings }) =>
-    missingExtensions(
-      facts,
-      [drivers, ["siderolabs/nvidia-container-toolkit-lts", "siderolabs/nvidia-container-toolkit-production"]],
-      gpuNodes(facts, mappings, vendor),
-    ),
+  needs: (facts, { mappings }) => missingExtensions(facts, [drivers, toolkits], gpuNodes(facts, mappings, vendor)),
   warnings: (facts, { mappings }, platform) => gpuWarnings(facts, mappings, vendor, platform),
   classes: () => [
     { kind: "RuntimeClass", name: runtimeClass.metadata.name },

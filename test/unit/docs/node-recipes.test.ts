@@ -17,14 +17,19 @@ function example(page: string, text: string) {
   return parse(blocks?.find((block) => block.includes(text)) ?? assert.fail(`${page} has no example with ${text}`));
 }
 
-/** Plans the guides' cluster with a recipe's settings, and returns one of its nodes. */
-function planNode(name: string, settings: object, proxmox: object = {}) {
+/** Plans the guides' cluster with a recipe's settings. */
+function planWith(settings: object, proxmox: object, release: object = {}) {
   const shared = example("docs/first-cluster.md", "orrery:shared").config["orrery:shared"];
   const cluster = example("docs/first-cluster.md", "orrery:cluster").config["orrery:cluster"];
-  const plan = planCluster("luna", {
+  for (const each of Object.values<object>(shared.releases)) Object.assign(each, release);
+  return planCluster("luna", {
     shared: parseShared({ ...shared, proxmox: { ...shared.proxmox, ...proxmox } }),
     clusters: { luna: testCluster({ ...cluster, ...settings }, "luna") },
   });
+}
+
+function planNode(name: string, settings: object, proxmox: object = {}) {
+  const plan = planWith(settings, proxmox);
   const node = plan.facts.nodes.find((each) => each.name === name) ?? assert.fail(`${name} is not planned`);
   const context = { ...plan, requirements: machineRequirements(plan.addons) };
   return { node, configuration: printedConfiguration(context, node, installerOf(plan.facts.release, node)) };
@@ -36,6 +41,16 @@ describe("the manual's recipes for nodes", () => {
     const { node, configuration } = planNode("lunagpu01", example("docs/clusters.md", "pciDevices"), proxmox);
     assert.ok(node.image?.extensions.includes("siderolabs/nonfree-kmod-nvidia-production"));
     assert.match(configuration, /name: nvidia_uvm/);
+  });
+
+  it("replace NVIDIA's device plugin with the GPU Operator on Talos 1.15", () => {
+    const { proxmox } = example("docs/clusters.md", "rtx:");
+    const plan = (text: string) => planWith(example("docs/clusters.md", text), proxmox, { talos: "v1.15.0" });
+    assert.throws(() => plan("nvidia-device-plugin"), /lacks NVIDIA's container runtime.*#nvidia-gpus-on-talos-115/);
+    const { facts, addons } = plan("gpu-operator");
+    const node = facts.nodes.find(({ name }) => name === "lunagpu01");
+    assert.ok(node?.image?.extensions.includes("siderolabs/nvidia-container-toolkit-production"));
+    assert.equal(addons.find(({ name }) => name === "gpu-operator")?.namespace.podSecurity, "privileged");
   });
 
   it("trust a private CA, and keep the cluster's subnets away from the proxy", () => {

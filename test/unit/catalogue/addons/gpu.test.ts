@@ -61,6 +61,31 @@ describe("catalogue: device plugins for GPUs", () => {
     assert.deepEqual(needs("nvidia-device-plugin", factsOf("sol")), []);
   });
 
+  describe("nvidia, whose container runtime Talos 1.15 lacks,", () => {
+    const refusal = /^Talos 1\.15 lacks NVIDIA's container runtime[^\n]*$/;
+    const newFeature = nvidia.map((name) => name.replace("lts", "new-feature"));
+    const withSettings = (settings: object): ClusterFacts => {
+      const facts = factsOf("sol");
+      return { ...facts, nodes: facts.nodes.map((node) => ({ ...node, settings: { ...node.settings, ...settings } })) };
+    };
+    const cases: [string, string, ClusterFacts, RegExp][] = [
+      ["accepts Talos 1.14", "v1.14.9", withGpus(...nvidia), /^$/],
+      ["refuses a VM with a GPU", "v1.15.0", withGpus(...nvidia), refusal],
+      ["refuses the newest driver", "v1.15.0", withSettings({ pciDevices: ["rtx"], extensions: newFeature }), refusal],
+      ["refuses a labeled node", "v1.15.0", withSettings({ labels: { "nvidia.com/gpu.present": "true" } }), refusal],
+      ["accepts a cluster without GPUs", "v1.15.0", factsOf("sol"), /^$/],
+    ];
+    for (const [name, talos, facts, expected] of cases) {
+      it(name, () => {
+        const { problems } = plan("nvidia-device-plugin", undefined, {
+          ...facts,
+          release: { ...facts.release, talos },
+        });
+        assert.match(problems.map(({ message }) => message).join("\n"), expected);
+      });
+    }
+  });
+
   it("nvidia: loads the modules on the node, and creates the runtime class before the pods", () => {
     const { addon } = plan("nvidia-device-plugin", ["rtx"], withGpus(...nvidia));
     const [everywhere, node] = addon?.machine ?? [];
