@@ -47,7 +47,11 @@ export async function cephDiskCheck(view: ClusterView, { namespace }: AddonView)
   const search = (): string =>
     isSearching
       ? "wait until Rook has finished its current work"
-      : `run \`${view.kubectl} --namespace ${namespace} rollout restart deployment rook-ceph-operator\`, so that Rook searches for disks; if one stays unused, see docs/volumes.md#add-a-disk-to-ceph`;
+      : `run \`${view.kubectl} --namespace ${namespace} rollout restart deployment rook-ceph-operator\`, so that Rook searches for disks; if one stays unused, it can have labels of an earlier Ceph cluster, which survive a plain wipe: docs/volumes.md#add-a-disk-to-ceph`;
+  const inspect = (): string =>
+    isSearching
+      ? search()
+      : `run \`${view.kubectl} --namespace ${namespace} logs --selector app=rook-ceph-osd-prepare --prefix --tail=-1\` to see which disk Rook skips; erase it only if you no longer need its data: docs/volumes.md#erase-a-ceph-disk`;
   const found = view.nodes.map(async (node): Promise<Finding[]> => {
     const { name, labels } = node.metadata;
     const host = labels?.[hostname] ?? name;
@@ -69,7 +73,7 @@ export async function cephDiskCheck(view: ClusterView, { namespace }: AddonView)
     };
     const byName = selection !== undefined && usesKernelNames(selection);
     const findings = [
-      ...missingOsds(seen, search),
+      ...missingOsds(seen, search, inspect),
       ...outdatedOsds(seen, byName),
       ...(byName ? unstableNames(seen) : []),
     ];
@@ -92,7 +96,11 @@ interface NodeDisks {
 }
 
 /** Compares numbers, because Talos can still list a disk as empty after Ceph has taken it. */
-function missingOsds({ count, selected, perDisk, isSearching }: NodeDisks, search: () => string): Finding[] {
+function missingOsds(
+  { count, selected, perDisk, isSearching }: NodeDisks,
+  search: () => string,
+  inspect: () => string,
+): Finding[] {
   const empty = selected.filter(({ contents }) => contents?.length === 0).length;
   const raw = selected.filter((disk) => hasFormat(disk, "bluestore")).length;
   // OSDs that are encrypted or share a disk are logical volumes.
@@ -100,6 +108,11 @@ function missingOsds({ count, selected, perDisk, isSearching }: NodeDisks, searc
   const total = empty + raw + logical;
   const reason = `Ceph has ${count || "no"} ${count > 1 ? "OSDs" : "OSD"} for ${total} selected ${total > 1 ? "disks" : "disk"}`;
   if (empty > 0 && count < empty + raw + logical * perDisk) return [{ kind: "unused-disk", reason, next: search }];
+  // Next to an OSD, a physical volume can also be its metadata device.
+  if (count < raw || (count === 0 && logical > 0)) {
+    const skipped = `${reason}, and Rook skips disks that have data of another Ceph cluster or of LVM`;
+    return [{ kind: "unused-disk", reason: skipped, next: inspect }];
+  }
   if (perDisk === 1 || count === 0 || count >= total * perDisk || (isSearching && raw === 0)) return [];
   const next = (): string => "restore the value, or empty, purge and erase one disk at a time: docs/volumes.md#ceph";
   return [{ kind: "osd", reason: `${reason}, because \`osdsPerDevice: ${perDisk}\` only applies to new disks`, next }];

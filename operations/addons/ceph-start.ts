@@ -26,6 +26,6 @@ export async function cephShortage(kubectl: Kubectl, namespace: string): Promise
   if (ready >= needed) return [];
   const report = cluster.status?.message ? ` (Rook reports "${cluster.status.message}")` : "";
   return [
-    `${ready} of its OSDs run, and its pools need ${needed}${report}; check that \`disks\` selects empty disks, and that no pod is Pending: ${cli("kubectl")} get pods --namespace ${namespace}`,
+    `${ready} of its OSDs run, and its pools need ${needed}${report}; check that \`disks\` selects empty disks (the labels of an earlier Ceph cluster survive a plain wipe: docs/volumes.md#erase-a-ceph-disk), and that no pod is Pending: ${cli("kubectl")} get pods --namespace ${namespace}`,
   ];
 }
