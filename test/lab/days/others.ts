@@ -1,13 +1,11 @@
 /** What users and other tools do to a cluster between two commands, and what Orrery must keep of it. */
 import { isDeepStrictEqual } from "node:util";
-import type { AddonPlan } from "../../../catalogue/addon.ts";
 import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { chartSources } from "../../../lab/kubernetes/charts.ts";
 import { readRecord, recordType } from "../../../lab/kubernetes/helm-record.ts";
 import type { Machine } from "../../../lab/talos/state.ts";
 import type { WorldState } from "../../../lab/world/state.ts";
 import { type Hands, realCopies } from "../support/by-hand.ts";
-import { installByHand } from "../support/other-tools.ts";
+import { installByHand, unplannedAddon } from "../support/other-tools.ts";
 
 /** Version of all foreign charts, and size of all foreign disks, by which the invariants find them. */
 const foreign = { version: "0.0.1", sizeGiB: 7 };
@@ -34,13 +32,9 @@ export const deeds = {
 export type Deed = keyof typeof deeds;
 
 function install(api: ClusterApi, name: string, namespace?: string): void {
-  const source = chartSources().find(({ chart }) => chart?.name === name);
   // Longhorn blocks no drain, so only Orrery's guards protect its last replicas.
   const values = { persistence: { defaultClass: false }, defaultSettings: { nodeDrainPolicy: "always-allow" } };
-  // For a chart whose version depends on the release, the lab accepts any version.
-  const version = typeof source?.chart?.version === "string" ? source.chart.version : foreign.version;
-  const addon = { ...source, chart: { ...source?.chart, version }, values } as unknown as AddonPlan;
-  installByHand(api, addon, { release: name, namespace, version: foreign.version });
+  installByHand(api, unplannedAddon(name, values), { release: name, namespace, version: foreign.version });
 }
 
 async function addVolume({ api, settle }: Hands, replicas: number, isAttached: boolean): Promise<void> {

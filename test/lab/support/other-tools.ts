@@ -1,8 +1,9 @@
 /** What users and their tools install without Orrery. */
 import assert from "node:assert/strict";
 import type { AddonPlan, KubernetesObject } from "../../../catalogue/addon.ts";
+import type { Release } from "../../../config/index.ts";
 import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { findChart } from "../../../lab/kubernetes/charts.ts";
+import { chartSources, defaultVersions, findChart } from "../../../lab/kubernetes/charts.ts";
 import { applyChart, writeRevision } from "../../../lab/kubernetes/helm.ts";
 
 interface Installation {
@@ -11,6 +12,13 @@ interface Installation {
   namespace?: string;
   version?: string;
   manager?: string;
+}
+
+/** Returns an add-on of the catalogue without a plan, with its newest chart for the Kubernetes of the rigs. */
+export function unplannedAddon(name: string, values: object): AddonPlan {
+  const source = chartSources().find((each) => each.name === name) ?? assert.fail(`${name} is no add-on`);
+  const [version] = defaultVersions(source, [{ kubernetes: "1.31.4" } as Release]);
+  return { ...source, chart: { ...source.chart, version }, values } as unknown as AddonPlan;
 }
 
 export function installByHand(api: ClusterApi, addon: AddonPlan, how: Installation = {}): void {

@@ -72,7 +72,8 @@ describe("delivery engines of the lab", () => {
     });
 
     it("reports a comparison error for an unknown version, and continues after it was corrected", async () => {
-      rig.apply(argoApplication(withVersion(metricsServer, "9.9.9")));
+      // The lab accepts every final version of a chart whose version depends on the release.
+      rig.apply(argoApplication(withVersion(metricsServer, "9.9.9-rc.1")));
       await rig.pass(30);
       assert.equal(rig.application("metrics-server").sync.status, "Unknown");
       assert.match(JSON.stringify(rig.application("metrics-server").conditions), /ComparisonError.*9\.9\.9.*not found/);

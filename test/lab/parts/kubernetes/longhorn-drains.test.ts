@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
-import type { AddonPlan } from "../../../../catalogue/addon.ts";
-import { chartSources } from "../../../../lab/kubernetes/charts.ts";
 import { exampleCluster } from "../../../unit/components/downstream-clusters/example.ts";
-import { installByHand } from "../../support/other-tools.ts";
+import { installByHand, unplannedAddon } from "../../support/other-tools.ts";
 import { ClusterApiRig } from "./cluster-api-rig.ts";
 
 describe("Longhorn's disruption budgets in a downstream cluster", () => {
@@ -15,8 +13,7 @@ describe("Longhorn's disruption budgets in a downstream cluster", () => {
     await settle();
     const api = rig.inside("media");
     const values = { persistence: { defaultClassReplicaCount: 1 } };
-    const addon = { ...chartSources().find(({ chart }) => chart?.name === "longhorn"), values } as unknown as AddonPlan;
-    installByHand(api, addon, { release: "longhorn" });
+    installByHand(api, unplannedAddon("longhorn", values), { release: "longhorn" });
     const metadata = { name: "data", namespace: "default" };
     api.apply({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec: { storageClassName: "longhorn" } });
     await settle();

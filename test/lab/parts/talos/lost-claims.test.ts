@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import type { AddonPlan } from "../../../../catalogue/addon.ts";
-import { chartSources } from "../../../../lab/kubernetes/charts.ts";
 import { volumeFiles } from "../../../../lab/kubernetes/volsync.ts";
 import { readLostCauses } from "../../../../operations/backup/data/lost-causes.ts";
 import type { BackupItem } from "../../../../operations/backup/data/types.ts";
@@ -9,7 +8,7 @@ import type { ClaimObject } from "../../../../operations/clients/objects.ts";
 import { readVolumeCauses } from "../../../../operations/observed/platform/volume-causes.ts";
 import { isLostClaim } from "../../../../operations/observed/storage/lost-claims.ts";
 import { listFolder } from "../../../../operations/observed/storage/volume-folders.ts";
-import { installByHand } from "../../support/other-tools.ts";
+import { installByHand, unplannedAddon } from "../../support/other-tools.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("PVCs whose copies are gone", () => {
@@ -180,8 +179,7 @@ describe("PVCs whose copies are gone", () => {
     const cilium = { chart: { repository: "https://helm.cilium.io", name: "cilium", version: "1.18.4" }, values: {} };
     installByHand(api, cilium as unknown as AddonPlan, { release: "cilium", namespace: "kube-system" });
     const values = { persistence: { defaultClassReplicaCount: 2 } };
-    const addon = { ...chartSources().find(({ chart }) => chart?.name === "longhorn"), values } as unknown as AddonPlan;
-    installByHand(api, addon, { release: "longhorn", namespace: "storage" });
+    installByHand(api, unplannedAddon("longhorn", values), { release: "longhorn", namespace: "storage" });
     const spec = { storageClassName: "longhorn" };
     api.apply({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data", namespace }, spec });
     for (let round = 0; round < 3; round += 1) {

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import type { AddonPlan } from "../../../../catalogue/addon.ts";
-import { chartSources } from "../../../../lab/kubernetes/charts.ts";
 import { Gate } from "../../../../operations/gate/gate.ts";
 import { BudgetPreview } from "../../../../operations/nodes/budget-preview.ts";
-import { installByHand } from "../../support/other-tools.ts";
+import { installByHand, unplannedAddon } from "../../support/other-tools.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("drains with the disruption budgets of operators", () => {
@@ -45,8 +44,7 @@ describe("drains with the disruption budgets of operators", () => {
     const cilium = { chart, values: {} } as unknown as AddonPlan;
     installByHand(api, cilium, { release: "cilium", namespace: "kube-system" });
     const values = { persistence: { defaultClassReplicaCount: replicas }, defaultSettings: { nodeDrainPolicy } };
-    const addon = { ...chartSources().find(({ chart }) => chart?.name === "longhorn"), values } as unknown as AddonPlan;
-    installByHand(api, addon, { release: "longhorn", namespace: "storage" });
+    installByHand(api, unplannedAddon("longhorn", values), { release: "longhorn", namespace: "storage" });
     const spec = { storageClassName: "longhorn" };
     api.apply({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data", namespace }, spec });
     pod("app", {}, { nodeName: usedOn, volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] });

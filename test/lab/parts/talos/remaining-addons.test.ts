@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { entryOf } from "../../../../catalogue/versions/upgrade-rules.ts";
-import { chartSources } from "../../../../lab/kubernetes/charts.ts";
 import { timestamp } from "../../../../lab/world/clock.ts";
 import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
 import { findRemaining } from "../../../../operations/pending-settings/find-pending.ts";
 import { describeRemaining } from "../../../../operations/pending-settings/finding.ts";
-import { installByHand } from "../../support/other-tools.ts";
+import { installByHand, unplannedAddon } from "../../support/other-tools.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("steps that are left in a cluster", () => {
@@ -30,8 +29,7 @@ describe("steps that are left in a cluster", () => {
     const install = async (defaultSettings: object) => {
       const chart = { repository: "https://helm.cilium.io", name: "cilium", version: "1.18.4" };
       installByHand(rig.kubernetes(), { chart, values: {} }, { release: "cilium", namespace: "kube-system" });
-      const addon = { ...chartSources().find((each) => each.chart?.name === "longhorn"), values: { defaultSettings } };
-      installByHand(rig.kubernetes(), addon, { release: "longhorn", namespace: "storage" });
+      installByHand(rig.kubernetes(), unplannedAddon("longhorn", { defaultSettings }), { release: "longhorn", namespace: "storage" });
       // The lab's controllers run when a client sends a request.
       for (let round = 0; round < 3; round += 1) await remaining();
       assert.equal(rig.kubernetes().all("settings.longhorn.io").length, 4);
