@@ -88,8 +88,13 @@ export const advisories: readonly Advisory[] = [
     appliesTo: (values) => valueAt(values, ["grafana", "enabled"]) !== false,
   },
   // Source: github.com/openbao/openbao, v2.6.3 to v2.6.6, and v2.7.1 to v2.7.4.
-  { image: "openbao", versions: "<2.6.6", fix: "2.6.6", text: lacksFixes },
-  { image: "openbao", versions: ">=2.6.6 <2.7.4", fix: "2.7.4", text: lacksFixes },
+  {
+    image: "openbao",
+    versions: "<2.7",
+    fix: "2.7.4",
+    text: "lacks security fixes, but 2.7 needs plugins for LDAP, Kerberos, RADIUS, and seals with PKCS#11 or a cloud's KMS",
+  },
+  { image: "openbao", versions: ">=2.7.0 <2.7.4", fix: "2.7.4", text: lacksFixes },
   // Source: github.com/openebs/dynamic-localpv-provisioner, v4.6.0: commit 6bbee21. Before 4.2, a claim has no settings.
   {
     chart: "openebs",

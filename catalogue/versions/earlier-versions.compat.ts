@@ -33,3 +33,6 @@ export const earlierImages = {
 
 /** The defaults v1.4 name no tag for Zitadel, so it has the image of its chart. */
 export const zitadelOfChart: Readonly<Record<string, string>> = { "9.34.0": "v4.13.0", "9.34.1": "v4.13.1" };
+
+/** The image that the defaults up to v2.0 gave this chart. A cluster that stays with the chart keeps it with newer defaults. */
+export const openbaoPatchOfChart: Readonly<Record<string, string>> = { "0.29.6": "2.6.6" };

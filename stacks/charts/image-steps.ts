@@ -1,6 +1,10 @@
 /** Compares the images of servers whose older minor versions may not read the data of newer ones. Pure functions. */
 
-import { openbaoOfChart, zitadelOfChart } from "../../catalogue/versions/earlier-versions.compat.ts";
+import {
+  openbaoOfChart,
+  openbaoPatchOfChart,
+  zitadelOfChart,
+} from "../../catalogue/versions/earlier-versions.compat.ts";
 import { tagPath } from "../../catalogue/versions/image-values.ts";
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import type { ImageName } from "../../config/defaults.ts";
@@ -19,10 +23,12 @@ interface Server {
   value?: readonly string[];
   /** The tag without that value, by the version of the chart. */
   ofChart?: Readonly<Record<string, string>>;
+  /** The tag that Orrery gives an older chart instead of the default, by its version. */
+  patchOfChart?: Readonly<Record<string, string>>;
 }
 
 const servers: readonly Server[] = [
-  { name: "openbao", value: tagPath("openbao"), ofChart: openbaoOfChart },
+  { name: "openbao", value: tagPath("openbao"), ofChart: openbaoOfChart, patchOfChart: openbaoPatchOfChart },
   { name: "seaweedfs" },
   { name: "zitadel", value: tagPath("zitadel"), ofChart: zitadelOfChart },
 ];
@@ -40,7 +46,7 @@ interface ImageStep extends ChartId {
 /** Returns the changes of minor versions, except to a tag in the user's `values`. @param before of a state or of rendered files */
 export function imageSteps({ facts: own, addons, downstream }: ChartsPlan, before: Objects): ImageStep[] {
   return [[undefined, own] as const, ...Object.entries(downstream?.addonFacts ?? {})].flatMap(([cluster, facts]) =>
-    servers.flatMap(({ name, value, ofChart = {} }): ImageStep | [] => {
+    servers.flatMap(({ name, value, ofChart = {}, patchOfChart = {} }): ImageStep | [] => {
       const planned = (cluster ? downstream?.addons[cluster] : addons)?.find((addon) => addon.name === name);
       if (!planned) return [];
       const { repository, tag } = imageParts(name, facts);
@@ -48,7 +54,8 @@ export function imageSteps({ facts: own, addons, downstream }: ChartsPlan, befor
       const to = value
         ? (valueAt(planned.values, value) ?? ofChart[planned.version])
         : tagIn(planned.objects, repository);
-      if (!isVersion(from) || !isVersion(to) || (to !== tag && to !== ofChart[planned.version])) return [];
+      const selected = [tag, ofChart[planned.version], patchOfChart[planned.version]];
+      if (!isVersion(from) || !isVersion(to) || !selected.includes(to)) return [];
       const step = compareVersions(minorOf(withoutDigest(to)), minorOf(withoutDigest(from)));
       if (step === 0) return [];
       const releasePath = pathOf(["releases", facts.releaseName, "imageTags", name]);

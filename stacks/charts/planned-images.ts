@@ -1,7 +1,7 @@
 /** Lists the images of Orrery's own choice that a plan contains. Pure functions. */
 
 import type { AddonPlan } from "../../catalogue/addon.ts";
-import { openbaoOfChart } from "../../catalogue/versions/earlier-versions.compat.ts";
+import { openbaoOfChart, openbaoPatchOfChart } from "../../catalogue/versions/earlier-versions.compat.ts";
 import { tagPath } from "../../catalogue/versions/image-values.ts";
 import { type ImageName, imageNames } from "../../config/defaults.ts";
 import { valueAt } from "../../config/schema-tree.ts";
@@ -29,10 +29,13 @@ export function plannedImages({ facts, addons, downstream }: ChartsPlan): Planne
 
 function imagesIn(facts: ClusterFacts, addons: readonly AddonPlan[], others?: unknown): PlannedImage[] {
   const text = JSON.stringify([addons.map((each) => [each.values, each.objectsBefore, each.objects]), others]);
-  const server = addons.find(({ name, values }) => name === "openbao" && !valueAt(values, tagPath("openbao")));
-  const ofChart = server && openbaoOfChart[server.version];
+  const server = addons.find(({ name }) => name === "openbao");
+  const serverTag = valueAt(server?.values, tagPath("openbao"));
+  const ofChart = server && !serverTag && openbaoOfChart[server.version];
+  const kept = server && openbaoPatchOfChart[server.version];
   return imageNames.flatMap((name): PlannedImage | [] => {
     if (name === "openbao" && ofChart) return { name, tag: ofChart, facts, isOfChart: true };
+    if (name === "openbao" && kept && kept === serverTag) return { name, tag: kept, facts };
     const { repository, tag } = imageParts(name, facts);
     const isUsed = text.includes(`${repository}:${tag}"`) || text.includes(`"tag":"${tag}"`);
     return isUsed ? { name, tag, facts } : [];

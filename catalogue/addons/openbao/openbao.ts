@@ -17,6 +17,7 @@ import { inRange } from "../../charts/version-range.ts";
 import { addressNeed, issuerNeed, storageNeed } from "../../common-needs.ts";
 import { canMoveReplicas, replicasOf, serviceFamilies } from "../../placement.ts";
 import { chartVersionOf } from "../../versions/chart-version.ts";
+import { openbaoPatchOfChart } from "../../versions/earlier-versions.compat.ts";
 import { certificateCheck } from "./certificate-check.ts";
 import { openbaoNames, openbaoPrivileges, openbaoServer } from "./server.ts";
 import { openbaoSetUp } from "./set-up.ts";
@@ -181,16 +182,15 @@ function hasChart(facts: ClusterFacts, range: string): boolean {
 
 /**
  * A tag of the release applies to any chart. The default only replaces the image of a chart whose OpenBAO is known to
- * be no newer, and of the same minor version: with another, it could be a downgrade or an unwanted upgrade. The user's own repository may
- * have neither tag.
+ * be no newer, and of the same minor version: with another, it could be a downgrade or an unwanted upgrade. The user's
+ * own repository may have neither tag.
  */
 function patchedImage(facts: ClusterFacts, overrides: unknown, key: "image" | "agentImage"): Values {
-  const isOwn = ["registry", "repository", "tag"].some((part) => valueAt(overrides, [key, part]));
-  const isPatched =
-    hasChart(facts, inRange(imageVersion("openbao", facts), "<2.7") ? "=0.29.6" : "=0.30.9") &&
-    !earlierTag("openbao", facts);
-  const applies = !isOwn && (isPatched || facts.release.imageTags?.openbao !== undefined);
-  return applies ? { [key]: { tag: imageParts("openbao", facts).tag } } : {};
+  if (["registry", "repository", "tag"].some((part) => valueAt(overrides, [key, part]))) return {};
+  const isPatched = hasChart(facts, "=0.30.9") && inRange(imageVersion("openbao", facts), ">=2.7");
+  if (isPatched || facts.release.imageTags?.openbao) return { [key]: { tag: imageParts("openbao", facts).tag } };
+  const tag = openbaoPatchOfChart[chartVersionOf(name, chart, facts)];
+  return tag && !earlierTag("openbao", facts) ? { [key]: { tag } } : {};
 }
 
 /**

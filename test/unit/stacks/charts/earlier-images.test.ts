@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { objectsIn } from "../../../../cli/render/removed-files.ts";
 import { manifestsOf } from "../../../../cli/render/write.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
+import { advisoryWarnings } from "../../../../stacks/charts/advisory-warnings.ts";
 import { earlierImagesIn, generatedChartsIn } from "../../../../stacks/charts/earlier-images.compat.ts";
+import { imageStepProblems } from "../../../../stacks/charts/image-steps.ts";
 import { versionsIn } from "../../../../stacks/charts/stored-charts.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
@@ -94,5 +96,21 @@ describe("the images of Orrery 1.3 and earlier", () => {
     assert.deepEqual(tags({ defaults: "v1.5" }), ["2.6.6", "2.6.6"]);
     assert.deepEqual(tags({ imageTags, charts: { openbao: "0.29.2" } }), ["2.7.0", "2.7.0"]);
     assert.deepEqual(tags({ imageTags }, ownImage({ repository: "own/bao" })), [undefined, "2.7.0"]);
+  });
+});
+
+describe("OpenBAO with the defaults v2.1 and the chart of v2.0", () => {
+  const plan = () =>
+    planned({ addons: { ...base, ...server({ chart: { version: "0.29.6" } }) } }, {}, { defaults: "v2.1" });
+
+  it("keeps its patched image, and is warned of the plugins that its fix needs", () => {
+    const { values } = plan().addons.find(({ name }) => name === "openbao") ?? assert.fail();
+    assert.equal(valueAt(values, ["server", "image", "tag"]), "2.6.6");
+    assert.match(advisoryWarnings(plan()).join(), /openbao: version 2.6.6 .* 2.7 needs plugins for LDAP.*"2.7.4"/);
+  });
+
+  it("is not downgraded from 2.7", () => {
+    const release = { name: "openbao", version: "0.29.6", values: { server: { image: { tag: "2.7.4" } } } };
+    assert.match(`${imageStepProblems(plan(), [release])[0]?.message}`, /has openbao 2.7.4, and would get 2.6.6/);
   });
 });
