@@ -96,10 +96,11 @@ export interface KubernetesRange {
 }
 
 /** All add-ons of one cluster. */
-export type PlannedAddons = readonly Pick<
+export type PlannedAddons = readonly (Pick<
   AddonPlan,
   "name" | "chart" | "values" | "objects" | "warnings" | "usesBuiltInBarman"
->[];
+> &
+  Partial<Pick<AddonPlan, "delivery">>)[];
 
 /** Versions of a chart that do not work with what Orrery deploys. */
 export interface BreakingVersions {

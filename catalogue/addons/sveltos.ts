@@ -1,5 +1,7 @@
 import { z } from "zod";
 import { defineAddon, deployments } from "../addon.ts";
+import { inRange } from "../charts/version-range.ts";
+import { hasRemoteSchema } from "../delivery/remote-schemas.ts";
 import { managementCluster, managementNamespace } from "../delivery/sveltos-cluster.ts";
 
 const settings = z.strictObject({
@@ -18,8 +20,21 @@ export default defineAddon({
     "https://github.com/projectsveltos/register-mgmt-cluster, main.go: SveltosCluster mgmt in the namespace mgmt",
     "https://projectsveltos.github.io/sveltos/: the namespace must be projectsveltos",
   ],
-  // From 1.19 on, its Helm rejects a schema that refers to a URL, as that of Zitadel's chart does.
   chart: { repository: "https://projectsveltos.github.io/helm-charts", name: "projectsveltos", version: "1.18.4" },
+  // Source: projectsveltos/addon-controller, v1.19.0: go.mod has Helm 4.3.3.
+  breakingVersions: [
+    {
+      versions: ">=1.19",
+      effect: "it cannot install or upgrade Zitadel, because the chart's schema refers to a URL",
+      hint: "use Sveltos 1.18, or give Zitadel another delivery",
+      when: (addons) => addons.some(({ chart, delivery }) => delivery === "sveltos" && chart && hasRemoteSchema(chart)),
+    },
+  ],
+  // `when` only gets the add-ons of the cluster that runs Sveltos.
+  stepWarning: (from, to) =>
+    inRange(from, "<1.19") && inRange(to, ">=1.19")
+      ? "from 1.19 on, Sveltos rejects a chart whose schema refers to a URL, such as Zitadel's, also in downstream clusters"
+      : undefined,
   namespace: { name: "projectsveltos", podSecurity: "baseline" },
   namespaceReason: "Orrery creates its objects there",
   settings,

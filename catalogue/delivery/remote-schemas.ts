@@ -1,8 +1,12 @@
-/** Charts whose schema of values refers to a URL, which the Helm in Argo CD 3.6.6 and later rejects. */
+/** Charts whose schema of values refers to a URL, which Helm rejects from 4.3.3 on: in Argo CD 3.6.6 and Sveltos 1.19. */
 import type { Chart } from "../charts/archive.ts";
 import { inRange } from "../charts/version-range.ts";
 
+export function hasRemoteSchema({ name, version }: Chart): boolean {
+  return name === "zitadel" && inRange(version, "9");
+}
+
 /** Returns further keys for `helm` in the source of an Application. Source: argoproj/argo-cd, v3.6.7: upgrading/3.5-3.6.md. */
-export function schemaOptions({ name, version }: Chart): { skipSchemaValidation?: true } {
-  return name === "zitadel" && inRange(version, "9") ? { skipSchemaValidation: true } : {};
+export function schemaOptions(chart: Chart): { skipSchemaValidation?: true } {
+  return hasRemoteSchema(chart) ? { skipSchemaValidation: true } : {};
 }
