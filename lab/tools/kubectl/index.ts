@@ -94,7 +94,7 @@ export function kubectlTool(world: World, talos: TalosLab): Tool {
   return async (call) => {
     const first = verbIn(call.args, flags);
     const verb = verbs.get(first);
-    if (!verb) throw notSimulated(`kubectl ${first}`.trim());
+    if (!verb || (verb === logs && !isDnsLog(call.args))) throw notSimulated(`kubectl ${first}`.trim());
     const parsed = parseFlags(call.args, flags);
     const [name = "", ...words] = parsed.words;
     if (lastOf(parsed, "filename") === "-") throw notSimulated(`kubectl ${name} --filename -`);
@@ -395,10 +395,13 @@ function rollout(command: Command, [action, type = "", name = ""]: string[]): st
   return `${qualified(object)}/${name} restarted\n`;
 }
 
+/** Checks the plain arguments, because the flags of other requests for logs are unknown to the lab. */
+function isDnsLog(args: readonly string[]): boolean {
+  return args.includes("--container=external-dns") && args.some((each) => each.startsWith("--since="));
+}
+
 /** `logs <type>/<name>`, only for external-dns, whose DNS provider never fails in the lab. */
 function logs(command: Command, [target = ""]: string[]): string {
-  if (lastOf(command.parsed, "container") !== "external-dns" || !lastOf(command.parsed, "since"))
-    throw notSimulated("kubectl logs");
   const [type = "", name = ""] = target.split("/");
   byName(selected(command, type), type, name);
   return "";
