@@ -100,32 +100,32 @@ describe("versions of charts", () => {
 
   it("a version in the release reaches luna, and sol only after its soak", async () => {
     passHours(48);
-    setRelease({ charts: { "cert-manager": "1.21.92" }, gatewayApi: "v1.7.0" });
+    setRelease({ charts: { "cert-manager": "1.22.92" }, gatewayApi: "v1.7.0" });
     const luna = await up("luna", "");
     assert.deepEqual(changesOf(luna), ["luna-cert-manager", "luna-gateway-api"]);
     assert.match(
       about("add-on cert-manager", luna).join("\n"),
-      /^add-on cert-manager: Orrery has not tested version v1.21.92, .*$/,
+      /^add-on cert-manager: Orrery has not tested version v1.22.92, .*$/,
     );
     assert.match(site.read(".orrery/lab/work/vendor/charts/SHA256SUMS"), /gateway-api-1\.7\.0\.tgz/);
     const waiting = await up("sol");
     assert.deepEqual(changesOf(waiting), []);
-    assert.match(about("cert-manager", waiting).join(), /does not get cert-manager 1.21.92, .* 24 hours remaining/);
+    assert.match(about("cert-manager", waiting).join(), /does not get cert-manager 1.22.92, .* 24 hours remaining/);
     passHours(25);
     await breakInLuna("cert-manager");
     await site.withEngine("sol", async (stack, options, messages) => {
       await stack.preview(options);
       assert.match(
         messages.map(({ text }) => text).join("\n"),
-        /does not get cert-manager 1.21.92, because add-on cert-manager is not ready in cluster luna: .*gone/,
+        /does not get cert-manager 1.22.92, because add-on cert-manager is not ready in cluster luna: .*gone/,
       );
     });
     await breakInLuna();
-    helmInLuna("cert-manager", "v1.21.0");
+    helmInLuna("cert-manager", "v1.22.0");
     const rolledBack = (await site.succeed("preview sol --only")).sol;
     assert.deepEqual(changesOf(rolledBack), ["sol-gateway-api"], rolledBack.warnings.join("\n"));
-    assert.match(about("cert-manager", rolledBack).join(), /because cluster luna runs cert-manager v1.21.0;/);
-    helmInLuna("cert-manager", "v1.21.92");
+    assert.match(about("cert-manager", rolledBack).join(), /because cluster luna runs cert-manager v1.22.0;/);
+    helmInLuna("cert-manager", "v1.22.92");
     assert.deepEqual(changesOf(await up("sol")), ["sol-cert-manager", "sol-gateway-api"]);
   });
 
@@ -158,7 +158,7 @@ describe("versions of charts", () => {
 
   it("the preview shows a cluster's own versions, which do not wait, and the values that a chart lacks", async () => {
     setAddons("sol", {
-      "cert-manager": { chart: { version: "v1.21.93" } },
+      "cert-manager": { chart: { version: "v1.22.93" } },
       cilium: { chart: { version: "v1.20.99" } },
       reloader: { delivery: "flux", chart: { version: "9.1.0" }, values: { removed: true } },
     });
@@ -169,7 +169,7 @@ describe("versions of charts", () => {
       ["sol-cert-manager", "sol-cilium", "sol-reloader-helmrelease"],
       text,
     );
-    assert.match(text, /^ {2}chart cert-manager: v1.21.92 -> v1.21.93$/m);
+    assert.match(text, /^ {2}chart cert-manager: v1.22.92 -> v1.22.93$/m);
     assert.match(text, /add-on reloader: chart 9.1.0 does not have these values: removed;/);
   });
 
@@ -218,7 +218,7 @@ describe("versions of charts", () => {
   });
 
   it("the soak of a release begins even if luna does not have its new chart", async () => {
-    setRelease({ charts: { "cert-manager": "1.21.92", flux: "2.99.0" } });
+    setRelease({ charts: { "cert-manager": "1.22.92", flux: "2.99.0" } });
     await up("luna", "");
     assert.match(about("chart flux", (await site.succeed("status sol")).sol).join(), /waits, .* 24 hours remaining/);
   });

@@ -9,6 +9,9 @@ const deliveries = ["direct", "argocd", "flux", "sveltos"];
 const moves = deliveries.flatMap((from) => deliveries.filter((to) => to !== from).map((to) => ({ from, to })));
 const movable = entries.filter(({ directOnly }) => !directOnly).map(({ name }) => name);
 
+/** The values of Prometheus also have 15 kB for the alerts of other add-ons, and the state stores values three times. */
+const alertBytes = 45_000;
+
 /** A resource in the state. */
 interface StateResource {
   urn: string;
@@ -121,11 +124,11 @@ describe("the whole catalogue in the lab, under each delivery", () => {
       const sizes = bytes.get(name) ?? [];
       const what = `${name} under ${deliveryOf(name, "to")}: ${sizes} bytes`;
       if (chart) assert.ok(sizes.length > 0, what);
-      // The values of Prometheus also have the alerts of other add-ons.
-      assert.ok(Math.max(0, ...sizes) <= (name === "kube-prometheus-stack" ? 32_500 : 30_000), what);
-      assert.ok(sizes.reduce((sum, size) => sum + size, 0) <= 60_000, what);
+      const more = name === "kube-prometheus-stack" ? alertBytes : 0;
+      assert.ok(Math.max(0, ...sizes) <= 30_000 + more, what);
+      assert.ok(sizes.reduce((sum, size) => sum + size, 0) <= 60_000 + more, what);
     }
-    const all = JSON.stringify(platform).length;
+    const all = JSON.stringify(platform).length - alertBytes;
     assert.ok(all / entries.length <= 15_000, `${all} bytes for ${entries.length} add-ons`);
   });
 });

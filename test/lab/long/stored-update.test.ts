@@ -147,13 +147,6 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
     });
   });
 
-  it("warns that Hubble's certificate expires", async () => {
-    assert.match(String((await site.succeed("status sol")).sol?.warnings), /Hubble's certificate expires on/);
-    const { certificates, drift } = await driftOf(site, "sol");
-    assert.match(String(certificates), /Hubble's certificate expires on/);
-    assert.doesNotMatch(String(drift), /Hubble's certificate/);
-  });
-
   it("has a preview with only the listed changes, which announces the restart of the database", async () => {
     const stacks = await site.succeed("preview sol");
     assert.deepEqual(changesOf(stacks), expected);
@@ -164,6 +157,14 @@ describe("the site of 7c8a3405, with Prometheus, backups and downstream clusters
     assert.match(String(stacks.sol?.warnings), keptForm);
     assert.match(String(stacks.sol?.warnings), hubbleRenewal);
     assert.deepEqual(hubbleYears(), [0, 0]);
+  });
+
+  // `drift` reads no certificates while a decision is open, and the preview has accepted those of this site.
+  it("warns that Hubble's certificate expires", async () => {
+    assert.match(String((await site.succeed("status sol")).sol?.warnings), /Hubble's certificate expires on/);
+    const { certificates, drift } = await driftOf(site, "sol");
+    assert.match(String(certificates), /Hubble's certificate expires on/);
+    assert.doesNotMatch(String(drift), /Hubble's certificate/);
   });
 
   it("gets these changes despite an outage, and keeps all nodes and machines", async () => {

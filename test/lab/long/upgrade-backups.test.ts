@@ -1,12 +1,19 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
+import { minorNumber } from "../../../config/compatibility.ts";
+import { newestDefaults } from "../../../config/defaults.ts";
+import { imageVersion } from "../../../model/defaults/images.ts";
 import { decodeRecord } from "../../../operations/clients/helm-storage.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";
 import { withPlainStack } from "../support/plain-stack.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
+
+const usual = imageVersion("openbao", { release: { defaults: newestDefaults } });
+/** Returns a tag that is some minor versions newer than the default. */
+const later = (minors: number, patch = 0): string => `${usual.split(".")[0]}.${minorNumber(usual) + minors}.${patch}`;
 
 describe("the backup before an upgrade of OpenBAO", () => {
   const site = new TestSite();
@@ -59,34 +66,37 @@ describe("the backup before an upgrade of OpenBAO", () => {
   after(() => site.remove());
 
   it("is taken by plain Pulumi before the new version starts", async () => {
-    const { requests, faults } = watch("2.7.0");
-    assert.doesNotMatch(await plainUp("2.7.0", faults), /no new backup/);
-    assert.deepEqual([[...new Set(requests)], runs("2.7.0")], [[false], true]);
+    const { requests, faults } = watch(later(1));
+    assert.doesNotMatch(await plainUp(later(1), faults), /no new backup/);
+    assert.deepEqual([[...new Set(requests)], runs(later(1))], [[false], true]);
     ofOneBackup = requests;
   });
 
   it("is not taken for a patch version", async () => {
-    const { requests, faults } = watch("2.7.1");
-    await plainUp("2.7.1", faults);
-    assert.deepEqual([requests, runs("2.7.1")], [[], true]);
+    const { requests, faults } = watch(later(1, 1));
+    await plainUp(later(1, 1), faults);
+    assert.deepEqual([requests, runs(later(1, 1))], [[], true]);
   });
 
   it("stops the upgrade if it fails, until the user accepts that", async () => {
     const ask = async (lines: string[]) => !/no new backup.*openbao/.test(lines.join());
-    const { result } = await up("2.8.0", { faults: failing, ask });
-    assert.deepEqual([result, runs("2.8.0")], ["skipped", false]);
+    const { result } = await up(later(2), { faults: failing, ask });
+    assert.deepEqual([result, runs(later(2))], ["skipped", false]);
     const refusal = /no new backup .*no answer.*`acceptRisks\.upgrade-without-backup-openbao: true`/s;
-    assert.match(JSON.stringify((await up("2.8.0", { faults: failing })).failure), refusal);
-    await assert.rejects(plainUp("2.8.0", failing), refusal);
-    assert.equal(runs("2.8.0"), false);
+    assert.match(JSON.stringify((await up(later(2), { faults: failing })).failure), refusal);
+    await assert.rejects(plainUp(later(2), failing), refusal);
+    assert.equal(runs(later(2)), false);
     site.edit("luna", (config) => Object.assign(config, { acceptRisks: { "upgrade-without-backup-openbao": true } }));
-    assert.match(await plainUp("2.8.0", failing), /no new backup before an upgrade that cannot be undone: .*no answer/);
-    assert.equal(runs("2.8.0"), true);
+    assert.match(
+      await plainUp(later(2), failing),
+      /no new backup before an upgrade that cannot be undone: .*no answer/,
+    );
+    assert.equal(runs(later(2)), true);
   });
 
   for (const [delivery, tag] of [
-    ["direct", "2.9.0"],
-    ["argocd", "2.10.0"],
+    ["direct", later(3)],
+    ["argocd", later(4)],
   ]) {
     it(`is taken once by up --push with the delivery ${delivery}`, async () => {
       if (delivery !== "direct") {
@@ -104,13 +114,13 @@ describe("the backup before an upgrade of OpenBAO", () => {
     const to = join(site.folder, "git");
     const repository = join(site.folder, ".orrery/lab/repositories/git.example.net/clusters.git");
     execFileSync("git", ["clone", "--quiet", repository, to]);
-    pin("2.11.0");
+    pin(later(5));
     const { code, stdout, stderr } = await runInLab(site.folder, ["render", "luna", "--to", to]);
     assert.equal(code, 0, stdout + stderr);
     assert.match(stderr, /luna: backing up openbao/);
     assert.match(stdout, /~ .*openbao/);
     assert.doesNotMatch(stdout, /no new backup/);
-    pin("2.10.0");
+    pin(later(4));
   });
 
   it("does not stop a plain destroy if it fails", async () => {
@@ -119,7 +129,7 @@ describe("the backup before an upgrade of OpenBAO", () => {
       Object(config.addons).argocd.settings.repository.takesOver = false;
     });
     await site.succeed("up luna --push");
-    await assert.rejects(plainUp("2.11.0", failing), /no new backup/);
+    await assert.rejects(plainUp(later(5), failing), /no new backup/);
     const { changes, failure } = await runPulumi(site.folder, "luna", "destroy", { faults: failing });
     assert.equal(failure, undefined);
     assert.ok(changes.length > 0);

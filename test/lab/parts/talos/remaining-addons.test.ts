@@ -29,7 +29,10 @@ describe("steps that are left in a cluster", () => {
     const install = async (defaultSettings: object) => {
       const chart = { repository: "https://helm.cilium.io", name: "cilium", version: "1.18.4" };
       installByHand(rig.kubernetes(), { chart, values: {} }, { release: "cilium", namespace: "kube-system" });
-      installByHand(rig.kubernetes(), unplannedAddon("longhorn", { defaultSettings }), { release: "longhorn", namespace: "storage" });
+      installByHand(rig.kubernetes(), unplannedAddon("longhorn", { defaultSettings }), {
+        release: "longhorn",
+        namespace: "storage",
+      });
       // The lab's controllers run when a client sends a request.
       for (let round = 0; round < 3; round += 1) await remaining();
       assert.equal(rig.kubernetes().all("settings.longhorn.io").length, 4);
