@@ -10,7 +10,7 @@ import { inlineRun, type RunStore } from "./run-store.ts";
 type Settings = NonNullable<RunStore["settings"]>;
 
 interface Hold {
-  /** Lets the program end as soon as its open calls have. */
+  /** Ends the hold. The SDK still waits for the other open calls. */
   release(): void;
   /** Returns whether the engine would report the reason of {@link fail}. */
   canFail(): boolean;
