@@ -1,6 +1,6 @@
 /** The custom resources that a controller keeps renewing or syncing. `status` lists them, and each has an alert. */
 
-export interface SyncedKind {
+interface SyncedKind {
   /** The add-on with its controller. */
   addon: string;
   group: string;
