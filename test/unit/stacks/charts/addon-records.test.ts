@@ -4,6 +4,7 @@ import { manifestText } from "../../../../catalogue/delivery/manifests.ts";
 import { deployedAddon, unprovenSettingWarnings } from "../../../../catalogue/plan/fixed-settings.ts";
 import { harmfulCommitProblems } from "../../../../cli/render/harmful-commits.ts";
 import { repositoryObjects } from "../../../../components/downstream-clusters/cluster-plan.ts";
+import { newestDefaults } from "../../../../config/defaults.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import { types } from "../../../../model/resource-types.ts";
 import { chartsToRecord, downstreamToRecord } from "../../../../stacks/charts/addon-records.ts";
@@ -14,7 +15,12 @@ import { fleet } from "../../../support/fleet.ts";
 import { platformConfig } from "../../../support/platform.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
-const shared = { ...testShared(), releases: readStackFiles(fleet).shared.releases };
+// The states of these tests record no defaults, so a deployed cluster would otherwise get older ones than a new cluster.
+const releases = Object.entries(readStackFiles(fleet).shared.releases).map(([name, release]) => [
+  name,
+  { ...release, defaults: newestDefaults },
+]);
+const shared = { ...testShared(), releases: Object.fromEntries(releases) };
 const prefix = "urn:pulumi:sol::orrery::";
 const [component, stack] = [`${prefix}${types.platformAddons}::sol`, `${prefix}${types.stack}::orrery-sol`];
 const isResource = (urn: string): boolean => urn.includes("$kubernetes:");
