@@ -1,5 +1,5 @@
 /**
- * What differs between the versions of Talos. Other code asks for a fact by its name, and never compares a Talos version
+ * The differences between the versions of Talos. Other code asks for a fact by its name, and never compares a Talos version
  * with a number. The sources are in github.com/siderolabs/talos.
  */
 
