@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, 
 import path from "node:path";
 import { buildFromModule } from "./go.js";
 import { inTests, refuseInTests } from "./in-tests.js";
-import { executable, isCompiled, talosctlBinary, toolModule, toolsFolder } from "./places.js";
+import { exampleFolder, executable, isCompiled, talosctlBinary, toolModule, toolsFolder } from "./places.js";
 import { isolatedVersionOf, isRunnable, placesOnPath } from "./programs.js";
 import { builtInstead, downloadAsset } from "./release.js";
 import { SetupError } from "./run-quietly.js";
@@ -49,7 +49,11 @@ export function planTalosctl(env, folders, forLab = false) {
         const { failure } = await download(version, env, signal);
         if (!failure) return;
         note?.(failure);
-        if (!existsSync(moduleOf(version))) return replacementFor(version, env);
+        if (!existsSync(moduleOf(version))) {
+          if (forLab && !existsSync(path.join(toolsFolder(env), "talosctl")))
+            await builtInstead(failure, build(`${requiredVersions([exampleFolder]).at(-1)}-lab`, env, signal, report));
+          return replacementFor(version, env);
+        }
         if (forLab) return builtInstead(failure, build(`${version}-lab`, env, signal, report));
         await builtInstead(failure, build(version, env, signal, report));
         rmSync(path.dirname(talosctlBinary(env, `${version}-lab`)), { recursive: true, force: true });

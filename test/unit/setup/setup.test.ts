@@ -145,7 +145,7 @@ describe("set-up", () => {
   });
 
   describe("talosctl for the lab", () => {
-    it("has only a part of the commands if it must be built, and is not used for real nodes", async () => {
+    beforeEach(() => {
       env.ORRERY_GITHUB = "http://127.0.0.1:1";
       program(
         "go",
@@ -154,6 +154,15 @@ describe("set-up", () => {
         while [ "$1" != -o ]; do shift; done
         echo "$3" >"$2"`,
       );
+    });
+
+    it("is built in the version of the examples if the site's own has no module", async () => {
+      writeFileSync(path.join(folder, "Pulumi.shared.yaml"), "talos: v1.99.0\n");
+      assert.match(await planTalosctl(env, [folder], true)[0]?.run(() => {}, never), /another version is used/);
+      assert.deepEqual(readdirSync(path.join(folder, ".orrery/tools/talosctl")), ["v1.14.1-lab"]);
+    });
+
+    it("has only a part of the commands if it must be built, and is not used for real nodes", async () => {
       await planTalosctl(env, [exampleFolder], true)[0]?.run(() => {}, never);
       const built = path.join(folder, ".orrery/tools/talosctl/v1.14.1-lab/talosctl");
       assert.equal(readFileSync(built, "utf8"), `${toolModule("talosctl-lab.go")}\n`);
