@@ -25,7 +25,7 @@ export const talosMinors: Readonly<Record<string, Minor>> = {
  * The Talos that `init` proposes, with its newest patch. It has the newest minor version on which the life cycle has
  * passed with real nodes, see docs/tested.md.
  */
-export const provenTalos = "v1.14.1";
+export const provenTalos = "v1.15.0";
 
 /** The first version with each behavior. Unless a fact names its source, that is hack/release.toml of this version. */
 const firstVersions = {

@@ -1,5 +1,5 @@
 /**
- * Upgrades Talos 1.13 to 1.14 with the official installer.
+ * Upgrades Talos 1.13 to 1.14, and then to 1.15, with the official installer.
  * @nightly
  */
 import assert from "node:assert/strict";
@@ -11,6 +11,7 @@ import { within } from "./support/wait.ts";
 
 const cluster = await nightlyCluster("minor-upgrade");
 const controlPlanes = ["lunacp01", "lunacp02", "lunacp03"];
+const versions = async () => Object.values(await cluster.nodes()).map(({ status }) => status.nodeInfo.osImage);
 
 /** Gives a control plane the flag that Orrery 0.1.0 has set, with which the controller manager of Talos 1.14 exits. */
 async function setLegacyFlag(name: string): Promise<void> {
@@ -28,7 +29,6 @@ describe("an IPv4 cluster on real Talos 1.13", () => {
     await cluster.assertComplete();
     await cluster.createSecret("before");
     for (const name of controlPlanes) await setLegacyFlag(name);
-    const versions = async () => Object.values(await cluster.nodes()).map(({ status }) => status.nodeInfo.osImage);
     assert.deepEqual(await versions(), Array(4).fill("Talos (v1.13.9)"));
 
     cluster.editRelease((release) => Object.assign(release, { talos: "v1.14.1" }));
@@ -63,5 +63,14 @@ describe("an IPv4 cluster on real Talos 1.13", () => {
     cluster.edit((config) => Object.assign(config.workers.wk, { patches: [file] }));
     await cluster.succeed("up luna --only");
     assert.equal(await cluster.talosctl("lunawk01", "read", "/etc/multipath.conf"), "# a");
+  });
+
+  it("is then upgraded to Talos 1.15, and has no further changes", async () => {
+    cluster.editRelease((release) => Object.assign(release, { talos: "v1.15.0" }));
+    await cluster.succeed("up luna");
+    await cluster.assertComplete();
+    assert.deepEqual(await versions(), Array(4).fill("Talos (v1.15.0)"));
+    assert.deepEqual(await cluster.secrets(), ["before"]);
+    assert.deepEqual((await cluster.succeed("preview luna --refresh")).changes, []);
   });
 });

@@ -32,7 +32,7 @@ const probe = async () => false;
 const laterPatch = firstRelease.talos.replace(/\d+$/, "99");
 const published = {
   talos: async () => [firstRelease.talos.replace(/\d+$/, "0"), firstRelease.talos, laterPatch],
-  kubernetes: async () => ["1.34.0", "1.34.3", firstRelease.kubernetes],
+  kubernetes: async () => ["1.34.0", "1.34.3", firstRelease.kubernetes.replace(/\d+$/, "0"), firstRelease.kubernetes],
 };
 
 describe("the test on a spare host", () => {
