@@ -7,8 +7,8 @@
 /** Warnings, and log lines of Kubernetes' client library: `E0102 15:04:05.000000 ...`. */
 const noise = /^(warning:|[IWE]\d{4} \d\d:\d\d:\d\d)/i;
 
-/** Talos' tools print several errors as a list after this text. */
-const listStart = /\d+ errors? occurred:\s*/;
+/** Talos' tools print several errors as a list after this text. Their library for retries writes `error(s)`. */
+const listStart = /\d+ error(?:s|\(s\))? occurred:\s*/;
 
 /** Returns the output of a tool without warnings, log lines and usage; all of it if nothing else remains. */
 export function withoutNoise(output: string): string {

@@ -43,6 +43,11 @@ describe("the error in the output of a tool", () => {
       "first; second",
     ],
     [
+      "is the list of a wait that has timed out",
+      ["updating manifests", "2 error(s) occurred:", "\tdeployment coredns is not ready", "\ttimeout"],
+      "deployment coredns is not ready; timeout",
+    ],
+    [
       "has details that can be secret",
       ["unknown keys found during decoding:", "machine:", "    tokn: secret"],
       "unknown keys found during decoding",
