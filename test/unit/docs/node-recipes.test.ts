@@ -6,7 +6,8 @@ import { parse } from "yaml";
 import { machineRequirements } from "../../../catalogue/plan/addon-plan.ts";
 import { installerOf } from "../../../components/talos-image/image-plan.ts";
 import { printedConfiguration } from "../../../machines/config/printed-configuration.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { exampleFolder, projectFolder } from "../../../setup/places.js";
+import { requiredVersions } from "../../../setup/talosctl.js";
 import { planCluster } from "../../../stacks/plan/plan.ts";
 import { parseShared } from "../../support/parse.ts";
 import { testCluster } from "../../support/site.ts";
@@ -28,8 +29,9 @@ function planWith(settings: object, proxmox: object, release: object = {}) {
   });
 }
 
+/** The configuration comes from `talosctl`, which tests only have for the versions that Go can build. */
 function planNode(name: string, settings: object, proxmox: object = {}) {
-  const plan = planWith(settings, proxmox);
+  const plan = planWith(settings, proxmox, { talos: requiredVersions([exampleFolder]).at(-1) });
   const node = plan.facts.nodes.find((each) => each.name === name) ?? assert.fail(`${name} is not planned`);
   const context = { ...plan, requirements: machineRequirements(plan.addons) };
   return { node, configuration: printedConfiguration(context, node, installerOf(plan.facts.release, node)) };

@@ -8,7 +8,7 @@ import type { ExpectedAddon } from "../../../../../operations/observed/platform/
 // biome-ignore lint/suspicious/noExplicitAny: Kubernetes objects
 type Open = any;
 
-const startMs = Date.now();
+let startMs = Date.now();
 const ago = (hours: number): string => `${new Date(startMs - hours * 3_600_000).toISOString().slice(0, 19)}Z`;
 const object = (apiVersion: string, kind: string, name: string, rest: Open = {}): Open => ({
   ...{ apiVersion, kind, ...rest },
@@ -270,6 +270,10 @@ describe("a running external-dns", () => {
 });
 
 describe("a kubelet's requests for a serving certificate", () => {
+  // A request only counts as new for minutes, and Mocha can load this file long before it runs it.
+  before(() => {
+    startMs = Date.now();
+  });
   const addons = [addon("kubelet-csr-approver")];
   const node = {
     apiVersion: "v1",
