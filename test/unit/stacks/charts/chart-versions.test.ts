@@ -260,7 +260,9 @@ describe("limits of charts", () => {
     const plan = planCluster("sol", site, { target: "repository" });
     assert.deepEqual(
       limitWarnings(plannedCharts(plan)).filter((text) => text.includes("supports")),
-      ["add-on media/capsule: version 0.13.1 supports Kubernetes 1.31 to 1.35, not 1.36.8; for that, use version 0.14 - 0.15 or 0.16"],
+      [
+        "add-on media/capsule: version 0.13.1 supports Kubernetes 1.31 to 1.35, not 1.36.8; for that, use version 0.14 - 0.15 or 0.16",
+      ],
     );
     assert.match(
       (await checkChartSteps("sol", plan, deployedIn({})).then(problemIn)) ?? "",
