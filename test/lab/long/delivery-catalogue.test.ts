@@ -39,10 +39,10 @@ describe("the whole catalogue in the lab, under each delivery", () => {
     return Object.entries(cluster?.objects ?? {}).map(([key, { metadata }]) => [key, metadata as { uid?: string }]);
   }
 
-  /** Returns the UIDs of all objects except those of the deliveries: they change if an object is recreated. */
+  /** Returns the UIDs of all objects except the records of the deliveries and of the state. A recreation changes them. */
   function uids(): Record<string, unknown> {
     const own =
-      /^(Application|HelmRelease|HelmRepository|OCIRepository|ClusterProfile|ClusterSummary|ConfigMap|Secret)\./;
+      /^(Application|HelmRelease|HelmRepository|OCIRepository|ClusterProfile|ClusterSummary|ConfigMap|Secret|Lease)\./;
     const found = objects().filter(([key]) => !own.test(key));
     return Object.fromEntries(found.map(([key, { uid }]) => [key, uid]));
   }
