@@ -14,7 +14,7 @@ import { sha256 } from "../tools/checksums.ts";
 import { talosctlPath } from "../tools/required-tools.ts";
 import { canStartTools, toolEnvironment } from "../tools/run-tool.ts";
 import { translated } from "./forms/translate.ts";
-import { hasDocuments, olderForm } from "./forms/versions.ts";
+import { documentForm, hasDocuments, olderForm } from "./forms/versions.ts";
 import type { Plain } from "./patches/stack-patches.ts";
 
 /** Inputs of a configuration, except for secrets and patches. */
@@ -87,12 +87,14 @@ export function standInFor(name: string): string {
 
 function generateIn(folder: string, generation: Generation, patches: string[]): Generated {
   const { talos } = generation;
-  // The release's own version, whatever else is installed. Without it, the provider's version generates the older form.
-  const installed = (hasDocuments(talos) ? [talos] : [talos, olderForm])
+  // The release's own version, whatever else is installed. Without it, the version of the form generates the text.
+  const installed = [talos, hasDocuments(talos) ? documentForm : olderForm]
     .map((version) => talosctlPath(version))
     .find((path) => path !== "talosctl");
   const program = installed ?? "talosctl";
-  const isSuitable = () => installed !== undefined || isSameMinor(talos);
+  // An earlier version would reject the documents that this one has added.
+  const isEarlier = installed !== undefined && hasDocuments(talos) && installed !== talosctlPath(talos);
+  const isSuitable = () => !isEarlier && (installed !== undefined || isSameMinor(talos));
   const write = (name: string, text: string) => {
     writeFileSync(join(folder, name), text, { mode: 0o600 });
     return name;
