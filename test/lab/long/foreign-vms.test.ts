@@ -73,7 +73,7 @@ describe("a guest that has taken the ID of a lost node, with its name, tags and 
     const errors = await withPulumi(site, "luna", (stack, options) =>
       stack.destroy({ ...options, runProgram: true, refresh: true }),
     );
-    assert.ok(errors.join().includes(refusal), errors.join());
+    assert.match(errors.join(), /the VM ID of lunawk01 is now used by .*; to delete the cluster, run .*destroy luna/);
     await site.succeed("destroy luna --yes");
     assert.deepEqual(Object.keys(site.world().parts.proxmox.vms), [String(worker)]);
   });
