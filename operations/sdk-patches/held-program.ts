@@ -36,7 +36,7 @@ export function holdProgram(): Hold {
   const store = inlineRun();
   const settings = store?.settings;
   if (!store || !settings) return { release() {}, canFail: () => false, awaitsOutputs: () => false, fail() {} };
-  const interrupt = makeInterruptible(settings);
+  const waits = controlWaits(settings);
   const release = openCall(settings);
   const stack = pulumi.runtime.getStackResource() as unknown as { outputs: { promise(): Promise<unknown> } };
   // `apply` would handle rejections that Node.js has already reported, which prints a warning.
@@ -55,16 +55,16 @@ export function holdProgram(): Hold {
     async fail(reason) {
       if (isFailing) return;
       isFailing = true;
-      // The first call may have been released, and a lost connection empties the list of open calls.
-      const close = openCall(settings);
+      // The hold may have been released, and a failed call empties the list of open calls, even after this line.
+      const unblock = waits.block();
       if (await hasReturned) {
         // After this turn, the SDK waits for the open calls.
         await nextTurn();
-        interrupt(reason);
+        waits.interrupt(reason);
       }
       // If the program has failed by itself, the SDK only has to finish its calls.
       release();
-      close();
+      unblock();
     },
   };
   holds.set(store, hold);
@@ -78,21 +78,34 @@ function openCall(settings: Settings): () => void {
   return resolve;
 }
 
-/** Returns a function that rejects each wait for the open calls, including one that has already begun. */
-function makeInterruptible(settings: Settings): (reason: unknown) => void {
+/** Controls the SDK's wait for the open calls. When that wait ends, the engine begins to delete. */
+interface Waits {
+  /** Keeps each wait from ending, whatever happens to the open calls. Returns the function that lifts this. */
+  block(): () => void;
+  /** Rejects each wait, including one that has already begun. */
+  interrupt(reason: unknown): void;
+}
+
+function controlWaits(settings: Settings): Waits {
   const { promise: interruption, reject } = Promise.withResolvers<never>();
   let calls = settings.rpcDone;
-  Object.defineProperty(settings, "rpcDone", {
-    configurable: true,
-    get: () => calls,
-    set(value: Promise<unknown>) {
-      calls = Promise.race([value, interruption]);
-      calls.catch(() => {});
+  let barrier = Promise.resolve();
+  const set = (value: Promise<unknown>): void => {
+    calls = Promise.race([Promise.all([value, barrier]), interruption]);
+    calls.catch(() => {});
+  };
+  Object.defineProperty(settings, "rpcDone", { configurable: true, get: () => calls, set });
+  return {
+    block() {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      barrier = promise;
+      set(calls);
+      return resolve;
     },
-  });
-  return (reason) => {
-    // After the rejection, the SDK waits once more, to close its connections.
-    Object.defineProperty(settings, "rpcDone", { value: Promise.resolve(), writable: true });
-    reject(reason);
+    interrupt(reason) {
+      // After the rejection, the SDK waits once more, to close its connections.
+      Object.defineProperty(settings, "rpcDone", { value: Promise.resolve(), writable: true });
+      reject(reason);
+    },
   };
 }

@@ -38,6 +38,7 @@ const script = `
     async refusedBeside() { cluster(); thing("refused", sleep(50)); },
     async brokenBeside() { cluster(); thing("own", broken()); },
     async refusedSerially() { cluster(); thing("refused", sleep(50)); },
+    async refusedInQueue() { cluster(); thing("refused", sleep(50)); },
     async next() { await orrery(); },
   };
   process.on("unhandledRejection", () => {});
@@ -45,7 +46,7 @@ const script = `
   for (const [name, program] of Object.entries(cases)) {
     const address = process.argv[1];
     const request = new language.RunRequest().setProject("test").setStack(name).setMonitorAddress(address);
-    request.setArgsList([address]).setParallel(name === "refusedSerially" ? 1 : 10);
+    request.setArgsList([address]).setParallel(["refusedSerially", "refusedInQueue"].includes(name) ? 1 : 10);
     const ended = new Promise((resolve) => new LanguageServer(program).run({ request }, resolve));
     results[name] = await Promise.race([ended.then((error) => error?.message ?? "succeeded"), sleep(20_000, "hangs")]);
   }
@@ -71,7 +72,8 @@ describe("an inline program", () => {
       registerResource({ request }, answer) {
         if (request.getType() === "pulumi:pulumi:Stack") stack = request.getName().slice("test-".length);
         const urn = `urn:pulumi:${stack}::test::${request.getType()}::${request.getName()}`;
-        answer(null, new ResourceMonitorService.registerResource.responseType().setUrn(urn));
+        const response = new ResourceMonitorService.registerResource.responseType().setUrn(urn);
+        setTimeout(answer, urn.match(/:refusedInQueue::.*::cluster$/) ? 300 : 0, null, response);
       },
       signalAndWaitForShutdown(call, answer) {
         deleting.push(stack);
@@ -92,6 +94,7 @@ describe("an inline program", () => {
     ["deletes nothing if a resource beside a cluster is refused", "refusedBeside", /it is refused/, false],
     ["deletes nothing if the input of that resource fails", "brokenBeside", /it is broken/, false],
     ["ends after a refusal with --parallel 1", "refusedSerially", /it is refused/, false],
+    ["deletes nothing if the refusal comes with the cluster's last answer", "refusedInQueue", /it is refused/, false],
     ["runs after that in the same process", "next", /^succeeded$/, true],
   ]) {
     it(title, () => {
