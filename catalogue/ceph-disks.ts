@@ -4,6 +4,7 @@
  * Source: github.com/rook/rook, v1.20.6: pkg/operator/ceph/cluster (watcher.go, predicate.go, osd/create.go, osd/spec.go),
  * pkg/daemon/ceph/osd/daemon.go (`getAvailableDevices`).
  */
+import { needsRealCluster } from "../config/command-name.ts";
 import { hasKernelName, namesCanChange } from "../model/disk-names.ts";
 import type { CephCluster } from "../operations/clients/custom-objects.ts";
 import type { NodeObject, WorkloadObject } from "../operations/clients/objects.ts";
@@ -51,7 +52,7 @@ export async function cephDiskCheck(view: ClusterView, { namespace }: AddonView)
   const inspect = (): string =>
     isSearching
       ? search()
-      : `run \`${view.kubectl} --namespace ${namespace} logs --selector app=rook-ceph-osd-prepare --prefix --tail=-1\` to see which disk Rook skips; erase it only if you no longer need its data: docs/volumes.md#erase-a-ceph-disk`;
+      : `run \`${needsRealCluster(`${view.kubectl} --namespace ${namespace} logs --selector app=rook-ceph-osd-prepare --prefix --tail=-1`)}\` to see which disk Rook skips; erase it only if you no longer need its data: docs/volumes.md#erase-a-ceph-disk`;
   const found = view.nodes.map(async (node): Promise<Finding[]> => {
     const { name, labels } = node.metadata;
     const host = labels?.[hostname] ?? name;

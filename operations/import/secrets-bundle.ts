@@ -1,6 +1,6 @@
 /** Reads the secrets of a cluster from the machine configuration of a control plane. */
 import { X509Certificate } from "node:crypto";
-import { cliWithoutStack } from "../../config/command-name.ts";
+import { cliWithoutStack, needsRealCluster } from "../../config/command-name.ts";
 import { talosYaml } from "../../config/go-yaml.ts";
 import { documentsOf, mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { etcdSection, sectionOf } from "../../machines/config/forms/sections.ts";
@@ -59,7 +59,7 @@ export function secretsBundleOf(configuration: string, node: string): string {
   if (keyTypeOf(bundle.certs.os.crt)?.startsWith("ml-dsa")) {
     throw new Error(
       `cannot use the secrets of ${node}: its Talos CA is post-quantum (ML-DSA), which the Talos provider does not support; ` +
-        `replace it with \`${cliWithoutStack("talosctl")} rotate-ca --talosconfig <file> --with-pqc=false --kubernetes=false --dry-run=false\`, and use the talosconfig that this writes`,
+        `replace it with \`${needsRealCluster(`${cliWithoutStack("talosctl")} rotate-ca --talosconfig <file> --with-pqc=false --kubernetes=false --dry-run=false`)}\`, and use the talosconfig that this writes`,
     );
   }
   return talosYaml(bundle);
