@@ -43,6 +43,8 @@ const notPinned = [
   "catalogue/addons/cilium/announcing-nodes.ts 1.20.2",
   "catalogue/addons/cilium/announcing-nodes.ts 1.21.0",
   "catalogue/addons/cilium/upgrade-compatibility.ts 1.20.0",
+  "catalogue/addons/cluster-api-operator.ts 1.14.6",
+  "catalogue/addons/cluster-api-operator.ts 1.15.1",
   "catalogue/addons/envoy-gateway.ts 1.9.0",
   "catalogue/addons/gateway-api/version.ts 1.6.1",
   "catalogue/delivery/argocd-downstream.ts 1.0.0",
