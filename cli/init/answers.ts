@@ -19,7 +19,7 @@ export interface Question {
 }
 
 /** Answers by the name of their option. */
-export type Answers = Partial<Record<QuestionName, string>>;
+export type Answers = Partial<Record<QuestionName | "secure-boot" | "disk-encryption", string>>;
 
 type QuestionName =
   | "hosts"
@@ -122,9 +122,13 @@ export function valueOn(host: string, answer: string | undefined): string {
  * Completes the options of the command line with answers or, without `ask`, with defaults.
  * @throws UsageError for an option with a wrong value
  */
-export async function completeAnswers(given: Answers, ask?: Ask, all: Questions = questions): Promise<Answers> {
+export async function completeAnswers(
+  given: Answers,
+  ask?: Ask,
+  all: Partial<Record<keyof Answers, Question>> = questions,
+): Promise<Answers> {
   const answers: Answers = {};
-  for (const [name, question] of Object.entries(all) as [QuestionName, Question][]) {
+  for (const [name, question] of Object.entries(all) as [keyof Answers, Question][]) {
     const { description, suggest, check, requires = "--network <range>", unknown } = question;
     const suggested = await suggest(answers);
     let answer = given[name]?.trim();

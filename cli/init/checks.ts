@@ -7,9 +7,16 @@ import { questions } from "./answers.ts";
 import { moduleManifest, requireLocalState, requireNodeProject } from "./existing-project.ts";
 import { projectName } from "./new-site.ts";
 import { givenOptions, type InitOptions } from "./options.ts";
+import { permanentQuestions } from "./permanent-choices.ts";
 import { teamBackend } from "./team-backend.ts";
 
-const interviewOptions = [...Object.keys(questions), "endpoint", "fingerprint", "insecure", "create-token"];
+const interviewOptions = [
+  ...Object.keys({ ...questions, ...permanentQuestions }),
+  "endpoint",
+  "fingerprint",
+  "insecure",
+  "create-token",
+];
 
 /** @throws UsageError if the options do not fit the folder, or if `init` would break a project in it */
 export function checkFolder(folder: string, options: InitOptions): void {

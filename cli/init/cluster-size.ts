@@ -62,6 +62,14 @@ export function clusterSize(all: Capacity[]): ClusterSize {
   );
 }
 
+/** Returns a sentence about the memory that the VMs take from their hosts. */
+export function memorySummary(vms: { host: string; memoryMiB: number }[]): string {
+  const sum = (some: typeof vms) => `${some.reduce((total, { memoryMiB }) => total + memoryMiB, 0) / 1024} GiB`;
+  const hosts = [...Map.groupBy(vms, ({ host }) => host)];
+  const shares = hosts.map(([host, own]) => `${sum(own)} on ${host}`).join(", ");
+  return `The cluster needs ${sum(vms)} of memory${hosts.length > 1 ? `: ${shares}` : ` on ${hosts[0]?.[0]}`}.`;
+}
+
 function sizeOn(controlPlanes: Capacity[], workers: Capacity[]): ClusterSize | undefined {
   const largest = (steps: Steps, placeOf: (host: Capacity) => string, free: (host: Capacity) => number) =>
     steps.find(([controlPlane, worker]) =>

@@ -13,12 +13,14 @@ import { partOf } from "../doctor/groups.ts";
 import { ownNeeds } from "../doctor/privileges.ts";
 import { createToken, ownUser } from "../tokens/create.ts";
 import { newest } from "../tokens/script.ts";
-import { type Answers, completeAnswers } from "./answers.ts";
+import { type Answers, completeAnswers, type Questions } from "./answers.ts";
+import { memorySummary } from "./cluster-size.ts";
 import { endpointOf } from "./connect.ts";
 import { type AccessOptions, chooseEndpoints, type Endpoint, readEndpoints } from "./endpoints.ts";
 import { type IsAnswering, isAnswering } from "./free-addresses.ts";
 import { foundLayout } from "./layout.ts";
 import { type Files, plannedSite, stackFilesFor } from "./new-site.ts";
+import { choosePermanently, permanentSummary } from "./permanent-choices.ts";
 import { chosenHosts, chosenNetworks, hasOnlyIpv6, ipv6Step, proposals } from "./proposals.ts";
 import type { Survey } from "./survey.ts";
 
@@ -45,7 +47,7 @@ export async function interview(
   if (urls.length === 0) return withoutHosts(given, options, dialog);
   const all = await readEndpoints(urls, options, env, dialog);
   const found = joined(all.map((each) => each.found));
-  const answers = await completeAnswers(given, dialog.ask, proposals(found, await poolFor(all), probe));
+  const answers = await allAnswers(given, dialog, proposals(found, await poolFor(all), probe));
   const used = all.filter((each) => chosenHosts(each.found, answers).length > 0);
   const files = stackFilesFor(answers, foundLayout(answers, found, used));
   const planned = plannedSite(files, answers.cluster ?? "");
@@ -69,7 +71,12 @@ export async function interview(
   return { files, isConnected: true, authorities, tokens, steps, summary: summaryOf(planned, found, answers, used) };
 }
 
-async function withoutHosts(given: Answers, options: AccessOptions, { ask }: Dialog): Promise<NewSite> {
+async function allAnswers(given: Answers, dialog: Dialog, questions?: Questions): Promise<Answers> {
+  const answers = await completeAnswers(given, dialog.ask, questions);
+  return { ...answers, ...(await choosePermanently(given, "vms", dialog)) };
+}
+
+async function withoutHosts(given: Answers, options: AccessOptions, dialog: Dialog): Promise<NewSite> {
   const unused = (["fingerprint", "insecure", "create-token"] as const).find((key) =>
     [options[key]].flat().some(Boolean),
   );
@@ -78,7 +85,10 @@ async function withoutHosts(given: Answers, options: AccessOptions, { ask }: Dia
     `${orrery("tokens")} | ssh root@<host> sh`,
     "export PROXMOX_VE_ENDPOINT=https://<host>:8006 PROXMOX_VE_API_TOKEN='<user>!<token>=<secret>'",
   ];
-  return { files: stackFilesFor(await completeAnswers(given, ask)), isConnected: false, steps };
+  const answers = await allAnswers(given, dialog);
+  const files = stackFilesFor(answers);
+  const vms = plannedVms(plannedSite(files, answers.cluster ?? ""));
+  return { files, isConnected: false, steps, summary: [memorySummary(vms), ...permanentSummary(answers), ""] };
 }
 
 function joined(surveys: Survey[]): Survey {
@@ -156,6 +166,8 @@ function summaryOf(planned: Planned, found: Survey, answers: Answers, used: Endp
       ({ node, host, cores, memoryMiB, disks }) =>
         `  ${node.name}  ${node.addresses[0]}  on ${host}: ${cores} cores, ${memoryMiB} MiB, ${disks[0]?.sizeGiB} GiB on ${disks[0]?.storage}`,
     ),
+    memorySummary(plannedVms(planned)),
+    ...permanentSummary(answers),
     ...(isTagKnown
       ? []
       : [`If ${network} needs a VLAN tag on the bridge, set network.vlanId in Pulumi.${cluster}.yaml.`]),

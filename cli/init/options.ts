@@ -1,8 +1,9 @@
 import type { Call, Option } from "../command-line/command.ts";
 import { type Answers, questions } from "./answers.ts";
+import { permanentQuestions } from "./permanent-choices.ts";
 
 const answerOptions = Object.fromEntries(
-  Object.entries(questions).map(([name, { description, value, suggest }]) => {
+  Object.entries({ ...questions, ...permanentQuestions }).map(([name, { description, value, suggest }]) => {
     const fallback = suggest({});
     return [
       name,

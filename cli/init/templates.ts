@@ -4,6 +4,7 @@ import { newestDefaults } from "../../config/defaults.ts";
 import { provenTalos } from "../../config/talos-versions.ts";
 import type { Answers } from "./answers.ts";
 import type { Layout } from "./layout.ts";
+import { encryptionText, releaseImage } from "./permanent-choices.ts";
 
 /** Versions of the release in a new site, with the newest Kubernetes that both Talos and Cilium support. */
 export const firstRelease = {
@@ -99,7 +100,8 @@ function entriesOf(value: object): string[] {
   return Object.entries(value).flatMap(([key, each]) => (each === undefined ? [] : `${text(key)}: ${inline(each)}`));
 }
 
-export function sharedText({ pool }: Answers, layout: Layout): string {
+export function sharedText(answers: Answers, layout: Layout): string {
+  const { pool } = answers;
   const { server = {}, hosts, storages, imageStorage: images, diskStorage: disks, nameServers = [] } = layout;
   const dns =
     nameServers.length > 0 ? `\n    # DNS servers for the nodes.\n    dns: ${inline({ servers: nameServers })}\n` : "";
@@ -124,7 +126,7 @@ ${pool === "none" ? "" : `      # Resource pool of the VMs. It must exist.\n    
         gatewayApi: ${firstRelease.gatewayApi}
         # Selects the versions and values of the other add-ons. An update of Orrery does not change them.
         defaults: ${firstRelease.defaults}
-        image: { source: factory }
+        image: ${inline(releaseImage(answers))}
         extensions:
           - name: siderolabs/qemu-guest-agent
 
@@ -153,7 +155,7 @@ ${networkText(answers, layout)}
 
     controlPlanes: ${inline(layout.controlPlanes)}
     workers:
-      wk: ${inline(layout.workers)}${overrides && `\n    overrides:${overrides}`}
+      wk: ${inline(layout.workers)}${overrides && `\n    overrides:${overrides}`}${encryptionText(answers)}
 
     # Every cluster also has Cilium and the Gateway API. node_modules/orrery/docs/add-ons.md lists all add-ons.
     addons:
