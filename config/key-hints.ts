@@ -65,6 +65,10 @@ export function keyHint(
   const known = knownKeys(schemas);
   const [start = ""] = key.split(":");
   if (start !== key && known.includes(start)) return `write a space after ${start}:`;
+  const parts = key.split(".");
+  if (parts.length > 1 && known.includes(parts[0] ?? "")) {
+    return `nest the parts of this path: ${parts.join(": { ")}: ...${" }".repeat(parts.length - 1)}`;
+  }
   if (needsOwnStack(root, path, key)) return ownStackHint;
   const found = valueAt(value, [...path, key]);
   const plain = key.toLowerCase().replace(/[^a-z0-9]/g, "");

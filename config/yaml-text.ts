@@ -142,7 +142,7 @@ function duplicateKeys(document: Document.Parsed, text: string): Problem[] {
   const keys = repeatedKeys(document).filter(({ range }) => range[0] <= firstError);
   return keys.map(({ range: [start, end] }) => {
     const message = `the key ${withoutNamedSecret(text.slice(start, end))} is set twice in the same object`;
-    return { ...placeOf(text, start), message, hint: "remove one of the two" };
+    return { ...placeOf(text, start), message, hint: "merge the two, or remove one" };
   });
 }
 

@@ -1,59 +1,39 @@
 /** A risk that Orrery cannot fix without asking, because the fix replaces machines, moves data, cuts traffic or locks someone out. */
-import { isObject } from "../config/is-object.ts";
-import { stackFileName } from "../config/load.ts";
+import { type Answer, answerLines, describeAnswer, openedKeys } from "./answers.ts";
+
+export type { Answer };
 
 export interface Decision {
   /** The exposure, and who can use it: `the machines of downstream clusters have no firewall`. */
   risk: string;
-  /** A text if no single line fixes it: `delete the VM`. */
+  /** A text if no lines in a stack file fix it: `delete the VM`. */
   fix: Answer | string;
   /** Its settings must be listed in config/overrides.ts. */
   accept: Answer;
 }
 
-export interface Answer {
-  /** Values by their path below `orrery:cluster` or `orrery:shared`: `{ "downstream.firewall": true }`. */
-  set: Record<string, unknown>;
-  /** Consequences, and steps outside the stack file: `this replaces all machines`. @default none */
-  note?: string;
-  /** Whether the settings belong in the file of the stack `shared`. @default false */
-  isShared?: true;
-}
-
-/**
- * Lists decisions with the lines for either answer; empty if there are none.
- * @param place where the cluster is defined. @default its stack file
- */
-export function describeDecisions(stack: string, decisions: readonly Decision[], place = stackFileName(stack)): string {
+/** Lists decisions with the lines for either answer; empty if there are none. */
+export function describeDecisions(stack: string, decisions: readonly Decision[]): string {
   if (decisions.length === 0) return "";
-  const linesOf = (purpose: string, { set, note, isShared }: Answer): string[] => [
-    `    to ${purpose}, set in ${isShared ? stackFileName("shared") : place}${note ? ` (${note})` : ""}:`,
-    ...Object.entries(set).map(([path, value]) => `      ${path}: ${flowYaml(value)}`),
-  ];
+  const keys = decisions.flatMap(({ fix, accept }) => [
+    ...new Set([fix, accept].flatMap((answer) => (typeof answer === "string" ? [] : openedKeys(answer, stack)))),
+  ]);
   return [
     `${stack} needs ${decisions.length === 1 ? "a decision" : `${decisions.length} decisions`} before its next \`up\`:`,
     ...decisions.flatMap(({ risk, fix, accept }, index) => [
       `  ${index + 1}. ${risk}`,
-      ...(typeof fix === "string" ? [`    to fix it, ${fix}`] : linesOf("fix it", fix)),
-      ...linesOf("accept the risk", accept),
+      ...[
+        ...(typeof fix === "string" ? [`to fix it, ${fix}`] : answerLines("fix it", fix, stack)),
+        ...answerLines("accept the risk", accept, stack),
+      ].map((line) => `    ${line}`),
     ]),
+    ...(new Set(keys).size < keys.length
+      ? ["  if your answers start with the same key, write that key only once"]
+      : []),
   ].join("\n");
 }
 
-/** Returns a fix as part of a sentence: "set `a.b: true`". */
+/** Returns a fix as part of a sentence: "set `b: true` under `a`". */
 export function describeFix(fix: Decision["fix"]): string {
-  if (typeof fix === "string") return fix;
-  const lines = Object.entries(fix.set).map(([path, value]) => `\`${path}: ${flowYaml(value)}\``);
-  return `set ${lines.join(" and ")}${fix.note ? ` (${fix.note})` : ""}`;
-}
-
-/** JSON is YAML. Only a word that no parser reads as a number or a boolean can do without its quotes. */
-function flowYaml(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(flowYaml).join(", ")}]`;
-  if (isObject(value)) {
-    const pairs = Object.entries(value).map(([key, inner]) => `${flowYaml(key)}: ${flowYaml(inner)}`);
-    return `{ ${pairs.join(", ")} }`;
-  }
-  const isWord = typeof value === "string" && /^(?!(true|false|null|yes|no|on|off|y|n)$)[a-z][\w./-]*$/i.test(value);
-  return isWord ? value : JSON.stringify(value);
+  return typeof fix === "string" ? fix : describeAnswer(fix);
 }

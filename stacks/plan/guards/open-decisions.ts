@@ -1,5 +1,4 @@
 /** Finds the risks for which a stack file must choose between the fix and accepting them. Pure functions. */
-import { hasArguments } from "../../../config/hint-context.ts";
 import type { StackFiles } from "../../../config/index.ts";
 import { type Decision, describeDecisions } from "../../../model/decisions.ts";
 import type { MaybeObserved } from "../../../model/observed.ts";
@@ -71,5 +70,5 @@ function addonDecisions({ addons, downstream }: ClusterPlan): Decision[] {
 
 /** Returns why `up` must not start; empty if nothing is open. */
 export function decisionsProblem(stack: string, { decisions = [] }: Pick<ClusterPlan, "decisions"> = {}): string {
-  return describeDecisions(stack, decisions, hasArguments(stack) ? "your program" : undefined);
+  return describeDecisions(stack, decisions);
 }

@@ -175,8 +175,8 @@ describe("stack files", () => {
       name: "a key that is set twice",
       content: `${good}    id: 2\n    release: x\n`,
       says: [
-        "line 5, column 5: the key id is set twice in the same object (remove one of the two)",
-        "line 6, column 5: the key release is set twice in the same object (remove one of the two)",
+        "line 5, column 5: the key id is set twice in the same object (merge the two, or remove one)",
+        "line 6, column 5: the key release is set twice in the same object (merge the two, or remove one)",
       ],
     },
     {

@@ -141,7 +141,7 @@ describe("stack files as people write them", () => {
     [
       "keys that are the same number",
       cluster("labels: { 1.3: a, 1.30: b }"),
-      "line 5, column 23: the key 1.30 is set twice in the same object (remove one of the two)",
+      "line 5, column 23: the key 1.30 is set twice in the same object (merge the two, or remove one)",
     ],
     [
       "a tab that moves a key to another object",

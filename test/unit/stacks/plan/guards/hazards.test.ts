@@ -56,7 +56,7 @@ describe("harmful settings", () => {
     };
     assert.match(
       decisionsProblem("x", check(changes, {}, running(changes)).plan),
-      /1\. addons.spegel.settings.registries\[0\]: .*\n {4}to fix it, .*\n.*\n {6}acceptRisks.addons-spegel-settings-registries-0: true$/,
+      /1\. addons.spegel.settings.registries\[0\]: .*\n {4}to fix it, .*\n.*\n {6}acceptRisks:\n {8}addons-spegel-settings-registries-0: true$/,
     );
     const accepted = { ...changes, acceptRisks: { ...sharing, "addons-spegel-settings-registries-0": true } };
     assert.equal(verdict(accepted, running(changes)), "");

@@ -66,7 +66,7 @@ describe("what two clusters own outside themselves", () => {
       [
         "a copied owner",
         [cloudflare(), cloudflare()],
-        "external-dns-cloudflare in y deletes the DNS records of x in example.net, because both have the ownerId home; set `addons.external-dns-cloudflare.settings.ownerId: y.ab12`",
+        "external-dns-cloudflare in y deletes the DNS records of x in example.net, because both have the ownerId home; set `ownerId: y.ab12` under `addons.external-dns-cloudflare.settings`",
       ],
       ["a domain inside the other's", [cloudflare(), cloudflare({ domains: ["Dev.example.net."] })], /ownerId: y.ab12/],
       ["no domain at all", [cloudflare(), cloudflare({ domains: undefined })], /of x in all domains/],
@@ -74,21 +74,25 @@ describe("what two clusters own outside themselves", () => {
       [
         "an owner from the chart values",
         [cloudflare(), cloudflare({ ownerId: "y" }, { txtOwnerId: "home" })],
-        /values.txtOwnerId: y.ab12/,
+        /txtOwnerId: y.ab12` under `\S+values`/,
       ],
-      ["one PowerDNS", [powerdns(), powerdns({ url: "https://DNS.example.net:8081/" })], /powerdns.settings.ownerId/],
+      [
+        "one PowerDNS",
+        [powerdns(), powerdns({ url: "https://DNS.example.net:8081/" })],
+        /ownerId: \S+ under `\S+powerdns.settings`/,
+      ],
       ["a Pi-hole that it would sync", [pihole(keeps), pihole()], /records have no owner; set `.*policy: upsert-only`/],
       ["a Pi-hole that the other syncs", [pihole(), pihole(keeps)], /policy: upsert-only` .* in Pulumi.x.yaml$/],
       ["a tunnel", [tunnel(), tunnel()], /^cloudflared in y takes requests that are meant for x.*tunnel create y`/],
       [
         "the folder of Argo CD",
         [git("argocd"), git("argocd", { url: "git@git.example.net:a", path: "./clusters/x/apps/", revision: "main" })],
-        /from clusters\/x\/apps\/platform in Git, which is also applied to x; set `addons.argocd.settings.repository.path: clusters\/y\/apps`$/,
+        /from clusters\/x\/apps\/platform in Git, which is also applied to x; set `path: clusters\/y\/apps` under `addons.argocd.settings.repository`$/,
       ],
       [
         "the folder of Flux",
         [git("flux"), git("flux", { path: "clusters/x/flux/platform" })],
-        /^flux in x gets its add-ons .* to y; set `addons.flux.settings.repository.path: clusters\/y\/flux\/platform`$/,
+        /^flux in x gets its add-ons .* to y; set `path: clusters\/y\/flux\/platform` under `addons.flux.settings.repository`$/,
       ],
       ["a folder above it", [git("argocd"), git("flux", { appsPath: "clusters/x" })], /appsPath: clusters\/y\/flux/],
     ],

@@ -37,9 +37,9 @@ describe("the folder of an add-on", () => {
   }
   const nothing = { decisions: [], warnings: [] };
   const ignored = cluster(pool("longhorn"), longhorn());
-  const useVolume = 'set `addons.longhorn.settings.dataPath: "/var/mnt/longhorn"`';
+  const useVolume = 'set `dataPath: "/var/mnt/longhorn"` under `addons.longhorn.settings`';
   const newVolume = (place: string, name: string, size: number) =>
-    `\`${place}.userVolumes: [{ name: ${name}, diskMatch: "!system_disk", minSizeGiB: ${size} }]\``;
+    `\`userVolumes: [{ name: ${name}, diskMatch: "!system_disk", minSizeGiB: ${size} }]\` under \`${place}\``;
 
   table(
     "needs a decision, and both answers work:",
@@ -56,10 +56,22 @@ describe("the folder of an add-on", () => {
         ignored,
         `longhorn stores its data in /var/lib/longhorn on the system disk of xwk01, xwk02, although no add-on uses the volume at /var/mnt/longhorn; ${useVolume}`,
       ],
-      ["in a misspelled volume", cluster(pool("longhorn"), longhorn("/var/mnt/storage")), /: "\/var\/mnt\/longhorn"`$/],
-      ["in a volume with a longer name", cluster(pool("data"), longhorn("/var/mnt/data2")), /: "\/var\/mnt\/data"`$/],
-      ["next to any unused volume", cluster(pool("bulk"), openebs()), /openebs.settings.path: "\/var\/mnt\/bulk"`$/],
-      ["next to two", cluster(pool("media", "longhorn"), longhorn()), /: "\/var\/mnt\/longhorn"`$/],
+      [
+        "in a misspelled volume",
+        cluster(pool("longhorn"), longhorn("/var/mnt/storage")),
+        /: "\/var\/mnt\/longhorn"` under `\S+`$/,
+      ],
+      [
+        "in a volume with a longer name",
+        cluster(pool("data"), longhorn("/var/mnt/data2")),
+        /: "\/var\/mnt\/data"` under `\S+`$/,
+      ],
+      [
+        "next to any unused volume",
+        cluster(pool("bulk"), openebs()),
+        /`path: "\/var\/mnt\/bulk"` under `addons.openebs.settings`$/,
+      ],
+      ["next to two", cluster(pool("media", "longhorn"), longhorn()), /: "\/var\/mnt\/longhorn"` under `\S+`$/],
       [
         "next to the volume of one of two add-ons",
         cluster(pool("longhorn"), { ...longhorn(), ...openebs() }),
@@ -68,7 +80,7 @@ describe("the folder of an add-on", () => {
       [
         "from a chart value",
         cluster(pool("longhorn"), longhorn("/var/mnt/longhorn", { defaultSettings: { defaultDataPath: "/var/a" } })),
-        /in \/var\/a on .* set `addons.longhorn.values.defaultSettings.defaultDataPath: "\/var\/mnt\/longhorn"`$/,
+        /in \/var\/a on .* set `defaultDataPath: "\/var\/mnt\/longhorn"` under `addons.longhorn.values.defaultSettings`$/,
       ],
       [
         "behind a mount that only the kubelet sees",
@@ -87,17 +99,17 @@ describe("the folder of an add-on", () => {
           },
           longhorn(),
         ),
-        /: "\/var\/mnt\/data"`$/,
+        /: "\/var\/mnt\/data"` under `\S+`$/,
       ],
       [
         "next to a data disk without a volume",
         cluster({ count: 1, dataDisksGiB: [500] }, longhorn()),
-        `longhorn stores its data in /var/lib/longhorn on the system disk of xwk01, because the data disks have no user volume; ${useVolume} and ${newVolume("workers.wk", "longhorn", 450)}`,
+        `longhorn stores its data in /var/lib/longhorn on the system disk of xwk01, because the data disks have no user volume; ${useVolume}, and ${newVolume("workers.wk", "longhorn", 450)}`,
       ],
       [
         "in a volume that one pool lacks",
         cluster(pool("bulk"), openebs("/var/mnt/bulk/local"), compute),
-        `openebs stores its data in /var/mnt/bulk/local on the system disk of xcompute01, where no user volume is mounted; set \`workers.compute.dataDisksGiB: [100]\` and ${newVolume("workers.compute", "bulk", 90)} (adjust the sizes of the new disks to your data)`,
+        `openebs stores its data in /var/mnt/bulk/local on the system disk of xcompute01, where no user volume is mounted; set \`dataDisksGiB: [100]\` and ${newVolume("workers.compute", "bulk", 90)} (adjust the sizes of the new disks to your data)`,
       ],
       ["next to a volume that one pool lacks", cluster(pool("longhorn"), longhorn(), compute), /dataPath.*compute/],
       [
@@ -210,14 +222,14 @@ describe("the folder of an add-on", () => {
       check(value, {})
         .warnings.join()
         .replace(/^addons\.longhorn: [^(]*\((.*)\)$/, "$1");
-    const keep = "to keep the system disk, set `acceptRisks.longhorn-on-system-disk: true`";
+    const keep = "to keep the system disk, set `longhorn-on-system-disk: true` under `acceptRisks`";
     assert.equal(
       hintOf(ignored),
       `to fix it, ${useVolume}; if it is already installed, copy its data and remove it first; ${keep}`,
     );
     assert.match(
       hintOf(cluster(pool("longhorn"), onVolume.addons, compute)),
-      /^if it has no data there yet, set `workers.compute.dataDisksGiB/,
+      /^if it has no data there yet, set `dataDisksGiB: .* under `workers.compute`/,
     );
   });
 });

@@ -23,8 +23,9 @@ describe("a version with a known leak", () => {
       "a needs a decision before its next `up`:",
       "  1. image seaweedfs: version 4.18 allows the user of one bucket to read the other buckets",
       '    to fix it, set releases.stable.imageTags.seaweedfs to "4.55" in Pulumi.shared.yaml',
-      "    to accept the risk, set in Pulumi.a.yaml:",
-      "      acceptRisks.CVE-2026-54917: true",
+      "    to accept the risk, set under orrery:cluster in Pulumi.a.yaml:",
+      "      acceptRisks:",
+      "        CVE-2026-54917: true",
     ].join("\n");
     assert.equal(asked(), refusal);
     site.up("a");
@@ -50,7 +51,7 @@ describe("a version with a known leak", () => {
     site.cluster("a", { addons: { sveltos: true } });
     site.release({ defaults: "v1.4", charts: { sveltos: "1.13.0" } });
     assert.match(asked(), /can uninstall a chart.*\n.*set releases.stable.charts.sveltos to 1.14.0 in/);
-    assert.match(asked(), /acceptRisks.sveltos-uninstalls-charts: true/);
+    assert.match(asked(), / sveltos-uninstalls-charts: true/);
     site.release({ defaults: "v1.4", charts: { sveltos: "1.14.0" } });
     assert.equal(asked(), "");
   });
@@ -61,7 +62,7 @@ describe("a version with a known leak", () => {
       return asked();
     };
     site.release({ defaults: "v2.0" });
-    assert.match(askedWith({}), /acceptRisks.GHSA-w924-56xw-8jfv: true/);
+    assert.match(askedWith({}), / GHSA-w924-56xw-8jfv: true/);
     assert.equal(askedWith({ settings: { report: { url: "https://metrics.example.net/api/v1/write" } } }), "");
     assert.equal(askedWith({ values: { grafana: { enabled: false } } }), "");
   });
@@ -80,7 +81,7 @@ describe("a version with a known leak", () => {
     site.cluster("a", { addons: { ...addons, ...others }, domain: "a.example.net" });
     assert.deepEqual(
       asked()
-        .match(/(?<=acceptRisks\.)[\w-]+/g)
+        .match(/(?<=acceptRisks:\s+)[\w-]+/g)
         ?.sort(),
       ["CVE-2026-54917", "zitadel-instance-owner"],
     );

@@ -1,0 +1,143 @@
+/** Prints edits of a stack file so that the user can paste them. */
+import { join } from "node:path";
+import { isMap } from "yaml";
+import { readYamlFile } from "../config/check-file.ts";
+import { hasArguments, hintedSite, hintedStack } from "../config/hint-context.ts";
+import { isObject } from "../config/is-object.ts";
+import { clusterKey, sharedKey, stackFileName } from "../config/load.ts";
+import { valueAt } from "../config/schema-tree.ts";
+import { parseStackFile } from "../config/stack-yaml.ts";
+import { readYaml } from "../config/yaml-text.ts";
+
+export interface Answer {
+  /**
+   * Values by their path below `orrery:cluster` or `orrery:shared`: `{ "downstream.firewall": true }`. A list replaces
+   * the one in the file, so it must include the entries that stay.
+   */
+  set: Record<string, unknown>;
+  /** Consequences, and steps outside the stack file: `this replaces all machines`. @default none */
+  note?: string;
+  /** Whether the settings belong in the file of the stack `shared`. @default false */
+  isShared?: true;
+}
+
+/** Entries that belong under one key of a file. */
+interface Block {
+  /** Path of that key below `orrery:cluster` or `orrery:shared`. */
+  parent: string[];
+  /** Whether the file writes its value in braces, where indentation has no meaning. */
+  isFlow: boolean;
+  entries: Record<string, unknown>;
+}
+
+/**
+ * Returns a heading, and the indented YAML to paste. YAML forbids a second key of the same name, so the heading names the
+ * deepest key that the user's file already has, and the lines start below it.
+ * @param purpose completes "to ...": `enable it`
+ * @param stack @default the one that hints are about
+ */
+export function answerLines(purpose: string, answer: Answer, stack: string = hintedStack()): string[] {
+  const note = answer.note ? ` (${answer.note})` : "";
+  if (!answer.isShared && hasArguments(stack)) {
+    const properties = Object.entries(nested(pathsOf(answer))).map((entry) => `  ${typeScriptProperty(entry)},`);
+    return [`to ${purpose}, merge into the arguments of Cluster in your program${note}:`, ...properties];
+  }
+  const [file, root] = placeOf(answer, stack);
+  return blocksOf(answer, stack).flatMap(({ parent, isFlow, entries }, index) => {
+    const under = parent.join(".") || root;
+    return [
+      index === 0 ? `to ${purpose}, set under ${under} in ${file}${note}:` : `and under ${under}:`,
+      ...yamlLines(entries, isFlow).map((line) => `  ${line}`),
+    ];
+  });
+}
+
+/** Returns the paths of the objects that an answer's lines start with, which two pasted answers must not both have. */
+export function openedKeys(answer: Answer, stack: string): string[] {
+  return blocksOf(answer, stack).flatMap(({ parent, entries }) =>
+    Object.keys(entries)
+      .filter((key) => isObject(entries[key]))
+      .map((key) => [placeOf(answer, stack)[0], ...parent, key].join(".")),
+  );
+}
+
+/** Returns an answer as part of a sentence: "set `b: true` under `a`". */
+export function describeAnswer(answer: Answer): string {
+  const edits = [...Map.groupBy(pathsOf(answer), ([path]) => path.slice(0, -1).join("."))].map(([parent, settings]) => {
+    const lines = settings.map(([path, value]) => `\`${flowYaml(path.at(-1))}: ${flowYaml(value)}\``).join(" and ");
+    return parent ? `${lines} under \`${parent}\`` : lines;
+  });
+  return `set ${edits.join(", and ")}${answer.note ? ` (${answer.note})` : ""}`;
+}
+
+type Setting = [path: string[], value: unknown];
+
+function pathsOf({ set }: Answer): Setting[] {
+  return Object.entries(set).map(([path, value]) => [path.split("."), value]);
+}
+
+function placeOf({ isShared }: Answer, stack: string): [file: string, root: string] {
+  return isShared ? [stackFileName("shared"), sharedKey] : [stackFileName(stack), clusterKey];
+}
+
+function blocksOf(answer: Answer, stack: string): Block[] {
+  const [file, root] = placeOf(answer, stack);
+  const folder = hintedSite()?.folder;
+  const text = (folder && readYamlFile(join(folder, file)).text) || "";
+  const { content } = readYaml(text);
+  const [document] = content === undefined ? [] : parseStackFile(text).documents;
+  // A value such as `true` or `{}` is replaced as a whole.
+  const hasEntries = (path: string[]): boolean => {
+    const value = valueAt(content, ["config", root, ...path]);
+    return isObject(value) && Object.keys(value).length > 0;
+  };
+  const parentOf = (path: string[]): string[] =>
+    path.length === 0 || hasEntries(path) ? path : parentOf(path.slice(0, -1));
+  const groups = Map.groupBy(pathsOf(answer), ([path]) => parentOf(path.slice(0, -1)).join("."));
+  return [...groups].map(([joined, settings]) => {
+    const parent = joined ? joined.split(".") : [];
+    const node = document?.getIn(["config", root, ...parent], true);
+    const entries = nested(settings.map(([path, value]) => [path.slice(parent.length), value]));
+    return { parent, isFlow: isMap(node) && node.flow === true, entries };
+  });
+}
+
+function nested(settings: Setting[]): Record<string, unknown> {
+  const groups = [...Map.groupBy(settings, ([path]) => path[0])];
+  return Object.fromEntries(
+    groups.map(([key, group]) => {
+      const own = group.find(([path]) => path.length === 1);
+      return [key, own ? own[1] : nested(group.map(([path, value]) => [path.slice(1), value]))];
+    }),
+  );
+}
+
+function yamlLines(entries: Record<string, unknown>, isFlow: boolean): string[] {
+  return Object.entries(entries).flatMap(([key, value]) =>
+    isFlow || !isObject(value) || Object.keys(value).length === 0
+      ? `${flowYaml(key)}: ${flowYaml(value)}`
+      : [`${flowYaml(key)}:`, ...yamlLines(value, false).map((line) => `  ${line}`)],
+  );
+}
+
+/** JSON is YAML. Only a word that no parser reads as a number or a boolean can do without its quotes. */
+function flowYaml(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(flowYaml).join(", ")}]`;
+  if (isObject(value))
+    return inBraces(Object.entries(value).map(([key, each]) => `${flowYaml(key)}: ${flowYaml(each)}`));
+  const isWord = typeof value === "string" && /^(?!(true|false|null|yes|no|on|off|y|n)$)[a-z][\w./-]*$/i.test(value);
+  return isWord ? value : JSON.stringify(value);
+}
+
+function typeScriptProperty([key, value]: [string, unknown]): string {
+  return `${/^[a-z]\w*$/i.test(key) ? key : JSON.stringify(key)}: ${typeScript(value)}`;
+}
+
+function typeScript(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(typeScript).join(", ")}]`;
+  return isObject(value) ? inBraces(Object.entries(value).map(typeScriptProperty)) : JSON.stringify(value);
+}
+
+function inBraces(pairs: string[]): string {
+  return pairs.length > 0 ? `{ ${pairs.join(", ")} }` : "{}";
+}
