@@ -26,6 +26,7 @@ import { expectedSecrets } from "./plan/secrets.ts";
 import type { ConnectedGroup } from "./proxmox-groups.ts";
 import { groupProvider } from "./proxmox-provider.ts";
 import { deployedIn } from "./read/deployed.ts";
+import { placeholderStart } from "./read/program-config.ts";
 import { readSecrets } from "./read/read-secrets.ts";
 import { readShared, sharedReference } from "./read/shared-facts.ts";
 import { publishedImages } from "./shared/published-images.ts";
@@ -51,7 +52,7 @@ export async function mockedCluster(
   const deployed: Located = { ...deployedIn({}), unavailableHosts: new Map(), offlineHosts: [], isLocated: true };
   const planned = planCluster(stack, files, { published, groups, deployed, guests: [] });
   const expected = expectedSecrets(planned);
-  const placeholders = expected.map(({ configKey }) => [configKey, pulumi.secret(`mocked-${configKey}`)]);
+  const placeholders = expected.map(({ configKey }) => [configKey, pulumi.secret(placeholderStart + configKey)]);
   const plan: CheckedPlan = {
     ...planned,
     folder: options.folder,

@@ -1,7 +1,11 @@
-import type * as pulumi from "@pulumi/pulumi";
+import { resolve } from "node:path";
+import * as pulumi from "@pulumi/pulumi";
 import { sha256 } from "../machines/tools/checksums.ts";
 import { types } from "../model/resource-types.ts";
 import { revealed } from "../model/secret-marks.ts";
+import { supplyConfig } from "../operations/sdk-patches/mock-config.ts";
+import { siteFolder } from "../setup/places.js";
+import { programConfig } from "./read/program-config.ts";
 
 export interface MockedResource {
   /** Such as `proxmoxve:index/vmLegacy:VmLegacy`. */
@@ -13,6 +17,7 @@ export interface MockedResource {
 
 /**
  * Mocks that answer for Orrery's resources, and record all resources. Extend the class to answer for your own.
+ * The program gets the configuration of its stack file and of `Pulumi.yaml`, with a placeholder for each secret.
  * @example
  * ```ts
  * const mocks = new SiteMocks();
@@ -26,6 +31,14 @@ export class SiteMocks implements pulumi.runtime.Mocks {
 
   /** Outputs of the stack `shared`. @default those that follow from `Pulumi.shared.yaml` */
   shared: Record<string, unknown> = {};
+
+  /** @param options.folder with the stack files. @default the one that the program names; until then, the site of the working directory */
+  constructor({ folder }: { folder?: string } = {}) {
+    const given = folder && resolve(folder);
+    supplyConfig(this, (named) =>
+      programConfig(given ?? named ?? siteFolder() ?? ".", pulumi.getStack(), pulumi.getProject()),
+    );
+  }
 
   /** @param type a full type, or its last part, such as `VmLegacy` or `Release` */
   ofType(type: string): MockedResource[] {

@@ -12,6 +12,7 @@ import { messageOf } from "../model/message.ts";
 import { programObjects } from "../operations/guards/own-objects/program-objects.ts";
 import { engineCommand } from "../operations/hooks/engine-command.ts";
 import { readOwnState } from "../operations/hooks/read-state.ts";
+import { setMockedFolder } from "../operations/sdk-patches/mock-config.ts";
 import { acceptHooksInMocks, isMocked } from "../operations/sdk-patches/mock-monitor.ts";
 import { hideOwnFrames } from "../operations/sdk-patches/source-frames.ts";
 import { checkSdk, sdkWarnings } from "../operations/sdk-patches/supported-sdk.ts";
@@ -43,7 +44,7 @@ export async function runInSite(
   signal?: AbortSignal,
   own?: OwnProgram,
 ): Promise<Outputs> {
-  if (isMocked()) await prepareMocks();
+  if (isMocked()) await prepareMocks(site);
   else checkNode();
   const prepared = prepareSite(site, own);
   const checkProviders =
@@ -117,7 +118,8 @@ function prepareSite({ folder = process.cwd(), transforms = [] }: SiteOptions, o
 }
 
 /** `setMocks` does not create the stack's root resource, which holds the transformations. */
-async function prepareMocks(): Promise<void> {
+async function prepareMocks({ folder = "." }: SiteOptions): Promise<void> {
+  setMockedFolder(resolve(folder));
   acceptHooksInMocks();
   if (!pulumi.runtime.getStackResource()) await pulumi.runtime.runInPulumiStack(async () => undefined);
 }

@@ -13,6 +13,8 @@ export interface RunStore {
   logErrorCount?: number;
   /** Calls that the SDK waits for before a program ends. */
   settings?: { rpcDone: Promise<unknown> };
+  /** The stack's configuration, and the list of its secret keys, both as JSON. */
+  config?: { PULUMI_CONFIG: string; PULUMI_CONFIG_SECRET_KEYS: string };
   /** Functions that the engine can call. */
   callbacks?: { _callbacks?: Map<string, object>; registerTransform?: (transform: ResourceTransform) => unknown };
 }

@@ -96,6 +96,14 @@ const ofOtherPatches: { risk: string; code: Record<string, RegExp> }[] = [
     risk: "tests with setMocks can fail",
     code: { "runtime/mocks.js": /new MockMonitor\(/, "runtime/callbacks.js": /monitor\.registerResourceHook\(/ },
   },
+  {
+    // mock-config.ts
+    risk: "tests with SiteMocks can lack the stack's configuration",
+    code: {
+      "runtime/config.js": /store\.config\[exports\.configEnvKey\] = /,
+      "runtime/mocks.js": /this\.mocks = mocks/,
+    },
+  },
 ];
 
 /** Returns a warning for each change of the SDK that affects a patch, but for which `checkSdk` does not refuse it. */

@@ -1,6 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigError } from "../../config/problems.ts";
+import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { type Expected, encodingProblems, exposedSecrets, missingSecrets } from "../plan/secrets.ts";
+import { placeholderStart } from "./program-config.ts";
 
 /**
  * Returns the values of secrets by configuration key. They are top-level secret keys of the stack file, because Pulumi
@@ -20,7 +22,8 @@ export function readSecrets(
   const present = [...keys].filter((key) => (config.getSecret(key) ?? inherited[key]) !== undefined);
   const problems = missingSecrets(expected, stack, present, Object.keys(inherited));
   problems.push(...exposedSecrets(expected, stack, written));
-  problems.push(...encodingProblems(expected, stack, (key) => config.get(key)));
+  const isPlaceholder = (key: string): boolean => isMocked() && config.get(key) === placeholderStart + key;
+  problems.push(...encodingProblems(expected, stack, (key) => (isPlaceholder(key) ? undefined : config.get(key))));
   if (problems.length > 0) throw new ConfigError(problems);
   return Object.fromEntries(
     present.map((key) => [key, config.getSecret(key) ?? (inherited[key] as pulumi.Output<string>)]),

@@ -55,7 +55,7 @@ describe("the check of Pulumi's SDK", () => {
       assert.equal(warnings.length, 1);
       assert.match(warnings.join(), risk);
     }
-    assert.equal(sdkWarnings((file) => sdkSource(`moved/${file}`)).length, 6);
+    assert.equal(sdkWarnings((file) => sdkSource(`moved/${file}`)).length, 7);
   });
 
   it("covers the only folder that uses private parts of the SDK", () => {
