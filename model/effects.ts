@@ -1,6 +1,7 @@
 /** The effects of `up` that a reviewer must know. Each view of a preview is built from these values. */
 import { offlineHint } from "./offline.ts";
 import { type Refused, type ReportedVerdict, refused, unknown } from "./verdict.ts";
+import type { WaitsFor } from "./waits.ts";
 
 /**
  * `drain` includes drains that `up` only makes if it must. `wipe` resets a machine that is not deleted. `unknown` means that
@@ -148,6 +149,8 @@ export interface Meaning {
   nodes?: string[];
   /** The warning without the parts that change with time. @default the warning */
   stableText?: string;
+  /** @default the warning is not about a change that waits for another cluster */
+  waitsFor?: WaitsFor;
 }
 
 export function meaningOf(verdict: ReportedVerdict): Meaning {

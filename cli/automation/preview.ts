@@ -17,6 +17,8 @@ export interface StackPreview extends Omit<Plan, symbol | "failure"> {
   result: "planned" | "unchanged" | "failed";
   effects: NonNullable<Plan["effects"]>;
   refusals: string[];
+  /** Changes that wait for another cluster. They don't affect `result`, because `up` leaves them out. */
+  waitsFor: NonNullable<Plan["waitsFor"]>;
 }
 
 /**
@@ -71,5 +73,5 @@ function resultOf(
   };
   setReports(plan, tracker.reported, causes);
   const result = plan.verdicts?.some(stopsRun) ? "failed" : ofEngine;
-  return JSON.parse(resultJson({ result, effects: [], refusals: [], ...plan }));
+  return JSON.parse(resultJson({ result, effects: [], refusals: [], waitsFor: [], ...plan }));
 }

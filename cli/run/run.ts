@@ -13,6 +13,7 @@ import { isRefused } from "../../stacks/summary/findings-text.ts";
 import { downstreamMovesOf, movesOf } from "../../stacks/summary/moves.ts";
 import { countChanges } from "../../stacks/summary/plan-text.ts";
 import { plannedEffects } from "../../stacks/summary/planned-effects.ts";
+import { setWaits } from "../../stacks/summary/reports.ts";
 import { DamagedState } from "../backend/damaged-states.ts";
 import { askedBackend } from "../backend/missing-stack.ts";
 import { orderOf, runSteps, type Steps } from "../cluster-state/schedule.ts";
@@ -220,6 +221,7 @@ function addChangesAndWarnings(run: StackRun): void {
   if (outcome.result === "changed" && run.fixes.length > 0) outcome.fixes = run.fixes;
   if (verb === "preview") addReports(run);
   else if (run.tracker.warningsWith("refused-plan").length > 0) addVerdicts(outcome, run.tracker.reported);
+  if (verb === "up") setWaits(outcome, run.reportedWarnings);
   if (verb !== "preview" && verb !== "destroy" && (run.touched || outcome.git?.pushed.length)) addEffects(run);
   if (verb !== "destroy") {
     const own = movesOf(stack, outcome.changes, run.plan?.addons ?? []);

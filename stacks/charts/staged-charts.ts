@@ -11,7 +11,7 @@ import { observe } from "../../operations/observed/observation.ts";
 import { inventoryOf } from "../../operations/observed/owner-inventory.ts";
 import { sharedStack } from "../names.ts";
 import { isSameRelease } from "../staging/release-record.ts";
-import { describeWait, soakWait, type Wait, waitingFor } from "../staging/soak-time.ts";
+import { describeWait, soakWait, type Wait, waitingFor, waitsFor } from "../staging/soak-time.ts";
 import { readStaging } from "../staging/staging-health.ts";
 import { type ChartId, type ChartsPlan, chartKey, oneOfEachGroup, plannedCharts } from "./planned-charts.ts";
 import { runningCharts } from "./running-charts.ts";
@@ -70,7 +70,7 @@ function chartWaits(
   ];
   const clusters = [undefined, ...(predecessor.downstream?.keys() ?? [])];
   return ({ addon, chart: { version } }) => {
-    if (!predecessor.release?.since) return { cause: `cluster ${after} is not deployed` };
+    if (!predecessor.release?.since) return { cause: `cluster ${after} is not deployed`, reason: "deployment" };
     const ids = clusters.flatMap((cluster) => versionGroup(addon).map((each): ChartId => ({ addon: each, cluster })));
     const found = ids.filter(stored);
     if (found.length === 0) return { isAbsent: true };
@@ -78,7 +78,7 @@ function chartWaits(
       const confirmed = id.cluster === undefined ? finished(id) : (recorded.get(chartKey(id))?.version ?? version);
       return isSameVersion(stored(id), version) && isSameVersion(confirmed, version);
     });
-    if (!running) return { cause: `cluster ${after} does not run ${version} yet` };
+    if (!running) return { cause: `cluster ${after} does not run ${version} yet`, reason: "deployment" };
     const { since } = recorded.get(chartKey(running)) ?? predecessor.release;
     return soakWait(`cluster ${after} must run ${version} for ${soak}`, since, soak, nowMs) ?? {};
   };
@@ -118,13 +118,17 @@ export async function holdCharts(
   if (after === undefined || changes.length === 0) return { warnings: [] };
   const predecessor = await observe(() => readCluster(after));
   if (!predecessor.isKnown) {
-    return staged(changes, () => ({ cause: `the state of cluster ${after} cannot be read: ${predecessor.reason}` }));
+    return staged(
+      changes,
+      () => ({ cause: `the state of cluster ${after} cannot be read: ${predecessor.reason}`, reason: "unknown" }),
+      after,
+    );
   }
   const waitOf = chartWaits(after, soak, predecessor.value, Date.now());
   const common = changes.filter((change) => !waitOf(change).isAbsent);
   const isDue = common.some((change) => waitOf(change).cause === undefined);
   const causeOf = isDue ? await liveCauses(after, predecessor.value, common) : undefined;
-  const { heldCharts, warnings } = staged(common, (change) => ({ cause: causeOf?.(change), ...waitOf(change) }));
+  const { heldCharts, warnings } = staged(common, (change) => ({ cause: causeOf?.(change), ...waitOf(change) }), after);
   const untried = oneOfEachGroup(changes.filter((change) => !common.includes(change))).map((change) => ({
     text: `add-on ${chartKey(change)} gets ${change.chart.version} although cluster ${after} has not run it, because ${after} does not have the add-on; ${holdHint(change)}`,
   }));
@@ -164,7 +168,12 @@ async function liveCauses(
       .find(Boolean) ?? problemOf(versionGroup(installingAddon(addon)));
 }
 
-function staged(changes: readonly ChangedChart[], waitOf: (change: ChangedChart) => Wait): StagedCharts {
+/** @param after the cluster that the charts wait for. @default they only wait for the release */
+function staged(
+  changes: readonly ChangedChart[],
+  waitOf: (change: ChangedChart) => Wait,
+  after?: string,
+): StagedCharts {
   const held = changes.filter((change) => waitOf(change).cause !== undefined);
   if (held.length === 0) return { warnings: [] };
   const warnings = oneOfEachGroup(held).map((change): Warning => {
@@ -172,7 +181,9 @@ function staged(changes: readonly ChangedChart[], waitOf: (change: ChangedChart)
     const now = clusterPath ? `to get it now, set ${clusterPath}.version to ${chart.version}; ` : "";
     const because = (cause = ""): string =>
       `add-on ${chartKey(change)} keeps ${from} instead of ${chart.version}, because ${cause}; ${now}${holdHint(change)}`;
-    return { text: because(describeWait(waitOf(change))), stableText: because(waitOf(change).cause) };
+    const wait = waitOf(change);
+    const data = after && { waitsFor: waitsFor(wait, { cluster: after, change: "chart", addon: chartKey(change) }) };
+    return { text: because(describeWait(wait)), stableText: because(wait.cause), ...data };
   });
   return { heldCharts: Object.fromEntries(held.map((change) => [chartKey(change), change.from])), warnings };
 }

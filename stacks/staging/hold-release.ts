@@ -13,7 +13,7 @@ import { healthProblem } from "../../operations/observed/deployed-nodes.ts";
 import { startedIn, withStarted } from "../charts/started-defaults.ts";
 import { firstDefaults } from "./initial-defaults.ts";
 import { isSameRelease, type ReleaseRecord, withCurrentRelease } from "./release-record.ts";
-import { describeWait, releaseWait, type Wait } from "./soak-time.ts";
+import { describeWait, releaseWait, type Wait, waitsFor } from "./soak-time.ts";
 import { releaseProblem } from "./staging-health.ts";
 
 interface HeldRelease {
@@ -42,11 +42,14 @@ export async function holdRelease(
   // A new cluster has no release to keep, but it can begin with older add-ons.
   const older = await firstDefaults(config, published, deployed, readCluster);
   if (older) {
-    const { defaults, cause } = older;
+    const { defaults, ...wait } = older;
     return {
       published: { ...published, releases: { ...published.releases, [name]: { ...next, defaults } } },
-      reason: { text: `the cluster begins with the defaults ${defaults}, because ${cause}` },
-      wait: { cause },
+      reason: {
+        text: `the cluster begins with the defaults ${defaults}, because ${wait.cause}`,
+        waitsFor: waitsFor(wait, { cluster: after, change: "defaults" }),
+      },
+      wait,
     };
   }
 
@@ -62,7 +65,8 @@ export async function holdRelease(
       `the new release waits because ${describeWait(wait)}, but the stack has no record of the cluster's current release; to upgrade it now, remove \`after\``,
     );
   }
-  return { published: withKept, reason: heldWarning(kept, next, wait), wait };
+  const reason = { ...heldWarning(kept, next, wait), waitsFor: waitsFor(wait, { cluster: after, change: "release" }) };
+  return { published: withKept, reason, wait };
 }
 
 /** Returns whether an interrupted run has begun with this release. It then continues, even if staging is unhealthy now. */
@@ -91,7 +95,7 @@ async function stagingWait(
   try {
     staging = await readCluster(name);
   } catch (error) {
-    return { cause: `the state of cluster ${name} cannot be read: ${messageOf(error)}` };
+    return { cause: `the state of cluster ${name} cannot be read: ${messageOf(error)}`, reason: "unknown" };
   }
   const wait = releaseWait(name, soak, next, staging.release, Date.now());
   if (wait) return wait;

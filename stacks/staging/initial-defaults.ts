@@ -12,16 +12,20 @@ export async function firstDefaults(
   { releases, defaults: ofSite = oldestDefaults }: SharedFacts,
   deployed: Deployed,
   readCluster: (stack: string) => Promise<Deployed>,
-): Promise<{ defaults: Defaults; cause: string } | undefined> {
+): Promise<{ defaults: Defaults; cause: string; reason: "deployment" | "unknown" } | undefined> {
   const wanted = releases[release]?.defaults ?? deployedDefaults(deployed) ?? initialDefaults(deployed, ofSite);
   const least = deployedDefaults(deployed) ?? ofSite;
   if (after === undefined || deployed.release?.published || includesDefaults(least, wanted)) return undefined;
   // An installation does not wait for the other cluster, which need not even exist.
   const staging = await observe(() => readCluster(after));
   if (!staging.isKnown)
-    return { defaults: least, cause: `the state of cluster ${after} cannot be read: ${staging.reason}` };
+    return {
+      defaults: least,
+      cause: `the state of cluster ${after} cannot be read: ${staging.reason}`,
+      reason: "unknown",
+    };
   const tried = deployedDefaults(staging.value);
   if (!tried || includesDefaults(tried, wanted)) return undefined;
   const cause = `cluster ${after} does not run the defaults ${wanted} yet`;
-  return { defaults: includesDefaults(tried, least) ? tried : least, cause };
+  return { defaults: includesDefaults(tried, least) ? tried : least, cause, reason: "deployment" };
 }

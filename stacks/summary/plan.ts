@@ -2,6 +2,7 @@ import type { Override } from "../../config/overrides.ts";
 import type { ReleaseChanges } from "../../model/chart-changes.ts";
 import type { Effect, PlannedChange, PlannedUpgrade, Warning } from "../../model/effects.ts";
 import type { ReportedVerdict } from "../../model/verdict.ts";
+import type { WaitsFor } from "../../model/waits.ts";
 import type { Comparison } from "./comparison.ts";
 
 /** A changed delivery: resources of the old one are deleted, and the workloads keep running. */
@@ -53,6 +54,8 @@ export interface Plan {
   upgrade?: string;
   /** Effects of `up` on nodes and data, as planned. A preview also has all that `up` refuses. @default none */
   effects?: Effect[];
+  /** Changes that `up` leaves out until another cluster has proven them; in a preview and an `up`. @default none */
+  waitsFor?: WaitsFor[];
   /** The data behind the texts of a preview. */
   [reported]?: Reported;
   /** All verdicts except "allowed"; only in a preview, and in an `up` that its plan has stopped. @default none */

@@ -54,6 +54,14 @@ export function setReports(outcome: Plan, reports: Reported, rejections: Rejecti
   setVerdicts(outcome, reports, rejections);
   const effects = plannedEffects(outcome, reports);
   if (effects.length > 0) outcome.effects = effects;
+  setWaits(outcome, reports.warnings);
+}
+
+/** If several operations have reported the same change, the last one counts. */
+export function setWaits(outcome: Plan, warnings: Reported["warnings"]): void {
+  const all = [...warnings.values()].flatMap(({ waitsFor }) => waitsFor ?? []);
+  const waits = new Map(all.map((wait) => [wait.addon ?? "", wait]));
+  if (waits.size > 0) outcome.waitsFor = [...waits.keys()].sort().flatMap((key) => waits.get(key) ?? []);
 }
 
 export function setVerdicts(outcome: Plan, reports: Reported, rejections: Rejection[]): void {

@@ -128,14 +128,18 @@ async function planPause(
     each.nodes.flatMap((node) => (wanted.includes(node.name) ? installerOf(each.release, node) : [])).join();
   if (installersOf(facts) === installersOf(current.plan.facts)) {
     const reason = `the new release waits, and does not change Talos on the canaries; to continue, remove \`${path}\` and run \`up\``;
-    return { held: staged ?? { published, reason: { text: reason } }, isIdle: true, problems: [] };
+    return { held: staged ?? { published, reason: pauseWarning(reason) }, isIdle: true, problems: [] };
   }
   const canaries = { nodes: nodes.map((node) => node.name), release, facts };
   const reason = describeCanaries(
     canaries,
     plan.facts.nodes.map((node) => node.name),
   );
-  return { held: staged ?? { published, reason: { text: reason } }, canaries, problems: [] };
+  return { held: staged ?? { published, reason: pauseWarning(reason) }, canaries, problems: [] };
+}
+
+function pauseWarning(text: string): Hold["reason"] {
+  return { text, waitsFor: { change: "release", reason: "canaries", text } };
 }
 
 /**

@@ -271,6 +271,10 @@ describe("an upgrade through several minor versions in the lab", () => {
       /the cluster keeps Talos v1\.11\.5 and Kubernetes 1\.33\.4, because cluster luna must run the new release for 24h; 24 hours remaining; /,
     );
     assert.deepEqual(
+      terra?.waitsFor?.map(({ cluster, change, reason, until }) => [cluster, change, reason, until !== undefined]),
+      [["luna", "release", "soak", true]],
+    );
+    assert.deepEqual(
       terra?.changes.map(({ urn }) => urn.split("::").at(-1)),
       ["terracp01"],
     );

@@ -540,17 +540,19 @@ describe("staging of charts", () => {
     assert.equal(reasonAt("2026-01-02T00:00:00Z"), undefined);
   });
 
-  const reasons: [string, () => Deployed][] = [
-    ["does not run", old],
-    ["is not deployed", () => deployedIn({})],
-    ["cannot be read", () => assert.fail("wrong passphrase")],
-    ["is not available", () => stateOf(withReloader(true))],
+  const reasons: [string, () => Deployed, string][] = [
+    ["does not run", old, "deployment"],
+    ["is not deployed", () => deployedIn({}), "deployment"],
+    ["cannot be read", () => assert.fail("wrong passphrase"), "unknown"],
+    ["is not available", () => stateOf(withReloader(true)), "health"],
   ];
-  for (const [reason, luna] of reasons) {
+  for (const [reason, luna, kind] of reasons) {
     it(`holds a chart with the reason "${reason}"`, async () => {
       const { heldCharts, warnings } = await hold(withReloader(true), luna);
       assert.deepEqual(heldCharts, { reloader: "1.0.0" });
       assert.match(warnings[0].text, new RegExp(`cluster luna ${reason}`));
+      const { text: _, ...wait } = warnings[0].waitsFor ?? assert.fail();
+      assert.deepEqual(wait, { cluster: "luna", change: "chart", addon: "reloader", reason: kind });
     });
   }
 

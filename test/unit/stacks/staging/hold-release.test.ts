@@ -27,6 +27,38 @@ describe("a release that another cluster runs first", () => {
     it(what, () => assert.equal(waitingFor("luna", soak, next, release, now), reason));
   }
 
+  it("says as data what waits, for what, and until when", async () => {
+    const config = { after: "luna", soak: "1d", release: "stable" } as ClusterConfig;
+    const published = { releases: { stable: next }, images: {} } as unknown as SharedFacts;
+    const deployed = {
+      release: { ...record, kubernetes: "1.30.1", published: { fileIds: {} } },
+    } as unknown as Deployed;
+    const waitOf = async (release: () => Deployed["release"]) =>
+      (await holdRelease(config, published, deployed, async () => ({ release: release() }) as Deployed))?.reason
+        .waitsFor;
+    const startMs = Date.now() - 3_600_000;
+    assert.deepEqual(await waitOf(() => ({ ...record, since: new Date(startMs).toISOString() })), {
+      cluster: "luna",
+      change: "release",
+      reason: "soak",
+      until: new Date(startMs + 86_400_000).toISOString(),
+      text: "cluster luna must run the new release for 1d",
+    });
+    const others = [
+      () => ({ ...record, since: undefined }),
+      () => deployed.release,
+      () => assert.fail("no passphrase"),
+    ];
+    assert.deepEqual(
+      (await Promise.all(others.map(waitOf))).map((wait) => [wait?.reason, wait?.until]),
+      [
+        ["soak", undefined],
+        ["deployment", undefined],
+        ["unknown", undefined],
+      ],
+    );
+  });
+
   it("depends on changed charts, and with a new Talos on all add-ons except the user's own", () => {
     const addons = ["cilium", "reloader", "shop"].map((name) => ({ name }));
     const deployed = { release: record, outputs: () => ({ addons }) } as unknown as Deployed;
