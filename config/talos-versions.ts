@@ -33,6 +33,8 @@ const firstVersions = {
   hostnameDocument: "1.12",
   /** The API answers during the installation. */
   answersWhileInstalling: "1.13",
+  /** `talosctl version` works in maintenance mode. Source: `rules` in internal/app/machined/pkg/system/services/machined.go. */
+  versionInMaintenance: "1.13",
   /** An upgrade can write the new system without a reboot. Source: internal/app/lifecycle. */
   writesWhileRunning: "1.13",
   /** `upgrade-k8s` deletes the objects that have left the manifests. */

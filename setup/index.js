@@ -49,6 +49,16 @@ export async function setUpTools(env, signal, stackFolders, forLab) {
 }
 
 /**
+ * Installs only `talosctl`, for a command that reads machines before a site exists.
+ * @param {NodeJS.ProcessEnv} env
+ * @param {AbortSignal} signal stops builds and downloads
+ * @param {string} stackFolder folder with the shared stack file
+ */
+export function setUpTalosctl(env, signal, stackFolder) {
+  return runAll(planTalosctl(env, [stackFolder]), env, signal);
+}
+
+/**
  * Installs the missing plugins of the providers. The lab needs none.
  * @param {NodeJS.ProcessEnv} env in which the Pulumi CLI is found
  * @param {AbortSignal} signal stops downloads

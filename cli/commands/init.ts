@@ -2,7 +2,7 @@ import { homedir } from "node:os";
 import { resolve } from "node:path";
 import { isCompiled } from "../../setup/places.js";
 import { UsageError } from "../command-line/arguments.ts";
-import { defineCommand } from "../command-line/command.ts";
+import { defineCommand, exitCodes } from "../command-line/command.ts";
 import { givenOptions, initOptions } from "../init/options.ts";
 
 export default defineCommand({
@@ -13,6 +13,9 @@ installed with npm. If the site already exists, this updates its package, and le
 It reads the hosts, storages and bridges from Proxmox VE, and proposes a cluster that fits them. To find free
 addresses, it opens one connection to port 50000 on each candidate. The defaults below apply if you don't give an
 endpoint.
+
+With --machines, it reads the NICs, disks, processors and firmware of machines in maintenance mode instead, and
+proposes their roles, addresses, install disks and extensions. It changes no machine.
 
 In a terminal, it prompts for your login and for any values that you didn't pass as options. Otherwise, it logs in
 with PROXMOX_VE_API_TOKEN_<HOST>, PROXMOX_VE_API_TOKEN, or PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD.
@@ -27,6 +30,8 @@ in renovate.json.`,
     ["In a clone of Orrery: create a site, or update its package", "init ~/clusters"],
     ["Answer questions to create a site in the current folder", "init"],
     ["Read the hosts from Proxmox VE, and create an API token there", "init --endpoint 192.168.1.2 --create-token"],
+    ["Show which image to boot on bare metal", "init --machines none"],
+    ["Read three machines in maintenance mode", "init --machines 192.168.1.101,192.168.1.102,192.168.1.103"],
     ["Write stack files with the defaults, without connecting to a host", "init --yes --endpoint none"],
     ["Add workflows for GitHub to an existing site", "init --ci github"],
   ],
@@ -41,6 +46,12 @@ in renovate.json.`,
     if (other) throw new UsageError(`--${other} has no effect with --install-only`);
   },
   async run({ names: [given], options }) {
+    if (options.machines.join() === "none") {
+      const { bootImageLines } = await import("../init/machines/boot-image.ts");
+      const next = "Then run init again, with their addresses in --machines.";
+      process.stdout.write(`${[...bootImageLines(options["secure-boot"]), next].join("\n")}\n`);
+      return exitCodes.ok;
+    }
     // The shell keeps the tilde of a path in quotes, such as "~/my clusters". A folder named ~ is dangerous to delete.
     const site = given?.replace(/^~(?=\/|$)/, homedir);
     if (site && !isCompiled) return (await import("../init/from-clone.ts")).initFromClone(resolve(site), options);

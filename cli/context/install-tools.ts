@@ -1,5 +1,12 @@
 import { existsSync } from "node:fs";
-import { environmentWithTools, isMissingTools, setUpHelm, setUpPlugins, setUpTools } from "../../setup/index.js";
+import {
+  environmentWithTools,
+  isMissingTools,
+  setUpHelm,
+  setUpPlugins,
+  setUpTalosctl,
+  setUpTools,
+} from "../../setup/index.js";
 import { SetupError, SetupInterrupted } from "../../setup/run-quietly.js";
 import { fileBackend } from "../backend/cli.ts";
 import { backendUrl, hasLogin, isLoginAccepted } from "../backend/login.ts";
@@ -37,6 +44,14 @@ export function usesPlugins(command: string, [program, ...args]: readonly string
  */
 export function installHelm(): Promise<void> {
   return interruptible((signal) => setUpHelm(process.env, signal));
+}
+
+/**
+ * Installs the `talosctl` of each release in a folder's shared stack file.
+ * @throws SetupError
+ */
+export function installTalosctl(folder: string): Promise<void> {
+  return interruptible((signal) => setUpTalosctl(process.env, signal, folder));
 }
 
 /**

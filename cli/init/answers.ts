@@ -19,7 +19,9 @@ export interface Question {
 }
 
 /** Answers by the name of their option. */
-export type Answers = Partial<Record<QuestionName | "secure-boot" | "disk-encryption", string>>;
+export type Answers = Partial<Record<QuestionName | "secure-boot" | "disk-encryption" | MachineQuestionName, string>>;
+
+type MachineQuestionName = "disks" | "control-planes" | "extensions";
 
 type QuestionName =
   | "hosts"

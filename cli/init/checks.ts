@@ -8,15 +8,10 @@ import { moduleManifest, requireLocalState, requireNodeProject } from "./existin
 import { projectName } from "./new-site.ts";
 import { givenOptions, type InitOptions } from "./options.ts";
 import { permanentQuestions } from "./permanent-choices.ts";
+import { givenStart, startOptions } from "./starts.ts";
 import { teamBackend } from "./team-backend.ts";
 
-const interviewOptions = [
-  ...Object.keys({ ...questions, ...permanentQuestions }),
-  "endpoint",
-  "fingerprint",
-  "insecure",
-  "create-token",
-];
+const interviewOptions = [...new Set([...Object.keys({ ...questions, ...permanentQuestions }), ...startOptions])];
 
 /** @throws UsageError if the options do not fit the folder, or if `init` would break a project in it */
 export function checkFolder(folder: string, options: InitOptions): void {
@@ -27,6 +22,7 @@ export function checkFolder(folder: string, options: InitOptions): void {
   const [{ keys: [key] = [], file } = {}] = ineffectiveOptions(folder, options);
   const hint = file === "Pulumi.yaml" ? "" : "; edit the stack files, or start a new site in an empty folder";
   if (key) throw new UsageError(`--${key} has no effect, because ${file} exists${hint}`);
+  givenStart(options);
   teamBackend(options.backend);
   if (options.backend === "local") requireLocalState(folder, options.ci !== undefined);
   projectName(folder, options.name, false);

@@ -30,6 +30,11 @@ export function isInRange(range: string, address: string): boolean {
   return isIPv4(address) && numberIn(range, address) >= 1 && numberIn(range, address) <= lastNumber(range);
 }
 
+/** In the public network of a rented host, the other addresses belong to other customers. */
+export function isPrivate(range: string): boolean {
+  return !new Address4(range).isGlobal();
+}
+
 /** Returns the numbers of both ends of `192.168.1.100-192.168.1.199`; undefined if that is not a part of the range. */
 export function spanIn(range: string, text: string): [first: number, last: number] | undefined {
   const [first = "", last = "", more] = text.split("-");

@@ -27,6 +27,8 @@ import type { Survey } from "./survey.ts";
 export interface NewSite {
   files: Files;
   isConnected: boolean;
+  /** Whether it has no Proxmox VE host. @default false */
+  isBareMetal?: boolean;
   /** Certificates to trust, as PEM. */
   authorities?: string;
   /** Tokens to save, by their variable. */

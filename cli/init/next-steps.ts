@@ -39,12 +39,7 @@ export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS
   const isUnconnected = site?.isConnected === false;
   const lab = ["Try the cluster in a simulated data center, without hosts or a login:", `  ${orrery("start")}`];
   return [
-    "",
-    ...(site?.summary ?? []),
-    ...(hasOrrery(folder)
-      ? []
-      : [`First install Orrery in ${folder}, because index.ts imports it: docs/site.md#installation`, ""]),
-    ...(isElsewhere(folder, env) ? ["Run all further commands in the site:", `  cd ${shellWord(folder)}`, ""] : []),
+    ...firstLines(folder, site, env),
     ...(isUnconnected ? [...lab, "", ...beforeRealHosts] : []),
     local ? `Back up ${local}: the state in it will have the keys of your clusters.` : statePlace(folder, env),
     ...(local && !existsSync(join(local, "passphrase"))
@@ -53,9 +48,33 @@ export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS
         ]
       : []),
     "",
-    "Deploy the cluster on your hosts:",
+    `Deploy the cluster on your ${site?.isBareMetal ? "machines" : "hosts"}:`,
     ...steps.map((step) => `  ${step}`),
     ...(isUnconnected ? [] : ["", ...lab]),
+  ];
+}
+
+/** Returns the lines with which `init --lab` ends. The lab needs no backend and no credentials. */
+export function labSteps(folder: string, site: NewSite, env: NodeJS.ProcessEnv = process.env): string[] {
+  return [
+    ...firstLines(folder, site, env),
+    ...(site.isConnected
+      ? ["The stack files describe simulated machines. For real ones, run init without --lab in another folder."]
+      : beforeRealHosts),
+    "",
+    "Deploy the cluster in the lab, and check it:",
+    ...["up", "status"].map((command) => `  ${orrery(command, { lab: true })}`),
+  ];
+}
+
+function firstLines(folder: string, site: NewSite | undefined, env: NodeJS.ProcessEnv): string[] {
+  return [
+    "",
+    ...(site?.summary ?? []),
+    ...(hasOrrery(folder)
+      ? []
+      : [`First install Orrery in ${folder}, because index.ts imports it: docs/site.md#installation`, ""]),
+    ...(isElsewhere(folder, env) ? ["Run all further commands in the site:", `  cd ${shellWord(folder)}`, ""] : []),
   ];
 }
 

@@ -1,15 +1,18 @@
 import type { Call, Option } from "../command-line/command.ts";
 import { type Answers, questions } from "./answers.ts";
+import { machineQuestions } from "./machines/options.ts";
 import { permanentQuestions } from "./permanent-choices.ts";
 
 const answerOptions = Object.fromEntries(
-  Object.entries({ ...questions, ...permanentQuestions }).map(([name, { description, value, suggest }]) => {
-    const fallback = suggest({});
-    return [
-      name,
-      { type: "string", value, description: fallback ? `${description} (default: ${fallback})` : description },
-    ];
-  }),
+  Object.entries({ ...questions, ...machineQuestions, ...permanentQuestions }).map(
+    ([name, { description, value, suggest }]) => {
+      const fallback = suggest({});
+      return [
+        name,
+        { type: "string", value, description: fallback ? `${description} (default: ${fallback})` : description },
+      ];
+    },
+  ),
 ) as Record<keyof Answers, Option & { type: "string" }>;
 
 export const initOptions = {
@@ -31,6 +34,12 @@ export const initOptions = {
     type: "boolean",
     description: "use an administrator's login to create a pool, a user and an API token",
   },
+  machines: {
+    type: "string",
+    value: "addresses",
+    multiple: true,
+    description: "use these machines in maintenance mode instead of Proxmox VE; none only prints the image to boot",
+  },
   ...answerOptions,
   backend: {
     type: "string",
@@ -41,6 +50,7 @@ export const initOptions = {
   ci: { type: "string", choices: ["github"], description: "also write workflows for review, deployment and drift" },
   "install-only": { type: "boolean", description: "install Orrery in the folder, and write no stack files" },
   yes: { type: "boolean", short: "y", description: "use the defaults instead of asking" },
+  lab: { type: "boolean", description: "contact no real host or machine, and write a site for the lab" },
   folder: {
     type: "string",
     value: "path",

@@ -62,10 +62,14 @@ export function releaseImage(choices: PermanentChoices): { source: "factory"; se
   return { source: "factory", ...(choices["secure-boot"] === "yes" && { secureBoot: true }) };
 }
 
-/** Returns a paragraph for `orrery:cluster`, with an empty line before it. */
-export function encryptionText({ "disk-encryption": key = "none" }: PermanentChoices): string {
-  if (key === "none") return "";
-  return `\n\n    # Changing this after the first up means wiping each node.\n    machine: { diskEncryption: ${key} }`;
+/**
+ * Returns the paragraph with `machine` for `orrery:cluster`, with an empty line before it.
+ * @param others further entries of `machine`
+ */
+export function machineText({ "disk-encryption": key = "none" }: PermanentChoices, others: string[]): string {
+  const entries = [...(key === "none" ? [] : [`diskEncryption: ${key}`]), ...others];
+  const note = key === "none" ? "" : "    # Changing diskEncryption after the first up means wiping each node.\n";
+  return entries.length === 0 ? "" : `\n\n${note}    machine: { ${entries.join(", ")} }`;
 }
 
 function explain(lines: string[], { ask, tell }: Dialog): void {

@@ -1,9 +1,9 @@
 /** Replaces the defaults of the questions with what the hosts have, and checks the answers against that. */
-import { Address4 } from "ip-address";
 import { checkVlan, type FoundNetwork } from "../doctor/host-networks.ts";
+import { addressSearch, inRange, rangeQuestions, tooFewAddresses } from "./address-questions.ts";
 import { type Answers, listOf, type Question, type Questions, questions, valueOn } from "./answers.ts";
 import { type ClusterSize, clusterSize } from "./cluster-size.ts";
-import { addressIn, freeAddresses, type IsAnswering, isInRange, numberIn, spanIn } from "./free-addresses.ts";
+import { addressIn, type IsAnswering, isInRange, isPrivate } from "./free-addresses.ts";
 import type { FoundHost, FoundStorage, Survey } from "./survey.ts";
 
 export function chosenHosts({ hosts }: Survey, answers: Answers): FoundHost[] {
@@ -99,11 +99,6 @@ function commonRange(found: Survey, answers: Answers): string | undefined {
   return ofHosts[0]?.find((range) => isPrivate(range) && ofHosts.every((ranges) => ranges.includes(range)));
 }
 
-/** In the public network of a rented host, the other addresses belong to other customers. */
-function isPrivate(range: string): boolean {
-  return !new Address4(range).isGlobal();
-}
-
 /** Returns what is allowed, if VMs cannot join the VLAN in which the hosts have their addresses. */
 function checkNetwork(found: Survey, answers: Answers): string | undefined {
   const { network: cidr = "", id, bridge } = answers;
@@ -160,54 +155,20 @@ function perHost(
   };
 }
 
-/** Skips a question for a new VLAN. */
-function inRange(suggest: (range: string, earlier: Answers) => string | Promise<string>): Question["suggest"] {
-  return (earlier) => (earlier.network === "vlan" ? undefined : suggest(earlier.network ?? "", earlier));
-}
-
 function addressQuestions(
   found: Survey,
   isAnswering: IsAnswering,
 ): Record<"dhcp" | "vip" | "addresses", Partial<Question>> {
-  const users = new Map(found.addresses);
-  function userOf(address: string, { network = "", gateway, vip, dhcp }: Answers): string | undefined {
-    if (address === gateway) return "the gateway";
-    if (address === vip) return "the Kubernetes API";
-    const number = numberIn(network, address);
-    const spans = listOf(dhcp).map((each) => spanIn(network, each));
-    return spans.some((span) => span && span[0] <= number && number <= span[1]) ? "DHCP" : users.get(address);
-  }
-  function find(earlier: Answers, from: number, count: number, taken: string[] = []): Promise<string[]> {
-    const isReserved = (address: string) => taken.includes(address) || userOf(address, earlier) !== undefined;
-    return freeAddresses({ range: earlier.network ?? "", isReserved, isAnswering }, from, count);
-  }
-  function check(addresses: string[], count: number, earlier: Answers): string | undefined {
-    const { network = "" } = earlier;
-    const allowed = `${count === 1 ? "a free address" : `${count} free addresses`} in ${network}`;
-    if (addresses.length !== count || !addresses.every((each) => isInRange(network, each))) return allowed;
-    const used = addresses.find((address) => userOf(address, earlier));
-    return used && `${allowed} (${used} belongs to ${userOf(used, earlier)})`;
-  }
+  const search = addressSearch(new Map(found.addresses), isAnswering);
+  const { find, check } = search;
   const counts = (earlier: Answers) => {
     const { controlPlanes, workers } = sizeFor(found, earlier);
     return [controlPlanes.hosts.length, workers.hosts.length] as const;
   };
-  const unknown = "init has found too few free addresses outside the range of DHCP";
   return {
-    dhcp: {
-      suggest: inRange(() => "unknown"),
-      check: (answer, { network = "" }) =>
-        answer === "unknown" || listOf(answer).every((each) => spanIn(network, each))
-          ? undefined
-          : `none, unknown, or <first address>-<last address> in ${network}`,
-    },
-    vip: {
-      unknown,
-      suggest: inRange(async (_, earlier) => (await find(earlier, 10, 1)).join()),
-      check: (address, earlier) => check([address], 1, earlier),
-    },
+    ...rangeQuestions(search),
     addresses: {
-      unknown,
+      unknown: tooFewAddresses,
       suggest: inRange(async (_, earlier) => {
         const [controlPlanes, workers] = counts(earlier);
         const first = await find(earlier, 11, controlPlanes);

@@ -4,7 +4,7 @@ import { newestDefaults } from "../../config/defaults.ts";
 import { provenTalos } from "../../config/talos-versions.ts";
 import type { Answers } from "./answers.ts";
 import type { Layout } from "./layout.ts";
-import { encryptionText, releaseImage } from "./permanent-choices.ts";
+import { machineText, releaseImage } from "./permanent-choices.ts";
 
 /** Versions of the release in a new site, with the newest Kubernetes that both Talos and Cilium support. */
 export const firstRelease = {
@@ -81,7 +81,7 @@ ${backend ? `# Back up this folder and the passphrase next to it: node_modules/o
 }
 
 /** Returns a value in one line: `{ count: 3, hosts: [a, b] }`. */
-function inline(value: unknown): string {
+export function inline(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(inline).join(", ")}]`;
   if (typeof value === "string") return addressText(value);
   if (typeof value !== "object" || value === null) return String(value);
@@ -90,7 +90,7 @@ function inline(value: unknown): string {
 }
 
 /** Returns the entries of an object, each in a new line. */
-function block(value: object, indentation: number): string {
+export function block(value: object, indentation: number): string {
   return entriesOf(value)
     .map((entry) => `\n${" ".repeat(indentation)}${entry}`)
     .join("");
@@ -103,20 +103,32 @@ function entriesOf(value: object): string[] {
 export function sharedText(answers: Answers, layout: Layout): string {
   const { pool } = answers;
   const { server = {}, hosts, storages, imageStorage: images, diskStorage: disks, nameServers = [] } = layout;
-  const dns =
-    nameServers.length > 0 ? `\n    # DNS servers for the nodes.\n    dns: ${inline({ servers: nameServers })}\n` : "";
-  return `${schemaLine}
-config:
-  orrery:shared:
-    # Part of the owner of your DNS records. Don't change it, or copy it to another site.
-    siteId: "${randomBytes(4).toString("hex")}"
-
+  const proxmox = `
     proxmox:${block(server, 6)}
       hosts:${block(hosts, 8) || " {}"}
       storages:${block(storages, 8)}
       imageStorage: ${text(images)}
       diskStorage: ${text(disks)}
-${pool === "none" ? "" : `      # Resource pool of the VMs. It must exist.\n      pool: ${text(pool)}\n`}${dns}
+${pool === "none" ? "" : `      # Resource pool of the VMs. It must exist.\n      pool: ${text(pool)}\n`}`;
+  const agent = "\n        extensions:\n          - name: siderolabs/qemu-guest-agent";
+  return sharedFile(answers, proxmox + dnsText(nameServers), agent);
+}
+
+export function dnsText(servers: string[]): string {
+  return servers.length > 0 ? `\n    # DNS servers for the nodes.\n    dns: ${inline({ servers })}\n` : "";
+}
+
+/**
+ * @param site paragraphs about the hosts and the network, each with an empty line before it
+ * @param release further keys of the release, each in a new line
+ */
+export function sharedFile(answers: Answers, site: string, release: string): string {
+  return `${schemaLine}
+config:
+  orrery:shared:
+    # Part of the owner of your DNS records. Don't change it, or copy it to another site.
+    siteId: "${randomBytes(4).toString("hex")}"
+${site}
     # A release is a set of versions that were tested together. Every cluster names one.
     releases:
       stable:
@@ -126,9 +138,7 @@ ${pool === "none" ? "" : `      # Resource pool of the VMs. It must exist.\n    
         gatewayApi: ${firstRelease.gatewayApi}
         # Selects the versions and values of the other add-ons. An update of Orrery does not change them.
         defaults: ${firstRelease.defaults}
-        image: ${inline(releaseImage(answers))}
-        extensions:
-          - name: siderolabs/qemu-guest-agent
+        image: ${inline(releaseImage(answers))}${release}
 
     # In a terminal, orrery asks before it reboots, drains or deletes. --yes skips the question.
     confirm: true
@@ -145,17 +155,28 @@ ${pool === "none" ? "" : `      # Resource pool of the VMs. It must exist.\n    
 
 export function clusterText(answers: Answers, layout: Layout): string {
   const overrides = block(layout.overrides ?? {}, 6);
+  return clusterFile(
+    answers,
+    `${networkText(answers, layout)}
+
+    controlPlanes: ${inline(layout.controlPlanes)}
+    workers:
+      wk: ${inline(layout.workers)}${overrides && `\n    overrides:${overrides}`}`,
+  );
+}
+
+/**
+ * @param nodes the network and the nodes
+ * @param machine further keys of `machine`
+ */
+export function clusterFile(answers: Answers, nodes: string, machine: object = {}): string {
   return `${schemaLine}
 config:
   orrery:cluster:
     id: ${answers.id}
     release: stable
 
-${networkText(answers, layout)}
-
-    controlPlanes: ${inline(layout.controlPlanes)}
-    workers:
-      wk: ${inline(layout.workers)}${overrides && `\n    overrides:${overrides}`}${encryptionText(answers)}
+${nodes}${machineText(answers, entriesOf(machine))}
 
     # Every cluster also has Cilium and the Gateway API. node_modules/orrery/docs/add-ons.md lists all add-ons.
     addons:
@@ -165,15 +186,20 @@ ${networkText(answers, layout)}
 `;
 }
 
-function networkText({ id, network = "vlan", gateway, vip }: Answers, { link, workers }: Layout): string {
+function networkText(answers: Answers, { link, workers }: Layout): string {
+  const { id, network = "vlan" } = answers;
   if (network === "vlan") {
     return `    # Your router must have 10.${id}.0.254/24 and fd00:${id}::fffe/64 in VLAN ${id}.
     network: ${inline({ mode: "vlan", ...link })}`;
   }
-  const isInTen = network.startsWith("10.");
   return `    # Control planes get the addresses from number 11 of the range, and workers those from number ${workers.firstSuffix ?? 21},
     # unless overrides has others. They must be free, and outside the range of DHCP.
-    network:
+${externalNetworkText(answers, link)}`;
+}
+
+export function externalNetworkText({ network = "", gateway, vip }: Answers, link: Partial<Layout["link"]>): string {
+  const isInTen = network.startsWith("10.");
+  return `    network:
       mode: external${block(link, 6)}
       nodeSubnets: [${network}]
       gateways: [${addressText(gateway)}]

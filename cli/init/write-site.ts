@@ -15,12 +15,13 @@ import { projectSettings } from "../project/project-settings.ts";
 import { authoritiesFile, saveToken, tokensFile } from "../project/saved-access.ts";
 import { checkFolder, hasStackFiles } from "./checks.ts";
 import { missingIgnores, moduleManifest, textOf } from "./existing-project.ts";
-import { interview, type NewSite } from "./interview.ts";
+import type { NewSite } from "./interview.ts";
 import { type Files, projectName } from "./new-site.ts";
-import { nextSteps } from "./next-steps.ts";
+import { labSteps, nextSteps } from "./next-steps.ts";
 import { hasUntestedSdk, installTestedSdk, missingNpmSettings, withPinnedSdk } from "./npm-settings.ts";
 import type { InitOptions } from "./options.ts";
 import { completedRenovateFile, renovateFiles } from "./renovate.ts";
+import { askForSite } from "./starts.ts";
 import { teamBackend, teamBackendText } from "./team-backend.ts";
 import { entryText, projectText, typeScriptText } from "./templates.ts";
 import { placeNotes, type WorkflowPlace, workflowPlace } from "./workflow-place.ts";
@@ -43,7 +44,9 @@ export async function writeSite(
   const manifest = withPinnedSdk(folder, moduleManifest(folder));
   const replacesSdk = !existsSync(join(folder, "Pulumi.yaml")) && hasUntestedSdk(folder);
 
-  const site = isExisting ? undefined : await askForSite(options);
+  const site = isExisting
+    ? undefined
+    : await withDialog(asksQuestions(options), (dialog) => askForSite(folder, options, dialog));
   const url = needsLocalBackend(folder, options, site) ? newBackendUrl(project) : undefined;
   if (url) createLocalBackend(url);
   const workflows = repository ? workflowFiles(folder, repository, site) : {};
@@ -67,7 +70,8 @@ export async function writeSite(
   if (getsPatches) lines.push("", ...(await writeNewestPatches()));
   const local = localPackageProblem(folder);
   if (local) lines.push("", `warning: ${local.message}; ${local.hint}`);
-  if (site || url) lines.push(...nextSteps(folder, site));
+  if (site && options.lab) lines.push(...labSteps(folder, site));
+  else if (site || url) lines.push(...nextSteps(folder, site));
   if (repository) lines.push(...workflowNotes(folder, repository, workflows));
   process.stdout.write(`${lines.join("\n")}\n`, () => {
     // An aborted request keeps its connection to a silent proxy, and with it the process.
@@ -80,16 +84,9 @@ function asksQuestions({ yes }: InitOptions): boolean {
   return process.stdin.isTTY && !yes;
 }
 
-function askForSite(options: InitOptions): Promise<NewSite> {
-  const { name, backend, ci, yes, folder, "install-only": _, ...others } = options;
-  const { endpoint, fingerprint, insecure, "create-token": createsToken, ...given } = others;
-  const access = { endpoint, fingerprint, insecure, "create-token": createsToken };
-  return withDialog(asksQuestions(options), (dialog) => interview(given, access, dialog));
-}
-
 function needsLocalBackend(folder: string, options: InitOptions, site: NewSite | undefined): boolean {
   if (options.backend) return options.backend === "local";
-  if (!site || options.ci || existsSync(join(folder, "Pulumi.yaml"))) return false;
+  if (!site || options.ci || options.lab || existsSync(join(folder, "Pulumi.yaml"))) return false;
   // A script can log in after `init`, and a backend in the project file would override that. The home folder of
   // a CI job is often deleted with the job.
   const isUser = asksQuestions(options) || (site.isConnected && !process.env.CI);

@@ -54,6 +54,28 @@ export async function enterLab(
   };
 }
 
+/** Opens the lab of a site that has no stack files yet, with a machine in maintenance mode at each address. */
+export async function enterLabWithMachines(
+  folders: Folders,
+  addresses: string[],
+  talos: string,
+  secureBoot: boolean,
+): Promise<Pick<Lab, "close">> {
+  const { openLab } = await import("../../lab/lab.ts");
+  const { emptyMachine, siteWith } = await import("../../lab/empty-machines.ts");
+  const metal = addresses.map((address) => emptyMachine(address, talos, secureBoot));
+  const lab = await openLab({ folder: folders.root, site: siteWith(metal) });
+  // Time for the machines to boot.
+  await lab.world.clock.sleep(120_000);
+  const restore = applyEnvironment(lab.env);
+  return {
+    async close() {
+      restore();
+      await lab.close();
+    },
+  };
+}
+
 /** Returns the lab of a site if `exec --lab` has opened it for this process, which then has its variables. */
 export function joinLab({ work }: Folders): Awaited<ReturnType<typeof enterLab>> | undefined {
   if (process.env.ORRERY_LAB_WORK !== work || !process.env.ORRERY_LAB_PATH) return undefined;

@@ -13,6 +13,10 @@ export interface MachineHardware {
   uuid?: string;
   /** Model in its SMBIOS tables. @default it reports none */
   productName?: string;
+  /** Manufacturer of its CPU in its SMBIOS tables. @default it reports none */
+  processor?: string;
+  /** @default amd64 */
+  architecture?: string;
   cores: number;
   memoryMiB: number;
   disks: LabDisk[];

@@ -74,11 +74,16 @@ export interface TalosSpecs {
   machineconfig: string;
   machinestatus: { stage?: string; status?: { ready?: boolean; unmetConditions?: { name: string; reason: string }[] } };
   manifests: unknown;
+  /** In KiB. */
+  memorystats: { total: number };
   mountstatus: unknown;
   nodename: { nodename: string };
   operatorspecs: { operator: string; linkName: string };
+  /** IDs in hexadecimal, such as `0x03` and `0x8086`. */
+  pcidevices: { class_id: string; vendor_id: string };
   platformmetadata: { platform?: string };
-  resolvers: unknown;
+  processors: { manufacturer?: string };
+  resolvers: { dnsServers?: string[] };
   routes: RouteStatus;
   securitystate: { secureBoot?: boolean; bootedWithUKI?: boolean };
   staticpods: { metadata?: { annotations?: Record<string, string> } };

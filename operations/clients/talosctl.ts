@@ -272,7 +272,7 @@ export class Talosctl {
     return (await this.call(node, ["read", "/proc/sys/kernel/random/boot_id"], quick)).stdout.trim();
   }
 
-  /** Returns the Talos version of a node, such as `v1.11.5`. Machines without a configuration do not report it. */
+  /** Returns the Talos version of a node, such as `v1.11.5`. */
   async version(node: NodeAddress): Promise<string> {
     const { stdout } = await this.call(node, ["version"]);
     const version = stdout.match(/^Server:[\s\S]*?^\s*Tag:\s+(\S+)/m)?.[1];

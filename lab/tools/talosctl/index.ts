@@ -1,3 +1,4 @@
+import { talosHas } from "../../../config/talos-versions.ts";
 import { bootIdOf } from "../../kubernetes/nodes.ts";
 import { activeGroups, contentsOf, diskSpecs, erase, specOf } from "../../talos/disks.ts";
 import { parseDuration } from "../../talos/duration.ts";
@@ -112,10 +113,14 @@ export function talosctlTool(world: World, talos: TalosLab): Tool {
     }
   };
 
-  /** Source: github.com/siderolabs/talos, v1.11.5 and v1.12.0: internal/app/maintenance/server.go: only administrators get the version. */
+  /** Source: github.com/siderolabs/talos, v1.11.5 and v1.12.0: internal/app/maintenance/server.go; v1.14.1: pkg/machinery/version. */
   function version({ node, machine }: Session, isInsecure = false): string {
-    if (isInsecure) throw new TalosError("Unimplemented", "API is not implemented in maintenance mode");
-    return `Client:\n\tTag:         lab\nServer:\n\tNODE:        ${node}\n\tTag:         ${talosVersionOf(machine)}\n`;
+    const tag = talosVersionOf(machine);
+    if (isInsecure && !talosHas(tag, "versionInMaintenance")) {
+      throw new TalosError("Unimplemented", "API is not implemented in maintenance mode");
+    }
+    const system = `linux/${machine.hardware.architecture ?? "amd64"}`;
+    return `Client:\n\tTag:         lab\nServer:\n\tNODE:        ${node}\n\tTag:         ${tag}\n\tOS/Arch:     ${system}\n`;
   }
 
   /** Source: github.com/siderolabs/talos, v1.13.9: v1alpha1_time.go (`TimeCheck`). */

@@ -157,6 +157,32 @@ const kinds: Record<string, Kind> = {
     items: (_api, { hardware: { uuid, productName } }) =>
       uuid || productName ? { systeminformation: { uuid, productName } } : {},
   },
+  processors: {
+    type: "Processors.hardware.talos.dev",
+    namespace: "hardware",
+    items: (_api, { hardware: { processor: manufacturer, cores: coreCount } }) =>
+      manufacturer ? { "CPU-0": { manufacturer, coreCount } } : {},
+  },
+  pcidevices: {
+    type: "PCIDevices.hardware.talos.dev",
+    namespace: "hardware",
+    // The lab's PCI devices are all GPUs.
+    items: (_api, { hardware: { devices = [] } }) =>
+      Object.fromEntries(
+        devices
+          .filter((device) => /^\w{4}:\w{4}$/.test(device))
+          .map((device, index) => [
+            `0000:0${index + 1}:00.0`,
+            { class_id: "0x03", vendor_id: `0x${device.slice(0, 4)}`, product_id: `0x${device.slice(5)}` },
+          ]),
+      ),
+  },
+  memorystats: {
+    type: "MemoryStats.perf.talos.dev",
+    namespace: "perf",
+    // In KiB, without what the kernel has reserved.
+    items: (_api, { hardware }) => ({ latest: { total: Math.round(hardware.memoryMiB * 1024 * 0.97) } }),
+  },
   version: {
     type: "Versions.runtime.talos.dev",
     namespace: "runtime",
