@@ -32,6 +32,10 @@ const istioPolicies = {
   text: "can ignore policies and the requirement of mTLS in ambient mode (ISTIO-SECURITY-2026-010 and 011)",
   leak: "ISTIO-SECURITY-2026-011",
 };
+const lostWrites = {
+  text: "can lose small writes, such as those of a database, while it rebuilds a replica (longhorn/longhorn#14447)",
+  leak: "longhorn-loses-writes",
+};
 const lacksFixes = "lacks security fixes";
 const unsupported = "no longer gets security fixes";
 
@@ -87,6 +91,10 @@ export const advisories: readonly Advisory[] = [
     leak: "GHSA-w924-56xw-8jfv",
     appliesTo: (values) => valueAt(values, ["grafana", "enabled"]) !== false,
   },
+  // Sources: github.com/longhorn/longhorn-engine, commit b4cec88e; the important notes of 1.12.2 and 1.13.1. No release of
+  // an earlier minor version has the fix.
+  { chart: "longhorn", versions: "<1.12.2", fix: "1.12.2", ...lostWrites },
+  { chart: "longhorn", versions: "1.13.0", fix: "1.13.1", ...lostWrites },
   // Source: github.com/openbao/openbao, v2.6.3 to v2.6.6, and v2.7.1 to v2.7.4.
   {
     image: "openbao",

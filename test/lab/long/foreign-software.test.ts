@@ -104,7 +104,7 @@ describe("an imported cluster that already runs Flux and Longhorn", function () 
   it("takes Longhorn over once adopt names it", async () => {
     enable({}, { adopt: ["longhorn"] });
     assert.match(await refusalOf("preview"), /set addons\.longhorn\.chart\.version to 1\.9\.2/);
-    enable({ longhorn: { chart: { version: "1.9.2" } } });
+    enable({ longhorn: { chart: { version: "1.9.2" } } }, { acceptRisks: { "longhorn-loses-writes": true } });
     const mark = site.mark();
     assert.match((await site.succeed("up home --only")).home.warnings.join(), longhorn);
     assert.equal(site.recordsSince(mark, "helm.install").length, 1);

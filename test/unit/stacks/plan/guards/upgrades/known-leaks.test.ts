@@ -56,6 +56,25 @@ describe("a version with a known leak", () => {
     assert.equal(asked(), "");
   });
 
+  it("includes a Longhorn that loses writes, which keeps its version until the stack file has the patch", () => {
+    const askedWith = (release: object) => {
+      site.release({ extensions: ["siderolabs/iscsi-tools", "siderolabs/util-linux-tools"], ...release });
+      return asked();
+    };
+    site.cluster("a", { addons: { longhorn: true } });
+    assert.match(
+      askedWith({ defaults: "v2.0" }),
+      /1.12.1 can lose .*\n.*charts.longhorn to 1.12.2 .*longhorn-loses-writes/s,
+    );
+    assert.equal(site.version("a", "longhorn"), "1.12.1");
+    assert.match(askedWith({ defaults: "v2.0", charts: { longhorn: "1.13.0" } }), /charts.longhorn to 1.13.1 /);
+    assert.match(askedWith({ defaults: "v2.0", charts: { longhorn: "1.10.2" } }), /first set .* newest patch of 1.11/);
+    for (const kubernetes of ["1.33.13", "1.35.4"]) assert.equal(askedWith({ defaults: "v2.1", kubernetes }), "");
+    askedWith({ defaults: "v2.0" });
+    site.up("a");
+    assert.equal(askedWith({ defaults: "v2.0", charts: { longhorn: "1.12.2" } }), "");
+  });
+
   it("includes Grafana only in a cluster that runs it", () => {
     const askedWith = (monitoring: object) => {
       site.cluster("a", { addons: { ...storage, "kube-prometheus-stack": monitoring } });
