@@ -26,16 +26,16 @@ export default defineAddon({
   tested: "process",
   sources: [
     "https://github.com/projectcapsule/capsule-proxy, v0.13.1 and v0.14.0: charts/capsule-proxy/values.yaml, templates/, crds/",
-    "https://github.com/projectcapsule/capsule, v0.13.1 and v0.14.0: charts/capsule/Chart.yaml: each requires the same version of capsule-proxy",
+    "https://github.com/projectcapsule/capsule, v0.13.1, v0.14.0, v0.15.2 and v0.16.1: charts/capsule/Chart.yaml: the version of capsule-proxy that each requires",
   ],
-  // The same versions as Capsule.
+  // The versions that those of Capsule require.
   chart: {
     repository: "oci://ghcr.io/projectcapsule/charts",
     name: "capsule-proxy",
-    version: chartVersionFor("kubernetes", { "1.31": "0.13.1", "1.33": "0.16.0" }),
+    version: chartVersionFor("kubernetes", { "1.31": "0.13.1", "1.33": "0.15.3", "1.34": "0.16.0" }),
   },
   // Each version belongs to the Capsule with the same minor version.
-  kubernetes: { "0.13": { from: "1.31" }, "0.14 - 0.16": { from: "1.33" } },
+  kubernetes: { "0.13": { from: "1.31" }, "0.14 - 0.15": { from: "1.33" }, "0.16": { from: "1.34" } },
   namespace: { name: namespace, podSecurity: "restricted" },
   movable: true,
   settings,

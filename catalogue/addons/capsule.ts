@@ -17,17 +17,17 @@ export default defineAddon({
   tested: "process",
   sources: [
     "https://github.com/projectcapsule/capsule, v0.13.1 and v0.14.0: charts/capsule/values.yaml, crds/, templates/; .goreleaser.yml: chart in oci://ghcr.io/projectcapsule/charts",
-    "https://github.com/projectcapsule/capsule, .github/workflows/e2e.yml (tested) and .goreleaser.yml (supported): Kubernetes versions of v0.13.1, v0.14.0 and v0.16.1",
+    "https://github.com/projectcapsule/capsule, .github/workflows/e2e.yml (tested) and .goreleaser.yml (supported): Kubernetes versions of v0.13.1, v0.14.0, v0.15.2 and v0.16.1",
   ],
   chart: {
     repository: "oci://ghcr.io/projectcapsule/charts",
     name: "capsule",
-    version: chartVersionFor("kubernetes", { "1.31": "0.13.1", "1.33": "0.16.1" }),
+    version: chartVersionFor("kubernetes", { "1.31": "0.13.1", "1.33": "0.15.2", "1.34": "0.16.1" }),
   },
   kubernetes: {
     "0.13": { from: "1.31", to: "1.35" },
     "0.14 - 0.15": { from: "1.33", to: "1.36" },
-    "0.16": { from: "1.33", to: "1.37" },
+    "0.16": { from: "1.34", to: "1.37" },
   },
   namespace: { name: "capsule-system", podSecurity: "restricted" },
   movable: true,

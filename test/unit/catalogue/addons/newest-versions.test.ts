@@ -53,6 +53,13 @@ describe("the versions of init", () => {
     assert.deepEqual([problemsOf({}), problemsOf(old)], [[], ["the chart has no such value"]]);
   });
 
+  it("have the Capsule that its makers test with each Kubernetes, and the proxy that it requires", () => {
+    const versionsWith = (kubernetes: string) =>
+      ["capsule", "capsule-proxy"].map((name) => addonOf(name, true, { defaults: "v2.1", kubernetes }).version);
+    assert.deepEqual(versionsWith("1.33.13"), ["0.15.2", "0.15.3"]);
+    assert.deepEqual(versionsWith("1.34.1"), ["0.16.1", "0.16.0"]);
+  });
+
   it("announce the upgrades that need care", () => {
     const steps = { flux: /flux migrate/, "rook-ceph": /Ceph from 19 to 20/, "istio-ztunnel": /ends open connections/ };
     for (const [name, expected] of Object.entries(steps)) {
