@@ -16,10 +16,12 @@ const settings = replicaSettings.extend({
 export default defineAddon({
   description: "Ingress with NGINX; retired in March 2026, see traffic.md to migrate to the Gateway API",
   tested: "objects",
-  retired: "the project was retired in March 2026 and gets no security fixes; use the Gateway API, see docs/traffic.md",
+  retired:
+    "the project was retired in March 2026 and gets no security fixes, so its NGINX keeps a buffer overflow in rewrites (CVE-2026-42945); use the Gateway API, see docs/traffic.md",
   sources: [
     "https://github.com/kubernetes/ingress-nginx, helm-chart-4.15.1: charts/ingress-nginx/values.yaml, templates/_helpers.tpl",
     "https://github.com/kubernetes/ingress-nginx, helm-chart-4.15.1: README.md: retirement, Kubernetes versions",
+    "https://nginx.org/en/security_advisories.html: CVE-2026-42945 affects NGINX up to 1.30.0, and images/nginx of controller-v1.15.1 builds 1.27.1 without a patch for it",
   ],
   chart: { repository: "https://kubernetes.github.io/ingress-nginx", name: "ingress-nginx", version: "4.15.1" },
   kubernetes: { "4.15": { from: "1.31", to: "1.35" } },

@@ -45,11 +45,13 @@ const name = "minio";
 export default defineAddon({
   description: "object storage with the S3 API; no longer maintained, use seaweedfs for new projects",
   tested: "pods",
-  retired: "MinIO is archived and gets no security fixes; copy the buckets to the add-on seaweedfs",
+  retired:
+    "MinIO is archived and gets no security fixes, so its image lacks those for SN-2026-006 to 010; copy the buckets to the add-on seaweedfs",
   sources: [
     "https://github.com/minio/minio, RELEASE.2025-10-15T17-29-55Z: helm/minio: Chart.yaml (5.4.0), values.yaml, templates/",
     "https://github.com/minio/minio, README.md, February 2026: no longer maintained, images are published no longer",
     "https://github.com/pgsty/silo: the fork that publishes the images pgsty/minio and pgsty/mc",
+    "https://github.com/pgsty/silo, RELEASE.2026-09-03T13-18-01Z: README.md, docs/security/advisories.md: releases after 2026-08-04, with the fixes, are only published as the renamed product pgsty/silo",
   ],
   // The last chart.
   chart: { repository: "https://charts.min.io", name: "minio", version: "5.4.0" },

@@ -240,7 +240,7 @@ describe("downstream clusters in the lab", () => {
     const { sol: planned } = await site.succeed("preview sol --only");
     const replaced = "the cluster media replaces machines, one at a time:";
     assert.deepEqual(planned?.warnings, [
-      "add-on ingress-nginx: the project was retired in March 2026 and gets no security fixes; use the Gateway API, see docs/traffic.md",
+      "add-on ingress-nginx: the project was retired in March 2026 and gets no security fixes, so its NGINX keeps a buffer overflow in rewrites (CVE-2026-42945); use the Gateway API, see docs/traffic.md",
       "Kubernetes in media: the upgrade from 1.35.12 to 1.36.8 cannot be undone",
       `${replaced} ${before[0]} (Kubernetes v1.35.12 -> v1.36.8)`,
       `${replaced} ${before.slice(1).join(", ")} (Kubernetes v1.35.12 -> v1.36.8)`,
