@@ -1,3 +1,4 @@
+import type { Defaults } from "../config/defaults.ts";
 import type { Infrastructure } from "../config/downstream.ts";
 import type {
   ClusterConfig,
@@ -23,6 +24,8 @@ export interface DownstreamCluster {
   release: Release;
   /** Name of the release in `orrery:shared`. */
   releaseName: string;
+  /** Those that it has if its release names none. @default the oldest */
+  defaults?: Defaults;
   /**
    * Talos versions that still request the newer form of machine configuration; see talos-form.compat.ts.
    * @default none

@@ -11,8 +11,10 @@
 import type { Chart } from "../../catalogue/addon.ts";
 import { cascade } from "../../catalogue/delivery/argocd.ts";
 import { fluxRelease } from "../../catalogue/delivery/flux.ts";
+import { earlierAutoscalers } from "../../catalogue/versions/earlier-versions.compat.ts";
 import { plainVersion } from "../../config/addons.ts";
-import { minorNumber } from "../../config/compatibility.ts";
+import { minorNumber, minorOf } from "../../config/compatibility.ts";
+import { defaultsOf, includesDefaults } from "../../model/defaults/defaults.ts";
 import type { DownstreamCluster } from "../../model/downstream-cluster.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import { isAutoscaled } from "../../model/machine-groups.ts";
@@ -29,9 +31,10 @@ const releases: Record<string, string> = {
   "1.31": "v1.31.5",
   "1.32": "v1.32.7",
   "1.33": "v1.33.6",
-  "1.34": "v1.34.5",
-  "1.35": "v1.35.2",
-  "1.36": "v1.36.1",
+  "1.34": "v1.34.6",
+  "1.35": "v1.35.3",
+  "1.36": "v1.36.2",
+  "1.37": "v1.37.0",
 };
 
 export interface AutoscalerPlan {
@@ -43,9 +46,10 @@ export interface AutoscalerPlan {
 }
 
 /** Returns the autoscaler of a cluster; undefined if the stack file sets the number of workers. */
-export function autoscaler({ name, config, release }: DownstreamCluster): AutoscalerPlan | undefined {
+export function autoscaler({ name, config, release, defaults }: DownstreamCluster): AutoscalerPlan | undefined {
   if (!isAutoscaled(config)) return undefined;
-  const tag = releases[release.kubernetes.split(".").slice(0, 2).join(".")];
+  const tags = includesDefaults(defaultsOf({ release, defaults }), "v2.1") ? releases : earlierAutoscalers;
+  const tag = tags[minorOf(release.kubernetes)];
   const version = release.charts?.[autoscalerChart.name];
   return {
     name: `${name}-autoscaler`,

@@ -56,6 +56,7 @@ import { withAccess } from "../../../machines/proxmox/cluster-api-access.ts";
 import { machineHosts, machineStorages, placedGroups } from "../../../machines/proxmox/cluster-api-hosts.ts";
 import { firewallTag } from "../../../machines/proxmox/template-firewall.ts";
 import type { MachineTemplate } from "../../../machines/proxmox/vms/vm-template.ts";
+import { defaultsOf } from "../../../model/defaults/defaults.ts";
 import type { DownstreamAddresses, DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { clusterLabel, sorted } from "../../../model/downstream-names.ts";
 import { factoryMirror } from "../../../model/factory-mirror.ts";
@@ -239,7 +240,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
         const own = platform.addonFacts[args.name] ?? management.facts;
         const charts = { [autoscalerChart.name]: chartVersionOf(autoscalerChart.name, autoscalerChart, own) };
         const release = { ...args.release, charts };
-        const plan = planDownstreamCluster({ ...args, release });
+        const plan = planDownstreamCluster({ ...args, release, defaults: defaultsOf(own) });
         const [backups, bucket] = [platform.backups[args.name], bucketOf(config)];
         const snapshots = backups && bucket ? snapshotObjects(args.name, management.facts, bucket) : [];
         const { overrideBudgets, drainTimeoutSeconds } = downstreamRollout(config, args.name);

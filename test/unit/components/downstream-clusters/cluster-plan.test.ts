@@ -174,6 +174,17 @@ describe("plan of downstream clusters", () => {
     ]);
   });
 
+  it("only gives the patches of the autoscaler to the defaults v2.1", () => {
+    const tagsWith = (defaults: string) =>
+      ["1.34.1", "1.35.0", "1.36.8", "1.37.0"].map(
+        (kubernetes) =>
+          planDownstreamCluster({ ...exampleCluster("dev", {}, { kubernetes }), defaults }).autoscaler?.values.image
+            ?.tag,
+      );
+    assert.deepEqual(tagsWith("v2.0"), ["v1.34.5", "v1.35.2", "v1.36.1", undefined]);
+    assert.deepEqual(tagsWith("v2.1"), ["v1.34.6", "v1.35.3", "v1.36.2", "v1.37.0"]);
+  });
+
   it("reads credentials from a Secret", () => {
     const secrets = (["media", "dev"] as const).map((name) => planDownstreamCluster(exampleCluster(name)).secrets);
     assert.deepEqual(
