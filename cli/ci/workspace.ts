@@ -29,7 +29,7 @@ export function requirePassphrase(project: string, clusters?: string[]): void {
   const stacks = [...new Set([sharedStack, ...(clusters ?? Object.keys(readStackFiles(project).clusters))])];
   const others = stacks.filter((stack) => {
     const file = join(project, stackFileName(stack));
-    return !existsSync(file) || !keyServiceOf(readText(file));
+    return !existsSync(file) || !keyServiceOf(stack, readText(file));
   });
   if (others.length === 0) return;
   const alternative =

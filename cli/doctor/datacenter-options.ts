@@ -1,6 +1,7 @@
 /** Source: github.com/proxmox/pve-cluster: src/PVE/DataCenterConfig.pm; pve-manager, 9.3.1: PVE/API2/Cluster.pm (`get_options`). */
 import type { NextIdOption } from "../../machines/proxmox/vms/vm-id-status.ts";
-import type { Get } from "./findings.ts";
+import { type Observation, observe, type Unknown } from "../../operations/observed/observation.ts";
+import { type Diagnosis, type Get, warning } from "./findings.ts";
 
 interface DatacenterOptions {
   "next-id"?: NextIdOption;
@@ -8,7 +9,12 @@ interface DatacenterOptions {
   "token-policy"?: { "require-privilege-separation"?: number | string };
 }
 
-/** Returns no options if the request fails. They only add advice, and other checks report a missing `Sys.Audit`. */
-export function readOptions(get: Get): Promise<DatacenterOptions> {
-  return get<DatacenterOptions>("/cluster/options").catch(() => ({}));
+/** Without `Sys.Audit`, which another check reports, the answer lacks `next-id`. */
+export function readOptions(get: Get): Promise<Observation<DatacenterOptions>> {
+  return observe(() => get<DatacenterOptions>("/cluster/options"));
+}
+
+/** @param question that the options would have answered: `whether ...` */
+export function unreadOptions(question: string, { reason }: Unknown): Diagnosis {
+  return warning(`cannot check ${question}: ${reason}`, "check `systemctl status pveproxy` on the hosts");
 }

@@ -59,7 +59,7 @@ async function runChecks(
 ): Promise<CheckResult[]> {
   const { plans, texts } = selection;
   const lab = probes === undefined;
-  const hasKeyService = lab || Object.values(texts).every(keyServiceOf);
+  const hasKeyService = lab || Object.entries(texts).every(([stack, text]) => keyServiceOf(stack, text));
   const [backend, { results, guests, api }] = await Promise.all([
     checkBackend(folder, hasKeyService),
     checkProxmox(selection, folder),

@@ -7,7 +7,7 @@ import { shellWord } from "../../model/shell-word.ts";
 import { reachOfOwnToken } from "../../stacks/guards/proxmox/storage-reach.ts";
 import type { Guest } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { downstreamVolumeStorages, volumeStorages } from "../../stacks/plan/volume-storages.ts";
-import { readOptions } from "./datacenter-options.ts";
+import { readOptions, unreadOptions } from "./datacenter-options.ts";
 import { type Diagnosis, error, type Get, type Planned, plannedVms, warning } from "./findings.ts";
 import { type Need, Permissions } from "./missing-privileges.ts";
 import { pathOfPool, placeOf, tokensOf } from "./pod-tokens.ts";
@@ -36,9 +36,13 @@ export async function checkPrivileges(planned: Planned, get: Get, account: strin
   const permissions = new Permissions(get, account);
   const outside = await permissions.checkMembers(planned.files.shared.proxmox.pool, existing, vmPrivileges);
   const excess = await checkImageDeletion(planned, get, account);
-  const isSeparated =
-    isToken && Number((await readOptions(get))["token-policy"]?.["require-privilege-separation"]) === 1;
-  return [...(await permissions.check(needs, isSeparated)), ...outside, ...excess];
+  const options = isToken ? await readOptions(get) : undefined;
+  const policy = options?.isKnown ? options.value["token-policy"] : undefined;
+  const missing = await permissions.check(needs, Number(policy?.["require-privilege-separation"]) === 1);
+  // The policy only changes the commands that grant the missing privileges.
+  if (missing.length > 0 && options?.isKnown === false)
+    missing.push(unreadOptions("whether these roles must be granted to the token too", options));
+  return [...missing, ...outside, ...excess];
 }
 
 /** Reports the role that older token scripts granted on the image storage, if it reaches backups or disks there. */

@@ -5,7 +5,7 @@ import { placeholderCommand, unreservedRisk, volumeOwnerId } from "../../machine
 import { enforcedIdsHint, type VmIdStatus, vmIdStatus } from "../../machines/proxmox/vms/vm-id-status.ts";
 import { type Guest, takenVmProblems } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { hasPodVolumes } from "../../stacks/plan/guards/storage/csi-vm-id.ts";
-import { readOptions } from "./datacenter-options.ts";
+import { readOptions, unreadOptions } from "./datacenter-options.ts";
 import { type Diagnosis, error, type Get, type Planned, plannedVms, warning } from "./findings.ts";
 import { inStep } from "./steps.ts";
 
@@ -54,7 +54,9 @@ export async function checkVmIds(planned: Planned, get: Get, guests: Guest[]): P
 
 /** The option only shows its effect after a VM was deleted. */
 async function checkUniqueIds(get: Get): Promise<Diagnosis[]> {
-  const { enforce, unique } = (await readOptions(get))["next-id"] ?? {};
+  const options = await readOptions(get);
+  if (!options.isKnown) return [unreadOptions("whether Proxmox VE lets a new VM reuse an ID", options)];
+  const { enforce, unique } = options.value["next-id"] ?? {};
   if (!Number(enforce) || !Number(unique)) return [];
   return [
     warning(

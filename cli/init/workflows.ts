@@ -7,6 +7,7 @@ import { keyServiceOf } from "../../config/key-service.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { parseStackYaml } from "../../config/stack-yaml.ts";
 import { usualTokenVariable } from "../../machines/proxmox/credentials.ts";
+import { sharedStack } from "../../stacks/names.ts";
 import type { Files } from "./new-site.ts";
 import { atRoot, type WorkflowPlace } from "./workflow-place.ts";
 
@@ -60,12 +61,13 @@ const keyServiceSecrets: Record<string, string[]> = {
 /**
  * Adds the token of each group of hosts with its own endpoint, and the credentials of the site's KMS. A workflow only gets
  * the secrets that it lists.
- * @param sharedText of Pulumi.shared.yaml. Other commands report its problems
+ * @param sharedText of Pulumi.shared.yaml. Other commands report the problems of its settings
+ * @throws ConfigError if it is not valid YAML
  */
 export function withSiteSecrets(workflows: Files, sharedText: string): Files {
   const proxmox = proxmoxIn(sharedText);
   const tokens = (proxmox ? hostGroups(proxmox) : []).filter(({ endpoint }) => endpoint).map(usualTokenVariable);
-  const names = [...tokens, ...(keyServiceSecrets[keyServiceOf(sharedText) ?? ""] ?? [])];
+  const names = [...tokens, ...(keyServiceSecrets[keyServiceOf(sharedStack, sharedText) ?? ""] ?? [])];
   const extend = (line: string) => line + names.map((name) => line.replaceAll("PROXMOX_VE_API_TOKEN", name)).join("");
   return Object.fromEntries(
     Object.entries(workflows).map(([file, text]) => [file, text.replace(/^ *PROXMOX_VE_API_TOKEN: .*\n/gm, extend)]),

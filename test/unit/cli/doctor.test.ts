@@ -85,6 +85,12 @@ describe("doctor", () => {
     assert.doesNotMatch((await findings({}, "OrreryUploads")).join(), /--tokens/);
   });
 
+  it("says what it could not check without the options of the data center", async () => {
+    const failing = { "/cluster/options": new Error("timeout") };
+    assert.match((await findings(failing)).join("\n"), /^warning: cannot check whether .* reuse an ID: timeout; .*$/);
+    assert.match((await findings(failing, "OrreryUploads")).join(), /cannot check whether .* the token too: timeout/);
+  });
+
   it("leaves out a host and a machine that wait for repair", async () => {
     const metal = [{ role: "worker", suffix: 31, installDisk: "/dev/sda", interface: "enp1s0", offline: true }];
     const shared = testShared({

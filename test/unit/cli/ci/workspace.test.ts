@@ -34,6 +34,12 @@ describe("the passphrase of a job", () => {
     requirePassphrase(site);
   });
 
+  it("is not blamed for a syntax error in a file with a KMS key", () => {
+    use("hashivault://orrery", "shared", "luna");
+    appendFileSync(join(site, "Pulumi.luna.yaml"), "a: [\n");
+    assert.throws(() => requirePassphrase(site, ["luna"]), /Pulumi.luna.yaml.*invalid YAML in line/);
+  });
+
   it("is required for the default provider", () => {
     use("default", "shared", "luna");
     assert.throws(() => requirePassphrase(site, ["luna"]), /set this secret, or PULUMI_ACCESS_TOKEN/);

@@ -62,7 +62,11 @@ describe("the settings of the workflows", () => {
         /"PROXMOX_VE_API_TOKEN_PVE2":"\$\{\{ secrets.PROXMOX_VE_API_TOKEN_PVE2 \}\}"/,
       );
     }
-    assert.deepEqual(withSiteSecrets(githubWorkflows(), "config: ["), githubWorkflows());
+    assert.deepEqual(withSiteSecrets(githubWorkflows(), "config: []"), githubWorkflows());
+  });
+
+  it("are not written without the secrets of a file that cannot be read", () => {
+    assert.throws(() => withSiteSecrets(githubWorkflows(), "config: ["), /Pulumi.shared.yaml.*invalid YAML in line 1/);
   });
 
   it("pass on the credentials of the site's KMS", () => {
