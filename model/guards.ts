@@ -158,6 +158,7 @@ export const guardGroups = {
       "create",
       "update",
     ]),
+    talosctl: fails(strict, "other", "machine configurations without a `talosctl` for their version of Talos"),
     "job-release": fails(strict, "other", "in a job of the workflows, a release that is not the one of its commit"),
     "unpaused-upgrade": affecting(
       [...nodes, ...addons],

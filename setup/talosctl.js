@@ -1,5 +1,14 @@
 import { createHash } from "node:crypto";
-import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
 import { buildFromModule } from "./go.js";
 import { inTests, refuseInTests } from "./in-tests.js";
@@ -50,8 +59,10 @@ export function planTalosctl(env, folders, forLab = false) {
         if (!failure) return;
         note?.(failure);
         if (!existsSync(moduleOf(version))) {
-          if (forLab && !existsSync(path.join(toolsFolder(env), "talosctl")))
-            await builtInstead(failure, build(`${requiredVersions([exampleFolder]).at(-1)}-lab`, env, signal, report));
+          const buildable = requiredVersions([exampleFolder]).at(-1) ?? version;
+          // An earlier version than both cannot write the form of the configuration.
+          if (forLab && newestMinor(env) < Math.min(minorOf(version), minorOf(buildable)))
+            await builtInstead(failure, build(`${buildable}-lab`, env, signal, report));
           return replacementFor(version, env);
         }
         if (forLab) return builtInstead(failure, build(`${version}-lab`, env, signal, report));
@@ -59,6 +70,21 @@ export function planTalosctl(env, folders, forLab = false) {
         rmSync(path.dirname(talosctlBinary(env, `${version}-lab`)), { recursive: true, force: true });
       },
     }));
+}
+
+/** @param {string} version */
+function minorOf(version) {
+  return Number(version.split(".")[1]) || 0;
+}
+
+/**
+ * Returns the newest minor version that is installed, or 0.
+ * @param {NodeJS.ProcessEnv} env
+ */
+function newestMinor(env) {
+  const folder = path.join(toolsFolder(env), "talosctl");
+  const names = existsSync(folder) ? readdirSync(folder) : [];
+  return Math.max(0, ...names.filter((name) => existsSync(talosctlBinary(env, name))).map(minorOf));
 }
 
 /**

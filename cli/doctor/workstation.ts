@@ -9,6 +9,7 @@ import { talosctlProgram } from "../../machines/tools/required-tools.ts";
 import { fittingHelm, planHelm, recentHelmFailure } from "../../setup/helm.js";
 import { kubectlOnPath } from "../../setup/kubectl.js";
 import { assetOf, missingPlugins } from "../../setup/plugins.js";
+import { talosctlProblem } from "../../stacks/guards/nodes/missing-talosctl.ts";
 import { cliOverrides } from "../backend/cli-settings.ts";
 import { localBackendProblem } from "../backend/local-backend.ts";
 import { localPackageProblem } from "../project/local-package.ts";
@@ -27,9 +28,12 @@ export function checkTools({ files, plans }: Planned, path = process.env.PATH ??
     })),
     ...(isBuilt ? ["docker", "crane"].map(forImages) : []),
   ];
-  return tools
+  const missing = tools
     .filter(({ tool }) => !path.split(delimiter).some((folder) => isExecutable(resolve(folder, tool))))
     .map(({ tool, purpose, hint }) => error(`${tool}, which ${purpose}, is not on the PATH`, hint));
+  if (missing.some(({ message }) => message.startsWith("talosctl"))) return missing;
+  const unsuitable = Object.values(plans).flatMap(({ facts }) => talosctlProblem(facts.release.talos) ?? []);
+  return [...missing, ...unsuitable.map(({ message, hint }) => error(message, hint))];
 }
 
 /** Checks what set-up continues without if a download fails. The lab needs none of it. */

@@ -31,8 +31,8 @@ export function validate(
     return generate(generation, contents);
   };
   for (;;) {
-    const { text, error } = attempt(suspects.length);
-    if (error === undefined) return { text, problems, isSkipped: text === undefined };
+    const { text, error, isUnchecked = text === undefined } = attempt(suspects.length);
+    if (error === undefined) return { text, problems, isSkipped: isUnchecked };
     // A patch can be incomplete until a later one is applied, so only the reasons of the whole list count.
     const reasons = reasonsIn(error);
     let [low, high] = [0, suspects.length];

@@ -7,11 +7,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { minorOf } from "../../config/compatibility.ts";
 import { talosYaml } from "../../config/go-yaml.ts";
 import { secretReference } from "../../config/secret-text.ts";
 import { sha256 } from "../tools/checksums.ts";
-import { talosctlPath } from "../tools/required-tools.ts";
+import { suitableTalosctl, talosctlPath } from "../tools/required-tools.ts";
 import { canStartTools, toolEnvironment } from "../tools/run-tool.ts";
 import { translated } from "./forms/translate.ts";
 import { documentForm, hasDocuments, olderForm } from "./forms/versions.ts";
@@ -29,12 +28,14 @@ export interface Generation {
   kubernetes: string;
 }
 
-/** Has neither property if no suitable `talosctl` is installed, which `up` reports, and under mocks. */
+/** Has no property if no `talosctl` could generate it, and under mocks. */
 interface Generated {
   /** The configuration, with secrets that no cluster uses, and with {@link standInFor} each referenced secret. */
   text?: string;
   /** Why Talos rejects the patches or the configuration. */
   error?: string;
+  /** Whether no suitable `talosctl` has validated the text. @default false */
+  isUnchecked?: true;
 }
 
 // Cached because several plans in one process check the same configuration.
@@ -88,13 +89,10 @@ export function standInFor(name: string): string {
 function generateIn(folder: string, generation: Generation, patches: string[]): Generated {
   const { talos } = generation;
   // The release's own version, whatever else is installed. Without it, the version of the form generates the text.
-  const installed = [talos, hasDocuments(talos) ? documentForm : olderForm]
-    .map((version) => talosctlPath(version))
-    .find((path) => path !== "talosctl");
-  const program = installed ?? "talosctl";
-  // An earlier version would reject the documents that this one has added.
-  const isEarlier = installed !== undefined && hasDocuments(talos) && installed !== talosctlPath(talos);
-  const isSuitable = () => !isEarlier && (installed !== undefined || isSameMinor(talos));
+  const ofForm = talosctlPath(hasDocuments(talos) ? documentForm : olderForm);
+  // The provider generates the older form with that version too, but the newer form gets documents with each version.
+  const suitable = suitableTalosctl(talos) ?? (hasDocuments(talos) || ofForm === "talosctl" ? undefined : ofForm);
+  const program = suitable ?? ofForm;
   const write = (name: string, text: string) => {
     writeFileSync(join(folder, name), text, { mode: 0o600 });
     return name;
@@ -105,10 +103,12 @@ function generateIn(folder: string, generation: Generation, patches: string[]): 
   const files = patches.map((patch, index) => write(`patch-${index}.yaml`, patch));
   const args = generationArguments(generation, write("secrets.yaml", secrets), files);
   const generated = talosctl(program, args, folder);
-  if (generated.status !== 0) return !generated.error && isSuitable() ? { error: generated.stderr } : {};
+  if (generated.status !== 0) return !generated.error && suitable ? { error: generated.stderr } : {};
   const text = generated.stdout;
+  if (!suitable) return { text, isUnchecked: true };
   const validated = talosctl(program, ["validate", "--mode", "metal", "--config", write("machine.yaml", text)], folder);
-  return validated.status === 0 || validated.error || !isSuitable() ? { text } : { text, error: validated.stderr };
+  if (validated.error) return { text, isUnchecked: true };
+  return validated.status === 0 ? { text } : { text, error: validated.stderr };
 }
 
 function inFolder<T>(work: (folder: string) => T): T {
@@ -120,7 +120,7 @@ function inFolder<T>(work: (folder: string) => T): T {
   }
 }
 
-function talosctl(program: string, args: string[], cwd?: string) {
+function talosctl(program: string, args: string[], cwd: string) {
   return spawnSync(program, args, {
     cwd,
     encoding: "utf8",
@@ -128,11 +128,4 @@ function talosctl(program: string, args: string[], cwd?: string) {
     maxBuffer: 2 ** 27,
     env: toolEnvironment(),
   });
-}
-
-/** Returns whether the `talosctl` on the PATH has the same minor version; others support other keys. */
-function isSameMinor(talos: string): boolean {
-  const { stdout } = talosctl("talosctl", ["version", "--client", "--short"]);
-  const [found = ""] = stdout?.match(/v\d+\.\d+\.\d+/) ?? [];
-  return minorOf(found) === minorOf(talos);
 }

@@ -1,9 +1,10 @@
+import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { minorNumber } from "../../config/compatibility.ts";
-import { ToolError } from "./run-tool.ts";
+import { ToolError, toolEnvironment } from "./run-tool.ts";
 
 /**
  * Ensures that tools are installed before an operation waits for nodes: a missing tool would look like an unavailable
@@ -44,4 +45,25 @@ export function talosctlPath(talos: string, forNodes = false): string {
     ...[minor, minor + 1].flatMap((wanted) => installed.filter((name) => minorNumber(name) === wanted)),
   ];
   return suitable.map((version) => join(folder, version, "talosctl")).find((path) => existsSync(path)) ?? "talosctl";
+}
+
+const versionsOnPath = new Map<string | undefined, string | undefined>();
+
+/**
+ * Returns the `talosctl` that can generate and validate a configuration of this Talos version; undefined if there is none.
+ * Unlike an installed one, the one on the PATH can have any version.
+ */
+export function suitableTalosctl(talos: string): string | undefined {
+  const program = talosctlPath(talos);
+  if (program !== "talosctl") return program;
+  // The lab can be served by this process, which cannot answer while it waits.
+  if (process.env.ORRERY_LAB !== undefined) return undefined;
+  const { PATH } = process.env;
+  if (versionsOnPath.get(PATH) === undefined) {
+    const options = { encoding: "utf8", timeout: 30_000, env: toolEnvironment() } as const;
+    const { stdout } = spawnSync(program, ["version", "--client", "--short"], options);
+    versionsOnPath.set(PATH, stdout?.match(/v\d+\.\d+\.\d+/)?.[0]);
+  }
+  const ahead = minorNumber(versionsOnPath.get(PATH) ?? "") - minorNumber(talos);
+  return ahead === 0 || ahead === 1 ? program : undefined;
 }

@@ -42,6 +42,7 @@ import { checkLiveHazards } from "./live-hazards.ts";
 import { checkRemovedRouters, checkRouterLines } from "./network/router-lines.ts";
 import { checkInstallDisks } from "./nodes/install-disks.ts";
 import { checkJoiningControlPlanes } from "./nodes/joining-control-planes.ts";
+import { talosctlProblem } from "./nodes/missing-talosctl.ts";
 import { checkOfflineNodes } from "./nodes/offline-nodes.ts";
 import { checkRunningNodes } from "./nodes/running-nodes.ts";
 import { unsignedUpgradeProblems } from "./nodes/secure-boot.ts";
@@ -106,6 +107,10 @@ const planGuards = {
     isMocked()
       ? []
       : checkHostRequirements(run.apiContext.api, plan.shared, onlineNodes(plan.facts.nodes), deployed, guests),
+  talosctl: ({ plan }) => {
+    const problem = isMocked() ? undefined : talosctlProblem(plan.facts.release.talos);
+    return refusals(problem && `${problem.message}; ${problem.hint}`);
+  },
   "job-release": ({ plan, available }) => refusals(jobReleaseProblem(plan, available)),
   "unpaused-upgrade": ({ stack, plan, deployed, published }) =>
     checkUnpausedUpgrade(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic),
@@ -137,7 +142,7 @@ type Name = keyof typeof planGuards;
 
 const guardsOf: Record<RunKind, Name[]> = {
   up: Object.keys(planGuards) as Name[],
-  import: ["state", "conditions", "rehearsal", "canaries", "disks", "running-nodes", "charts"],
+  import: ["state", "conditions", "rehearsal", "canaries", "talosctl", "disks", "running-nodes", "charts"],
   destroy: ["state", "conditions"],
 };
 

@@ -37,6 +37,7 @@ export const remedies: Record<GuardName, string> = {
   hosts: "wait for the host, or choose another",
   "removed-vms": "mark the host as `offline`, or start the VM so that its node can identify it",
   "unfit-hosts": "fix the host as the message describes",
+  talosctl: "run `setup`, or put that version on the PATH",
   "job-release": "start a new run",
   "unpaused-upgrade": "first run `up` with the release that the nodes run",
   "offline-nodes": "repair or replace the node first",

@@ -203,6 +203,13 @@ describe("the guards of a cluster's plan", () => {
     return withHooks(() => checkUp({ ...plan, addons: [] }, deployed, { available: { releases, images: {} } }));
   }
 
+  testGuard("talosctl", /talosctl v1.99.0 is not installed.*put talosctl v1.99.0 on the PATH/, (isHarmful) => {
+    const { plan } = check({}, {});
+    const facts = { ...plan.facts, release: { ...plan.facts.release, ...(isHarmful && { talos: "v1.99.0" }) } };
+    const deployed = { ...deploy({}), talosconfig: () => "context: x" };
+    return withHooks(() => checkUp({ ...plan, facts, addons: [] }, deployed));
+  });
+
   testGuard("job-release", /another version of release .* start a new run/, (isHarmful) =>
     upAfterShared("up", isHarmful ? { talos: "v1.13.10" } : {}),
   );

@@ -162,6 +162,19 @@ describe("set-up", () => {
       assert.deepEqual(readdirSync(path.join(folder, ".orrery/tools/talosctl")), ["v1.14.1-lab"]);
     });
 
+    it("is also built if only an earlier form of the configuration could be generated", async () => {
+      const installed = path.join(folder, ".orrery/tools/talosctl");
+      mkdirSync(path.join(installed, "v1.13.9"), { recursive: true });
+      writeFileSync(path.join(installed, "v1.13.9/talosctl"), "");
+      const afterSetUp = async (talos: string) => {
+        writeFileSync(path.join(folder, "Pulumi.shared.yaml"), `talos: ${talos}\n`);
+        await planTalosctl(env, [folder], true)[0]?.run(() => {}, never);
+        return readdirSync(installed);
+      };
+      assert.deepEqual(await afterSetUp("v1.13.99"), ["v1.13.9"]);
+      assert.deepEqual(await afterSetUp("v1.99.0"), ["v1.13.9", "v1.14.1-lab"]);
+    });
+
     it("has only a part of the commands if it must be built, and is not used for real nodes", async () => {
       await planTalosctl(env, [exampleFolder], true)[0]?.run(() => {}, never);
       const built = path.join(folder, ".orrery/tools/talosctl/v1.14.1-lab/talosctl");
