@@ -291,7 +291,7 @@ export const clusterSchema = z.strictObject({
    * volumes are unreadable. @default none
    */
   allowDataLoss: z.array(z.string()).default([]),
-  /** Known risks that you accept, by the name that [an open decision](guards.md#open-decisions) prints: `CVE-2026-54917: true`. @default none */
+  /** Known risks that you accept, by [the key](guards.md#accepted-risks) that a refusal prints: `CVE-2026-54917: true`. @default none */
   acceptRisks: z.record(z.string(), z.boolean()).optional(),
   /**
    * Add-ons that can take over Helm releases and objects which [another tool has installed](import.md#software-that-already-runs),

@@ -1,8 +1,7 @@
 /** The settings of stack files that weaken or override a guard. Pure functions. */
-import { type ClusterConfig, clusterSchema } from "./cluster.ts";
+import type { ClusterConfig } from "./cluster.ts";
 import { valueAt } from "./schema-tree.ts";
 import { hasOwnNodes, type SharedConfig } from "./shared.ts";
-import { soakMs } from "./soak.ts";
 
 export interface Override {
   /** Path in the stack file: `rollout.requireReady`. */
@@ -21,6 +20,8 @@ type Setting = Pick<Override, "setting" | "value">;
 export interface GuardSettings {
   overrides: Setting[];
   optionalGuards: Setting[];
+  /** Keys of `acceptRisks` for one change, which this `up` may not have completed. @default none */
+  pendingRisks?: string[];
 }
 
 type StackConfig = ClusterConfig | SharedConfig;
@@ -62,27 +63,7 @@ const overrides: Rule[] = [
   { paths: ofRollouts("storageChecks"), applies: isFalse, allows: "reboots while Ceph or Longhorn lacks copies" },
   { paths: ofRollouts("overrideBudgets"), allows: "the deletion of pods despite their disruption budget" },
   { paths: ofRollouts("trustedVolumeDrivers"), allows: "the removal of a node without a check of these volumes" },
-  {
-    paths: ["rollout.workersAtOnce"],
-    applies: (count) => Number(count) > 1,
-    allows: "changes to this many workers at the same time",
-  },
   { paths: ["overrides.*.offline", "metal.*.offline"], allows: "changes to the other nodes while this one is down" },
-  { paths: ["controlPlanes.allowEvenCount"], allows: "an even number of control plane nodes" },
-  {
-    paths: ["nodes", "controlPlanes", "workers.*", "overrides.*"].map((nodes) => `${nodes}.ha.replicated`),
-    allows: "high availability with disks on a local storage",
-  },
-  {
-    paths: ["soak"],
-    applies: (soak) => soakMs(String(soak)) < soakMs(clusterSchema.shape.soak.parse(undefined)),
-    allows: "an upgrade before the default soak time has passed",
-  },
-  {
-    paths: ofAddons("chart.version"),
-    applies: (_, config) => "after" in config && config.after !== undefined,
-    allows: "a chart version that the cluster in `after` has not run",
-  },
   { paths: ofAddons("chart.allowFrom"), allows: "the chart to skip a minor version or go back" },
   { paths: ofAddons("chart.allowBreaking"), allows: "a chart version that is known to break the add-on" },
   {
@@ -93,7 +74,6 @@ const overrides: Rule[] = [
     paths: ["downstream.proxmox.allowMixedImageStorage"],
     allows: "Cluster API's token to read and delete everything on the image storage",
   },
-  { paths: ["downstream.wait"], applies: isFalse, allows: "a successful `up` before downstream clusters are ready" },
   {
     paths: ["downstream.firewall"],
     applies: (value, _, shared) => value === false && shared?.firewall.enabled !== false,
@@ -163,8 +143,11 @@ export function guardSettingsOf(config: StackConfig, shared?: SharedConfig): Gua
   return { overrides: settingsOf(overrides), optionalGuards: settingsOf(optionalGuards) };
 }
 
-export function describeOverride({ setting, value, allows, isNew }: Override): string {
-  return `\`${setting}: ${value}\`${isNew ? " (new)" : ""} allows ${allows}`;
+/** Returns the lines for a reader. They omit the accepted risks that are deployed, which are meant to stay. */
+export function describeOverrides(list: readonly Override[] = []): string[] {
+  return list
+    .filter(({ setting, isNew }) => isNew !== false || !setting.startsWith("acceptRisks."))
+    .map(({ setting, value, allows, isNew }) => `\`${setting}: ${value}\`${isNew ? " (new)" : ""} allows ${allows}`);
 }
 
 function matches(rules: Rule[], config: StackConfig, shared?: SharedConfig): Override[] {

@@ -70,6 +70,11 @@ export function describeAnswer(answer: Answer): string {
   return `set ${edits.join(", and ")}${answer.note ? ` (${answer.note})` : ""}`;
 }
 
+/** Returns the edit that adds keys to `acceptRisks`, as part of a sentence. */
+export function describeAcceptance(...keys: string[]): string {
+  return describeAnswer({ set: Object.fromEntries(keys.map((key) => [`acceptRisks.${key}`, true])) });
+}
+
 type Setting = [path: string[], value: unknown];
 
 function pathsOf({ set }: Answer): Setting[] {

@@ -1,5 +1,6 @@
 /** Argo CD and Flux upgrade an add-on as soon as the user pushes the rendered files, so `render` takes the backup. */
 import { orrery, settingsPlace } from "../../config/command-name.ts";
+import { describeAcceptance } from "../../model/answers.ts";
 import { imageSteps } from "../../stacks/charts/image-steps.ts";
 import { dataName, plannedUpgradedData, upgradeRisk } from "../../stacks/guards/backups/upgraded-data.ts";
 import { objectsIn } from "./removed-files.ts";
@@ -36,9 +37,9 @@ export async function backUpBeforeRender(
   if (seen?.isKnown) return seen.value;
   const open = plannedUpgradedData(plan, before).filter((data) => !config.acceptRisks?.[upgradeRisk(data)]);
   if (open.length === 0) return undefined;
-  const lines = open.map((data) => `\`acceptRisks.${upgradeRisk(data)}: true\``).join(" and ");
+  const accept = describeAcceptance(...open.map(upgradeRisk));
   return (
     `cannot back up ${open.map(dataName).join(", ")} before an upgrade that cannot be undone (${seen?.reason ?? "the state cannot be read"}); ` +
-    `render with access to the state, or run ${orrery(`backup ${facts.name}`)} there, and set ${lines} in ${settingsPlace()}`
+    `render with access to the state, or run ${orrery(`backup ${facts.name}`)} there, and ${accept} in ${settingsPlace()}`
   );
 }

@@ -1,7 +1,7 @@
 /** Selects from the preview of a stack what a reviewer must know. */
 
 import { splitResourceName } from "../../catalogue/delivery/object-names.ts";
-import { describeOverride } from "../../config/overrides.ts";
+import { describeOverrides } from "../../config/overrides.ts";
 import { describeChange, type EffectKind, type PlannedChange } from "../../model/effects.ts";
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf, isPartOf, nameOf, typeOf } from "../../model/urn.ts";
@@ -73,7 +73,7 @@ export function reviewOf(outcome: StackOutcome): StackReview {
       ...newChartVersions(comparison).flatMap(({ key, text }) => (key.includes("/") ? text : [])),
     ],
     downstream: [...newClusters.map((name) => `${name}: new`), ...sorted(textsOf("new-machine"))],
-    overrides: (outcome.overrides ?? []).map(describeOverride),
+    overrides: describeOverrides(outcome.overrides),
     warnings: warningsOf(outcome),
   };
 }

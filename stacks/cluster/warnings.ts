@@ -77,6 +77,7 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...(plan.imageWarnings ?? []),
     ...(plan.nameWarnings ?? []),
     ...(plan.folderWarnings ?? []),
+    ...(plan.riskWarnings ?? []),
     ...nameServerWarnings(plan),
     ...ineffectiveLabels(config, catalogue()).map(describe),
     ...bucketRegionWarnings(config),

@@ -4,6 +4,7 @@ import { type GuardSettings, guardSettingsOf, overridesIn } from "../../config/o
 import { sendReport } from "../../operations/hooks/hooks.ts";
 import { previewRecord } from "../../operations/hooks/preview-record.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
+import { pendingRisks } from "../plan/guards/one-run-risks.ts";
 import { storedGuardSettings } from "../read/guard-settings.ts";
 
 /** Lists the overrides in a preview of plain Pulumi, and returns the settings that `up` must store. */
@@ -14,7 +15,8 @@ export function reportOverrides(
 ): GuardSettings {
   const stored = storedGuardSettings(Object.values(state));
   previewRecord()?.overrides.push(...overridesIn(config, stored, shared));
-  const settings = guardSettingsOf(config, shared);
+  const pending = "id" in config ? pendingRisks(config) : [];
+  const settings = { ...guardSettingsOf(config, shared), ...(pending.length > 0 && { pendingRisks: pending }) };
   const before: GuardSettings = stored ?? { overrides: [], optionalGuards: [] };
   if (!isDeepStrictEqual(settings, before)) sendReport({ kind: "outdated-records" });
   return settings;

@@ -23,6 +23,8 @@ export interface ClusterPlan {
   nameWarnings?: string[];
   /** Warnings about add-ons that can already have their data on the system disk. @default none */
   folderWarnings?: string[];
+  /** Keys of `acceptRisks` that accept nothing. @default none */
+  riskWarnings?: string[];
   /** Harmful settings that the cluster already has, or whose state is unknown. @default none */
   tolerated?: (Problem & { onlyWarns?: true })[];
   /** Risks that the stack file neither fixes nor accepts. Only `up` waits for them. @default none */

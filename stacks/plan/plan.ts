@@ -33,6 +33,7 @@ import { downstreamMachineProblems } from "./guards/downstream/new-machines.ts";
 import { hazardsOf, splitHazards } from "./guards/hazards.ts";
 import { openDecisions } from "./guards/open-decisions.ts";
 import { checkAddonFolders } from "./guards/storage/addon-folders.ts";
+import { unusedRiskWarnings } from "./guards/unused-risks.ts";
 import { planNodeImages } from "./images/node-images.ts";
 import { planMachines } from "./machines.ts";
 import { netbootProblems } from "./netboot.ts";
@@ -147,7 +148,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const context = { facts, config, shared, requirements: machineRequirements(chosen), deployed: existing.deployed };
   const imageWarnings = planImages(draft, context);
   const addons = completeAddons(draft, context, chosen, (other) => planAlone(other, draft));
-  const { patchWarnings = [], patchDecisions = [] } =
+  const { patchWarnings = [], patchRisks = [] } =
     machines.addressProblems.length === 0 ? checkPatches(draft, context) : {};
   const downstream = planManagedClusters(
     { ...draft, config: readers.config },
@@ -167,17 +168,17 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const tolerated = checkHazards(draft, plan);
 
   const complete = { ...plan, ...(backups && { backups }), ...withoutEmpty({ tolerated }) };
-  const decisions = [
-    ...openDecisions(complete, draft.known, draft.existing.guests, site.clusters),
+  const decisionsOf = (planned: ClusterPlan): Decision[] => [
+    ...openDecisions(planned, draft.known, draft.existing.guests, site.clusters),
     ...readers.decisions,
-    ...patchDecisions,
-    ...folderDecisions,
-    ...sharedClaimDecisions(draft, plan),
+    ...patchRisks.flatMap(({ name, risk, fix }) => unlessAccepted(planned.config, name, risk, fix)),
   ];
+  const decisions = [...decisionsOf(complete), ...folderDecisions, ...sharedClaimDecisions(draft, plan)];
+  const riskWarnings = unusedRiskWarnings(draft, complete, decisionsOf);
 
   const reported = withoutRangeEffects(draft.problems, machines.addressProblems, config);
   return {
-    plan: { ...complete, ...withoutEmpty({ nameWarnings, folderWarnings, decisions }) },
+    plan: { ...complete, ...withoutEmpty({ nameWarnings, folderWarnings, riskWarnings, decisions }) },
     problems: locate(reported, file, clusterKey),
     refusedBy: reported.map((problem) => draft.guards.guardOf.get(problem)),
   };
@@ -204,15 +205,20 @@ function planAlone(stack: string, { site, shared }: Draft): ClusterPlan | undefi
   return checkCluster(stack, { shared, clusters: { [stack]: site.clusters[stack] as ClusterConfig } }).plan;
 }
 
+interface PatchRisk extends Omit<Decision, "accept"> {
+  /** Its key in `acceptRisks`. */
+  name: string;
+}
+
 /** Checks the machine configurations that the patches produce. */
-function checkPatches(draft: Draft, context: PatchContext): { patchWarnings: string[]; patchDecisions: Decision[] } {
+function checkPatches(draft: Draft, context: PatchContext): { patchWarnings: string[]; patchRisks: PatchRisk[] } {
   const { problems, warnings, risks = [] } = checkConfigurations(context, draft.problems);
   draft.problems.push(...problems);
-  const patchDecisions = risks.flatMap(({ risk = "", path, message, hint = "", needsNewNodes }) => {
+  const patchRisks = risks.map(({ risk = "", path, message, hint = "", needsNewNodes }) => {
     const fix = needsNewNodes ? `${hint}, and replace the nodes that already have it` : hint;
-    return unlessAccepted(draft.config, risk, `${path} ${message}`, fix);
+    return { name: risk, risk: `${path} ${message}`, fix };
   });
-  return { patchWarnings: warnings, patchDecisions };
+  return { patchWarnings: warnings, patchRisks };
 }
 
 /** Checks that the cluster can resolve the names that it uses. @returns warnings */

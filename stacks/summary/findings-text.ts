@@ -1,5 +1,5 @@
 /** Formats what the guards have decided about a stack, and its warnings. Each message appears once. */
-import { describeOverride } from "../../config/overrides.ts";
+import { describeOverrides } from "../../config/overrides.ts";
 import { errorOf } from "../../model/verdict.ts";
 import type { Plan } from "./plan.ts";
 
@@ -9,7 +9,7 @@ export function isRefused({ refusals = [] }: Plan): boolean {
 
 /** Returns the lines that follow the changes. The most serious ones are last, where a terminal still shows them. */
 export function findingLines(stack: Plan): string[] {
-  const overrides = (stack.overrides ?? []).map((override) => `    ${describeOverride(override)}`);
+  const overrides = describeOverrides(stack.overrides).map((line) => `    ${line}`);
   return [
     ...(overrides.length > 0 ? ["  overrides in force:", ...overrides] : []),
     ...[...labelsOf(stack)].flatMap(([text, label]) => (isInFailure(text, stack) ? [] : entry(label, text))),

@@ -1,4 +1,5 @@
 import { type GuardEntry, type GuardName, guardGroups, pushNeedsAnswer } from "../../model/guards.ts";
+import { riskKinds } from "../../stacks/plan/guards/risk-keys.ts";
 import { conditionsSections } from "./conditions-sections.ts";
 import { remedies } from "./guard-remedies.ts";
 import { guardSources } from "./guard-sources.ts";
@@ -10,7 +11,11 @@ const effectOnPreview = { warns: "warns", fails: "fails", ends: "aborts" };
 export function withGuardTables(page: string): string {
   const sources = guardSources();
   const tables = Object.entries(guardGroups).map(([name, group]) => [`guards-${name}`, table(group, sources)]);
-  return fillSections(page, { ...conditionsSections(), ...Object.fromEntries(tables) });
+  const risks = markdownTable(
+    ["key", "accepts that"],
+    riskKinds.map(({ key, accepts }) => [`\`${key}\``, accepts]),
+  );
+  return fillSections(page, { risks, ...conditionsSections(), ...Object.fromEntries(tables) });
 }
 
 function table(group: Record<string, GuardEntry>, sources: ReadonlyMap<string, string[]>): string {

@@ -7,6 +7,7 @@ import { changesSource, engineObjects, sourceOf } from "../../../catalogue/deliv
 import { stackFileCommand } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import { sha256 } from "../../../machines/tools/checksums.ts";
+import { describeAcceptance } from "../../../model/answers.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { type Finding, finding } from "../../../model/findings.ts";
 import { joinTruncated } from "../../../model/truncate-list.ts";
@@ -19,6 +20,8 @@ import {
 } from "../../../operations/observed/gitops-objects.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import type { ClusterPlan } from "../../plan/cluster-plan.ts";
+import { missingConsent } from "../../plan/guards/one-run-risks.ts";
+import { storedGuardSettings } from "../../read/guard-settings.ts";
 
 /** Kinds whose deletion can delete data, directly or through the objects that they manage. */
 const withData =
@@ -32,14 +35,14 @@ export async function checkRepositoryMove(
 ): Promise<Finding[]> {
   if (!changesSource({ addons }, deployed)) return [];
   const objects = engineObjects(addons);
-  // The name only accepts this location, so that a later move is checked again.
-  const risk = `move-${sha256(objects.map(sourceOf).join()).slice(0, 8)}`;
+  const name = `move-${sha256(objects.map(sourceOf).join()).slice(0, 8)}`;
+  const risk = missingConsent(name, config, storedGuardSettings(deployed.resources?.() ?? []));
   const kubeconfig = deployed.kubeconfig?.();
-  if (kubeconfig === undefined || config.acceptRisks?.[risk]) return [];
+  if (kubeconfig === undefined || risk === undefined) return [];
   const push = `then run ${stackFileCommand(`up ${hintedStack(facts.name)} --push`)}, which checks them`;
   const wayOut = copied
-    ? `the old repository cannot be read, so copy all files of the cluster there; if Helm or Kustomize generates these objects, compare the files yourself, and set acceptRisks.${risk} to true`
-    : `copy all files of the cluster there, ${push}, or set acceptRisks.${risk} to true`;
+    ? `the old repository cannot be read, so copy all files of the cluster there; if Helm or Kustomize generates these objects, compare the files yourself, and ${describeAcceptance(risk)}`
+    : `copy all files of the cluster there, ${push}, or ${describeAcceptance(risk)}`;
   const seen = await observe(() => gitReaders(kubeconfig, enginesWithGit(addons)));
   if (!seen.isKnown) return [finding.unknown(`the repository changes, and ${seen.reason}; ${wayOut}`)];
   const own = objects.map(({ kind, metadata }) => `${kind} ${metadata.namespace}/${metadata.name}`);

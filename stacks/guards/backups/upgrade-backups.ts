@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { settingsPlace } from "../../../config/command-name.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
+import { describeAcceptance } from "../../../model/answers.ts";
 import { requireCredential } from "../../../model/credentials.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
@@ -52,7 +53,7 @@ export async function backUpBeforeUpgrades(plan: ChartsPlan, before: Objects, ru
   const open = failures.filter(({ risk }) => !plan.config.acceptRisks?.[risk]);
   if (open.length > 0 && !confirm) {
     const refusal = ({ risk, text }: (typeof open)[number]): string =>
-      `${text}; fix that and try again, or set \`acceptRisks.${risk}: true\` in ${settingsPlace()} to upgrade without it`;
+      `${text}; fix that and try again, or ${describeAcceptance(risk)} in ${settingsPlace()} to upgrade without it`;
     const problem = open.map(refusal).join("\n");
     if (run.refuse) return run.refuse(problem);
     throw new pulumi.RunError(problem);

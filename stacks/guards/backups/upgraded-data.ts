@@ -14,14 +14,14 @@ export function upgradedData(
   plan: ChartsPlan,
   before: Objects,
   outputs: Readonly<Record<string, unknown>>,
-): (ChartId & { items: BackupItem[] })[] {
-  return imageSteps(plan, before).flatMap(({ addon, cluster, isUpgrade }) => {
+): (ChartId & { to: string; items: BackupItem[] })[] {
+  return imageSteps(plan, before).flatMap(({ addon, cluster, to, isUpgrade }) => {
     const addons = cluster ? plan.downstream?.addons[cluster] : plan.addons;
     const namespace = addons?.find(({ name }) => name === addon)?.namespace.name;
     const items = (backupsIn(outputs, cluster)?.items ?? []).filter(
       (item) => item.addon === addon || (item.kind === "volume" && item.namespace === namespace),
     );
-    return isUpgrade && items.length > 0 ? { addon, cluster, items } : [];
+    return isUpgrade && items.length > 0 ? { addon, cluster, to, items } : [];
   });
 }
 
@@ -35,7 +35,7 @@ export function dataName({ cluster, addon }: ChartId): string {
   return cluster ? `${cluster}/${addon}` : addon;
 }
 
-/** Returns the key in `acceptRisks` that allows the upgrade without a new backup. */
-export function upgradeRisk(data: ChartId): string {
-  return `upgrade-without-backup-${dataName(data)}`;
+/** Returns the key in `acceptRisks` that allows the upgrade to this minor version without a new backup, and no later one. */
+export function upgradeRisk(data: ChartId & { to: string }): string {
+  return ["upgrade-without-backup", dataName(data), ...(data.to.match(/\d+/g) ?? []).slice(0, 2)].join("-");
 }

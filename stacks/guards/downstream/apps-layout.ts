@@ -3,6 +3,7 @@
  * asks Argo CD whether there is one. An agent copies its Applications to the management cluster.
  */
 import { valueAt } from "../../../config/schema-tree.ts";
+import { describeAcceptance } from "../../../model/answers.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import type { LiveFacts } from "../../../operations/guards/live-facts.ts";
 import { known, type Observation } from "../../../operations/observed/observation.ts";
@@ -10,9 +11,9 @@ import { type Objects, objectsOfAddon } from "../../charts/delivered-addons.ts";
 import type { ClusterPlan } from "../../plan/cluster-plan.ts";
 import { appsLayoutOf, appsOf } from "../../plan/downstream/implied-addons.ts";
 import type { Hazard } from "../../plan/guards/hazards.ts";
+import { layoutRisk, missingConsent } from "../../plan/guards/one-run-risks.ts";
 import { deliveredIn } from "../../read/delivered.ts";
-
-const riskOf = (cluster: string): string => `kustomization-${cluster}`;
+import { storedGuardSettings } from "../../read/guard-settings.ts";
 
 /** @param inGit the objects of the last rendering, which the state lacks. @default it has them all */
 export async function appsLayoutHazards(
@@ -22,11 +23,13 @@ export async function appsLayoutHazards(
   inGit?: Objects,
 ): Promise<Observation<Hazard[]>> {
   if (!downstream) return known([]);
+  const stored = storedGuardSettings(deployed.resources?.() ?? []);
+  const riskOf = (cluster: string) => missingConsent(layoutRisk(cluster), { acceptRisks }, stored);
   const switching = Object.entries(downstream.clusters).filter(
     ([name, cluster]) =>
       appsOf(cluster, downstream) &&
       appsLayoutOf(cluster, downstream) === "workloads" &&
-      !acceptRisks?.[riskOf(name)] &&
+      riskOf(name) !== undefined &&
       hasSingleApplication(name, [...deliveredIn(deployed)(), ...(inGit ?? [])]),
   );
   if (switching.length === 0) return known([]);
@@ -39,7 +42,7 @@ export async function appsLayoutHazards(
       const problem = {
         path: appsLayout ? `downstream.clusters.${name}.appsLayout` : "downstream.appsLayout",
         message: `would make Argo CD ignore the kustomization.yaml of clusters/${name}, and apply the workloads without its namespace, patches and images`,
-        hint: `move everything but its list of resources into the workloads, push that, and set acceptRisks.${riskOf(name)} to true`,
+        hint: `move everything but its list of resources into the workloads, push that, and ${describeAcceptance(riskOf(name) ?? "")}`,
       };
       return { problem, isNew: true };
     }),

@@ -40,7 +40,7 @@ describe("a cluster whose add-ons only Git manages", function () {
   it("only follows another branch once that has its files", async () => {
     site.edit("x", (config) => Object.assign(config.addons.argocd.settings.repository, { revision: "deployed" }));
     const { failure } = (await site.run("up x --only")).stacks[0];
-    assert.match(String(failure?.causes[0].message), /deletes the .*Application reloader.*acceptRisks\.move-/);
+    assert.match(String(failure?.causes[0].message), /deletes the .*Application reloader.*`move-\w+: true` under/);
     await assert.rejects(push(), /Application reloader.*first copy all files/);
     execFileSync("git", ["--git-dir", repository, "branch", "deployed", "HEAD"]);
     assert.deepEqual(await push(), []);

@@ -82,11 +82,12 @@ describe("the backup before an upgrade of OpenBAO", () => {
     const ask = async (lines: string[]) => !/no new backup.*openbao/.test(lines.join());
     const { result } = await up(later(2), { faults: failing, ask });
     assert.deepEqual([result, runs(later(2))], ["skipped", false]);
-    const refusal = /no new backup .*no answer.*`acceptRisks\.upgrade-without-backup-openbao: true`/s;
+    const key = `upgrade-without-backup-openbao-${later(2).split(".", 2).join("-")}`;
+    const refusal = new RegExp(`no new backup .*no answer.*\`${key}: true\` under`, "s");
     assert.match(JSON.stringify((await up(later(2), { faults: failing })).failure), refusal);
     await assert.rejects(plainUp(later(2), failing), refusal);
     assert.equal(runs(later(2)), false);
-    site.edit("luna", (config) => Object.assign(config, { acceptRisks: { "upgrade-without-backup-openbao": true } }));
+    site.edit("luna", (config) => Object.assign(config, { acceptRisks: { [key]: true } }));
     assert.match(
       await plainUp(later(2), failing),
       /no new backup before an upgrade that cannot be undone: .*no answer/,

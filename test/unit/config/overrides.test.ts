@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type ClusterConfig, clusterSchema, sharedSchema } from "../../../config/index.ts";
-import { guardSettingsOf, type Override, overridesIn } from "../../../config/overrides.ts";
+import { describeOverrides, guardSettingsOf, type Override, overridesIn } from "../../../config/overrides.ts";
 
 const cluster = (more: object = {}): ClusterConfig => clusterSchema.parse({ id: 102, release: "stable", ...more });
 const lines = (overrides: Override[]): string[] => overrides.map(({ setting, value }) => `${setting}: ${value}`);
@@ -53,16 +53,18 @@ describe("config/overrides", () => {
       "rollout.storageChecks: false",
       "rollout.overrideBudgets: shop/*",
       "rollout.trustedVolumeDrivers: *",
-      "rollout.workersAtOnce: 5",
       "overrides.lunawk01.offline: true",
-      "controlPlanes.allowEvenCount: true",
-      "controlPlanes.ha.replicated: true",
-      "soak: 90m",
-      "addons.proxmox-csi.chart.version: 1.2.3",
       "downstream.clusters.media.addons.longhorn.chart.allowFrom: 1.8.0",
-      "downstream.wait: false",
       "addons.proxmox-csi.settings.insecure: true",
     ]);
+  });
+
+  it("only describes an accepted risk until it is deployed", () => {
+    const config = cluster({ acceptRisks: { "exit-nodes": true }, adopt: ["a"] });
+    const described = (stored) => describeOverrides(overridesIn(config, stored)).map((line) => line.split("`")[1]);
+    for (const stored of [undefined, guardSettingsOf(cluster())])
+      assert.deepEqual(described(stored), ["acceptRisks.exit-nodes: true", "adopt: a"]);
+    assert.deepEqual(described(guardSettingsOf(config)), ["adopt: a"]);
   });
 
   it("finds a breaking chart version and a retired key", () => {

@@ -49,12 +49,14 @@ describe("the images of servers with data", () => {
       backUpBeforeRender({ ...site.plan("a"), earlier, backups: { items }, ...more }, states, assert.fail);
     assert.equal(await problem(), undefined);
     site.release({ defaults: "v1.5" });
-    assert.match(await problem(), /^cannot back up zitadel .*`acceptRisks.upgrade-without-backup-zitadel: true`/);
+    const [, key] = /^cannot back up zitadel .*`(upgrade-without-backup-zitadel-4-\d+): true`/.exec(await problem());
     assert.match(await problem({}, async () => ({ isKnown: false, reason: "locked" })), /zitadel .*\(locked\)/);
     assert.equal(await problem({ backups: undefined }), undefined);
     assert.equal(await problem({ unapplied: Object.keys(earlier) }), undefined);
-    cluster("argocd", { acceptRisks: { "upgrade-without-backup-zitadel": true } });
+    cluster("argocd", { acceptRisks: { [key]: true } });
     assert.equal(await problem(), undefined);
+    site.release({ defaults: "v1.5", imageTags: { zitadel: "v4.99.0" } });
+    assert.match(await problem(), /`upgrade-without-backup-zitadel-4-99: true`/);
   });
 
   it("get a backup of their data before an upgrade, and before nothing else", () => {

@@ -6,6 +6,7 @@ import { valueAt } from "../../../../config/schema-tree.ts";
 import type { Plain } from "../../../../machines/config/patches/stack-patches.ts";
 import { volumeSources } from "../../../../machines/config/planned-volumes.ts";
 import { settingsLayers } from "../../../../machines/nodes/node-settings.ts";
+import { describeAcceptance } from "../../../../model/answers.ts";
 import { type Decision, describeFix } from "../../../../model/decisions.ts";
 import { inUse, poolsOf } from "../../../../model/machine-groups.ts";
 import type { ClusterPlan } from "../../cluster-plan.ts";
@@ -37,7 +38,7 @@ export function checkAddonFolders(draft: Pick<Draft, "known" | "delivered" | "ex
         checked.folderDecisions.push(...unlessAccepted(plan.config, name, risk, found.fix));
         continue;
       }
-      const keep = describeFix({ set: { [`acceptRisks.${name}`]: true } });
+      const keep = describeAcceptance(name);
       const fix = found.movesFolder
         ? `to fix it, ${describeFix(found.fix)}; if it is already installed, copy its data and remove it first`
         : `if it has no data there yet, ${describeFix(found.fix)}`;

@@ -3,16 +3,24 @@ import { isDeepStrictEqual } from "node:util";
 import type { Release } from "../../../../config/index.ts";
 import type { Decision } from "../../../../model/decisions.ts";
 import { knownLeaks } from "../../../charts/advisory-warnings.ts";
+import { plannedCharts } from "../../../charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../../charts/rendered-addons.ts";
 import type { ClusterPlan } from "../../cluster-plan.ts";
 import { unlessAccepted } from "../accepted-risks.ts";
 
 export function leakDecisions(plan: ClusterPlan, deployed: object | undefined): Decision[] {
-  const { config, facts, shared } = plan;
-  const pinsOf = ({ defaults, charts = {}, imageTags = {} }: Partial<Release> = {}) => [defaults, charts, imageTags];
   // The fix can be in a release that the cluster still waits for.
-  const isWaiting = config.after && !isDeepStrictEqual(pinsOf(facts.release), pinsOf(shared.releases[config.release]));
-  return deployed && !isWaiting ? decisionsAbout(plan) : [];
+  return deployed && !waitsForRelease(plan) ? decisionsAbout(plan) : [];
+}
+
+/** Returns whether the stack files have versions that the plan does not have yet. */
+export function waitsForVersions(plan: ClusterPlan): boolean {
+  return waitsForRelease(plan) || plannedCharts(plan).some(({ source }) => source === "held");
+}
+
+function waitsForRelease({ config, facts, shared }: ClusterPlan): boolean {
+  const pinsOf = ({ defaults, charts = {}, imageTags = {} }: Partial<Release> = {}) => [defaults, charts, imageTags];
+  return Boolean(config.after) && !isDeepStrictEqual(pinsOf(facts.release), pinsOf(shared.releases[config.release]));
 }
 
 /** Covers the versions that a commit deploys. Only the state has the others. */

@@ -7,6 +7,7 @@ import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
 import { leftFilesProblem, missingFilesProblem, sharedFolderProblem } from "../../../../cli/render/push-target.ts";
 import { writePart } from "../../../../cli/render/write.ts";
 import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
+import { types } from "../../../../model/resource-types.ts";
 import { checkRepositoryMove } from "../../../../stacks/guards/addons/repository-move.ts";
 import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
@@ -131,7 +132,7 @@ describe("the place of a push", () => {
         writeAtomically(join(clone, "b/template.yaml"), "a: *missing");
         const refusal = await problem(engine);
         assert.match(refusal, /deletes the PersistentVolumeClaim orders unless.*old repository cannot be read/);
-        assert.equal(await problem(engine, { [/acceptRisks\.(\S+)/.exec(refusal)[1]]: true }), undefined);
+        assert.equal(await problem(engine, { [/`(move-\S+): true`/.exec(refusal)[1]]: true }), undefined);
         copy("b/orders.yaml", { namespace: "shop", name: "orders" });
         assert.equal(await problem(engine), undefined);
       });
@@ -221,7 +222,7 @@ describe("the place of a push", () => {
       assert.equal(await textsWith({}), "");
       assert.match(
         await textsWith({ layout: "folders" }),
-        /deletes the PersistentVolumeClaim orders unless.*move-[\da-f]{8} to/,
+        /deletes the PersistentVolumeClaim orders unless.*move-[\da-f]{8}: true/,
       );
     });
 
@@ -239,9 +240,16 @@ describe("the place of a push", () => {
     it("stays where it is, or moves to the one location that the stack file accepts", async () => {
       assert.deepEqual(await findingsOf({ takesOver: true }), []);
       const [{ text }] = await findingsOf({ revision: "next" });
-      const accepted = { [/acceptRisks\.(\S+)/.exec(text)[1]]: true };
+      const accepted = { [/`(move-\S+): true`/.exec(text)[1]]: true };
       assert.deepEqual(await findingsOf({ revision: "next" }, claim, accepted), []);
       assert.equal((await findingsOf({ revision: "other" }, claim, accepted)).length, 1);
+
+      // A successful `up` has recorded the key, and the cluster has moved back since.
+      const overrides = Object.keys(accepted).map((key) => ({ setting: `acceptRisks.${key}`, value: "true" }));
+      const record = { type: types.deletionGuard, outputs: { settingsOfGuards: { overrides } } };
+      const deployed = { ...deployedWith({}), resources: () => [...deployedWith({}).resources(), record] };
+      const plan = { facts, config: { acceptRisks: accepted }, addons: addonsWith({ revision: "next" }) };
+      assert.match((await checkRepositoryMove(plan, deployed))[0].text, /`move-\w+-run2: true`/);
     });
   });
 

@@ -36,7 +36,7 @@ for (const apps of ["push", "agent"]) {
       return planCluster("sol", { shared, clusters: { sol } });
     };
     const running = (name, sourceType) => known([{ metadata: { name }, status: { sourceType } }]);
-    const refusal = /^refusal .*media.appsLayout.*kustomization.yaml.*acceptRisks.kustomization-media to true/s;
+    const refusal = /^refusal .*media.appsLayout.*kustomization.yaml.*`kustomization-media: true` under `acceptRisks`/s;
     for (const [title, { from = "single", to = "workloads", accepted, found }, expected] of [
       ["is refused with a kustomization", { found: running("media-apps", "Kustomize") }, refusal],
       ["passes with the line of the hint", { accepted: { "kustomization-media": true } }, /^$/],
