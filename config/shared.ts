@@ -167,8 +167,8 @@ const storageSchema = z.strictObject({
    * mount the same export, give each its own directory. @default false
    */
   shared: z.boolean().default(false),
-  /** Content types of the storage in Proxmox VE. */
-  content: z.array(z.enum(["images", "iso", "import", "snippets"])).min(1),
+  /** Content types of the storage in Proxmox VE. Orrery uses `images` for VM disks, which includes `vm-vol`, and `iso` for boot images. */
+  content: z.array(z.enum(["images", "iso", "import", "snippets", "backup", "rootdir", "vztmpl"])).min(1),
 });
 
 const pciMapSchema = z.strictObject({

@@ -18,10 +18,18 @@ export function addressInRange(cidr: string, number: number): string {
 }
 
 function calculate(cidr: string, number: number): string {
-  const range = parseRange(cidr);
-  const index = Number(range.family === "ipv6" ? `0x${number}` : number);
-  if (range.first + BigInt(index) > range.last) throw new RangeError(`${cidr} has no address number ${number}`);
-  return nthAddress(range, index);
+  if (!canHoldNumber(cidr, number)) throw new RangeError(`${cidr} has no address number ${number}`);
+  return nthAddress(parseRange(cidr), indexIn(cidr, number));
+}
+
+/** Returns whether a range is large enough for {@link addressInRange}. */
+export function canHoldNumber(cidr: string, number: number): boolean {
+  const { first, last } = parseRange(cidr);
+  return first + BigInt(indexIn(cidr, number)) <= last;
+}
+
+function indexIn(cidr: string, number: number): number {
+  return Number(parseRange(cidr).family === "ipv6" ? `0x${number}` : number);
 }
 
 /** Adds the prefix length of the address's node subnet: `fd00:101::11/64`. */

@@ -4,6 +4,7 @@
  */
 import type { ClusterConfig, MetalNode } from "../../config/index.ts";
 import { type Problem, problemIf, uniqueByPath } from "../../config/problems.ts";
+import { addressInRange, canHoldNumber } from "../../model/addressing.ts";
 import type { Deployed, NodePlan } from "../../model/facts.ts";
 import { shortName } from "../../model/node-names.ts";
 import { quorumProblems } from "./control-plane-count.ts";
@@ -37,7 +38,7 @@ export function planMembers(
     .map((member) => withKubernetesName(withOwnName(member, config), config, deployed))
     .sort((a, b) => a.suffix - b.suffix || a.name.localeCompare(b.name));
   problems.push(
-    ...rangeProblems(members),
+    ...rangeProblems(members, config),
     ...duplicateProblems(members.filter(inRange)),
     ...quorumProblems(members, config),
   );
@@ -170,18 +171,39 @@ export function rangeOf(role: Member["role"]) {
   return role === "controlplane" ? controlPlaneRange : workerRange;
 }
 
-function rangeProblems(members: Member[]): Problem[] {
-  const problems = members.flatMap((member) => {
-    const { first, last } = rangeOf(member.role);
-    return problemIf(!inRange(member), {
-      path: member.path,
-      value: member.suffix,
-      message: `suffix ${member.suffix} is outside the range of ${member.role === "controlplane" ? "control plane nodes" : "workers"}`,
-      allowed: `${first} to ${last}`,
+function rangeProblems(members: Member[], config: ClusterConfig): Problem[] {
+  const taken = new Set(members.map(({ suffix }) => suffix));
+  const problems = members
+    .filter((member) => !inRange(member))
+    .map((member): Problem => {
+      const { first, last } = rangeOf(member.role);
+      const free = Array.from({ length: last - first + 1 }, (_, index) => first + index).find(
+        (each) => !taken.has(each),
+      );
+      if (free !== undefined) taken.add(free);
+      const hint = free === undefined ? undefined : addressHint(member, free, config);
+      return {
+        path: member.path,
+        value: member.suffix,
+        message: `suffix ${member.suffix} is outside the range of ${member.role === "controlplane" ? "control plane nodes" : "workers"}`,
+        allowed: `${first} to ${last}`,
+        ...(hint && { hint }),
+      };
     });
-  });
   // A count that is too large is reported once, not for every node.
   return uniqueByPath(problems);
+}
+
+/** On an existing network, users choose the suffix that matches a machine's address. */
+function addressHint({ suffix, path, metal }: Member, free: number, { network }: ClusterConfig): string | undefined {
+  if (network.mode !== "external" || path.endsWith(".count") || suffix < 1) return undefined;
+  const start = `a suffix doesn't have to match the address: use ${free}`;
+  if (metal?.addresses) return start;
+  const addresses = network.nodeSubnets
+    .filter((cidr) => canHoldNumber(cidr, suffix))
+    .map((cidr) => JSON.stringify(addressInRange(cidr, suffix)));
+  if (addresses.length === 0) return undefined;
+  return `${start}, and set \`addresses: [${addresses.join(", ")}]\` for the node${metal ? "" : " in overrides"}`;
 }
 
 function duplicateProblems(members: Member[]): Problem[] {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { planNodes } from "../../../../machines/nodes/node-plan.ts";
+import { externalNetwork } from "../../../support/site.ts";
 import { addressPlan, clusterConfig, shared } from "../fixtures.ts";
 
 function plan(value: Record<string, unknown> = {}, name = "sol") {
@@ -17,6 +18,19 @@ function nodeOf(value: Record<string, unknown>, name: string) {
 }
 
 describe("node plan", () => {
+  it("says how a control plane node keeps an address outside the range of its suffixes, and accepts that", () => {
+    const value = { network: externalNetwork, controlPlanes: { suffixes: [11, 12, 21] }, workers: {} };
+    assert.deepEqual(
+      plan(value).problems.map(({ hint }) => hint),
+      [
+        'a suffix doesn\'t have to match the address: use 13, and set `addresses: ["192.168.1.21"]` for the node in overrides',
+      ],
+    );
+    const overrides = { solcp03: { addresses: ["192.168.1.21"] } };
+    const fixed = { ...value, controlPlanes: { suffixes: [11, 12, 13] }, overrides };
+    assert.deepEqual(nodeOf(fixed, "solcp03").addresses, ["192.168.1.21"]);
+  });
+
   it("plans the default nodes completely", () => {
     const { nodes, problems } = plan();
     assert.deepEqual(problems, []);
