@@ -44,6 +44,11 @@ function uses({ name, namespace, objects }: AddonPlan, item: BackupItem): boolea
   return [namespace.name, ...objects.map(({ metadata }) => metadata.namespace)].includes(item.namespace);
 }
 
+/** Returns whether an add-on can create an item: one in its namespace, or one that applies whatever Git has. */
+export function canBeCreatedBy(addons: readonly AddonPlan[], item: BackupItem): boolean {
+  return addons.some((addon) => uses(addon, item) || deliveryAddons.includes(addon.name));
+}
+
 /** Returns the names of the add-ons that wait until an item is restored. The contents of charts are not known. */
 export function waitingFor(item: BackupItem, addons: readonly AddonPlan[]): string[] {
   const needed = withDependencies(neededFor(item, addons), addons);

@@ -9,7 +9,14 @@ import { doubtProblem, latestWithRival } from "../../operations/backup/data/doub
 import { unrelatedWarning } from "../../operations/backup/data/folders.ts";
 import { linesOf, linesText, twoWritersHint } from "../../operations/backup/data/lines.ts";
 import { methodOf } from "../../operations/backup/data/methods.ts";
-import { backupsIn, type DataBackups, dataOwner, dataPassword, itemId } from "../../operations/backup/data/record.ts";
+import {
+  backupsIn,
+  commandToRestore,
+  type DataBackups,
+  dataOwner,
+  dataPassword,
+  itemId,
+} from "../../operations/backup/data/record.ts";
 import type { BackupItem, RestorePoint } from "../../operations/backup/data/types.ts";
 import { earlierPasswordsIn } from "../../operations/backup/earlier-keys.ts";
 import type { Store } from "../../operations/backup/store.ts";
@@ -111,12 +118,19 @@ export async function dataStatus(
   listed: ItemsInBucket | undefined,
   nowMs: number,
 ): Promise<DataStatus> {
+  const seen = coverage ? observe(() => coverage) : { isKnown: false as const, reason: "Kubernetes does not answer" };
+  const emptyAt = async (item: BackupItem): Promise<string | undefined> => {
+    const live = await seen;
+    return live.isKnown ? live.value.find((each) => itemId(each) === itemId(item))?.emptyAt : undefined;
+  };
   const [live, ...stored] = await Promise.all([
-    coverage ? observe(() => coverage) : { isKnown: false as const, reason: "Kubernetes does not answer" },
-    ...(listed?.items.filter(({ kind }) => kind !== "secret").map((item) => inBucket(item, listed, nowMs)) ?? []),
+    seen,
+    ...(listed?.items
+      .filter(({ kind }) => kind !== "secret")
+      .map((item) => inBucket(item, listed, nowMs, emptyAt(item))) ?? []),
   ]);
   const others = new Map(stored.map((item) => [itemId(item), item]));
-  const items = (live.isKnown ? live.value : []).map(({ lastBackup, problem, ...place }): ItemStatus => {
+  const items = (live.isKnown ? live.value : []).map(({ lastBackup, problem, emptyAt: _, ...place }): ItemStatus => {
     const failure = problem && { problem: `${itemId(place)}: ${problem}` };
     const own = others.get(itemId(place));
     if (others.delete(itemId(place)) && own && listed) {
@@ -138,8 +152,9 @@ export async function dataStatus(
   };
 }
 
-/** `3 hours old`, `none` or `unknown` */
-export function itemText({ backup, newest, partOf }: ItemStatus): string {
+/** `3 hours old`, `none`, `none (no data)` or `unknown` */
+export function itemText({ backup, newest, partOf, hasNoData }: ItemStatus): string {
+  if (backup === "none" && hasNoData && !partOf) return "none (no data)";
   return `${newest ? `${ageText(newest.ageSeconds)} old` : backup}${partOf ? ` (part of ${partOf})` : ""}`;
 }
 
@@ -147,6 +162,7 @@ async function inBucket(
   item: BackupItem,
   { stack, pointsOf, maxAgeHours }: ItemsInBucket,
   nowMs: number,
+  emptyAt: Promise<string | undefined>,
 ): Promise<ItemStatus> {
   const { kind, namespace, name } = item;
   const points = await observe(() => pointsOf(item));
@@ -163,6 +179,12 @@ async function inBucket(
   const reason = backupHint(stack);
   if (last?.isIncomplete) return { ...status, problem: `the last backup of ${itemId(item)} lacks files; ${reason}` };
   if (status.newest && status.newest.ageSeconds <= maxAgeHours * 3600) return status;
+  // VolSync saves no snapshot of an empty volume, so another `backup` would not help.
+  if (nowMs - Date.parse((await emptyAt) ?? "") <= maxAgeHours * 3_600_000) {
+    if (!latest) return status;
+    const restore = `to get its files back, run \`${commandToRestore(stack, item, latest.id)}\``;
+    return { ...status, problem: `${itemId(item)} is empty, and its last backup is ${itemText(status)}; ${restore}` };
+  }
   const problem = latest
     ? `the last backup of ${itemId(item)} is ${itemText(status)}`
     : `${itemId(item)} has no backup yet`;

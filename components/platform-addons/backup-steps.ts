@@ -5,6 +5,7 @@
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import {
+  canBeCreatedBy,
   deliveryAddons,
   independentOf,
   neededFor,
@@ -34,6 +35,8 @@ export interface BackupStepsArgs extends BackupHooksArgs {
   isRefreshed: boolean;
   /** Whether the caller reports those items, so that only new ones change the schedule. @default false */
   comparesData?: boolean;
+  /** Whether `downstream.apps` deploys applications from Git, which can create any item. @default false */
+  hasGitApps?: boolean;
 }
 
 /** The parts of the platform that the steps depend on. */
@@ -172,10 +175,11 @@ export class BackupSteps {
     const command = orrery(`up ${pulumi.getStack()}`);
     const ask = liveQuery({}, async (config: string, uid: string) => {
       const waits = this.platform.awaitsItems && uid !== scheduled?.clusterUid && !pulumi.runtime.isDryRun();
+      const awaited = items.filter((item) => this.args.hasGitApps || canBeCreatedBy(this.args.addons, item));
       const found = await observe(async () => {
         const own = downstream ? await readKubeconfig(config, downstream.name) : config;
         return withClusterAccess(own, {}, ({ kubectl }) =>
-          waits ? awaitedItems(items, kubectl, hookLog("info")) : presentItems(items, kubectl),
+          waits ? awaitedItems(items, kubectl, hookLog("info"), awaited) : presentItems(items, kubectl),
         );
       });
       if (!found.isKnown) {

@@ -6,6 +6,7 @@ import { dataAccess, dataPassword } from "../../operations/backup/data/record.ts
 import { deployedSteps } from "../../operations/backup/data/step-record.ts";
 import { earlierPasswordsIn } from "../../operations/backup/earlier-keys.ts";
 import type { StoreAccess } from "../../operations/backup/store.ts";
+import { appsOf } from "../plan/downstream/implied-addons.ts";
 import { backupStoreOf, downstreamBackupKeys } from "./backup-store.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
@@ -26,6 +27,8 @@ export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: Downs
   if (!backups?.items.length && steps.length === 0) return undefined;
   const store = backupStoreOf(plan) ?? pulumi.output({} as StoreAccess);
   const secret = child && downstreamBackupKeys(plan)[child.name];
+  const { downstream } = plan.config;
+  const own = child && downstream?.clusters[child.name];
   return {
     // Ending the backups of the last items needs neither a schedule nor the bucket.
     backups: backups ?? { items: [], schedule: "", keepDays: 0, keepAtLeast: 0, maxAgeHours: 0 },
@@ -37,6 +40,7 @@ export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: Downs
     kubeconfig: talos.kubeconfig,
     ...(child && { downstream: { name: child.name, management: facts.name } }),
     addons: child ? (plan.downstream?.addons[child.name] ?? []) : plan.addons,
+    hasGitApps: downstream && own && appsOf(own, downstream) !== "none",
     deployed: deployedStack,
     scheduled,
     lastUid: steps[0]?.clusterUid ?? "",

@@ -23,6 +23,8 @@ export interface Coverage {
   partOf?: string;
   /** True for a volume that is empty, is not provisioned yet, or ends with its pod. @default false */
   hasNoData?: true;
+  /** Time of the last backup job in ISO 8601, if it has found no files. @default it has saved some, or none has run */
+  emptyAt?: string;
   /** Why the next backup is in doubt. @default no failure is known */
   problem?: string;
 }
@@ -104,7 +106,9 @@ function ofVolume(claim: NamespacedObject, sources: Observation<Source[]>): Cove
   const problem = failed && { problem: `its last backup has failed${cause ? `, because ${cause}` : ""}` };
   const isEmpty = statuses.length > 0 && saved.length === 0;
   const noData = (isEmpty || isTransient(claim)) && { hasNoData: true as const };
-  return { kind: "volume", namespace, name, lastBackup: newestFor(claim, times), ...noData, ...problem };
+  const emptyAt = isEmpty ? statuses[0]?.lastSyncTime : undefined;
+  const lastBackup = newestFor(claim, times);
+  return { kind: "volume", namespace, name, lastBackup, ...noData, ...(emptyAt && { emptyAt }), ...problem };
 }
 
 function isTransient({ metadata, status }: NamespacedObject & { status?: { phase?: string } }): boolean {

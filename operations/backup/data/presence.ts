@@ -73,16 +73,20 @@ export async function changedItems(
 /** Time for Sveltos or Argo CD to create the data of a new downstream cluster, in seconds. */
 const itemSeconds = 600;
 
-/** Like {@link presentItems}, but waits for missing items. It omits those that do not come in time. */
+/**
+ * Like {@link presentItems}, but waits for missing items. It omits those that do not come in time.
+ * @param awaited those that are being installed. @default all
+ */
 export async function awaitedItems(
   items: readonly BackupItem[],
   kubectl: Kubectl,
   log: (text: string) => void,
+  awaited: readonly BackupItem[] = items,
 ): Promise<Record<string, string>> {
   let present: Record<string, string> | undefined;
   const unmet = await tryUntil(async () => {
     const found = await presentItems(items, kubectl);
-    const missing = items.map(itemId).filter((id) => !(id in found));
+    const missing = awaited.map(itemId).filter((id) => !(id in found));
     if (!present && missing.length > 0) log(`waiting up to ${itemSeconds} seconds for ${missing.join(", ")}`);
     present = found;
     return missing;

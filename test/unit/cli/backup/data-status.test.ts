@@ -76,7 +76,7 @@ describe("the status of a cluster's data", () => {
     assert.deepEqual(texts(status), {
       db: "5 hours old",
       "db-1": "5 hours old (part of db)",
-      empty: "none",
+      empty: "none (no data)",
       failing: "3 days old",
       full: "none",
       plain: "none",
@@ -213,6 +213,24 @@ describe("the data that no backup covers", () => {
   it("does not take a failed request for a cluster without data", async () => {
     const gaps = await gapsWith(undefined, Promise.reject(new Error("timeout")));
     assert.equal(gaps?.failing[0], "cannot list the PVCs and databases: timeout");
+  });
+
+  it("does not advise a backup of an empty volume, unless its last job is too old to tell", async () => {
+    const statusOf = async (name: string, hours: number) => {
+      const replicationsources = [source(name, hours, { logs: "== Directory is empty skipping backup ===" })];
+      const coverage = readCoverage(clusterWith({ persistentvolumeclaims: [named(name)], replicationsources }));
+      const item = (await dataStatus(coverage, listed, nowMs)).items.find((each) => each.name === name);
+      return [item && itemText(item), item?.problem?.replace(/`.*?`/, "COMMAND")];
+    };
+    assert.deepEqual(await statusOf("empty", 1), ["none (no data)", undefined]);
+    assert.deepEqual(await statusOf("empty", 72), [
+      "none (no data)",
+      "volume a/empty has no backup yet; COMMAND takes one, or reports why it cannot",
+    ]);
+    assert.deepEqual(await statusOf("old", 1), [
+      "3 days old",
+      "volume a/old is empty, and its last backup is 3 days old; to get its files back, run COMMAND",
+    ]);
   });
 
   it("has lines to paste that keep the existing entries", () => {

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import type { AddonPlan } from "../../../../catalogue/addon.ts";
+import { canBeCreatedBy } from "../../../../catalogue/plan/restore-order.ts";
 import { awaitedItems } from "../../../../operations/backup/data/presence.ts";
 import type { BackupItem } from "../../../../operations/backup/data/types.ts";
 
@@ -11,5 +13,17 @@ describe("the first backup schedule of a downstream cluster", () => {
     const item = { kind: "database", ...place } as BackupItem;
     assert.deepEqual(Object.values(await awaitedItems([item], kubectl, (text) => lines.push(text))), ["one"]);
     assert.deepEqual(lines, ["waiting up to 600 seconds for database shop/orders"]);
+  });
+
+  it("does not wait for an item that no add-on creates", async () => {
+    const item = { kind: "database", namespace: "shop", name: "orders" } as BackupItem;
+    const addon = (name: string) => ({ name, namespace: { name }, objects: [] }) as unknown as AddonPlan;
+    assert.deepEqual(
+      ["cilium", "shop", "flux"].map((name) => canBeCreatedBy([addon(name)], item)),
+      [false, true, true],
+    );
+    let requests = 0;
+    const kubectl = async (): Promise<string> => JSON.stringify({ items: [], request: ++requests });
+    assert.deepEqual([await awaitedItems([item], kubectl, assert.fail, []), requests], [{}, 1]);
   });
 });
