@@ -19,6 +19,7 @@ import { nodesWithVms } from "./guards/proxmox/vm-id-conflicts.ts";
 import { reservedIdProblems } from "./identifier-collisions.ts";
 import { nameProblems } from "./name-collisions.ts";
 import { asnRanges } from "./network/bgp.ts";
+import { internalRanges } from "./network/internal-ranges.ts";
 import { rangesOf, type Side, type Site, sidesOf } from "./site.ts";
 import { addressesIn } from "./used-addresses.ts";
 import { vnetCollisions } from "./vnet-collisions.ts";
@@ -98,7 +99,7 @@ function pairProblems(own: Side, other: Side, site: Site): Problem[] {
     }),
     ...routerProblems(own, other),
     // Ranges that are derived from different IDs never overlap; configured ones can.
-    ...(plan.mode === "external" || other.plan.mode === "external" ? rangeProblems(own, other, site.shared) : []),
+    ...(plan.mode === "external" || other.plan.mode === "external" ? rangeProblems(own, other, site) : []),
     ...problemIf(plan.bgp && asnRanges(other.config.id).some(holds(plan.bgp.peerAsn)), {
       path: "network.bgp.peerAsn",
       value: plan.bgp?.peerAsn,
@@ -145,15 +146,20 @@ function routerProblems({ config, plan }: Side, other: Side): Problem[] {
   return problems;
 }
 
-function rangeProblems(own: Side, other: Side, shared: SharedConfig): Problem[] {
+/** Two ranges can overlap if both stay inside their clusters. */
+function rangeProblems(own: Side, other: Side, { shared, newStack }: Site): Problem[] {
   const rangesIn = sharesSubnet(own.plan, other.plan) ? (side: Side) => addressesIn(side, shared) : rangesOf;
-  // Orrery only routes the addresses of pods and services with Cilium. Most other clusters have Talos' default ranges.
-  const routedIn = (side: Side) =>
-    rangesIn(side).filter(({ what }) => !hasOtherCni(side.config) || !["pods", "services"].includes(what));
-  const theirs = routedIn(other);
-  const problems = routedIn(own).flatMap(({ path, what, range }) =>
+  const comparedIn = (side: Side) => {
+    const internal = internalRanges(side.stack, side.config, shared);
+    const ranges = rangesIn(side).map((each) => ({ ...each, isInternal: internal.some((key) => key === each.key) }));
+    // A running cluster cannot change these. Most imported ones have Talos' Service range, which covers the IDs 96 to 111.
+    const isExempt = hasOtherCni(side.config) && side.stack !== newStack;
+    return isExempt ? ranges.filter(({ isInternal }) => !isInternal) : ranges;
+  };
+  const theirs = comparedIn(other);
+  const problems = comparedIn(own).flatMap(({ path, what, range, isInternal }) =>
     theirs
-      .filter((candidate) => overlap(range, candidate.range))
+      .filter((candidate) => overlap(range, candidate.range) && !(isInternal && candidate.isInternal))
       .map((candidate) => ({
         path,
         value: range.cidr,

@@ -41,6 +41,7 @@ export function planMachines(draft: Draft): Machines {
   const { nodes, problems: nodeProblems } = planNodes(config, shared, addresses, deployed?.nodes);
   const fixed = deployed ? guards.by("fixed-settings", fixedSettingProblems(deployed, config, addresses, nodes)) : [];
   const moves = deployed ? guards.by("fixed-settings", moveProblems(nodes, shared.proxmox, deployed, groups)) : [];
+  const newStack = deployed?.nodes.size === 0 && !deployed.isRebuilt && !config.kept ? stack : undefined;
   const keepsItsId = deployed !== undefined && deployed.nodes.size > 0 && fixed.length === 0;
   const wanted = isHeld ? shared : site.shared;
   const machines = { addresses, nodes, addressProblems, changesFixedSettings: fixed.length > 0 };
@@ -51,7 +52,7 @@ export function planMachines(draft: Draft): Machines {
       : []),
     ...addressProblems,
     ...routerProblems(config, site.shared, addresses),
-    ...collisionProblems(stack, { ...site, guests, ...(keepsItsId ? { deployedStacks: [stack] } : {}) }),
+    ...collisionProblems(stack, { ...site, guests, newStack, ...(keepsItsId ? { deployedStacks: [stack] } : {}) }),
     ...addonStorageProblems(config, site.shared, draft.known),
     ...(nodeProblems.length > 0 ? nodeProblems : canaryProblems(config, nodes)),
     ...fixed,

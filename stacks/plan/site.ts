@@ -11,6 +11,8 @@ export interface Site extends StackFiles {
   guests?: readonly Guest[];
   /** Stacks that are known to be deployed. @default none */
   deployedStacks?: readonly string[];
+  /** The planned stack, if it is known to create a new cluster. @default none */
+  newStack?: string;
   /** Whether an earlier plan of the stack from the same files has found no conflicts. @default false */
   isCompared?: boolean;
 }

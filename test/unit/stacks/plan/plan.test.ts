@@ -105,10 +105,10 @@ describe("planCluster", () => {
       name: "ranges of another cluster's file",
       clusters: {
         luna: { id: 102 },
-        sol: { id: 101, network: { ...externalNetwork, serviceSubnets: ["10.102.96.0/20"] } },
+        sol: { id: 101, network: { ...externalNetwork, serviceSubnets: ["10.102.128.0/20"] } },
       },
       says: [
-        'id: services overlap services 10.102.96.0/20 of stack sol (found "10.102.96.0/24", expected ranges that no other stack uses)',
+        'id: pods overlap services 10.102.128.0/20 of stack sol (found "10.102.128.0/17", expected ranges that no other stack uses)',
       ],
     },
     {
