@@ -10,6 +10,7 @@ import { unfinishedUp } from "../context/with-cluster.ts";
 import { withEngine } from "../context/with-engine.ts";
 import type { RunOptions } from "../progress/run-options.ts";
 import type { Folders } from "../project/folders.ts";
+import { invalidFiles, warnOfIgnored } from "../project/own-files.ts";
 import { addStoredClusters } from "../run/stored-selection.ts";
 import type { Access } from "./merge.ts";
 
@@ -19,12 +20,13 @@ export async function collectAccess(
   request: Pick<RunRequest, "stacks" | "lab" | "folder">,
   options: RunOptions,
 ): Promise<{ found: Access[]; problems: string[] }> {
-  const selection = select(folders.project, { ...request, verb: "status", readsStates: true });
-  const { files } = selection;
+  const selection = select(folders.project, { ...request, verb: "status", readsStates: true, purpose: "read" });
+  const { files, ignored } = selection;
+  warnOfIgnored(ignored);
   if (request.stacks.includes("shared")) throw new UsageError("shared is not a cluster");
   const found: Access[] = [];
   const problems: string[] = [];
-  await withEngine(request, { ...options, files }, async (engine) => {
+  await withEngine(request, { ...options, files, skipped: invalidFiles(folders, ignored) }, async (engine) => {
     await addStoredClusters(engine, selection, request.stacks);
     const names = selection.stacks.filter((name) => name !== "shared");
     for (const [stack, { clusterState, error }] of await readClusterStates(engine, names)) {

@@ -23,3 +23,6 @@ export function labProgram(program: string, args: string[]): string {
   if (!helmVerb && !realOnly.includes(name)) return program;
   throw new UsageError(`the lab doesn't simulate "${helmVerb ? `helm ${helmVerb}` : name}"; that needs a real cluster`);
 }
+
+/** Programs that never start Pulumi. */
+export const clients = ["kubectl", "talosctl", "helm", "qm"];

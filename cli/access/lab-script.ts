@@ -4,9 +4,7 @@ import { expectedSecrets } from "../../stacks/plan/secrets.ts";
 import type { Engine } from "../engine/engine.ts";
 import { scriptVariables } from "../lab/enter-lab.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
-
-/** Programs that never start Pulumi. */
-const clients = ["kubectl", "talosctl", "helm", "qm"];
+import { clients } from "./lab-programs.ts";
 
 /**
  * Prepares the lab for a program that can deploy any stack with the Automation API, and returns its variables.

@@ -1,13 +1,13 @@
 /** The command `backup --policy`. */
 
-import { readStackFiles } from "../../config/load.ts";
 import { accessPolicy } from "../../operations/backup/access-policy.ts";
 import { bucketOf, withBackupAddons } from "../../stacks/plan/backups/settings.ts";
 import { type ProjectRequest, UsageError } from "../command-line/arguments.ts";
 import { requireCluster, withStoredCluster } from "../context/with-cluster.ts";
 import type { Terminal } from "../progress/terminal.ts";
 import { findDownstream } from "../project/downstream-names.ts";
-import { projectFolder } from "../project/folders.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
+import { readOwnFiles } from "../project/own-files.ts";
 
 /** Needs no state, unless a program has the settings of the cluster. */
 export async function policyOf(name: string, request: ProjectRequest, terminal: Terminal): Promise<object> {
@@ -15,7 +15,7 @@ export async function policyOf(name: string, request: ProjectRequest, terminal: 
   const downstream = findDownstream(project, name);
   const stack = downstream?.stack ?? name;
   requireCluster(project, stack);
-  const { shared, clusters } = readStackFiles(project);
+  const { shared, clusters } = readOwnFiles(foldersOf(project, request.lab), [stack], "read").files;
   const config =
     clusters[stack] ??
     (await withStoredCluster(stack, request, terminal, async ({ clusterState }) => clusterState.settings));

@@ -1,7 +1,14 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { unencryptedSecrets } from "../../config/ciphertexts.ts";
-import { checkStackFiles, clusterKey, renameHint, type StackFiles, stackFileName } from "../../config/load.ts";
+import {
+  checkStackFiles,
+  clusterKey,
+  clusterStacksIn,
+  renameHint,
+  type StackFiles,
+  stackFileName,
+} from "../../config/load.ts";
 import { ConfigError, type Problem } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { readText } from "../../config/text-file.ts";
@@ -13,6 +20,7 @@ import { type RunRequest, UsageError } from "../command-line/arguments.ts";
 import { environmentProblems, secretProblems } from "../engine/stack-secrets.ts";
 import { foldersOf } from "../project/folders.ts";
 import { refuseOtherName } from "../project/other-names.ts";
+import { checkForReading, checkOwnFiles, type Purpose } from "../project/own-files.ts";
 import { clusterFiles } from "./cluster-files.ts";
 import { emptyFileHint, withoutPlan } from "./program-clusters.ts";
 
@@ -27,11 +35,18 @@ export interface Selection {
   skipped: string[];
   /** Requested stacks whose files have no cluster, with that problem. A program can define it. */
   withoutCluster: Map<string, Problem>;
+  /** Problems that don't stop a request with a `purpose`. */
+  ignored: Problem[];
 }
 
 type SelectionRequest = Pick<RunRequest, "verb" | "stacks" | "lab" | "only"> & {
   /** Whether the caller reads the clusters that programs define from their states. @default false */
   readsStates?: boolean;
+  /**
+   * Ignores the problems of the clusters that the request doesn't name. If it names none, a cluster with problems has no
+   * plan. @default all files must be valid
+   */
+  purpose?: Purpose;
 };
 
 /**
@@ -53,8 +68,16 @@ export function checkSelection(
   project: string,
   request: SelectionRequest,
 ): { selection?: Selection; problems: Problem[] } {
-  const checked = checkStackFiles(project);
-  const clusters = Object.keys(checked.clusters);
+  const { purpose } = request;
+  const folders = foldersOf(project, request.lab);
+  const checked = purpose
+    ? checkOwnFiles(folders, request.stacks, purpose)
+    : { ...checkStackFiles(project), ignored: [] as Problem[] };
+  const { ignored } = checked;
+  const invalid = clusterStacksIn(project).filter(
+    (name) => !request.stacks.includes(name) && ignored.some(({ file }) => file === stackFileName(name)),
+  );
+  const clusters = [...new Set([...Object.keys(checked.clusters), ...invalid])];
   const isNamed = request.stacks.length > 0;
   const withoutCluster = new Map(
     [...checked.missingClusters].filter(([name]) => !isNamed || request.stacks.includes(name)),
@@ -73,27 +96,34 @@ export function checkSelection(
   if (checked.shared) {
     const files = { shared: checked.shared, clusters: checked.clusters, created: checked.created };
     // An invalid stack file can be the one that defines an add-on.
-    if (problems.length === 0) problems.push(...namedChartProblems(files));
-    const folders = foldersOf(project, request.lab);
+    if (problems.length + ignored.length === 0) problems.push(...namedChartProblems(files));
     // After a change of its ID, the file of a stack no longer describes the deployed cluster.
     const deployedStacks = sidesOf(files).flatMap(({ stack, plan }) => {
       const { kubeconfig } = clusterFiles(folders, stack);
       return existsSync(kubeconfig) && readFileSync(kubeconfig, "utf8").includes(plan.endpoint) ? stack : [];
     });
-    for (const stack of stacks.filter((name) => name in checked.clusters)) {
-      const { plan, problems: own } = checkCluster(stack, { ...files, deployedStacks });
+    const site = { ...files, deployedStacks };
+    const valid = stacks.filter((name) => name in checked.clusters && !invalid.includes(name));
+    for (const stack of valid) {
+      const found = purpose === "read" ? checkForReading(stack, site) : { ...checkCluster(stack, site), ignored: [] };
+      const { plan, problems: own } = found;
+      ignored.push(...found.ignored);
+      if (purpose === "read" && !isNamed && own.length > 0) {
+        ignored.push(...own);
+        continue;
+      }
       problems.push(...own);
       if (!plan) continue;
       plans[stack] = plan;
       if (needsSecrets) problems.push(...secretProblems(stack, textOf(project, stack), plan, project));
     }
-    const readable = stacks.filter((name) => name === sharedStack || name in checked.clusters);
+    const readable = stacks.filter((name) => name === sharedStack || valid.includes(name));
     const texts = Object.fromEntries(readable.map((stack) => [stack, textOf(project, stack)]));
     if (needsSecrets) problems.push(...Object.entries(texts).flatMap((each) => unencryptedSecrets(...each)));
     if (needsSecrets) problems.push(...environmentProblems(process.env, checked.shared, Object.values(texts)));
     const skipped = request.readsStates ? [] : [...withoutCluster].map(([name, missing]) => skippedFile(name, missing));
-    if (problems.length > 0) problems.push(...problemsOfOthers(stacks, files));
-    return { selection: { files, stacks, plans, texts, skipped, withoutCluster }, problems };
+    if (problems.length > 0) problems.push(...ignored, ...problemsOfOthers(stacks, files));
+    return { selection: { files, stacks, plans, texts, skipped, withoutCluster, ignored }, problems };
   }
   return { problems };
 }

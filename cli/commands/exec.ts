@@ -11,7 +11,7 @@ import { pulumiArguments } from "../../model/pulumi-arguments.ts";
 import { compileCacheFolder } from "../../setup/places.js";
 import { requiredVersions } from "../../setup/talosctl.js";
 import { sharedStack } from "../../stacks/names.ts";
-import { labProgram } from "../access/lab-programs.ts";
+import { clients, labProgram } from "../access/lab-programs.ts";
 import { keepingSettings, labArguments, type PulumiCall } from "../access/lab-pulumi.ts";
 import { dependsOnState, operationOf, runProgramVariables } from "../access/pulumi-operation.ts";
 import { screenVariables } from "../access/pulumi-screen.ts";
@@ -121,8 +121,8 @@ runs in that folder.`,
     // An engine would overwrite the copies of the stack files, which a running command can be using.
     if (saved && !lab) return enter(saved);
     const { withEngine } = await import("../context/with-engine.ts");
-    const { usableFiles } = await import("../project/usable-files.ts");
-    const sources = lab ? { files: readStackFiles(project) } : { skipped: usableFiles(folders).skipped };
+    const canDeploy = isPulumi ? operations.includes(call.command) : !clients.includes(program);
+    const sources = await sourcesOf(folders, lab, canDeploy);
     return withEngine(options, sources, async (engine) => {
       if (isPulumi && !lab) return startPulumi(args, engine);
       if (isPulumi) {
@@ -145,6 +145,20 @@ runs in that folder.`,
     });
   },
 });
+
+/** In the lab, Pulumi reads the copies of the stack files. It must not deploy an earlier copy instead of an invalid file. */
+async function sourcesOf(
+  folders: Folders,
+  lab: boolean,
+  canDeploy: boolean,
+): Promise<{ files?: StackFiles; skipped?: string[] }> {
+  if (!lab) return { skipped: (await import("../project/usable-files.ts")).usableFiles(folders).skipped };
+  if (canDeploy) return { files: readStackFiles(folders.project) };
+  const { invalidFiles, readOwnFiles, warnOfIgnored } = await import("../project/own-files.ts");
+  const { files, ignored } = readOwnFiles(folders, [], "read");
+  warnOfIgnored(ignored);
+  return { files, skipped: invalidFiles(folders, ignored) };
+}
 
 function pulumiCall(args: string[], selected?: string): PulumiCall {
   const { verb, words, flags } = pulumiArguments(args);

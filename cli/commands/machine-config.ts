@@ -27,7 +27,7 @@ last saw from this machine.`,
   options: commonOptions,
   onlyReads: () => true,
   async run({ names: [stack = "", name = ""], options }) {
-    const { plan } = planFromFiles(projectFolder(options), stack);
+    const { plan } = planFromFiles(projectFolder(options), stack, options.lab);
     const { nodes } = plan.facts;
     const node = nodes.find((each) => each.name === name) ?? nodes.find((each) => shortName(each.name) === name);
     if (!node) {

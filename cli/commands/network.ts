@@ -31,7 +31,7 @@ export default defineCommand({
   options: commonOptions,
   onlyReads: () => true,
   async run({ names: [stack = "", part = ""], options }) {
-    const { plan, shared } = planFromFiles(projectFolder(options), stack);
+    const { plan, shared } = planFromFiles(projectFolder(options), stack, options.lab);
     const { facts, config } = plan;
     const { addresses, nodes } = facts;
     const hostAddresses = Object.values(shared.proxmox.hosts).flatMap((host) => host.addresses);

@@ -5,7 +5,8 @@ import { select } from "../cluster-state/stack-selection.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { withEngine } from "../context/with-engine.ts";
 import { print } from "../progress/terminal.ts";
-import { projectFolder } from "../project/folders.ts";
+import { foldersOf, projectFolder } from "../project/folders.ts";
+import { invalidFiles, warnOfIgnored } from "../project/own-files.ts";
 import { askSecret } from "../secrets/ask.ts";
 import { completeSecrets, completeShared, type SecretResult } from "../secrets/complete.ts";
 import { storeOf } from "../secrets/store.ts";
@@ -23,11 +24,13 @@ secret that is already set. The exit code is 1 if a secret is still missing.`,
   async run({ names, options: { json, folder } }) {
     const request = { folder, lab: false };
     // Like `status`, it accepts missing secrets and credentials.
-    const { files, stacks, plans, skipped } = select(projectFolder(request), {
+    const { files, stacks, plans, skipped, ignored } = select(projectFolder(request), {
       verb: "status",
       stacks: names,
       lab: false,
+      purpose: names.length > 0 ? "read" : undefined,
     });
+    warnOfIgnored(ignored);
     for (const reason of skipped) process.stderr.write(`warning: ${reason}\n`);
     const ask = process.stdin.isTTY && process.stderr.isTTY && !json ? askSecret : async () => "";
     const secrets: (SecretResult & { stack: string })[] = [];
@@ -44,15 +47,21 @@ secret that is already set. The exit code is 1 if a secret is still missing.`,
     // Clusters of a user's own program have no plan.
     if (files.shared.backup && stacks.includes(sharedStack))
       ofSite.set(`orrery:${backupSecretKey}`, backupSecretDescription);
-    await withEngine(request, {}, async (engine) => {
-      for (const [stack, plan] of Object.entries(plans)) {
-        const results = completeSecrets(plan, storeOf(engine, stack, plan), ask, (key, note) => ofSite.set(key, note));
-        for await (const secret of results) await report(stack, secret);
-      }
-      for (const [key, note] of ofSite) {
-        await report(sharedStack, await completeShared({ key, note }, storeOf(engine, sharedStack), ask));
-      }
-    });
+    await withEngine(
+      request,
+      { skipped: invalidFiles(foldersOf(projectFolder(request), false), ignored) },
+      async (engine) => {
+        for (const [stack, plan] of Object.entries(plans)) {
+          const results = completeSecrets(plan, storeOf(engine, stack, plan), ask, (key, note) =>
+            ofSite.set(key, note),
+          );
+          for await (const secret of results) await report(stack, secret);
+        }
+        for (const [key, note] of ofSite) {
+          await report(sharedStack, await completeShared({ key, note }, storeOf(engine, sharedStack), ask));
+        }
+      },
+    );
     const missing = secrets.filter(({ result }) => result === "missing").length;
     const ok = missing === 0;
     const summary = ok ? "no secret is missing" : `missing secrets: ${missing}`;

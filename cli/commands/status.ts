@@ -49,6 +49,9 @@ If the site has a bucket, --strict also fails for a PVC or database without a cu
     const read = async (terminal: Terminal): Promise<RunOutcome | undefined> => {
       const { wait, strict } = call.options;
       if (!wait && !strict) return (await import("../run/run.ts")).runRequest(request, terminal.options);
+      // Without its file, nothing says which health checks and backups a cluster must have.
+      if (strict && request.stacks.length === 0)
+        (await import("../cluster-state/stack-selection.ts")).select(project, { ...request, readsStates: true });
       const [{ strictStatus, waitForHealth }, { interruptible }] = await Promise.all([
         import("../run/status/wait-for-health.ts"),
         import("../progress/result.ts"),

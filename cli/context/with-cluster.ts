@@ -29,6 +29,7 @@ import type { Terminal } from "../progress/terminal.ts";
 import { type DownstreamName, findAnyDownstream, fullName } from "../project/downstream-names.ts";
 import { projectFolder } from "../project/folders.ts";
 import { refuseOtherName } from "../project/other-names.ts";
+import { filesWith, ignoredWarnings } from "../project/own-files.ts";
 import { withGivenKey } from "../recovery-file/destination.ts";
 import { resourcesOf } from "../state/format.ts";
 import { authorityIn, machineSecretsIn } from "../state/key-edits.ts";
@@ -118,8 +119,8 @@ async function withStack<T>(
   const { shared, clusters, problems } = checkStackFiles(project);
   // The lab builds its data center from this file.
   if (request.lab && !shared) throw new ConfigError(problems);
-  const invalid = [...new Set(problems.flatMap(({ file }) => file ?? []))];
-  if (invalid.length > 0) log(`warning: ignoring errors in ${invalid.join(", ")}; a preview lists them`);
+  const invalid = filesWith(problems);
+  for (const warning of ignoredWarnings(problems)) log(`warning: ${warning}`);
   const files = shared && { shared, clusters };
   const run = async (engine: Engine): Promise<T | undefined> => {
     const { clusterState, error } = (await readClusterStates(engine, [name])).get(name) ?? {};

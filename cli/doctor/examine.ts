@@ -21,13 +21,14 @@ import { withEngine } from "../context/with-engine.ts";
 import { hasProxmoxKeys, secretProblems, usesEsc } from "../engine/stack-secrets.ts";
 import { configKeys } from "../engine/work-copy.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
+import { invalidFiles } from "../project/own-files.ts";
 import { checkAddresses, probeInLab } from "./addresses.ts";
 import { checkBucketKeys } from "./bucket-keys.ts";
 import { type Access, checkClusters } from "./clusters.ts";
 import { withoutApi } from "./data-center.ts";
 import { type AccessReader, withDeployedPools } from "./deployed-pools.ts";
 import { checkEtcd } from "./etcd.ts";
-import { type CheckResult, error, findingOf, type Get, resultOf, skipped } from "./findings.ts";
+import { type CheckResult, error, findingOf, type Get, resultOf, skipped, warning } from "./findings.ts";
 import { checkGroups } from "./groups.ts";
 import { type Probes, realProbes } from "./probes.ts";
 import { withoutSteps, withSteps } from "./steps.ts";
@@ -43,9 +44,14 @@ export async function examine(
   const project = projectFolder(request);
   const stacks = request.stacks.length > 0 ? [...new Set([sharedStack, ...request.stacks])] : [];
   // Like `status`, it accepts missing secrets and credentials. They are findings.
-  const selection = await withDeployedPools(select(project, { ...request, stacks, verb: "status" }), readAccess);
-  if (!request.lab) return runChecks(selection, project, foldersOf(project, false), probes);
-  return withEngine(request, { files: selection.files }, ({ folders }) =>
+  const purpose = stacks.length > 0 ? "read" : undefined;
+  const selection = await withDeployedPools(
+    select(project, { ...request, stacks, verb: "status", purpose }),
+    readAccess,
+  );
+  const folders = foldersOf(project, request.lab);
+  if (!request.lab) return runChecks(selection, project, folders, probes);
+  return withEngine(request, { files: selection.files, skipped: invalidFiles(folders, selection.ignored) }, () =>
     runChecks(selection, folders.work, folders, undefined),
   );
 }
@@ -71,7 +77,11 @@ async function runChecks(
   const found = (await Promise.all(addresses)).flat();
   const isUnknown = guests === undefined && found.length === 0;
   const secretOf = secretReader(texts, folder);
+  const ignored = selection.ignored
+    .map(findingOf)
+    .map(({ message, fix }) => warning(message, fix || "correct the file"));
   const checks = [
+    ...(ignored.length > 0 ? [resultOf("stack files", ignored)] : []),
     resultOf("tools", [...checkTools(selection), ...(await checkDownloads(folder))]),
     resultOf("backend", backend),
     lab ? skipped("secrets", "the lab has its own") : resultOf("secrets", secrets.map(findingOf)),

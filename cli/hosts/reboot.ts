@@ -57,6 +57,7 @@ export async function rebootNodes(
     stacks: cluster ? [downstream?.stack ?? cluster] : [],
     lab: request.lab,
     readsStates: true,
+    purpose: cluster ? "read" : undefined,
   });
   const wanted = { ...request, clusters: cluster ? [cluster] : [], needsSettings: cluster !== undefined };
   const stepsIn = (name: string): RebootSteps => ({

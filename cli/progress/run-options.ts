@@ -1,5 +1,6 @@
 import type { Ask } from "../../machines/tools/askpass.ts";
 import type { LabSettings } from "../lab/enter-lab.ts";
+import type { Purpose } from "../project/own-files.ts";
 import type { Display } from "./display.ts";
 import type { Stop } from "./stop.ts";
 
@@ -22,6 +23,8 @@ export interface RunOptions extends LabSettings {
   announce?: (lines: string[]) => void;
   /** Folder with the stack files to use instead of those of the project. @default the project's folder */
   stackFiles?: string;
+  /** Lets the run ignore mistakes in the files of other clusters. @default only `status` and `destroy` do */
+  purpose?: Purpose;
   /** Command that continues after a failure. @default that of the request */
   command?: string;
   /** Whether stacks without changes since their last `up` are skipped. @default true */

@@ -35,7 +35,7 @@ export async function deployStack(session: Session, stack: string, recovery: Rec
   if (stack !== sharedStack && !files.clusters[stack]) return deployProgram(session, stack, recovery);
   const outcome = await runRequest(
     { ...request, verb: "up", stacks: [stack], only: true, refresh: true, parallel: 1 },
-    { ...terminal.options, previewFirst: false },
+    { ...terminal.options, previewFirst: false, purpose: "rescue" },
     (run) => redeploy(run, recovery),
   );
   const { failure, warnings = [] } = outcome?.stacks[0] ?? {};

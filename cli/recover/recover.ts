@@ -3,7 +3,7 @@
 import { join, resolve } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";
-import { clusterStacksIn, readStackFiles, type StackFiles } from "../../config/load.ts";
+import { clusterStacksIn, type StackFiles } from "../../config/load.ts";
 import { netbootServers } from "../../config/netboot.ts";
 import { clusterTimeMs } from "../../model/cluster-time.ts";
 import { messageOf } from "../../model/message.ts";
@@ -23,6 +23,7 @@ import { withEngine } from "../context/with-engine.ts";
 import { type Engine, EngineStack } from "../engine/engine.ts";
 import type { Terminal } from "../progress/terminal.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
+import { ignoredWarnings, invalidFiles, readOwnFiles } from "../project/own-files.ts";
 import { backendName, versionsOf } from "../recovery-file/backend-states.ts";
 import { type OpenedFile, openRecoveryFile } from "../recovery-file/open.ts";
 import { deleteRecord, readRecord, recordFile } from "../recovery-file/records.ts";
@@ -62,7 +63,11 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
   const project = projectFolder(request);
   for (const name of request.clusters) requireCluster(project, name);
   const target = targetIn(request);
-  const files = readStackFiles(project);
+  const folders = foldersOf(project, request.lab);
+  const deployed = request.clusters.length > 0 || request.stateOnly ? request.clusters : clusterStacksIn(project);
+  const { files, ignored } = readOwnFiles(folders, deployed, "rescue");
+  for (const warning of ignoredWarnings(ignored)) terminal.log(`warning: ${warning}`);
+  const skipped = invalidFiles(folders, ignored);
   if (request.rehearsal || isRehearsal()) beginRehearsal(request, files);
   const identities = readIdentities(request.key && resolve(request.key));
   const source = { from: request.from ?? "latest", cwd: process.cwd(), identities };
@@ -70,7 +75,7 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
     request,
     terminal,
     files,
-    withEngine: (work) => withEngine(request, { ...terminal.options, files }, work),
+    withEngine: (work) => withEngine(request, { ...terminal.options, files, skipped }, work),
   };
 
   const { file, saveCredentials, recovery } = await session.withEngine(async (engine) => {
@@ -96,7 +101,6 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
       await aboutStack({ name: planned.cluster }, () => recoverCluster(session, planned, confirm, deployShared)),
     );
   }
-  const folders = foldersOf(project, request.lab);
   for (const each of clusters.filter(isFine)) await checkRestoredData(session, folders, each);
   const ok = clusters.every(isFine);
   for (const each of ok ? clusters : []) await closeRecovery(session, folders, each);

@@ -28,12 +28,14 @@ import { deploy } from "./up.ts";
  * an interruption, the same command continues; once the system disk is empty, `up` does too.
  * @returns undefined if the user did not confirm it
  */
-export async function runReplace(request: ReplaceRequest, options: RunOptions): Promise<RunOutcome | undefined> {
+export async function runReplace(request: ReplaceRequest, given: RunOptions): Promise<RunOutcome | undefined> {
+  const options: RunOptions = { ...given, purpose: "rescue" };
   const { stack, node, ...rest } = request;
   const up: RunRequest = { ...rest, verb: "up", stacks: [stack], only: true };
   if (options.confirmReplace && !request.yes) {
     // The run reports a name that is not a node.
-    const isNode = select(projectFolder(up), up).plans[stack]?.facts.nodes.some(({ name }) => name === node);
+    const { plans } = select(projectFolder(up), { ...up, purpose: options.purpose });
+    const isNode = plans[stack]?.facts.nodes.some(({ name }) => name === node);
     if (isNode) {
       const preview = await runRequest({ ...up, verb: "preview" }, options);
       const pending = preview?.stacks.flatMap((outcome) => pendingLines(outcome, node)) ?? [];

@@ -27,6 +27,7 @@ import type { RunOptions } from "../progress/run-options.ts";
 import type { Stop } from "../progress/stop.ts";
 import { findDownstream } from "../project/downstream-names.ts";
 import { type Folders, foldersOf, lastingPath, projectFolder } from "../project/folders.ts";
+import { ignoredWarnings, invalidFiles } from "../project/own-files.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { failureOf } from "../summary/failure.ts";
 import { describeChanges, type RunOutcome, type StackOutcome } from "../summary/outcome.ts";
@@ -60,13 +61,14 @@ export async function runRequest(
   const startedMs = performance.now();
   const project = projectFolder(request);
   const folders = foldersOf(project, request.lab);
-  const { source, selection, warnings } = selectFrom(options.stackFiles ?? project, request, folders);
+  const { source, selection, warnings } = selectFrom(request, options, folders);
   if (request.verb === "destroy" && !request.yes && !(await (options.confirm?.(selection.stacks) ?? true))) {
     return undefined;
   }
   const git = request.verb === "up" ? await pinCheckout(project, selection.stacks) : new GitHistory(project);
   const sources = { source, git, files: selection.files, pinsFiles: true, onlyReads: request.verb === "status" };
-  return withEngine(request, { ...options, ...sources }, async (engine) => {
+  const skipped = invalidFiles(folders, selection.ignored);
+  return withEngine(request, { ...options, ...sources, skipped }, async (engine) => {
     // A problem of the backend ends the command, instead of failing each stack.
     await engine.connect();
     if (request.verb === "up" || request.verb === "preview") await checkNewClusters(engine, selection);
@@ -80,6 +82,7 @@ export async function runRequest(
       const context = { request, options: settings, selection, engine, display, conditions };
       const stacks = await runStacks(order, context, stackSteps);
       for (const stack of stacks) stack.warnings.push(...warnings);
+      stacks[0]?.warnings.push(...ignoredWarnings(selection.ignored));
       stacks.find(({ stack }) => stack === sharedStack)?.warnings.push(...selection.skipped);
       if (request.verb === "up" || request.verb === "preview") warnOfMisspelledKeys(project, stacks);
       return await runOutcome(context, project, { seconds: (performance.now() - startedMs) / 1000, stacks, state });
@@ -134,15 +137,18 @@ async function runOutcome(
  * Selects the stacks of a request. If the stack files are invalid, clusters can still be destroyed with those of the last
  * run. To destroy `shared`, the files of all its clusters are required.
  */
-function selectFrom(source: string, request: RunRequest, { work }: Folders) {
+function selectFrom(request: RunRequest, options: RunOptions, { project, work }: Folders) {
+  const source = options.stackFiles ?? project;
+  const destroysClusters =
+    request.verb === "destroy" && request.stacks.length > 0 && !request.stacks.includes(sharedStack);
   try {
     const readsStates = request.verb === "status";
     // The status of a downstream cluster is part of that of its management cluster.
     const stacks = request.stacks.map((name) => (readsStates && findDownstream(source, name)?.stack) || name);
-    return { source, selection: select(source, { ...request, stacks, readsStates }), warnings: [] };
+    const purpose = readsStates ? "read" : destroysClusters ? "rescue" : options.purpose;
+    return { source, selection: select(source, { ...request, stacks, readsStates, purpose }), warnings: [] };
   } catch (error) {
-    const { verb, stacks } = request;
-    if (verb !== "destroy" || stacks.length === 0 || stacks.includes(sharedStack) || !existsSync(work)) throw error;
+    if (!destroysClusters || !existsSync(work)) throw error;
     try {
       const warnings = ["the stack files are invalid or missing, so those of the last run were used"];
       return { source: work, selection: select(work, request), warnings };

@@ -104,7 +104,7 @@ async function requireDeployable(
   if (!files.clusters[stack] || earlierKeysIn(resourcesOf(state ?? {}))?.step) return;
   const outcome = await actions.runRequest(
     { ...request, verb: "preview", stacks: [stack], only: true, parallel: 1 },
-    terminal.options,
+    { ...terminal.options, purpose: "rescue" },
   );
   const causes = outcome?.stacks[0]?.failure?.causes.map(({ message }) => message) ?? [];
   const problem = [...causes, `nothing was deleted, because ${orrery(`preview ${stack}`)} fails`].join("\n");

@@ -12,8 +12,8 @@ export async function unusedImageNotices(run: StackRun, outputs: object, prune: 
   if (retired.length === 0 || Object.keys(selection.files.shared.proxmox.hosts).length === 0) return [];
   const opened = clusterStacksIn(engine.folders.project).map((stack) => engine.open(stack));
   const stacks = await Promise.all(opened).catch(() => undefined);
-  // A stack that cannot be read can use any image.
-  if (!stacks) return [];
+  // A stack whose state or file cannot be read can use any image.
+  if (!stacks || selection.ignored.length > 0) return [];
   const kept = stacks.flatMap((stack) =>
     stack && canKeepRelease(selection.withoutCluster.has(stack.name) ? undefined : selection.files.clusters[stack.name])
       ? Object.values(stack.deployed.release?.published?.fileIds ?? {})

@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { checkSelection } from "../../../../cli/cluster-state/stack-selection.ts";
+import { foldersOf } from "../../../../cli/project/folders.ts";
+import { checkOwnFiles, filesWith, type Purpose } from "../../../../cli/project/own-files.ts";
+import { sharedValue } from "../../../support/site.ts";
+
+describe("the stack files of a command that reads or rescues a cluster", () => {
+  let folder: string;
+  const write = (stack: string, cluster: object | string, to = folder) =>
+    writeFileSync(
+      join(to, `Pulumi.${stack}.yaml`),
+      typeof cluster === "string"
+        ? cluster
+        : stringify({ config: { "orrery:cluster": { release: "stable", ...cluster } } }),
+    );
+  /** Returns the stacks whose problems stop the command, and those whose problems it ignores. */
+  const verdict = (purpose: Purpose | undefined, stacks = ["x"]) => {
+    const { problems, selection } = checkSelection(folder, { verb: "status", stacks, lab: true, purpose });
+    const names = (files: string[]) =>
+      files
+        .map((file) => file.split(".")[1])
+        .sort()
+        .join();
+    return problems.length > 0
+      ? `stops: ${names(filesWith(problems))}`
+      : `ignores: ${names(filesWith(selection?.ignored ?? []))}`;
+  };
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "orrery-own-files-"));
+    write("shared", stringify({ config: { "orrery:shared": sharedValue() } }));
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  const typo = { id: 51, addon: {} };
+  const rows: [name: string, x: object, y: object | string, read: string, rescue: string][] = [
+    ["no mistake", {}, { id: 51 }, "ignores: ", "ignores: "],
+    ["a neighbor's typo", {}, typo, "ignores: y", "ignores: y"],
+    ["a neighbor's broken YAML", {}, "config: [", "ignores: y", "ignores: y"],
+    ["a broken neighbor that it waits for", { after: "y" }, "config: [", "ignores: x,y", "ignores: x,y"],
+    ["an unknown cluster that it waits for", { after: "z" }, { id: 51 }, "stops: x", "stops: x"],
+    ["a neighbor with its name", {}, { id: 51, name: "x" }, "ignores: y", "stops: y"],
+    ["its own typo", { addon: {} }, { id: 51 }, "stops: x", "stops: x"],
+    ["its own unknown release", { release: "old" }, { id: 51 }, "stops: x", "stops: x"],
+  ];
+  for (const [name, x, y, read, rescue] of rows) {
+    it(`with ${name}`, () => {
+      write("x", { id: 50, ...x });
+      write("y", y);
+      assert.deepEqual([verdict("read"), verdict("rescue")], [read, rescue]);
+    });
+  }
+
+  it("must all be valid for other commands, and so must that of shared", () => {
+    write("x", { id: 50 });
+    write("y", typo);
+    assert.equal(verdict(undefined), "stops: y");
+    write("shared", stringify({ config: { "orrery:shared": { ...sharedValue(), relase: {} } } }));
+    assert.equal(verdict("read"), "stops: shared,y");
+  });
+
+  it("give no plan to a cluster with a mistake, if the command names no cluster", () => {
+    write("x", { id: 50 });
+    write("y", typo);
+    write("z", { id: 52, release: "old" });
+    const { selection } = checkSelection(folder, { verb: "status", stacks: [], lab: true, purpose: "read" });
+    assert.deepEqual(selection?.stacks.toSorted(), ["shared", "x", "y", "z"]);
+    assert.deepEqual(Object.keys(selection?.plans ?? {}), ["x"]);
+  });
+
+  it("must include a valid version of each neighbor to deploy a cluster that boots their machines", () => {
+    write("x", { id: 50, addons: { tinkerbell: true } });
+    write("y", typo);
+    const folders = foldersOf(folder, true);
+    assert.deepEqual(filesWith(checkOwnFiles(folders, ["x"], "rescue").problems), ["Pulumi.y.yaml"]);
+    mkdirSync(folders.work, { recursive: true });
+    write("y", { id: 53 }, folders.work);
+    const { problems, clusters } = checkOwnFiles(folders, ["x"], "rescue");
+    assert.deepEqual([problems, clusters.y?.id], [[], 53]);
+  });
+});
