@@ -43,7 +43,7 @@ type SelectionRequest = Pick<RunRequest, "verb" | "stacks" | "lab" | "only"> & {
   /** Whether the caller reads the clusters that programs define from their states. @default false */
   readsStates?: boolean;
   /**
-   * Ignores the problems of the clusters that the request doesn't name. If it names none, a cluster with problems has no
+   * Ignores the problems of the clusters that the request doesn't name. Without names, a cluster with problems has no
    * plan. @default all files must be valid
    */
   purpose?: Purpose;

@@ -23,7 +23,7 @@ export interface RunOptions extends LabSettings {
   announce?: (lines: string[]) => void;
   /** Folder with the stack files to use instead of those of the project. @default the project's folder */
   stackFiles?: string;
-  /** Lets the run ignore mistakes in the files of other clusters. @default only `status` and `destroy` do */
+  /** Allows the run to ignore mistakes in the files of other clusters. @default only `status` and `destroy` do */
   purpose?: Purpose;
   /** Command that continues after a failure. @default that of the request */
   command?: string;
