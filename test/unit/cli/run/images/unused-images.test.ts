@@ -11,7 +11,9 @@ describe("boot images of former releases", () => {
 
   it("are not reported without an answer from Proxmox VE", async () => {
     const engine = { folders: { project: import.meta.dirname } };
-    const run = { context: { engine, selection: { files: { shared: { proxmox: { hosts: { pve01: {} } } } } } } };
+    const run = {
+      context: { engine, selection: { ignored: [], files: { shared: { proxmox: { hosts: { pve01: {} } } } } } },
+    };
     assert.deepEqual(
       await unusedImageNotices(run, { retiredReleases: { "old v1.11.4-0123456789ab": {} } }, "prune"),
       [],
