@@ -1,11 +1,19 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { z } from "zod";
-import type { clusterSchema } from "../config/index.ts";
+import type { Addons, DownstreamAddons } from "./addon-args.ts";
+import type { ClusterSettings } from "./settings.generated.ts";
 
-type Settings = z.input<typeof clusterSchema>;
+type Settings = ClusterSettings<Addons, DownstreamAddons>;
 
-/** A value, a promise or an output, at any depth. */
-type DeepInput<T> = pulumi.Input<T> | (T extends object ? { [Key in keyof T]: DeepInput<T[Key]> } : never);
+/**
+ * A value, a promise or an output, at any depth. It avoids `pulumi.Input`, which would add a second object type with the
+ * same keys, and editors then show no descriptions.
+ */
+type DeepInput<T> = (T extends object ? Inputs<T> : T) | Promise<T> | pulumi.OutputInstance<T>;
+
+/** A key with only one possible value, such as `mode: "vlan"`, stays plain, so that it selects the other keys. */
+type Inputs<T> = { [Key in keyof T]: IsConstant<NonNullable<T[Key]>> extends true ? T[Key] : DeepInput<T[Key]> };
+
+type IsConstant<T, All = T> = T extends string ? (string extends T ? false : [All] extends [T] ? true : false) : false;
 
 /** The settings of a cluster, each of which can be an input. It must be neither secret nor unknown in a preview. */
 export type ClusterInputs = { [Key in keyof ClusterArgs]: DeepInput<ClusterArgs[Key]> };
@@ -74,7 +82,7 @@ export interface ClusterArgs extends Settings {
    */
   machine?: Settings["machine"];
   /**
-   * Add-ons by name: docs/add-ons.md. `true` or an object enables one.
+   * Add-ons by name: docs/add-ons.md. `true` or an object enables one. Declare your own in `CustomAddons`.
    * @default those that every cluster has, and those that `labels` select
    * @example
    * ```ts

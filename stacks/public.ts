@@ -20,6 +20,7 @@ export {
 export { TalosImage } from "../components/talos-image.ts";
 export type { ResourceTransform, Transform } from "../components/transforms.ts";
 export type { ClusterConfig } from "../config/index.ts";
+export type { Addons, CustomAddons, DownstreamAddons, InlineAddon } from "./addon-args.ts";
 export type { ClusterArgs, ClusterInputs } from "./cluster-args.ts";
 export { Cluster } from "./cluster-component.ts";
 export type { ClusterOptions } from "./cluster-options.ts";

@@ -1,4 +1,4 @@
-/** Writes the generated pages and the JSON schema of stack files: `npm run docs`. */
+/** Writes the generated pages, the JSON schema of stack files and the types of their settings: `npm run docs`. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { catalogue } from "../../catalogue/addons/index.ts";
@@ -7,6 +7,7 @@ import { alertsPage } from "./alerts-page.ts";
 import { apiPage } from "./api-page.ts";
 import { configurationPage } from "./configuration-page.ts";
 import { withGuardTables } from "./guards-page.ts";
+import { settingsTypes, settingsTypesFile } from "./settings-types.ts";
 import { stackSchema, stackSchemaFile } from "./stack-schema.ts";
 import { withTestLevels } from "./test-levels.ts";
 
@@ -15,7 +16,9 @@ writeFileSync(join(root, "docs/configuration.md"), configurationPage(root));
 writeFileSync(join(root, "docs/add-ons.md"), addonsPage(root));
 writeFileSync(join(root, "docs/alerts.md"), alertsPage());
 writeFileSync(join(root, "docs/api.md"), apiPage(root));
-writeFileSync(join(root, stackSchemaFile), stackSchema(root));
+const schema = stackSchema(root);
+writeFileSync(join(root, stackSchemaFile), schema);
+writeFileSync(join(root, settingsTypesFile), settingsTypes(schema));
 const guards = join(root, "docs/guards.md");
 writeFileSync(guards, withGuardTables(readFileSync(guards, "utf8")));
 const tested = join(root, "docs/tested.md");

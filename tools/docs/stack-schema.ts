@@ -2,13 +2,14 @@ import { join } from "node:path";
 import { z } from "zod";
 import { builtInFiles, catalogue } from "../../catalogue/addons/index.ts";
 import { clusterKey, clusterSchema, sharedKey, sharedSchema } from "../../config/index.ts";
+import { patch } from "../../config/values.ts";
 import { type Commented, readComments, readSettingComments } from "./comments.ts";
 import { testLevelOf } from "./test-levels.ts";
 
 /** Path of the JSON schema in the repository and in the package. */
 export const stackSchemaFile = "config/stack.schema.json";
 
-interface JsonSchema {
+export interface JsonSchema {
   description?: string;
   properties?: Record<string, JsonSchema>;
   additionalProperties?: JsonSchema | boolean;
@@ -45,7 +46,7 @@ function addCatalogue(addons: JsonSchema): void {
     const properties = {
       ...Object.fromEntries(common.map((key) => [key, { $ref: `${place}/${key}` }])),
       ...(movable ? { namespace: { $ref: `${place}/namespace` } } : {}),
-      settings: described(settings, source),
+      settings: { description: `Settings of the add-on ${name}.`, ...described(settings, source) },
     };
     const anyOf = [{ type: "boolean" }, { type: "object", properties, additionalProperties: false }];
     const { meaning, isExperimental } = testLevelOf({ name, tested });
@@ -56,7 +57,15 @@ function addCatalogue(addons: JsonSchema): void {
 }
 
 function described(schema: z.ZodType, source: Commented): JsonSchema {
-  const { $schema, ...json } = z.toJSONSchema(schema, { target: "draft-7", io: "input", unrepresentable: "any" });
+  const { $schema, ...json } = z.toJSONSchema(schema, {
+    target: "draft-7",
+    io: "input",
+    unrepresentable: "any",
+    override: ({ zodSchema, jsonSchema }) => {
+      // The loader reads texts and files of patches before the schema sees them.
+      if (Object.is(zodSchema, patch)) jsonSchema.anyOf = [...(jsonSchema.anyOf ?? []), { type: "string" }];
+    },
+  });
   return withComments(json as JsonSchema, source);
 }
 

@@ -31,6 +31,7 @@ const places = {
   options: "docs/pulumi.md: Protect the cluster, or change its resources",
   reference: "docs/pulumi.md: Read a kubeconfig from another project",
   cluster: "docs/pulumi.md: Use a cluster in your own program",
+  declarations: "docs/pulumi.md: Declare your own add-ons",
   test: "docs/pulumi.md: Test your program",
   transform: "docs/site.md: Change any resource",
 };
@@ -155,5 +156,17 @@ describe("the programs in the manual", () => {
     await plainUp();
     assert.deepEqual(ofVms(({ name }) => name).sort(), ["lunacp01", "lunacp02", "lunacp03", "lunawk01", "lunawk02"]);
     assert.deepEqual(Object.keys(outputs()), ["kubeconfig"]);
+  });
+
+  it("add their own add-ons to that cluster, with or without the declarations", async () => {
+    const program =
+      printed("declarations") + replaced(printed("cluster"), /workers \}, site/, "workers, addons }, site");
+    write("index.ts", program);
+    write("addons/podinfo.ts", printed("addon"));
+    await plainUp();
+    const { inputs } = deployed(types.helmRelease).find(({ inputs }) => inputs.name === "podinfo");
+    assert.deepEqual(inputs.values.ui, { message: "hello" });
+    write("index.ts", replaced(program, /^declare module .*?^\}/ms, ""));
+    assert.match(await type("npx orrery exec --lab pulumi preview -s luna --expect-no-changes"), /\d+ unchanged/);
   });
 });

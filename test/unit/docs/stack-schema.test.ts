@@ -26,6 +26,12 @@ describe("JSON schema of stack files", function () {
     assert.ok(validate(cluster({ addons: { web: { chart: { repository: "oci://r.example", version: "1.0.0" } } } })));
   });
 
+  it("accepts a patch in place, as text and as a file", () => {
+    const patches = [{ machine: {} }, "machine: {}", "@patches/kubelet.yaml", { file: "patches/gpu.yaml" }];
+    assert.ok(validate(cluster({ machine: { patches }, workers: { wk: { count: 1, patches } } })));
+    assert.equal(validate(cluster({ machine: { patches: [1] } })), false);
+  });
+
   it("refuses wrong keys and values, also in the settings of add-ons", () => {
     const addons = [{ reloader: { settings: { al: true } } }, { reloader: { delivery: "post" } }];
     for (const wrong of [{ id: 300 }, { worker: {} }, ...addons.map((each) => ({ addons: each }))]) {
