@@ -84,7 +84,7 @@ jobs:
           cache: npm
       # For etcd, which the test of a restore needs.
       - uses: mamba-org/setup-micromamba@v3
-      - run: npm run test:real:talos -- life-cycle rotation restore import
+      - run: npm run test:real:talos -- life-cycle rotation restore import init
         env:
           ORRERY_TALOS_DRIVER: test/real/talos/docker.sh
       - name: Show the consoles of the nodes

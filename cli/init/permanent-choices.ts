@@ -148,7 +148,7 @@ function encryptionQuestion(choices: PermanentChoices, machines: Machines): Ques
  * Many boards have no UUID, or a placeholder that mostly consists of zeros.
  * Source: github.com/siderolabs/talos, v1.14.1: internal/pkg/encryption/keys/nodeid.go.
  */
-function isUsableUuid(uuid: string): boolean {
+export function isUsableUuid(uuid: string): boolean {
   const repeated = [...Map.groupBy(uuid, (character) => character).values()];
   return uuid !== "" && repeated.every(({ length }) => length <= uuid.length / 2);
 }

@@ -32,6 +32,8 @@ export interface EmptyMachine {
   disks: SeenDisk[];
   /** The link that has `address`. */
   link: NodeLink;
+  /** Of all its NICs. */
+  macAddresses: string[];
   nameServers: string[];
   timeServers: string[];
   /** The content of the image that it has booted. */
@@ -73,7 +75,7 @@ async function read(at: NodeAddress, talosctl: Talosctl): Promise<EmptyMachine> 
     specs("extensions"),
   ]);
   if (!addresses.some((each) => each.address.startsWith(`${address}/`))) {
-    throw new Error("it is behind NAT, and has another address; Orrery must reach the nodes at their own addresses");
+    throw new Error("it has another address, so it seems to be behind NAT");
   }
   return {
     address,
@@ -89,6 +91,7 @@ async function read(at: NodeAddress, talosctl: Talosctl): Promise<EmptyMachine> 
     disks: await readDisks(at, talosctl),
     // Every machine in maintenance mode asks DHCP, so its operators say nothing about the node.
     link: nodeLinkOf(address, { links, addresses, routes, operators: [] }, [address], ["ipv4"]),
+    macAddresses: links.filter(({ type, kind }) => type === "ether" && !kind).map(({ hardwareAddr }) => hardwareAddr),
     nameServers: resolvers?.dnsServers ?? [],
     timeServers: time?.timeServers ?? [],
     image: imageOf(extensions.map(({ metadata }) => metadata)),

@@ -1,5 +1,7 @@
 /** Proposes system extensions for the hardware of a machine. Source: github.com/siderolabs/extensions, README.md. */
+import { needsOf } from "../../../machines/nodes/extension-services.ts";
 import type { EmptyMachine } from "../../../operations/import/empty-machine.ts";
+import { firstRelease } from "../templates.ts";
 
 const display = "0x03";
 const network = "0x02";
@@ -22,7 +24,12 @@ export function extensionsFor({ processors, pciDevices, image }: EmptyMachine): 
     ...microcode.filter(([, maker]) => processors.some((name) => maker.test(name))),
     ...drivers.filter(([, kind, vendor]) => hasDevice({ pciDevices }, kind, vendor)),
   ];
-  return [...new Set([...found.map(([name]) => name), ...image.extensions])].sort();
+  return [...new Set([...found.map(([name]) => name), ...image.extensions.filter(worksAlone)])].sort();
+}
+
+/** Returns false if Talos would wait for a configuration, a kernel module or a device, which `init` doesn't provide. */
+export function worksAlone(extension: string): boolean {
+  return Object.keys(needsOf(extension, { bgpSpeaker: "none", talos: firstRelease.talos })).length === 0;
 }
 
 /** NVIDIA has several drivers, and each also needs kernel modules and an add-on, so none is proposed. */

@@ -104,18 +104,12 @@ function readProblem(address: string, reason: string): string {
   if (failedWith(reason, "untrusted-client")) {
     return `the machine at ${address} already has a configuration; omit it, or import its cluster: node_modules/orrery/docs/import.md`;
   }
-  return `cannot read the machine at ${address}: ${reason}; check that its console shows this address and the stage Maintenance`;
+  return `cannot read the machine at ${address}: ${reason.replace(/^talosctl .*? failed: /, "")}; check that its console shows this address and the stage Maintenance`;
 }
 
 function machineProblem(machine: EmptyMachine, all: EmptyMachine[]): string | undefined {
-  const { address, talos, uuid, link, disks } = machine;
-  // Cheap boards share a UUID, so it takes a disk too to recognize a machine with two NICs.
-  const serials = (some: typeof disks) => some.flatMap(({ serial }) => serial || []).join();
-  const first = all.find(
-    (each) =>
-      each.link.macAddress === link.macAddress ||
-      (each.uuid === uuid && serials(disks) !== "" && serials(each.disks) === serials(disks)),
-  );
+  const { address, talos, link, disks } = machine;
+  const first = all.find(({ macAddresses }) => macAddresses.includes(link.macAddress));
   if (first && first !== machine) return `${first.address} and ${address} are the same machine; omit one of them`;
   const goal = { ...firstRelease, form: firstRelease.talos, isNewCluster: true };
   if (!keptTalosObstacle(talos, "worker", goal)) return undefined;

@@ -3,7 +3,7 @@ import type { EmptyMachine } from "../../../operations/import/empty-machine.ts";
 import { addressSearch, rangeQuestions, tooFewAddresses } from "../address-questions.ts";
 import { type Answers, listOf, type Question, questions } from "../answers.ts";
 import { addressIn, type IsAnswering, isInRange, isPrivate } from "../free-addresses.ts";
-import { extensionsFor } from "./extensions.ts";
+import { extensionsFor, worksAlone } from "./extensions.ts";
 import { diskQuestion } from "./install-disks.ts";
 import { machineQuestions } from "./options.ts";
 import { proposedControlPlanes, rolesOf } from "./roles.ts";
@@ -34,10 +34,12 @@ export function questionsFor(
     extensions: {
       ...machineQuestions.extensions,
       suggest: () => [...new Set(machines.flatMap(extensionsFor))].sort().join(",") || "none",
-      check: (answer) =>
-        listOf(answer).every((name) => /^[a-z0-9-]+\/[a-z0-9.-]+$/.test(name))
-          ? undefined
-          : "none, or names such as siderolabs/intel-ucode",
+      check(answer) {
+        const allowed = "none, or names such as siderolabs/intel-ucode";
+        if (!listOf(answer).every((name) => /^[a-z0-9-]+\/[a-z0-9.-]+$/.test(name))) return allowed;
+        const later = listOf(answer).find((name) => !worksAlone(name));
+        return later && `${allowed} (${later} needs further settings, so add it to the stack file afterwards)`;
+      },
     },
     network: {
       description: "IPv4 network of the nodes",

@@ -46,7 +46,7 @@ function clusterText(machines: EmptyMachine[], answers: Answers): string {
       overlay: machine.image.overlay,
       extensions: extensions.length > 0 ? extensions : undefined,
     };
-    return `      - role: ${role}${block(settings, 8)}\n        installDisk: ${installDiskOf(machine, answers)}`;
+    return `      - role: ${role}${block(settings, 8)}\n        installDisk: ${installDiskOf(machine, machines, answers)}`;
   });
   const mtu = Math.min(...machines.map(({ link }) => link.mtu));
   // A single worker can't be drained without stopping every pod.
@@ -65,8 +65,14 @@ ${entries.join("\n")}`,
   );
 }
 
-/** The key is required, although Talos installs nothing in a container. */
-function installDiskOf(machine: EmptyMachine, answers: Answers): string {
+function installDiskOf(machine: EmptyMachine, all: EmptyMachine[], answers: Answers): string {
   const disk = machine.isContainer ? undefined : chosenDisk(machine, answers.disks);
-  return disk ? (stableInstallDisk(disk, machine.disks) ?? disk.dev_path) : "{ type: ssd }";
+  // The key is required, although Talos installs nothing in a container.
+  if (!disk) return "{ type: ssd }";
+  // Cheap and virtual disks share their serial numbers, and `validate` would take two such nodes for one machine.
+  const elsewhere = all.flatMap((other) => (other === machine ? [] : other.disks));
+  const unique = (key: "serial" | "wwid") =>
+    elsewhere.some((each) => each[key] === disk[key]) ? undefined : disk[key];
+  const own = { ...disk, serial: unique("serial"), wwid: unique("wwid") };
+  return stableInstallDisk(own, machine.disks) ?? disk.dev_path;
 }

@@ -6,8 +6,8 @@ import type { EmptyMachine } from "../../../operations/import/empty-machine.ts";
 import { isWritable } from "../../../operations/observed/install-disk.ts";
 import { describeDisk, wipeHint } from "../../../operations/observed/storage/disk-contents.ts";
 import type { Answers } from "../answers.ts";
-import { permanentSummary } from "../permanent-choices.ts";
-import { hasNvidiaGpu } from "./extensions.ts";
+import { isUsableUuid, permanentSummary } from "../permanent-choices.ts";
+import { hasNvidiaGpu, worksAlone } from "./extensions.ts";
 import { chosenDisk } from "./install-disks.ts";
 import { lacksMemory, neededGiB, type Role, rolesOf } from "./roles.ts";
 
@@ -41,6 +41,9 @@ export function summaryOf(machines: EmptyMachine[], answers: Answers, nodes: rea
     ...rows,
     `A control plane node needs ${neededGiB.controlplane} GiB of memory and a worker ${neededGiB.worker} GiB, plus that of your pods.`,
     ...permanentSummary(answers),
+    ...(answers["disk-encryption"] === "none" && machines.some(({ uuid }) => !isUsableUuid(uuid))
+      ? ["Not every mainboard has a UUID that Talos accepts as a key, so encryption would need Secure Boot and a TPM."]
+      : []),
     ...(answers.dhcp === "unknown" ||
     nodes.some(({ addresses }) => machines.some(({ address }) => addresses[0] === address))
       ? ["Make sure that your DHCP server does not give these addresses to other machines."]
@@ -59,6 +62,12 @@ function notesOf({ machine, role }: Role, answers: Answers): string[] {
     ...(disk?.contents?.length && !disk.hasTalos
       ? [`up refuses to erase ${disk.dev_path} of ${address}; ${wipeHint(disk, command)}.`]
       : []),
+    ...machine.image.extensions
+      .filter((name) => !worksAlone(name))
+      .map(
+        (name) =>
+          `${address} has booted with ${name}, which needs further settings; add it to the stack file if you need it.`,
+      ),
     ...(hasNvidiaGpu(machine)
       ? [
           `To use the NVIDIA GPU of ${address}, add its driver: node_modules/orrery/docs/clusters.md#nvidia-gpus-on-talos-115`,
