@@ -301,6 +301,8 @@ export interface DeployedNode {
   allowsDefaultTime?: true;
   /** Whether an `up` has started to enlarge a disk while it had a volume with `maxSizeGiB`. @default false */
   growsVolumes?: true;
+  /** Its own partitions for etcd, containerd, the kubelet or the logs that were created with `diskEncryption`. @default none */
+  encryptedPartitions?: string[];
   /** Digests of the values that its patches had in plain text in the last `up`. @default none are known */
   publicValues?: string;
   /** Form of its patches since the last `up` that has started to change it. @default it must be guessed */

@@ -2,6 +2,7 @@
 
 import { parseDocuments } from "../../machines/config/configuration-diff.ts";
 import { earlierForms, fixedVolumesForm } from "../../machines/config/earlier-forms.compat.ts";
+import { encryptionRecordOf } from "../../machines/config/partition-encryption.ts";
 import { keptIssuerIn } from "../../machines/config/token-issuer.ts";
 import type { PatchForm } from "../../machines/config/types.ts";
 import { messageOf } from "../../model/message.ts";
@@ -37,7 +38,9 @@ export function firstChanges(plan: ClusterPlan, nodes: readonly RunningNode[], s
 function changesOf(plan: ClusterPlan, node: RunningNode, secrets?: Secrets): string[] {
   const { name, talos, configuration, schematic } = node;
   const withoutDigest = (text: string) => text.replace(/(installer\S*)@sha256:[0-9a-f]{64}/, "$1");
-  const nodes = new Map([[name, { address: node.address, ...timeRecordOf(configuration) }]]);
+  const nodes = new Map([
+    [name, { address: node.address, ...timeRecordOf(configuration), ...encryptionRecordOf(configuration) }],
+  ]);
   const deployed = { nodes, clusterNames: [], hasSecrets: true, urns: [] };
   const compare = (form: PatchForm) => {
     const planned = plannedConfiguration(plan, name, { ...form, deployed });

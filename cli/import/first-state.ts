@@ -2,6 +2,7 @@
 import { createRequire } from "node:module";
 import { ConfigError, clusterKey, locate, stackFileName } from "../../config/index.ts";
 import { parseDocuments } from "../../machines/config/configuration-diff.ts";
+import { encryptionRecordOf } from "../../machines/config/partition-encryption.ts";
 import { keptIssuerIn } from "../../machines/config/token-issuer.ts";
 import { sha256 } from "../../machines/tools/checksums.ts";
 import type { DeployedNode, KubernetesObject } from "../../model/facts.ts";
@@ -110,7 +111,11 @@ function nodeRecordsOf({ nodes }: ClusterPlan["facts"], survey: Survey): Map<str
     survey.silent.map(({ name, isOffline }) => [name, { image: planned(name), ...(isOffline && { isOffline }) }]),
   );
   for (const node of survey.nodes) {
-    records.set(node.name, { image: recordedImage(node, planned(node.name)), ...timeRecordOf(node.configuration) });
+    records.set(node.name, {
+      image: recordedImage(node, planned(node.name)),
+      ...timeRecordOf(node.configuration),
+      ...encryptionRecordOf(node.configuration),
+    });
   }
   return records;
 }

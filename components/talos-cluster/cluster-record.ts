@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { partitionsToEncrypt } from "../../machines/config/partition-encryption.ts";
 import { unfinished } from "../../model/canaries.ts";
 import { afterUp } from "../../operations/hooks/after-up.ts";
 import type { AppliedConfiguration } from "./applied-configuration.ts";
@@ -24,7 +25,13 @@ export function clusterRecord(
 ): pulumi.Inputs {
   const { facts, deployed, deployedStack } = cluster;
   const { hooks, publicRecords } = lifecycle;
-  const nodes = nodeRecords(facts, deployed, (node) => publicRecords.forState(node), forms);
+  const nodes = nodeRecords(
+    facts,
+    deployed,
+    (node) => publicRecords.forState(node),
+    forms,
+    (node) => partitionsToEncrypt(cluster, node),
+  );
   const { talos, kubernetes, cilium } = facts.release;
   const release = { name: facts.releaseName, talos, kubernetes, cilium, schematic: cluster.image.schematic };
   // A refused run must not record that an upgrade has begun.

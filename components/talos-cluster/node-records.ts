@@ -14,6 +14,7 @@ type NodeRecord = Pick<
   | "dnsDomain"
   | "allowsDefaultTime"
   | "growsVolumes"
+  | "encryptedPartitions"
   | "publicValues"
   | "nextAddress"
   | "isOffline"
@@ -28,6 +29,7 @@ export function nodeRecords(
   deployed: Deployed,
   publicValuesOf?: (node: NodePlan) => string | undefined,
   forms?: ReadonlyMap<string, AppliedConfiguration["record"]>,
+  encryptedOf?: (node: NodePlan) => string[],
 ): Record<string, NodeRecord> {
   const timeOf = (name: string) => (keepsTimeServer(deployed.nodes.get(name)) ? {} : { allowsDefaultTime: true });
   const before = [...deployed.nodes].map(([name, { image, number, hostName, dnsDomain, patchForm, ...node }]) => [
@@ -39,6 +41,7 @@ export function nodeRecords(
       ...(hostName ? { hostName } : {}),
       ...(dnsDomain ? { dnsDomain } : {}),
       ...(patchForm ? { patchForm } : {}),
+      ...(node.encryptedPartitions ? { encryptedPartitions: node.encryptedPartitions } : {}),
       ...timeOf(name),
     },
   ]);
@@ -60,11 +63,17 @@ export function nodeRecords(
   const { clusterId } = addresses;
   const values = nodes.map((node) => publicValuesOf?.(node));
   const growing = nodes.map((node) => mustGrowVolumes(node, deployed.nodes.get(node.name)));
+  // A partition stays encrypted while its patch has its own `encryption`.
+  const encrypted = nodes.map((node) => {
+    const before = deployed.nodes.get(node.name)?.encryptedPartitions ?? [];
+    return [...new Set([...before, ...(encryptedOf?.(node) ?? [])])];
+  });
   const planned = nodes.map(({ name, image, suffix, metal, macAddress, hostName, addresses: [address] }, index) => [
     name,
     {
       ...(values[index] ? { publicValues: values[index] } : {}),
       ...(growing[index] ? { growsVolumes: true } : {}),
+      ...(encrypted[index]?.length ? { encryptedPartitions: encrypted[index] } : {}),
       ...(forms?.has(name) ? { patchForm: forms.get(name) } : {}),
       image,
       number: { clusterId, suffix },

@@ -1,5 +1,6 @@
 import type { NodeSettings } from "../../config/index.ts";
 import type { NodePlan } from "../../model/facts.ts";
+import { partitionsToEncrypt } from "./partition-encryption.ts";
 import { type Plain, settingAt, stackPatches } from "./patches/stack-patches.ts";
 import type { ConfigDocument, PatchContext } from "./types.ts";
 import { hasLimitedVolume, mustGrowVolumes } from "./volume-growth.compat.ts";
@@ -9,6 +10,17 @@ export function encryptionPatches({ config }: PatchContext): ConfigDocument[] {
   const encryption = encryptionOf(config.machine.diskEncryption);
   if (!encryption) return [];
   return ["STATE", "EPHEMERAL"].map((name) => ({ apiVersion: "v1alpha1", kind: "VolumeConfig", name, encryption }));
+}
+
+/** Encrypts the partitions that patches add for etcd, containerd, the kubelet or the logs in the same way. */
+export function partitionPatches(context: PatchContext, node: NodePlan): ConfigDocument[] {
+  const encryption = encryptionOf(context.config.machine.diskEncryption);
+  return partitionsToEncrypt(context, node).map((name) => ({
+    apiVersion: "v1alpha1",
+    kind: "VolumeConfig",
+    name,
+    encryption,
+  }));
 }
 
 export function userVolumePatches(context: PatchContext, node: NodePlan): ConfigDocument[] {

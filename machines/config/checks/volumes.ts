@@ -6,6 +6,7 @@
 import { toBytes } from "../../../config/units.ts";
 import type { NodePlan } from "../../../model/facts.ts";
 import { ownPartitions } from "../../nodes/system-partitions.ts";
+import { unencryptedRisk } from "../partition-encryption.ts";
 import { documentId, listAt, type Plain, settingAt } from "../patches/stack-patches.ts";
 import { entryPath } from "./files.ts";
 import { type Check, findingAt } from "./subject.ts";
@@ -46,7 +47,7 @@ export const unencryptedPartitions: Check = (subject) => {
     message,
     hint: "set encryption in this document too",
     isWarning: true,
-    risk: "unencrypted-partitions",
+    risk: unencryptedRisk,
     needsNewNodes: true,
   } as const;
   return ownPartitions(subject.documents)

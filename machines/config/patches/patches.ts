@@ -9,7 +9,7 @@ import { bootTimeoutPatch } from "../boot-timeout.ts";
 import { commonPatches, registriesPatch } from "../common.ts";
 import { containerdPatch, mergeContainerdFiles } from "../containerd.ts";
 import { apiServerPatch, certificatesPatch, etcdPatch, managersPatch, schedulingPatch } from "../control-plane.ts";
-import { encryptionPatches, userVolumePatches } from "../disk-volumes.ts";
+import { encryptionPatches, partitionPatches, userVolumePatches } from "../disk-volumes.ts";
 import { withOlderKeys } from "../forms/fold.ts";
 import { keptNodePatches } from "../kept-nodes.ts";
 import { nodeObjectPatch } from "../kubelet.ts";
@@ -164,6 +164,7 @@ function nodePatches(context: PatchContext, node: NodePlan, installer: string): 
     nodeObjectPatch(context.facts, node, machine),
     context.acceptsAdvertisements ? undefined : advertisementsPatch(context, node, machine),
     sysctls && { machine: { sysctls } },
+    ...partitionPatches(context, node),
     ...userVolumePatches(context, node),
     bootTimeoutPatch(context, node),
     watchdogPatch(node),

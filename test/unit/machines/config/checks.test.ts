@@ -448,10 +448,11 @@ describe("variables in patches", () => {
   ]);
 });
 
-describe("a partition for etcd beside an encrypted EPHEMERAL", () => {
+describe("a partition for etcd beside an EPHEMERAL that a patch encrypts", () => {
   const etcd = document("VolumeConfig", { name: "ETCD", provisioning: { minSize: "2GiB", maxSize: "2GiB" } });
   const encryption = { provider: "luks2", keys: [{ slot: 0, nodeID: {} }] };
-  const encrypted = { release: "next", machine: { diskEncryption: "nodeID" } };
+  const ephemeral = document("VolumeConfig", { name: "EPHEMERAL", encryption });
+  const encrypted = { release: "next", controlPlanes: { count: 1, patches: [ephemeral] } };
   check([
     [
       etcd,
@@ -466,7 +467,7 @@ describe("a partition for etcd beside an encrypted EPHEMERAL", () => {
 
   it("needs a decision, until it is encrypted or the risk is accepted", () => {
     const answers = (patch: object, more = {}) =>
-      planned({ ...encrypted, machine: { ...encrypted.machine, patches: [patch] }, ...more }).plan?.decisions?.map(
+      planned({ ...encrypted, machine: { patches: [patch] }, ...more }).plan?.decisions?.map(
         ({ accept }) => accept.set,
       );
     assert.deepEqual(answers(etcd), [{ "acceptRisks.unencrypted-partitions": true }]);

@@ -1,0 +1,36 @@
+/**
+ * Extends `machine.diskEncryption` to the partitions that patches split off from EPHEMERAL. Talos only encrypts empty
+ * partitions, so a node keeps what it was installed with, and its record in the state says what that was.
+ */
+import type { DeployedNode, NodePlan } from "../../model/facts.ts";
+import { ownPartitions } from "../nodes/system-partitions.ts";
+import { documentsOf } from "./configuration-diff.ts";
+import { type Plain, stackPatches } from "./patches/stack-patches.ts";
+import type { PatchContext } from "./types.ts";
+
+/** Name in `acceptRisks` for such partitions without encryption. */
+export const unencryptedRisk = "unencrypted-partitions";
+
+/** Returns the labels of the partitions that Orrery encrypts on a node. A patch's own `encryption` takes precedence. */
+export function partitionsToEncrypt(
+  { config, deployed }: Pick<PatchContext, "config" | "deployed">,
+  node: NodePlan,
+): string[] {
+  if (config.machine.diskEncryption === "none" || node.isKept) return [];
+  const patches = stackPatches(config, node).map(({ content }) => content);
+  const labels = ownPartitions(patches).filter((label) => !isEncrypted(patches, label));
+  const before = deployed?.nodes.get(node.name);
+  const isNew = before?.address === undefined && !config.acceptRisks?.[unencryptedRisk];
+  return isNew ? labels : labels.filter((label) => before?.encryptedPartitions?.includes(label));
+}
+
+/** Returns the record for the state with which an imported node keeps the encryption of these partitions. */
+export function encryptionRecordOf(configuration: string): Pick<DeployedNode, "encryptedPartitions"> {
+  const documents = documentsOf(configuration);
+  const labels = ownPartitions(documents).filter((label) => isEncrypted(documents, label));
+  return labels.length > 0 ? { encryptedPartitions: labels } : {};
+}
+
+function isEncrypted(documents: readonly Plain[], label: string): boolean {
+  return documents.some(({ kind, name, encryption }) => kind === "VolumeConfig" && name === label && encryption);
+}
