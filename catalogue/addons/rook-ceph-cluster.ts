@@ -21,22 +21,24 @@ import { expressionProblems } from "../regular-expressions.ts";
 import { chartVersionOf } from "../versions/chart-version.ts";
 
 const settings = z.strictObject({
-  /** Disks for Ceph. All data on them is lost. If one of their VMs has less than 12 GiB of memory, a new installation gets smaller requests and no CephFS driver; set both in `values` before Git takes over. */
-  disks: z.discriminatedUnion("by", [
-    z.strictObject({
-      /** Selects disks by the same rule on every node. */
-      by: z.literal("path"),
-      /** Regular expression over device paths: `^/dev/disk/by-path/.*-scsi-0:0:0:1$`. */
-      filter: z.string().min(1),
-    }),
-    z.strictObject({
-      /** Lists the disks of each node. */
-      by: z.literal("node"),
-      /** Device paths by node name: `/dev/disk/by-id/ata-...`. */
-      devices: z.record(z.string(), z.array(z.string().regex(/^\/dev\//, "a device path")).min(1)),
-    }),
-  ]),
-  /** Also runs Ceph on the control plane nodes in `disks.devices` that accept no other pods. @default false */
+  /** Disks for Ceph. All data on them is lost. If one of their VMs has less than 12 GiB of memory, a new installation gets smaller requests and no CephFS driver; set both in `values` before Git takes over. @default all data disks of the VMs that can run Ceph */
+  disks: z
+    .discriminatedUnion("by", [
+      z.strictObject({
+        /** Selects disks by the same rule on every node. */
+        by: z.literal("path"),
+        /** Regular expression over device paths: `^/dev/disk/by-path/.*-scsi-0:0:0:1$`. */
+        filter: z.string().min(1),
+      }),
+      z.strictObject({
+        /** Lists the disks of each node. */
+        by: z.literal("node"),
+        /** Device paths by node name: `/dev/disk/by-id/ata-...`. */
+        devices: z.record(z.string(), z.array(z.string().regex(/^\/dev\//, "a device path")).min(1)),
+      }),
+    ])
+    .optional(),
+  /** Also runs Ceph on the control plane nodes that accept no other pods, if `disks.devices` lists them or `disks` isn't set. @default false */
   onControlPlanes: z.boolean().default(false),
   /** Pools of block devices, each with a storage class of the same name. @default ceph-block, three copies, default class */
   blockPools: z
@@ -63,7 +65,8 @@ const settings = z.strictObject({
   /** Encrypts the disks. @default false */
   encrypted: z.boolean().default(false),
 });
-type Settings = z.output<typeof settings>;
+type Written = z.output<typeof settings>;
+type Settings = Written & { disks: NonNullable<Written["disks"]> };
 
 const namespace = "rook-ceph";
 const drivers = ["rook-ceph.rbd.csi.ceph.com", "rook-ceph.cephfs.csi.ceph.com"];
@@ -92,12 +95,18 @@ export default defineAddon({
   example: { disks: { by: "path", filter: "^/dev/disk/by-path/.*-scsi-0:0:0:1$" } },
   dataFolder: { value: ["cephClusterSpec", "dataDirHostPath"] },
   runsOn: (facts) => daemonNodes(facts, []),
-  hazards: (_, { disks }) => (disks.by === "path" ? expressionProblems("disks.filter", disks.filter) : []),
-  check,
-  warnings: unusedDiskWarnings,
+  hazards: (_, { disks }) => (disks?.by === "path" ? expressionProblems("disks.filter", disks.filter) : []),
+  check: (facts, chosen) => {
+    const problems = chosen.disks ? [] : defaultDiskProblems(facts, chosen);
+    return problems.length > 0 ? problems : check(facts, withDisks(facts, chosen));
+  },
+  warnings: (facts, chosen) => unusedDiskWarnings(facts, withDisks(facts, chosen)),
   values: (facts, chosen) => ({
     operatorNamespace: namespace,
-    cephClusterSpec: { ...clusterSpec(facts, chosen), ...withoutLastingWarnings(facts, chosen) },
+    cephClusterSpec: {
+      ...clusterSpec(facts, withDisks(facts, chosen)),
+      ...withoutLastingWarnings(facts, withDisks(facts, chosen)),
+    },
     cephBlockPools: chosen.blockPools.map(blockPool),
     cephFileSystems: chosen.fileSystem ? [fileSystem] : [],
     // Object stores need a separate add-on.
@@ -147,6 +156,35 @@ export default defineAddon({
   requests: daemonRequests,
   selectedBy: [{ "rook-ceph": "true" }],
 });
+
+/** Selects the data disks by their interfaces, so that Ceph never takes a disk that proxmox-csi attaches. */
+function withDisks(facts: ClusterFacts, chosen: Written): Settings {
+  if (chosen.disks) return { ...chosen, disks: chosen.disks };
+  const devices = nodesWithDataDisks(facts, chosen).map((node) => [node.name, dataDiskPaths(node)]);
+  return { ...chosen, disks: { by: "node", devices: Object.fromEntries(devices) } };
+}
+
+function nodesWithDataDisks(facts: ClusterFacts, { onControlPlanes }: Written): NodePlan[] {
+  return facts.nodes.filter((node) => dataDiskPaths(node).length > 0 && (onControlPlanes || !isReserved(facts, node)));
+}
+
+function dataDiskPaths({ vm }: NodePlan): string[] {
+  return (vm?.disks.slice(1) ?? []).map((disk) => `/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-${disk.interface}`);
+}
+
+/** Ceph only gets disks without being told if Orrery has created them, and nothing else is meant to use them. */
+function defaultDiskProblems(facts: ClusterFacts, chosen: Written): Problem[] {
+  const nodes = nodesWithDataDisks(facts, chosen);
+  const taken = nodes.find(({ vm, settings }) => vm?.isImported || settings.userVolumes?.length);
+  if (nodes.length > 0 && !taken) return [];
+  const reason = taken
+    ? `${taken.name} ${taken.vm?.isImported ? "is an imported VM" : "has user volumes"}, so its data disks can be in use`
+    : "no VM that can run Ceph has a data disk";
+  const list = "list the disks for Ceph, as in `disks: { by: node, devices: { <node>: [/dev/disk/by-id/<disk>] } }`";
+  const hint = taken ? list : `set dataDisksGiB for the workers, or ${list}`;
+  const message = facts.clusterApi ? "is required in a downstream cluster" : `is required, because ${reason}`;
+  return [{ path: "disks", message, hint: facts.clusterApi ? "select the disks with `by: path` and `filter`" : hint }];
+}
 
 /** Rook ignores unknown nodes, and Ceph waits indefinitely for a node to place the next replica. */
 function check(facts: ClusterFacts, { disks, blockPools, fileSystem: shared }: Settings): Problem[] {

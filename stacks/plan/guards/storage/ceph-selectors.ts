@@ -30,7 +30,7 @@ export function cephSelectorDecisions(
   if (found.length === 0) return [];
   const risk = `Ceph can erase a pod's volume, because it selects ${found.join(", ")}, where proxmox-csi can attach one`;
   const fix =
-    "list only each node's data disks in addons.rook-ceph-cluster.settings.disks, with `by: node` and paths such as /dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi1";
+    "remove addons.rook-ceph-cluster.settings.disks, which gives Ceph all data disks of the VMs, or list only some of them there, with `by: node` and paths such as /dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi1";
   return unlessAccepted(config, "ceph-selects-pod-volumes", risk, fix);
 }
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { valueAt } from "../../../../../../config/schema-tree.ts";
 import { deployedIn } from "../../../../../../stacks/read/deployed.ts";
 import { check } from "../../images/site.ts";
 
@@ -19,6 +20,38 @@ describe("Ceph's disks beside proxmox-csi", () => {
   it("can be the data disks of each node", () => {
     for (const disks of [first, listed("/dev/sdb"), listed("/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi1")])
       assert.equal(risks(disks, [100]), "");
+  });
+
+  describe("without a selector", () => {
+    function plan(workers: object, more = {}) {
+      const ceph = { settings: { blockPools: [{ name: "a", copies: 1 }], ...more } };
+      const addons = { "rook-ceph": true, "rook-ceph-cluster": ceph, "proxmox-csi": csi };
+      return check({ controlPlanes: { count: 1, dataDisksGiB: [50] }, workers, addons }, {}, deployedIn({}));
+    }
+    const disk = (slot: number) => ({ name: `/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi${slot}` });
+    const workers = { wk: { count: 1, dataDisksGiB: [100, "none", 100] }, web: { count: 1, firstSuffix: 60 } };
+
+    it("are the data disks of the VMs that run Ceph, and need no decision", () => {
+      const selected = (more: object) => {
+        const { plan: planned, problems } = plan(workers, more);
+        assert.deepEqual([problems, planned.decisions], [[], undefined]);
+        const { values } = planned.addons.find(({ name }) => name === "rook-ceph-cluster") ?? assert.fail();
+        return valueAt(values, ["cephClusterSpec", "storage", "nodes"]);
+      };
+      const worker = { name: "xwk01", devices: [disk(1), disk(3)] };
+      assert.deepEqual(selected({}), [worker]);
+      assert.deepEqual(selected({ onControlPlanes: true }), [{ name: "xcp01", devices: [disk(1)] }, worker]);
+    });
+
+    it("must be listed if there are none, or if a user volume can be on one", () => {
+      const userVolumes = [{ name: "a", diskMatch: "!system_disk", minSizeGiB: 10 }];
+      const problem = (wk: object) =>
+        plan({ wk })
+          .problems.filter((each) => each.includes("settings.disks"))
+          .join();
+      assert.match(problem({ count: 1 }), /is required, because no VM that can run Ceph has a data disk/);
+      assert.match(problem({ ...workers.wk, userVolumes }), /is required, because xwk01 has user volumes/);
+    });
   });
 
   const all = { values: { cephClusterSpec: { storage: { useAllDevices: true } } } };
