@@ -24,9 +24,8 @@ describe("the rehearsal in docs/lost-nodes.md", () => {
     cpSync(fleet, folder, { recursive: true });
     const [application = ""] = stepsIn(sectionOf("docs/lost-nodes.md#rehearse-it-in-the-lab"));
     const { backup } = settingsIn(sectionOf("docs/backups.md#set-up-backups"));
-    const accepted = parse(/`(acceptRisks: .*?)`/.exec(application)?.[1] ?? "{}");
     add("shared", { "orrery:shared": { backup: { ...backup, publicKey: ownBackupSettings.publicKey } } });
-    add("luna", { "orrery:cluster": { ...settingsIn(application), ...accepted } });
+    add("luna", { "orrery:cluster": settingsIn(application) });
     const { plan, problems } = checkCluster("luna", readStackFiles(folder));
     assert.deepEqual([problems, plan?.decisions ?? []], [[], []]);
   });
