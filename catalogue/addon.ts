@@ -111,7 +111,7 @@ export interface BreakingVersions {
   /** Steps that avoid it. */
   hint: string;
   /** Returns whether a cluster is affected. @default every cluster is */
-  when?: (addons: PlannedAddons) => boolean;
+  when?: (addons: PlannedAddons, release: Pick<ClusterFacts["release"], "talos">) => boolean;
   /**
    * Name of an object with which the add-on can prevent the failure. A cluster that has it is refused even if it already
    * runs such a version, because it would lose the object. @default none

@@ -190,6 +190,11 @@ const downstreamCluster = z.strictObject({
    */
   addons: downstreamAddons,
   /**
+   * Resource pool of Proxmox VE for its machines, which keeps the `proxmox-csi` tokens of other clusters [from its disks](downstream-clusters.md#volumes-in-several-clusters).
+   * A change replaces the machines. @default `downstream.proxmox.pool`
+   */
+  resourcePool: z.string().regex(poolName, "the name of a resource pool").optional(),
+  /**
    * Allows its `proxmox-csi` or `harvester-csi` to have credentials that reach the disks of a cluster with its own
    * stack, or those of other downstream clusters if a tenant runs it. @default false
    */

@@ -1026,6 +1026,8 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
       labels?: Record<string, string> | undefined;
       /** Add-ons of this cluster. Settings and values are merged into those of `downstream.addons`, and `manifests` replace them; `false` disables an add-on. Tolerations for Cilium's operator or `coredns` must include `node.cloudprovider.kubernetes.io/uninitialized`, or the cluster never starts. Default: none. */
       addons?: DownstreamAddons | undefined;
+      /** Resource pool of Proxmox VE for its machines, which keeps the `proxmox-csi` tokens of other clusters from its disks (docs/downstream-clusters.md#volumes-in-several-clusters). A change replaces the machines. Default: `downstream.proxmox.pool`. */
+      resourcePool?: string | undefined;
       /** Allows its `proxmox-csi` or `harvester-csi` to have credentials that reach the disks of a cluster with its own stack, or those of other downstream clusters if a tenant runs it. Default: false. */
       allowSharedDisks?: boolean | undefined;
       /** Secret keys of the stack that its add-ons get unchanged (docs/downstream-clusters.md#secrets-of-add-ons), such as `downstreamCloudflareToken`. Adding one replaces a password or token in the cluster. An encryption key only changes when the cluster is recreated, so its backups must be created with that one. Default: none. */
@@ -1919,8 +1921,8 @@ export interface CatalogueSettings {
   "rook-ceph": Record<string, never>;
   /** The add-on Ceph cluster on chosen disks, with pools, storage classes and a file system. */
   "rook-ceph-cluster": {
-    /** Disks for Ceph. All data on them is lost. If one of their VMs has less than 12 GiB of memory, a new installation gets smaller requests and no CephFS driver; set both in `values` before Git takes over. */
-    disks: {
+    /** Disks for Ceph. All data on them is lost. If one of their VMs has less than 12 GiB of memory, a new installation gets smaller requests and no CephFS driver; set both in `values` before Git takes over. Default: all data disks of the VMs that can run Ceph. */
+    disks?: {
       /** Selects disks by the same rule on every node. */
       by: "path";
       /** Regular expression over device paths: `^/dev/disk/by-path/.*-scsi-0:0:0:1$`. */
@@ -1930,8 +1932,8 @@ export interface CatalogueSettings {
       by: "node";
       /** Device paths by node name: `/dev/disk/by-id/ata-...`. */
       devices: Record<string, Array<string>>;
-    };
-    /** Also runs Ceph on the control plane nodes in `disks.devices` that accept no other pods. Default: false. */
+    } | undefined;
+    /** Also runs Ceph on the control plane nodes that accept no other pods, if `disks.devices` lists them or `disks` isn't set. Default: false. */
     onControlPlanes?: boolean | undefined;
     /** Pools of block devices, each with a storage class of the same name. Default: ceph-block, three copies, default class. */
     blockPools?: Array<{
@@ -1994,8 +1996,10 @@ export interface CatalogueSettings {
   };
   /** The add-on allows nodes to fetch images from each other instead of a registry. */
   spegel: {
-    /** Registries whose images nodes share: `https://docker.io`. Spegel serves them without authentication (docs/patches.md#private-registries), and any other layer by its digest. After you change their credentials, restart its pods. Default: all for which the nodes have no credentials. */
+    /** Registries whose images nodes share: `https://docker.io`. Any pod can run these images (docs/patches.md#private-registries), even private ones. After you change their credentials, restart its pods. Default: all for which the nodes have no credentials. */
     registries?: Array<string> | undefined;
+    /** Gives the nodes a password for each other, and disables the debug page. A change restarts Spegel. Default: true for a new installation, unless `acceptRisks` has `spegel-shares-images`. */
+    login?: boolean | undefined;
   };
   /** The add-on deploys add-ons to this cluster and its managed clusters, selected by labels. */
   sveltos: {

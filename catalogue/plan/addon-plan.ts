@@ -30,6 +30,7 @@ import { secretNamespaceProblems } from "./own-secrets.ts";
 import { databaseSecrets, withDatabaseBackups } from "./postgres-backups.ts";
 import { providedNameProblems } from "./provided-names.ts";
 import { unavailableServices } from "./service-urls.ts";
+import { withChosenLogin } from "./spegel-login.ts";
 import { unplacedPods } from "./unplaced-pods.ts";
 import { fixedValueProblems, otherKinds } from "./value-types.ts";
 
@@ -56,7 +57,11 @@ export function planAddons(
   const versioned = known.map((addon) =>
     isChosen(addon, config) && !hasKnownKeys(addon) ? { ...addon, valueKeys: undefined } : addon,
   );
-  const placed = withNamespaces(config, versioned, isDownstream);
+  const placed = withNamespaces(
+    config,
+    versioned.map((addon) => withChosenLogin(addon, config)),
+    isDownstream,
+  );
   const { entries, problems: ofOwn } = withOwnAddons(withOwnVersions(config, facts), placed.entries);
   const { selected, invalid, hasUnknown, problems } = selectAddons(config, entries);
   problems.push(...placed.problems, ...ofOwn, ...overrideProblems(config, known, isDownstream));

@@ -28,7 +28,7 @@ export function withSpegelMirrors(
   return withoutPrivateImages(withMirrors(addons, facts, spegel, uniqueBy(nodes, textOf)), nodes, listed);
 }
 
-/** Spegel asks for no login, so it only shares a registry that needs one if the stack file lists it. */
+/** Spegel bypasses the login of a registry, so it only shares one that needs a login if the stack file lists it. */
 function withoutPrivateImages(
   addons: AddonPlan[],
   nodes: readonly RegistryHosts[],

@@ -7,7 +7,7 @@ import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import type { Defaults } from "../../config/defaults.ts";
 import { pathOf } from "../../config/problems.ts";
 import { includesDefaults } from "../../model/defaults/defaults.ts";
-import type { Addon, BreakingVersions, KubernetesRange, PlannedAddons } from "../addon.ts";
+import type { Addon, BreakingVersions, ClusterFacts, KubernetesRange, PlannedAddons } from "../addon.ts";
 import { inRange } from "../charts/version-range.ts";
 
 /** Returns undefined for a version of the chart that the add-on does not list. */
@@ -38,13 +38,16 @@ export function versionsFor(addon: Pick<Addon, "kubernetes">, current: string, k
   return newer.length > 0 ? newer : fitting;
 }
 
-/** Returns the entries of `breakingVersions` that apply to a version in a cluster with these add-ons. */
+/** Returns the entries of `breakingVersions` that apply to a version in a cluster with these add-ons and this release. */
 export function breaksOf(
   { breakingVersions = [] }: Pick<Addon, "breakingVersions">,
   version: string,
   addons: PlannedAddons,
+  release: Pick<ClusterFacts["release"], "talos">,
 ): BreakingVersions[] {
-  return breakingVersions.filter(({ versions, when }) => inRange(version, versions) && (when?.(addons) ?? true));
+  return breakingVersions.filter(
+    ({ versions, when }) => inRange(version, versions) && (when?.(addons, release) ?? true),
+  );
 }
 
 /** Returns the newer defaults without which a version of the chart breaks; undefined if it needs none. */

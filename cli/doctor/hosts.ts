@@ -13,6 +13,7 @@ import { contentTypes } from "../../machines/proxmox/storage-content.ts";
 import { mtuOf } from "../../machines/proxmox/vms/vm-changes.ts";
 import { bridgeOf } from "../../model/addressing.ts";
 import { messageOf } from "../../model/message.ts";
+import { ownPools } from "../../stacks/plan/downstream/resource-pools.ts";
 import { type Diagnosis, error, type Get, type Planned, type PlannedVm, warning } from "./findings.ts";
 import { checkVlan, type Interface, networksOf, type VmLink } from "./host-networks.ts";
 import { checkLateStorage } from "./late-storage.ts";
@@ -81,8 +82,7 @@ export function checkHosts({ files }: Planned, hosts: Host[], added: PlannedVm[]
 export function poolsOf({ files, plans }: Planned): string[] {
   const ofDownstream = Object.values(plans)
     .filter(({ downstream }) => downstream)
-    .map(placeOf)
-    .flatMap(({ pool, templatePool }) => [pool, templatePool]);
+    .flatMap((plan) => [placeOf(plan).pool, placeOf(plan).templatePool, ...ownPools(plan)]);
   return [...new Set([files.shared.proxmox.pool, ...ofDownstream].filter((pool) => pool !== undefined))];
 }
 

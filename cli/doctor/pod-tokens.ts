@@ -5,6 +5,7 @@
 import { imageStorageOf } from "../../config/shared.ts";
 import { withAccess } from "../../machines/proxmox/cluster-api-access.ts";
 import { machineStorages } from "../../machines/proxmox/cluster-api-hosts.ts";
+import { machinePoolOf, ownPools } from "../../stacks/plan/downstream/resource-pools.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { expectedSecrets } from "../../stacks/plan/secrets.ts";
 import { downstreamVolumeStorages, volumeStorages } from "../../stacks/plan/volume-storages.ts";
@@ -28,6 +29,8 @@ export interface Members {
   ids: string;
   /** Each of them has all these tags. */
   tags: string[];
+  /** Key of the stack file that puts new machines into the pool. @default none */
+  setting?: string;
 }
 
 /** Returns the tokens that the pods of a cluster and of its downstream clusters use. */
@@ -35,14 +38,36 @@ export function tokensOf(plan: ClusterPlan): PodToken[] {
   const { pool, templatePool } = placeOf(plan);
   const ids = plan.facts.nodes.flatMap(({ vm }) => vm?.vmId ?? []).join("|");
   const nodes: Members = { kind: "nodes", pool: plan.shared.proxmox.pool, ids, tags: [] };
-  const machines: Members = { kind: "machines", pool, ids: `${plan.config.id}[5-9][0-9][0-9]`, tags: ["talos"] };
+  const machines: Members = {
+    kind: "machines",
+    pool,
+    ids: `${plan.config.id}[5-9][0-9][0-9]`,
+    tags: ["talos"],
+    setting: "downstream.proxmox.pool",
+  };
   const templates = (plan.downstream?.templates ?? []).map(
     ({ tags }): Members => ({ kind: "templates", pool: templatePool, ids: "[0-9]+", tags }),
   );
+  const machinesOf = (cluster: string): Members => ({
+    ...machines,
+    pool: machinePoolOf(plan, cluster),
+    tags: [...machines.tags, cluster],
+    ...(plan.config.downstream?.clusters[cluster]?.resourcePool && {
+      setting: `downstream.clusters.${cluster}.resourcePool`,
+    }),
+  });
+  const hasOwnPools = ownPools(plan).length > 0;
+  const ofVolumes = (plan.downstream?.stackSecrets ?? []).filter(({ addon }) => addon === "proxmox-csi");
+  const downstream = [...Map.groupBy(ofVolumes, ({ key }) => key)].map(([key, users]) => {
+    const clusters = users.map(({ cluster }) => cluster);
+    const reached = hasOwnPools || key !== "downstreamProxmoxCsiToken" ? clusters.map(machinesOf) : [machines];
+    return [key, { needs: volumeNeeds(reached, downstreamVolumeStorages(plan, clusters)), reached }];
+  });
+  const all = hasOwnPools ? Object.keys(plan.config.downstream?.clusters ?? {}).map(machinesOf) : [machines];
   const uses: Record<string, Pick<PodToken, "needs" | "reached">> = {
-    proxmoxCsiToken: { needs: volumeNeeds(nodes.pool, volumeStorages(plan)), reached: [nodes] },
-    downstreamProxmoxCsiToken: { needs: volumeNeeds(pool, downstreamVolumeStorages(plan)), reached: [machines] },
-    downstreamProxmoxToken: { needs: clusterApiNeeds(plan), reached: [machines, ...templates] },
+    proxmoxCsiToken: { needs: volumeNeeds([nodes], volumeStorages(plan)), reached: [nodes] },
+    ...Object.fromEntries(downstream),
+    downstreamProxmoxToken: { needs: clusterApiNeeds(plan), reached: [...all, ...templates] },
   };
   const expected = new Map(expectedSecrets(plan).map(({ configKey, secret }) => [configKey, secret?.tokenId]));
   return [...expected].flatMap(([key, account]) => (account && uses[key] ? { key, account, ...uses[key] } : []));
@@ -74,10 +99,12 @@ function need(path: string, role: string, purpose: string, privileges = rolePriv
  * Source: github.com/proxmox/pve-storage, 9.1.7: src/PVE/API2/Storage/Content.pm (`delete`), src/PVE/Storage.pm
  * (`check_volume_access`).
  */
-function volumeNeeds(pool: string | undefined, storages: string[]): Need[] {
+function volumeNeeds(reached: Members[], storages: string[]): Need[] {
   const ofStorage = rolePrivileges.CSI?.filter((privilege) => privilege.startsWith("Datastore."));
   const needs = [
-    need(pathOfPool(pool), "OrreryVolumes", "attach volumes"),
+    ...[...new Set(reached.map(({ pool }) => pool))].map((pool) =>
+      need(pathOfPool(pool), "OrreryVolumes", "attach volumes"),
+    ),
     ...storages.map((storage) => need(`/storage/${storage}`, "CSI", "create volumes", ofStorage)),
   ];
   return needs.map((each) => ({ ...each, isLater: true }));
@@ -93,7 +120,7 @@ function clusterApiNeeds(plan: ClusterPlan): Need[] {
   // (`GetReservableMemoryBytes` only subtracts the VMs that the token can see).
   const reader = need(pathOfPool(proxmox.pool), "OrreryReader", "count the memory of nodes");
   return [
-    need(pathOfPool(pool), "OrreryMachines", "create machines"),
+    ...[pool, ...ownPools(plan)].map((each) => need(pathOfPool(each), "OrreryMachines", "create machines")),
     need(pathOfPool(templatePool), "PVETemplateUser", "clone templates", ["VM.Audit", "VM.Clone"]),
     ...([pool, templatePool].includes(proxmox.pool) ? [] : [{ ...reader, isLater: true }]),
     { ...need("/nodes", "OrreryScheduler", "choose hosts"), paths: hosts.map((host) => `/nodes/${host}`) },

@@ -5,6 +5,7 @@ import { imageStorageOf } from "../../config/shared.ts";
 import { bridgeOf } from "../../model/addressing.ts";
 import { shellWord } from "../../model/shell-word.ts";
 import { reachOfOwnToken } from "../../stacks/guards/proxmox/storage-reach.ts";
+import { ownPools } from "../../stacks/plan/downstream/resource-pools.ts";
 import type { Guest } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { downstreamVolumeStorages, volumeStorages } from "../../stacks/plan/volume-storages.ts";
 import { readOptions, unreadOptions } from "./datacenter-options.ts";
@@ -170,11 +171,14 @@ function downstreamNeeds({ plans }: Planned): Need[] {
     .filter(({ config }) => config.downstream?.proxmox)
     .flatMap((plan) => {
       const { pool, templatePool } = placeOf(plan);
-      const path = pool === undefined ? "/vms" : `/pool/${pool}`;
-      const need = on(path, ["VM.Migrate", "VM.PowerMgmt"], "migrate, stop and start downstream machines", "OrreryVMs");
+      const ofMachines = [pool, ...ownPools(plan)].map(pathOfPool).map((path) => ({
+        ...on(path, ["VM.Migrate", "VM.PowerMgmt"], "migrate, stop and start downstream machines", "OrreryVMs"),
+        paths: [path, "/vms"],
+        isLater: true,
+      }));
       const hasOwnPool = templatePool !== plan.shared.proxmox.pool;
       return [
-        { ...need, paths: [path, "/vms"], isLater: true },
+        ...ofMachines,
         ...downstreamVolumeStorages(plan).map((storage) => ({
           ...on(`/storage/${storage}`, ["Datastore.Audit"], "check that it holds no backups", "OrreryStorages"),
           isLater: true,

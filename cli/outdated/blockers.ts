@@ -58,11 +58,13 @@ export function limitRefusal(before: Part, after: Part): string | undefined {
   const { name, version, kubernetes } = after;
   const addon = after.chart && entryOf(name);
   if (!addon) return undefined;
-  const present = breaksOf(addon, before.version, before.addons);
+  const present = breaksOf(addon, before.version, before.addons, before.facts.release);
   // The add-ons can be those of another version, which needs no prevention.
   const isPrevented = ({ preventedSince }: BreakingVersions): boolean =>
     preventedSince !== undefined && includesDefaults(defaultsOf(after.facts), preventedSince);
-  const broken = breaksOf(addon, version, after.addons).find((each) => !present.includes(each) && !isPrevented(each));
+  const broken = breaksOf(addon, version, after.addons, after.facts.release).find(
+    (each) => !present.includes(each) && !isPrevented(each),
+  );
   if (broken) return `with ${name} ${version}, ${broken.effect}`;
   const range = kubernetesOf(addon, version);
   const isWorse =

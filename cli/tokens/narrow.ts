@@ -81,8 +81,8 @@ function findLine({ kind, ids, tags }: Members): string {
   return ["find_guests", ...[ids, kind === "templates" ? "1" : "0", ...tags].map(shellWord)].join(" ");
 }
 
-function poolLine({ kind, pool }: Members): string[] {
+function poolLine({ setting, pool }: Members): string[] {
   // Without this setting, Cluster API can create the next machine outside the pool again.
-  const hint = kind === "machines" ? `, set downstream.proxmox.pool to ${pool} and deploy that` : "";
+  const hint = setting ? `, set ${setting} to ${pool} and deploy that` : "";
   return pool === undefined ? [] : [`require_pool ${shellWord(pool)} ${shellWord(hint)}`];
 }

@@ -63,8 +63,6 @@ config:
 
     # The platform. Add-ons with `existingSecrets` get theirs from Infisical: repository/clusters/home/apps/secrets.
     delivery: argocd
-    # Spegel serves images without a login. If you pull any private ones, remove this line and the add-on.
-    acceptRisks: { spegel-shares-images: true }
 
     addons:
       # Basic services.

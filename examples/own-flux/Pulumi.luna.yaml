@@ -16,9 +16,6 @@ config:
     workers:
       wk: { count: 2 }
 
-    # Spegel serves images without a login. If you pull any private ones, remove this line and the add-on.
-    acceptRisks: { spegel-shares-images: true }
-
     addons:
       # Only CRDs, so it needs no network. Prometheus itself comes from your repository.
       monitoring-crds:

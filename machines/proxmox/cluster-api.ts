@@ -76,7 +76,7 @@ function machineSpec(args: DownstreamCluster, group: MachineGroup) {
   const { hosts, storage = args.storage } = group;
   const poolTags = poolKey(group) === defaultPool ? [] : [`${tagPrefixes.pool}${poolKey(group)}`];
   const { bridge, mtu, vlanId: vlan } = addresses;
-  const { pool } = args.downstream.proxmox ?? {};
+  const pool = config.resourcePool ?? args.downstream.proxmox?.pool;
   return {
     templateSelector: { matchTags: tagsOnHost(templateTags, group.templateHost) },
     ...(hosts ? { allowedNodes: hosts } : {}),

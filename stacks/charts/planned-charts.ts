@@ -161,7 +161,8 @@ function chartsAt(
       releasePath: pathOf(["releases", facts.releaseName, ...(key ? [key] : ["charts", written])]),
       allowFrom: ofGroup("allowFrom").filter((version) => typeof version === "string"),
       kubernetes: facts.release.kubernetes,
-      breaks: entry && !ofGroup("allowBreaking").includes(true) ? breaksOf(entry, chart.version, addons) : [],
+      breaks:
+        entry && !ofGroup("allowBreaking").includes(true) ? breaksOf(entry, chart.version, addons, facts.release) : [],
     };
   });
 }

@@ -29,6 +29,7 @@ import { oneGroupProblems } from "./guards/proxmox/standalone-hosts.ts";
 import { withAllowedNodes } from "./kept/allowed-nodes.ts";
 import { withCiliumDefaults } from "./kept/cilium-defaults.ts";
 import { withDeployedListeners } from "./kept/listeners.ts";
+import { withDeployedLogin } from "./kept/spegel-login.ts";
 import { withTrustedNamespaces } from "./kept/trusted-namespaces.ts";
 import { withNetbootMachines } from "./netboot.ts";
 
@@ -44,7 +45,7 @@ export function planPlatform(draft: Draft, facts: ClusterFacts): Platform {
   const { deployed, target, keepsBuiltInBarman } = draft.existing;
   const { addons: chosen, problems: addonProblems } = planWithBarman(
     config,
-    (each) => planAddons(each, facts, undefined, target),
+    (each) => planAddons(withDeployedLogin(each, draft.delivered, deployed), facts, undefined, target),
     (addons) => (keepsBuiltInBarman ? undefined : planItems(config, shared, addons).backups),
   );
   const { backups: saved, addons: ordered, problems: backupProblems } = planBackups(facts.name, config, shared, chosen);

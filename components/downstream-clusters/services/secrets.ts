@@ -28,11 +28,16 @@ export function secretsAccount(): KubernetesObject {
   return serviceAccount(account.name);
 }
 
+/** Returns the name of the Secret with the value of a secret key. */
+export function sourceName(configKey: string): string {
+  return configKey.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}
+
 /** A secret of the stack. */
 export function stackSource(
   key: Pick<ExpectedSecret, "configKey" | "description" | "random" | "tokenId" | "encrypts">,
 ): Source {
-  const name = key.configKey.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  const name = sourceName(key.configKey);
   const secret = { ...key, name, namespace, keys: { value: secretPlaceholder } };
   return { name, objects: [], secret };
 }

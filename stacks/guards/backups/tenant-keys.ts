@@ -4,6 +4,7 @@ import type { Decision } from "../../../model/decisions.ts";
 import type { TenantReader } from "../../../operations/downstream/tenant-namespaces.ts";
 import type { ClusterPlan } from "../../plan/cluster-plan.ts";
 import { namespacesWithKey, tenantKeyDecisions } from "../../plan/guards/storage/backup-key.ts";
+import { hasCapsule } from "../../plan/tenants.ts";
 
 /**
  * Covers the stack's cluster and its running downstream clusters.
@@ -25,10 +26,4 @@ export async function tenantDecisions(
     return [];
   });
   return (await Promise.all(found)).flat();
-}
-
-function hasCapsule({ config, addons, downstream }: ClusterPlan, child: string | undefined): boolean {
-  const planned = child === undefined ? addons : (downstream?.addons[child] ?? []);
-  const provided = child === undefined ? config.provided : (config.downstream?.provided ?? []);
-  return [...provided, ...planned.flatMap(({ provides }) => provides)].includes("crd:capsule.clastix.io");
 }

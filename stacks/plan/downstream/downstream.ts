@@ -80,6 +80,7 @@ import { metricsWarnings, type Site } from "./implied-addons.ts";
 import { offersOf } from "./management.ts";
 import { machinePlacement } from "./placement.ts";
 import { annotationsOf, type Platform, type PlatformPart, type PlatformTarget, planPlatform } from "./platform.ts";
+import { ownPoolProblems } from "./resource-pools.ts";
 import { type RouteSite, routeProblems } from "./route.ts";
 import { serviceProblems, tenantProblems } from "./service-problems.ts";
 import { planServices } from "./services.ts";
@@ -186,7 +187,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
     offers: offersOf(config),
     ...placeOf(downstream, shared),
   };
-  const platform = planPlatform(targets, config, site, management.delivered);
+  const platform = planPlatform(targets, config, site, management.delivered, management.observed);
   problems.push(...serviceProblems(site, platform.addons), ...tenantProblems(site, management.running));
   const withCapsuleProxy = targets.filter(({ name }) =>
     platform.addons[name]?.some((addon) => addon.name === "capsule-proxy"),
@@ -214,6 +215,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
       ),
     )
     .map((args) => withStrategy(args, apiOf(args.config, downstream) === "tenant-cluster", downstream, earlier));
+  problems.push(...ownPoolProblems(downstream, shared));
   problems.push(...planned.flatMap((cluster) => groupProblems(cluster, downstream, shared)));
   const configurations = planned.map(checkDownstreamConfigurations);
   problems.push(...configurations.flatMap((checked) => checked.problems));

@@ -33,7 +33,7 @@ import { describe } from "../../../config/problems.ts";
 import { registriesPatch } from "../../../machines/config/common.ts";
 import type { DownstreamAddresses, DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { clusterLabel } from "../../../model/downstream-names.ts";
-import type { ClusterFacts, KubernetesObject, NodePlan } from "../../../model/facts.ts";
+import type { ClusterFacts, Deployed, KubernetesObject, NodePlan } from "../../../model/facts.ts";
 import { isAutoscaled, patchesByGroup } from "../../../model/machine-groups.ts";
 import { type DataBackups, withRcloneImage } from "../../../operations/backup/data/record.ts";
 import type { Delivered } from "../../read/delivered.ts";
@@ -45,11 +45,13 @@ import { withDeployedPrefix } from "../dns/annotation-prefix.compat.ts";
 import { withAllowedNodes } from "../kept/allowed-nodes.ts";
 import { withCiliumDefaults } from "../kept/cilium-defaults.ts";
 import { withDeployedListeners } from "../kept/listeners.ts";
+import { withDeployedLogin } from "../kept/spegel-login.ts";
 import { withTrustedNamespaces } from "../kept/trusted-namespaces.ts";
 import { unusedAddresses } from "../network/downstream.ts";
 import { addonPaths, orderProblems, ownNameProblems } from "./addons.ts";
 import { addonsOf, appsOf, type Site } from "./implied-addons.ts";
 import { plannedNodes } from "./planned-nodes.ts";
+import { withOwnTokenKeys } from "./volume-tokens.ts";
 
 export interface PlatformTarget
   extends Pick<DownstreamCluster, "name" | "config" | "release" | "releaseName" | "addresses" | "registryMirrors"> {
@@ -82,6 +84,7 @@ export function planPlatform(
   config: ClusterConfig,
   site: Site & BackupSite,
   delivered: Delivered = () => [],
+  deployed?: Deployed,
 ): Platform {
   const { downstream, facts: management } = site;
   const problems: Problem[] = [];
@@ -96,7 +99,11 @@ export function planPlatform(
   for (const target of targets) {
     const written = configOf(target, site);
     const refused = downstreamKeyProblems(written, catalogue(), hasTenants);
-    const ownConfig = withBackupAddons(written, {});
+    const login = { cluster: target.name, getsSecrets: Boolean(site.offers["external-secrets"]) };
+    const ownConfig = withBackupAddons(
+      withDeployedLogin({ ...written, acceptRisks: config.acceptRisks }, delivered, deployed, login),
+      {},
+    );
     const planFor = (assumesTwo: boolean) => {
       const facts = factsOf(target, downstream, management, plannedNodes(target.name, target.config, assumesTwo));
       const platformFacts = downstreamFacts(facts, downstream.crossplane);
@@ -168,7 +175,10 @@ export function planPlatform(
     ...engine,
     ...routes(platforms, downstream, management),
   ];
-  const addons = Object.fromEntries(platforms.map((platform) => [platform.name, platform.addons]));
+  const addons = withOwnTokenKeys(
+    Object.fromEntries(platforms.map((platform) => [platform.name, platform.addons])),
+    delivered,
+  );
   problems.push(...ownNameProblems(addons, places));
   // Each cluster reports a mistake in `downstream.addons`.
   const distinct = new Map(problems.map((problem) => [JSON.stringify(problem), problem]));

@@ -16,6 +16,11 @@ export function openbaoAuthority(): Source {
   return copiedSource("vault-authority", { namespace: "openbao", name: openbaoNames.tlsSecret, key: "ca.crt" });
 }
 
+/** Returns the secret key of the stack for an add-on's key in downstream clusters. */
+export function downstreamKey(configKey: string): string {
+  return `downstream${configKey.charAt(0).toUpperCase()}${configKey.slice(1)}`;
+}
+
 /** Returns whether a Secret is the login of a cluster to the central Prometheus. */
 export function isMetricsLogin({ configKey, url = "" }: ExpectedSecret): boolean {
   return configKey === "metricsPassword" && url.endsWith(metricsPath);
@@ -36,6 +41,6 @@ export function sourceOf(cluster: string, secret: ExpectedSecret, site: Site): S
   }
   if (isMetricsLogin(secret)) return generatedSource(`${cluster}-metrics-password`);
   if (configKey === "grafanaPassword") return generatedSource(`${cluster}-grafana-password`);
-  const key = `downstream${configKey.charAt(0).toUpperCase()}${configKey.slice(1)}`;
+  const key = downstreamKey(configKey);
   return stackSource({ configKey: key, description, random, tokenId: secret.tokenId, ...(encrypts && { encrypts }) });
 }

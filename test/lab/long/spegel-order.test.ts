@@ -7,9 +7,7 @@ describe("Spegel in the lab", () => {
     const site = new TestSite();
     try {
       const nodes = { controlPlanes: { count: 1 }, workers: { wk: { count: 3 } } };
-      site.edit("luna", (config) =>
-        Object.assign(config, nodes, { addons: { spegel: true }, acceptRisks: { "spegel-shares-images": true } }),
-      );
+      site.edit("luna", (config) => Object.assign(config, nodes, { addons: { spegel: true } }));
       await site.deploy("luna");
       const mark = site.mark();
       const registryMirrors = { "docker.io": ["https://mirror.example.net"] };

@@ -282,6 +282,7 @@ export const groups: Group[] = [
       "stacks/plan/guards/accepted-risks.ts",
       "stacks/plan/guards/addons/login-readers.ts",
       "stacks/plan/guards/addons/shared-images.ts",
+      "stacks/plan/tenants.ts",
       "stacks/plan/kept/allowed-nodes.ts",
       "stacks/plan/guards/downstream/access-decisions.ts",
       "stacks/plan/guards/downstream/shared-disks.ts",
@@ -298,6 +299,7 @@ export const groups: Group[] = [
     tests: [
       "test/unit/stacks/plan/guards/finders.test.ts",
       "test/unit/stacks/plan/guards/backup-key.test.ts",
+      "test/unit/stacks/plan/guards/open-decisions.test.ts",
       "test/unit/stacks/guards/proxmox/storage-reach.test.ts",
       "test/unit/stacks/guards/proxmox/host-decisions.test.ts",
     ],

@@ -1,16 +1,20 @@
 /**
  * Finds downstream clusters whose CSI driver reaches the disks of other clusters. To delete its volumes, proxmox-csi needs
- * `Datastore.Allocate`, which also lets its token attach or delete every other disk on that storage.
- * Source: github.com/proxmox/pve-storage, 9.1.7: src/PVE/Storage.pm (`check_volume_access`).
+ * `Datastore.Allocate`, which also lets its token attach or delete every other disk on that storage. To attach them, it
+ * needs `VM.Config.Disk` on the pool of its machines, with which it can move any disk in that pool to its own storage.
+ * Source: github.com/proxmox/pve-storage, 9.1.7: src/PVE/Storage.pm (`check_volume_access`);
+ * github.com/proxmox/qemu-server: src/PVE/API2/Qemu.pm (`move_vm_disk`).
  */
 import type { AddonPlan } from "../../../../catalogue/addon.ts";
 import type { ClusterConfig, SharedConfig } from "../../../../config/index.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
 import { planNodes } from "../../../../machines/nodes/node-plan.ts";
+import { defaultPools } from "../../../../machines/proxmox/cluster-api-access.ts";
 import type { Answer, Decision } from "../../../../model/decisions.ts";
 import type { ClusterPlan } from "../../cluster-plan.ts";
 import { mergeAddons } from "../../downstream/addons.ts";
 import { offersOf } from "../../downstream/management.ts";
+import { canHaveOwnPool, machinePoolOf } from "../../downstream/resource-pools.ts";
 import { planAddresses } from "../../network/addresses.ts";
 import { unlessAccepted } from "../accepted-risks.ts";
 
@@ -52,23 +56,137 @@ export function volumeDecisions(
   );
 }
 
-/** The stack has one credential for each driver, so a second cluster shares it with the first. */
-export function neighborDecisions({ config, downstream }: ClusterPlan): Decision[] {
+/** Finds downstream clusters whose drivers reach each other's disks. */
+export function neighborDecisions(
+  plan: ClusterPlan,
+  _deployed: unknown,
+  _guests: unknown,
+  clusters: Record<string, ClusterConfig>,
+): Decision[] {
+  const { config, downstream } = plan;
+  const entries = config.downstream?.clusters ?? {};
   return volumeDrivers.flatMap((driver) => {
-    const users = Object.entries(config.downstream?.clusters ?? {}).filter(
-      ([cluster, { createdBy, allowSharedDisks }]) =>
-        // Any other tenant has a decision above.
-        (createdBy !== "tenant" || allowSharedDisks) &&
-        downstream?.stackSecrets.some((use) => use.cluster === cluster && use.addon === driver),
+    const users = Object.entries(entries).flatMap(([cluster, { createdBy, allowSharedDisks }]) =>
+      // Any other tenant has a decision above.
+      (createdBy !== "tenant" || allowSharedDisks) &&
+      downstream?.stackSecrets.some((use) => use.cluster === cluster && use.addon === driver)
+        ? cluster
+        : [],
     );
-    if (users.length < 2 || users.every(([, { allowSharedDisks }]) => allowSharedDisks)) return [];
-    return unlessAccepted(
-      config,
-      `downstream-${driver}`,
-      `the downstream clusters ${users.map(([name]) => name).join(", ")} share the credentials of ${driver}, so their admins can read and delete each other's disks`,
-      `keep ${driver} in one of them: in the others, copy any volumes to another storage, such as openebs, and disable it. Then replace the credentials`,
-    );
+    if (users.length < 2) return [];
+    // The stack has one credential for harvester-csi.
+    const overlaps = driver === proxmoxCsi ? overlapsOf(plan, users) : undefined;
+    const names = overlaps?.map(({ cluster }) => cluster) ?? users;
+    if (names.every((name) => entries[name]?.allowSharedDisks)) return [];
+    const shared = overlaps ? `${sharedParts(overlaps)} for` : "the credentials of";
+    const fix =
+      overlaps && names.every((name) => canHaveOwnPool(config.downstream, name))
+        ? separation(plan, overlaps, usedBy(clusters, plan.shared))
+        : `keep ${driver} in one of them. In the others, set its existingSecrets to true and create its Secret yourself, or copy any volumes to another storage, such as openebs, and disable it. Then replace the credentials`;
+    const risk = `the downstream clusters ${names.join(", ")} share ${shared} ${driver}, so their admins can read and delete each other's disks`;
+    return unlessAccepted(config, `downstream-${driver}`, risk, fix);
   });
+}
+
+/** The resources that the driver of a cluster shares with that of a neighbor. */
+interface Overlap {
+  cluster: string;
+  addon: AddonPlan;
+  token: boolean;
+  storages: string[];
+  pool: boolean;
+}
+
+/** A role on a pool also applies to the pools in it, and without a pool, the role is on all VMs. */
+function overlapsOf(plan: ClusterPlan, users: readonly string[]): Overlap[] {
+  const all = users.flatMap((cluster) => {
+    const addon = plan.downstream?.addons[cluster]?.find(({ name }) => name === proxmoxCsi);
+    const pool = machinePoolOf(plan, cluster);
+    return addon
+      ? { cluster, addon, token: tokenOf(addon), storages: storagesOf(addon), pool: pool ? `${pool}/` : "" }
+      : [];
+  });
+  return all.flatMap((own) => {
+    const others = all.filter((other) => other !== own);
+    const token = others.some((other) => other.token === own.token);
+    const storages = own.storages.filter((storage) => others.some((other) => other.storages.includes(storage)));
+    const pool = others.some((other) => other.pool.startsWith(own.pool) || own.pool.startsWith(other.pool));
+    return token || pool || storages.length > 0 ? { ...own, token, storages, pool } : [];
+  });
+}
+
+function sharedParts(overlaps: readonly Overlap[]): string {
+  const parts = [
+    ...(overlaps.some(({ token }) => token) ? ["a token"] : []),
+    ...(overlaps.some(({ storages }) => storages.length > 0) ? ["a storage"] : []),
+    ...(overlaps.some(({ pool }) => pool) ? ["a resource pool"] : []),
+  ];
+  return [parts.slice(0, -1).join(", "), parts.at(-1)].filter(Boolean).join(" and ");
+}
+
+/** The first cluster on a storage keeps it. None keeps a shared token, because the others know its secret. */
+function separation(plan: ClusterPlan, overlaps: readonly Overlap[], used: Used): Answer {
+  const settings = overlaps.flatMap(({ cluster, addon, token, storages, pool }, index): [string, unknown][] => {
+    const taken = [...used.storages, ...overlaps.slice(0, index).flatMap((other) => other.storages)];
+    const moved = storages.length > 0 ? storagesOf(addon).filter((storage) => taken.includes(storage)) : [];
+    const path = `downstream.clusters.${cluster}`;
+    const own = ownNames(cluster);
+    return Object.entries({
+      ...(pool && { [`${path}.resourcePool`]: own.pool }),
+      ...(token && { [`${path}.addons.${proxmoxCsi}.settings.tokenId`]: own.token }),
+      ...(moved.length > 0 && {
+        [`${path}.addons.${proxmoxCsi}.settings.storageClasses`]: movedClasses(
+          plan,
+          cluster,
+          addon,
+          moved,
+          own.storage,
+        ),
+      }),
+    });
+  });
+  const sets = (key: string): boolean => settings.some(([path]) => path.endsWith(key));
+  const steps = [
+    ...(sets("resourcePool") ? ["a new pool replaces the machines of a deployed cluster"] : []),
+    ...(sets("storageClasses") ? ["create each new storage, and copy any volumes to it"] : []),
+    "follow docs/downstream-clusters.md#volumes-in-several-clusters",
+  ];
+  return { set: Object.fromEntries(settings), note: steps.join("; ") };
+}
+
+function ownNames(cluster: string): { token: string; storage: string; pool: string } {
+  return { token: `${cluster}-csi@pve!csi`, storage: `${cluster}-volumes`, pool: `${defaultPools.pool}-${cluster}` };
+}
+
+function tokenOf({ secrets }: AddonPlan): string | undefined {
+  return secrets.find(({ tokenId }) => tokenId)?.tokenId;
+}
+
+function classesOf({ values }: AddonPlan): { name: string; storage: string }[] {
+  return (values.storageClass ?? []) as { name: string; storage: string }[];
+}
+
+function storagesOf(addon: AddonPlan): string[] {
+  return [...new Set(classesOf(addon).map(({ storage }) => storage))];
+}
+
+/** Returns the storage classes of a cluster as the stack file would set them, with another storage in place of some. */
+function movedClasses(
+  { config }: ClusterPlan,
+  cluster: string,
+  addon: AddonPlan,
+  from: readonly string[],
+  to: string,
+): object[] {
+  const { addons = {}, clusters = {} } = config.downstream ?? {};
+  const planned = classesOf(addon);
+  const written = valueAt(mergeAddons(addons, clusters[cluster]?.addons ?? {}), [
+    proxmoxCsi,
+    "settings",
+    "storageClasses",
+  ]);
+  const classes = (written as typeof planned) ?? planned.map(({ name, storage }) => ({ name, storage, default: true }));
+  return classes.map((each) => (from.includes(each.storage) ? { ...each, storage: to } : each));
 }
 
 function usedBy(clusters: Record<string, ClusterConfig>, shared: SharedConfig): Used {
@@ -83,29 +201,27 @@ function usedBy(clusters: Record<string, ClusterConfig>, shared: SharedConfig): 
 }
 
 function sharedAccess(
-  { config, shared }: ClusterPlan,
+  plan: ClusterPlan,
   cluster: string,
-  { values, secrets }: AddonPlan,
+  addon: AddonPlan,
   used: Used,
 ): { risk: string; fix: Answer } | undefined {
-  const { addons = {}, clusters = {} } = config.downstream ?? {};
-  const planned = (values.storageClass ?? []) as { name: string; storage: string }[];
-  const storages = [...new Set(planned.map(({ storage }) => storage))].filter((each) => used.storages.includes(each));
-  const token = secrets.map(({ tokenId }) => tokenId).find((id) => id && used.tokens.includes(id));
+  const storages = storagesOf(addon).filter((each) => used.storages.includes(each));
+  const token = addon.secrets.map(({ tokenId }) => tokenId).find((id) => id && used.tokens.includes(id));
   if (storages.length === 0 && !token) return undefined;
 
-  const written = valueAt(mergeAddons(addons, clusters[cluster]?.addons ?? {}), [
-    proxmoxCsi,
-    "settings",
-    "storageClasses",
-  ]);
-  const classes = (written as typeof planned) ?? planned.map(({ name, storage }) => ({ name, storage, default: true }));
+  // One token and one storage for all of them would only lead to the next decision.
+  const hasNeighbor = Object.entries(plan.downstream?.addons ?? {}).some(
+    ([other, addons]) =>
+      other !== cluster && addons.some(({ name, secrets }) => name === proxmoxCsi && secrets.length > 0),
+  );
+  const own = ownNames(hasNeighbor ? cluster : "downstream");
   const [free] =
-    Object.entries(shared.proxmox.storages).find(
-      ([name, { content }]) => content.join() === "images" && !used.storages.includes(name),
+    Object.entries(plan.shared.proxmox.storages).find(
+      ([name, { content }]) =>
+        content.join() === "images" && !used.storages.includes(name) && (!hasNeighbor || name === own.storage),
     ) ?? [];
-  const other = free ?? "downstream-volumes";
-  const moved = classes.map((each) => (storages.includes(each.storage) ? { ...each, storage: other } : each));
+  const moved = movedClasses(plan, cluster, addon, storages, free ?? own.storage);
   const path = `downstream.clusters.${cluster}.addons.${proxmoxCsi}.settings`;
   const causes = [
     ...(storages.length > 0 ? [`the storage ${storages.join(" and ")}`] : []),
@@ -120,7 +236,7 @@ function sharedAccess(
     fix: {
       set: {
         ...(storages.length > 0 && { [`${path}.storageClasses`]: moved }),
-        ...(token && { [`${path}.tokenId`]: "downstream-csi@pve!csi" }),
+        ...(token && { [`${path}.tokenId`]: own.token }),
       },
       note: steps.join("; "),
     },

@@ -70,6 +70,7 @@ describe("catalogue: spegel", () => {
   it("writes to the registry folder of Talos' containerd, and keeps the mirrors of the machine configuration", () => {
     const { values, namespace } = planned("sol", "spegel");
     assert.deepEqual(values.spegel, {
+      debugWebEnabled: false,
       containerdRegistryConfigPath: "/etc/cri/conf.d/hosts",
       mirroredRegistries: [],
       prependExisting: true,

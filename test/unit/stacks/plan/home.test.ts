@@ -72,9 +72,9 @@ describe("examples/home", () => {
     assert.deepEqual(harmfulCommitProblems("home", { facts, addons, config, shared }, {}, rendered), []);
   });
 
-  it("reads each Secret of its add-ons from Infisical, except those for Infisical and for the backups", () => {
+  it("reads each Secret of its add-ons from Infisical, except those for Infisical, Spegel and the backups", () => {
     const inStack = addons.flatMap(({ secrets }) => secrets.map(({ configKey }) => configKey));
-    assert.deepEqual(inStack.sort(), ["backupPingUrl", "backupSecretKey", "infisicalClientSecret"]);
+    assert.deepEqual(inStack.sort(), ["backupPingUrl", "backupSecretKey", "infisicalClientSecret", "spegelPassword"]);
 
     const files = structuredClone(readStackFiles(folder));
     for (const entry of Object.values(files.clusters.home?.addons ?? {})) {

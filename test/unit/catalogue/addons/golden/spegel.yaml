@@ -7,7 +7,9 @@ sol:
     name: spegel
     podSecurity: privileged
   values:
+    basicAuthSecretName: spegel-login
     spegel:
+      debugWebEnabled: false
       containerdRegistryConfigPath: /etc/cri/conf.d/hosts
       mirroredRegistries: []
       prependExisting: true
@@ -17,6 +19,15 @@ sol:
     resources:
       requests:
         cpu: 20m
+  secrets:
+    - configKey: spegelPassword
+      description: password with which the nodes fetch images from each other
+      name: spegel-login
+      namespace: spegel
+      keys:
+        username: spegel
+        password: "{value}"
+      random: hex32
 luna: {}
 terra: {}
 home:
@@ -24,3 +35,4 @@ home:
   namespace/podSecurity: null
   values/service/registry/usePreferSameNodeTrafficDistribution: null
   values/service/registry/hostPort: 20020
+  secrets/0/namespace: kube-system

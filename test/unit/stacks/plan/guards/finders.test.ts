@@ -217,7 +217,7 @@ describe("the CSI driver of a downstream cluster", () => {
     ([clusters, drivers = {}, acceptRisks = undefined]) => {
       const stackSecrets = Object.keys(clusters).map((cluster) => ({
         cluster,
-        addon: drivers[cluster] ?? "proxmox-csi",
+        addon: drivers[cluster] ?? "harvester-csi",
       }));
       const plan = { config: { downstream: { clusters }, acceptRisks }, downstream: { stackSecrets } };
       return neighborDecisions(plan).map(({ risk }) => /clusters (.*) share/.exec(risk)[1]);
@@ -225,10 +225,10 @@ describe("the CSI driver of a downstream cluster", () => {
     [
       ["if two clusters have it", [{ a: {}, b: {}, c: {} }, { c: "minio" }], ["a, b"]],
       ["not alone", [{ a: {} }], []],
-      ["not with another driver", [{ a: {}, b: {} }, { b: "harvester-csi" }], []],
+      ["not with another driver", [{ a: {}, b: {} }, { b: "proxmox-csi" }], []],
       ["if only one accepts that", [{ a: {}, b: accepting }], ["a, b"]],
       ["not if both do", [{ a: accepting, b: accepting }], []],
-      ["not if the stack file does", [{ a: {}, b: {} }, {}, { "downstream-proxmox-csi": true }], []],
+      ["not if the stack file does", [{ a: {}, b: {} }, {}, { "downstream-harvester-csi": true }], []],
       ["not with a tenant, who has another decision", [{ a: {}, b: byTenant }], []],
       ["with a tenant who keeps the credentials", [{ a: {}, b: { ...byTenant, ...accepting } }], ["a, b"]],
     ],

@@ -8,6 +8,7 @@ import { exemptNamespaces, trustedNamespaces } from "../../../../../catalogue/ad
 import { withDeployedPools } from "../../../../../cli/doctor/deployed-pools.ts";
 import { placeOf, tokensOf } from "../../../../../cli/doctor/pod-tokens.ts";
 import { runningCluster } from "../../../../../cli/import/first-state.ts";
+import { tokenScript } from "../../../../../cli/tokens/script.ts";
 import { repositoryObjects } from "../../../../../components/downstream-clusters/cluster-plan.ts";
 import { removalHooks } from "../../../../../components/downstream-clusters/deletion-hooks.ts";
 import { readStackFiles } from "../../../../../config/load.ts";
@@ -316,7 +317,10 @@ describe("open decisions", () => {
       const withSecond = (demo, second) =>
         write(management({}, { clusters: { demo: { id: 3, ...demo }, second: { id: 4, ...second } } }));
       withSecond(on("tank"), on("tank"));
-      assert.match(risks().join(), /^the downstream clusters demo, second share the credentials of proxmox-csi/);
+      assert.match(
+        risks().join(),
+        /^the downstream clusters demo, second share a token, a storage and a resource pool for proxmox-csi/,
+      );
       assert.deepEqual(answer("accept"), ["acceptRisks.downstream-proxmox-csi: true"]);
       const allowed = { ...on("tank"), allowSharedDisks: true };
       withSecond(allowed, on("tank"));
@@ -325,6 +329,106 @@ describe("open decisions", () => {
         withSecond(allowed, second);
         assert.deepEqual(risks(), []);
       }
+    });
+
+    describe("and of its neighbor", () => {
+      const both = (demo: object, second: object, addons = {}) =>
+        write(management({}, { clusters: { demo: { id: 3, ...demo }, second: { id: 4, ...second } } }, addons));
+      const apart = (name: string, more = {}) => ({
+        resourcePool: name,
+        addons: { "proxmox-csi": { settings: { tokenId: `${name}@pve!csi`, storageClasses: classes(name), ...more } } },
+      });
+      const script = () => tokenScript({ files: readStackFiles(folder), plans: { x: plan() } }, "orrery@pve!pulumi");
+      const pathsOf = (token: string) =>
+        [...script().matchAll(RegExp(`acl modify (\\S+) --tokens '${token}'`, "g"))].map(([, path]) => path);
+      const pushes = (existing = {}) =>
+        repositoryObjects(plan(existing).downstream)
+          .filter(({ kind, metadata }) => kind === "PushSecret" && metadata.name.endsWith("proxmox-csi-plugin"))
+          .map(({ spec }) => [
+            /token_id":"([^"]+)/.exec(spec.template.data["config.yaml"])[1],
+            spec.selector.secret.name,
+          ]);
+
+      it("gives each its own token, with roles on its own pool and storage only", () => {
+        both(apart("a"), apart("b"));
+        assert.deepEqual(risks(), []);
+        assert.match(script(), /token add a@pve csi.*\n.*token add b@pve csi/);
+        assert.deepEqual(pathsOf("a@pve!csi"), ["/pool/a", "/storage/a"]);
+        assert.deepEqual(pathsOf("b@pve!csi"), ["/pool/b", "/storage/b"]);
+        assert.deepEqual(pushes(), [
+          ["a@pve!csi", "downstream-proxmox-csi-token-demo"],
+          ["b@pve!csi", "downstream-proxmox-csi-token-second"],
+        ]);
+        assert.partialDeepStrictEqual(tokensOf(plan()), [
+          { key: "downstreamProxmoxCsiToken-demo", account: "a@pve!csi" },
+          { key: "downstreamProxmoxCsiToken-second", account: "b@pve!csi" },
+        ]);
+      });
+
+      it("creates their machines in their pools, which Orrery and Cluster API can manage", () => {
+        both(apart("a"), apart("b"));
+        const pools = repositoryObjects(plan().downstream)
+          .filter(({ kind }) => kind === "ProxmoxMachineTemplate")
+          .map(({ metadata, spec }) => `${metadata.namespace} ${spec.template.spec.pool}`);
+        assert.deepEqual([...new Set(pools)], ["demo a", "second b"]);
+        for (const line of [
+          "pool add b$",
+          "modify /pool/b .*OrreryMachines",
+          "modify /pool/b --users orrery@pve .*OrreryVMs",
+        ])
+          assert.match(script(), RegExp(line, "m"));
+      });
+
+      it("keeps the key of a cluster whose neighbor is deleted", () => {
+        both(apart("a"), apart("b"));
+        const { downstream } = plan();
+        both({}, apart("b"));
+        assert.deepEqual(pushes(), [["b@pve!csi", "downstream-proxmox-csi-token"]]);
+        const secrets = downstream.services.secrets.map(({ name }) => ({ kind: "Secret", metadata: { name } }));
+        for (const earlier of [repositoryObjects(downstream), secrets])
+          assert.deepEqual(pushes({ delivered: () => earlier }), [
+            ["b@pve!csi", "downstream-proxmox-csi-token-second"],
+          ]);
+      });
+
+      it("separates them with one round of answers", () => {
+        for (const [entry, addons] of [
+          [withLabel, own],
+          [on("tank"), {}],
+        ]) {
+          both(entry, entry, addons);
+          answer("fix");
+          assert.deepEqual(pathsOf("second-csi@pve!csi"), [
+            "/pool/orrery-downstream-second",
+            "/storage/second-volumes",
+          ]);
+          assert.equal(pathsOf("demo-csi@pve!csi")[0], "/pool/orrery-downstream-demo");
+        }
+      });
+
+      it("asks about only what they share", () => {
+        const inPool = (name: string, resourcePool?: string) => ({ ...apart(name), resourcePool });
+        for (const [demo, second, shared, keys] of [
+          [inPool("a"), inPool("b"), "a resource pool", ["resourcePool", "resourcePool"]],
+          [inPool("a", "a"), inPool("b", "a/b"), "a resource pool", ["resourcePool", "resourcePool"]],
+          [apart("a"), apart("b", { tokenId: "a@pve!csi" }), "a token", ["tokenId", "tokenId"]],
+          [apart("a"), apart("b", { storageClasses: classes("a") }), "a storage", ["storageClasses"]],
+        ]) {
+          both(demo, second);
+          assert.match(risks().join(), RegExp(`share ${shared} for proxmox-csi`));
+          assert.deepEqual(
+            answer("fix").map((line) => /(\w+): /.exec(line)[1]),
+            keys,
+          );
+        }
+      });
+
+      it("refuses the pool of the nodes, and a pool for a TenantCluster", () => {
+        both({ resourcePool: "orrery" }, {});
+        assert.throws(plan, /demo.resourcePool: would give the tokens of this cluster access to the nodes/);
+        write(management({ resourcePool: "a", createdBy: "tenant" }, { crossplane: true }, { crossplane: true }));
+        assert.throws(plan, /demo.resourcePool: only works on Proxmox VE, and not for a TenantCluster/);
+      });
     });
 
     it("gives a tenant no token, even for a separate storage", () => {
@@ -743,19 +847,68 @@ describe("open decisions", () => {
   });
 
   describe("about the images that Spegel serves", () => {
-    it("asks any cluster with the add-on, even if it only lists public registries", () => {
-      for (const spegel of [true, { settings: { registries: ["https://registry.k8s.io"] } }]) {
-        write({ addons: { spegel } });
-        assert.match(risks().join(), /^Spegel serves the images on the nodes of x to every pod/);
-        assert.deepEqual(answer("accept"), ["acceptRisks.spegel-shares-images: true"]);
-        assert.deepEqual(overrides(), ["acceptRisks.spegel-shares-images"]);
-      }
-      write(management({ addons: { spegel: true } }));
+    it("asks if its values remove the login", () => {
+      const spegel = { values: { basicAuthSecretName: "" } };
+      write({ addons: { spegel } });
+      assert.match(risks().join(), /^Spegel serves the images on the nodes of x to every pod/);
+      assert.deepEqual(answer("accept"), ["acceptRisks.spegel-shares-images: true"]);
+      assert.deepEqual(overrides(), ["acceptRisks.spegel-shares-images"]);
+      write(management({ addons: { spegel } }));
       assert.match(risks().join(), /on the nodes of demo to/);
+      assert.deepEqual(answer("fix"), ["downstream.clusters.demo.addons.spegel: false"]);
     });
 
-    it("does not ask without the add-on, or if its values set a login", () => {
-      for (const spegel of [false, { values: { basicAuthSecretName: "login" } }]) {
+    const spegelIn = (existing = {}) => plan(existing).addons.find(({ name }) => name === "spegel");
+    const installed = () => {
+      const { values } = spegelIn();
+      return { delivered: () => [{ name: "spegel", values }] };
+    };
+
+    it("keeps a deployed one without a login until the stack file decides", () => {
+      for (const choice of ["fix", "accept"]) {
+        write({ addons: { spegel: true }, acceptRisks: { "spegel-shares-images": true } });
+        const [before, existing] = [spegelIn(), installed()];
+        write({ addons: { spegel: true } });
+        assert.deepEqual([spegelIn(existing), risks(existing).length], [before, 1]);
+        answer(choice, existing);
+        assert.equal(spegelIn(existing).values.basicAuthSecretName, choice === "fix" ? "spegel-login" : undefined);
+      }
+    });
+
+    it("keeps a deployed login, even if the risk is accepted for another cluster", () => {
+      write({ addons: { spegel: true } });
+      const [before, existing] = [spegelIn(), installed()];
+      write({ addons: { spegel: true }, acceptRisks: { "spegel-shares-images": true } });
+      assert.deepEqual(spegelIn(existing), before);
+    });
+
+    it("keeps a downstream cluster's without a login, and offers what delivers the password", () => {
+      const demo = { labels: { spegel: "true" } };
+      write({ ...management(demo), acceptRisks: { "spegel-shares-images": true } });
+      const earlier = repositoryObjects(plan().downstream);
+      const existing = { delivered: () => earlier };
+      write(management(demo));
+      assert.deepEqual(repositoryObjects(plan(existing).downstream), earlier);
+      assert.deepEqual(answer("fix", existing), ["downstream.clusters.demo.addons.spegel.settings.login: true"]);
+      write(management(demo, {}, { "external-secrets": false }));
+      assert.ok(answer("fix").includes("addons.external-secrets: true"));
+    });
+
+    it("asks a cluster with tenants, which keeps the login if it accepts", () => {
+      const addons = { spegel: true, "cert-manager": true, capsule: true };
+      write({ addons });
+      assert.match(risks().join(), /^with Spegel, the tenants of x can run each other's private images/);
+      assert.deepEqual(answer("accept"), ["acceptRisks.spegel-tenants-share-images: true"]);
+      assert.ok(expectedSecrets(plan()).some(({ configKey }) => configKey === "spegelPassword"));
+      write({ addons, acceptRisks: { "spegel-shares-images": true } });
+      assert.deepEqual(risks(), []);
+      write(management({ addons }, { domain: "example.net" }, { spegel: true }));
+      assert.match(risks().join(), /the tenants of demo can/);
+      assert.deepEqual(answer("fix"), ["downstream.clusters.demo.addons.spegel: false"]);
+    });
+
+    it("does not ask without the add-on, or with a login", () => {
+      for (const spegel of [false, true, { values: { basicAuthSecretName: "login" } }]) {
         write({ addons: { spegel } });
         assert.deepEqual(risks(), []);
       }

@@ -1,0 +1,79 @@
+import assert from "node:assert/strict";
+import { repositoryObjects } from "../../../../components/downstream-clusters/cluster-plan.ts";
+import { valueAt } from "../../../../config/schema-tree.ts";
+import { plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
+import { expectedSecrets } from "../../../../stacks/plan/secrets.ts";
+import { check } from "../../stacks/plan/images/site.ts";
+
+const accepted = { acceptRisks: { "spegel-shares-images": true } };
+
+function planOf(changes: Record<string, unknown>, release = {}) {
+  const { plan, problems } = check(changes, release);
+  assert.deepEqual(problems, []);
+  return plan;
+}
+
+describe("Spegel's login", () => {
+  function spegelOf(spegel: unknown, more = {}) {
+    const plan = planOf({ addons: { spegel }, ...more });
+    const { values, secrets } = plan.addons.find(({ name }) => name === "spegel") ?? assert.fail();
+    const debugPage = valueAt(values, ["spegel", "debugWebEnabled"]);
+    return { login: values.basicAuthSecretName, debugPage, secrets, decisions: plan.decisions };
+  }
+
+  it("is generated without a decision, in the add-on's namespace, and the debug page is off", () => {
+    for (const namespace of ["spegel", "kube-system"]) {
+      const { login, debugPage, secrets, decisions } = spegelOf({ namespace });
+      assert.deepEqual([login, debugPage, decisions], ["spegel-login", false, undefined]);
+      assert.partialDeepStrictEqual(secrets, [
+        { configKey: "spegelPassword", name: login, namespace, random: "hex32" },
+      ]);
+      assert.deepEqual(secrets[0]?.keys, { username: "spegel", password: "{value}" });
+    }
+  });
+
+  it("changes nothing in a cluster that has accepted the risk, or has its own", () => {
+    const unchanged = { debugPage: undefined, secrets: [], decisions: undefined };
+    assert.deepEqual(spegelOf(true, accepted), { ...unchanged, login: undefined });
+    assert.deepEqual(spegelOf({ values: { basicAuthSecretName: "own" } }), { ...unchanged, login: "own" });
+  });
+
+  it("is read from another tool's Secret with existingSecrets", () => {
+    const { login, secrets } = spegelOf({ existingSecrets: true });
+    assert.deepEqual([login, secrets], ["spegel-login", []]);
+  });
+
+  it("differs in each downstream cluster, unless the risk is accepted", () => {
+    const management = {
+      addons: { "cert-manager": true, "cluster-api-operator": true, "external-secrets": true, sveltos: true },
+      network: { mode: "vlan" },
+      downstream: {
+        proxmox: { url: "https://pve.example.net:8006" },
+        clusters: { a: { id: 1, labels: { spegel: "true" } } },
+      },
+    };
+    const plan = planOf(management);
+    assert.partialDeepStrictEqual(plan.downstream?.stackSecrets, [
+      { key: "downstreamSpegelPassword", isDerived: true },
+    ]);
+    assert.equal(plan.decisions, undefined);
+    const open = planOf({ ...management, ...accepted });
+    const text = JSON.stringify([expectedSecrets(open), repositoryObjects(open.downstream ?? assert.fail())]);
+    assert.match(text, /downstream-spegel/);
+    assert.doesNotMatch(text, /SpegelPassword|spegel-login|debugWebEnabled/);
+  });
+});
+
+describe("Spegel 0.8", () => {
+  it("needs a Talos with containerd 2.2", () => {
+    const breaks = (version: string, talos: string) =>
+      plannedCharts(planOf({ addons: { spegel: { chart: { version } } } }, { talos }))
+        .flatMap((chart) => chart.breaks)
+        .map(({ hint }) => hint);
+    assert.deepEqual(breaks("0.8.0", "v1.12.7"), ["upgrade Talos to v1.12.8 or later"]);
+    assert.deepEqual(
+      [breaks("0.8.3", "v1.12.8"), breaks("0.8.3", "v1.13.0"), breaks("0.7.4", "v1.12.7")],
+      [[], [], []],
+    );
+  });
+});
