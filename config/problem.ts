@@ -6,6 +6,16 @@ export interface Position {
   column: number;
 }
 
+/** An edit of the cluster's settings that solves a problem. */
+export interface Edit {
+  /** Completes "to ...": `enable rook-ceph`. */
+  purpose: string;
+  /** Values by their path: `{ "addons.rook-ceph": true }`. In the `check` of an add-on, paths start below its settings. */
+  set: Record<string, unknown>;
+  /** Consequences. @default none */
+  note?: string;
+}
+
 export interface Problem {
   /** Path in the object, such as `workers.gpu.suffixes[1]`. Empty for the object itself or the whole file. */
   path: string;
@@ -19,6 +29,10 @@ export interface Problem {
   allowed?: string;
   /** Next step for the user: `did you mean "release"?` */
   hint?: string;
+  /** Alternative edits that the user can paste. @default none */
+  edits?: Edit[];
+  /** The edits as they are printed, which depends on the user's file. Problems can share them. @default none */
+  editLines?: string[];
   /** Whether the hint is a command that solves the problem. @default false */
   isCommand?: boolean;
   /** Set if the last key of the path can be a mistake, such as a part of a value that YAML reads as a key. */

@@ -4,11 +4,11 @@ import { leavesOf } from "./leaf-values.ts";
 import { type Location, locationOf, locationText } from "./locations.ts";
 import { positionOf } from "./positions.ts";
 import { printable } from "./printable.ts";
-import type { Problem } from "./problem.ts";
+import type { Edit, Problem } from "./problem.ts";
 import { hidesValues } from "./secret-names.ts";
 import { redacted, withoutJoinedSecrets, withoutNamedSecret, withoutUrlCredentials } from "./secret-text.ts";
 
-export type { Problem };
+export type { Edit, Problem };
 
 /** Refuses a configuration, with all its problems at once. */
 export class ConfigError extends Error {
@@ -17,10 +17,30 @@ export class ConfigError extends Error {
   constructor(found: readonly Problem[]) {
     const problems = [...new Map(found.map((problem) => [describe(problem), problem])).values()];
     const count = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
-    super([`${count} in the configuration:`, ...problems.map((problem) => `  ${describe(problem)}`)].join("\n"));
+    const lines = [...problems.map(describe), ...editLinesOf(problems)];
+    super([`${count} in the configuration:`, ...lines.map((line) => `  ${line}`)].join("\n"));
     this.name = "ConfigError";
     this.problems = problems;
   }
+}
+
+/** Returns the lines to paste for some problems, without repeating those that several of them share. */
+export function editLinesOf(problems: readonly Problem[]): string[] {
+  const blocks = new Set(problems.flatMap(({ editLines }) => editLines?.join("\n") ?? []));
+  return [...blocks].flatMap((block) => block.split("\n")).map(printable);
+}
+
+/** Returns the edit that enables add-ons with their default settings. */
+export function toEnable(...addons: string[]): Edit {
+  return { purpose: `enable ${addons[0]}`, set: Object.fromEntries(addons.map((name) => [`addons.${name}`, true])) };
+}
+
+/** Changes the paths in the edits of a problem. */
+export function withEditPaths(problem: Problem, move: (path: string) => string): Problem {
+  if (!problem.edits) return problem;
+  const moved = (set: Edit["set"]) =>
+    Object.fromEntries(Object.entries(set).map(([path, value]) => [move(path), value]));
+  return { ...problem, edits: problem.edits.map((edit) => ({ ...edit, set: moved(edit.set) })) };
 }
 
 /**

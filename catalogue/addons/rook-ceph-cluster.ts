@@ -191,10 +191,16 @@ function check(facts: ClusterFacts, { disks, blockPools, fileSystem: shared }: S
   const named = disks.by === "node" ? Object.keys(disks.devices) : undefined;
   const names = facts.nodes.map(({ name }) => name);
   const places = nodesWithDisks(facts, disks);
+  const smaller = {
+    purpose: "fit the Ceph pools to the nodes",
+    set: { blockPools: blockPools.map((pool) => ({ ...pool, copies: Math.min(pool.copies, places) })) },
+    note: places === 1 ? "a pool then loses its data with a single disk" : "Ceph then keeps fewer copies of your data",
+  };
+  const edits = places > 0 ? [smaller] : [];
   const tooManyCopies = blockPools.flatMap(({ copies }, index): Problem[] => {
     if (copies <= places) return [];
     const message = "exceeds the number of nodes with disks";
-    return [{ path: `blockPools[${index}].copies`, value: copies, message, allowed: `1 to ${places}` }];
+    return [{ path: `blockPools[${index}].copies`, value: copies, message, allowed: `1 to ${places}`, edits }];
   });
   const message = "stores three replicas, each on a different node";
   return [

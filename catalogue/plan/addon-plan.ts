@@ -1,4 +1,5 @@
 import { type ClusterConfig, either, suggestion } from "../../config/index.ts";
+import { toEnable, withEditPaths } from "../../config/problems.ts";
 import { type ClusterFacts, groupOf, type MachineRequirement } from "../../model/facts.ts";
 import type { Addon, AddonPlan, AddonTemplate, KubernetesObject, Platform, Problem, Values } from "../addon.ts";
 import { builtInFiles, catalogue } from "../addons/index.ts";
@@ -197,7 +198,7 @@ function settingsProblems(
 
 function inSettings(addon: Addon, problems: readonly Problem[] = []): Problem[] {
   return problems.map((problem) => ({
-    ...problem,
+    ...withEditPaths(problem, (path) => `addons.${addon.name}.settings.${path}`),
     path: ["addons", addon.name, "settings", problem.path].filter(Boolean).join("."),
   }));
 }
@@ -314,6 +315,6 @@ function undefinedKinds(
       const message = `applies ${kind} ${metadata.name} of ${apiVersion}, a kind that no enabled add-on defines`;
       const definers = rest.filter((entry) => kindsOf([entry]).has(`${apiVersion} ${kind}`));
       const hint = definers.length > 0 ? `enable ${either(definers.map(({ name }) => `addons.${name}`))}` : undefined;
-      return { path: `addons.${addon.name}`, message, hint };
+      return { path: `addons.${addon.name}`, message, hint, edits: definers.map(({ name }) => toEnable(name)) };
     });
 }

@@ -1,6 +1,7 @@
 import { either, suggestion } from "../../config/suggest.ts";
 import type { Addon, ClusterFacts, Need, Problem } from "../addon.ts";
 import type { Selected } from "./addon-selection.ts";
+import { type Choices, editsFor } from "./enable-edits.ts";
 import { withDependencies } from "./order.ts";
 
 /** Types of objects that settings can name, by capability. */
@@ -39,14 +40,11 @@ export function dependenciesOf(
       reported.add(need.capability);
       const rest = catalogue.filter((entry) => !selected.some((one) => one.addon === entry));
       const chosen = selected.map((one) => one.addon);
+      const choices = { chosen, rest, facts, known: [...providers.keys(), ...external] };
       problems.push(
         need.namedBy === undefined
-          ? unmetNeed(addon, need, { chosen, rest, facts })
-          : unknownNameProblem(`addons.${addon.name}.settings.${need.namedBy}`, need, {
-              rest,
-              facts,
-              known: [...providers.keys(), ...external],
-            }),
+          ? unmetNeed(addon, need, choices)
+          : unknownNameProblem(`addons.${addon.name}.settings.${need.namedBy}`, need, choices),
       );
     }
     // An add-on depends on its delivery engine, if that is one of the add-ons.
@@ -74,6 +72,7 @@ export function dependenciesOf(
       path: "addons",
       message: "no enabled add-on provides cni, which nodes need to become ready",
       hint: suggestAddons("cni", catalogue, facts),
+      ...editsOf("cni", { chosen: [], rest: catalogue, facts, known: [...providers.keys(), ...external] }),
     });
   }
   return { dependencies, providers, problems };
@@ -110,11 +109,8 @@ function orderAfterSecretStore(
   }
 }
 
-function unmetNeed(
-  addon: Addon,
-  { capability, otherwise, nodes }: Need,
-  { chosen, rest, facts }: { chosen: readonly Addon[]; rest: readonly Addon[]; facts: ClusterFacts },
-): Problem {
+function unmetNeed(addon: Addon, { capability, otherwise, nodes }: Need, choices: Choices): Problem {
+  const { chosen, rest, facts } = choices;
   const settings = chosen.flatMap(({ name, providesWith }) => {
     const setting = providesWith?.[capability];
     return setting === undefined ? [] : [`set addons.${name}.settings.${setting} to true`];
@@ -124,6 +120,7 @@ function unmetNeed(
     path: `addons.${addon.name}`,
     message: `needs ${capability}, which ${nodes ? `is missing on ${nodes.join(", ")}` : "no enabled add-on provides"}`,
     ...(hint ? { hint } : {}),
+    ...editsOf(capability, choices),
   };
 }
 
@@ -131,17 +128,7 @@ function unmetNeed(
 export function unknownNameProblem(
   path: string,
   { capability, otherwise }: Pick<Need, "capability" | "otherwise">,
-  {
-    rest,
-    facts,
-    known,
-  }: {
-    /** Add-ons that are not enabled. */
-    rest: readonly Addon[];
-    facts: ClusterFacts;
-    /** Capabilities of the enabled add-ons and of other tools. */
-    known: readonly string[];
-  },
+  { rest, facts, known }: Omit<Choices, "chosen">,
 ): Problem {
   const kind = kindOf(capability);
   const name = capability.slice(kind.length + 1);
@@ -158,7 +145,13 @@ export function unknownNameProblem(
     message: `names a ${namedKinds[kind] ?? kind} that no enabled add-on creates`,
     ...(names.length > 0 ? { allowed: either(names) } : {}),
     hint: hint.filter(Boolean).join(", ").replace(/^or /, ""),
+    ...editsOf(capability, { chosen: [], rest, facts, known }),
   };
+}
+
+function editsOf(capability: string, choices: Choices): Pick<Problem, "edits"> {
+  const edits = editsFor(capability, choices);
+  return edits.length > 0 ? { edits } : {};
 }
 
 export function providedHint(capability: string, { clusterApi }: ClusterFacts): string {

@@ -1,5 +1,7 @@
 /** Finds add-ons that cannot use their delivery. The rules are in one place, so that no hint advises what another refuses. */
+
 import { secretReferences } from "../../config/plain-secrets.ts";
+import { toEnable } from "../../config/problems.ts";
 import type { ClusterFacts, Problem } from "../addon.ts";
 import type { Selected } from "./addon-selection.ts";
 
@@ -27,6 +29,7 @@ export function missingEngines(all: Deliveries, available: (delivery: string) =>
       path: `addons.${addon.name}`,
       message: `uses the delivery ${delivery}, which no enabled add-on provides`,
       hint: needed ? directHint(one, all) : `enable addons.${delivery}, or set delivery to direct`,
+      ...(needed ? {} : { edits: [toEnable(delivery)] }),
     };
   });
 }

@@ -1,4 +1,5 @@
 /** Add-ons in a cluster whose DNS domain is not cluster.local, which many charts assume. */
+import { toEnable } from "../../config/problems.ts";
 import { defaultDnsDomain } from "../../model/facts.ts";
 import type { Addon, ClusterFacts, Problem, Values } from "../addon.ts";
 import type { Selected } from "./addon-selection.ts";
@@ -46,5 +47,6 @@ export function dnsDomainProblems(
       path: `addons.${addon.name}`,
       message: `can use names in ${defaultDnsDomain}, but the DNS domain of the cluster is ${facts.dnsDomain}`,
       hint: "enable addons.coredns, which serves both domains",
+      edits: [toEnable("coredns")],
     }));
 }

@@ -1,5 +1,5 @@
 import { leavesOf } from "../../config/leaf-values.ts";
-import { type Problem, pathOf } from "../../config/problems.ts";
+import { type Problem, pathOf, toEnable } from "../../config/problems.ts";
 import { either } from "../../config/suggest.ts";
 import type { Addon, ClusterFacts } from "../addon.ts";
 import type { Selected } from "./addon-selection.ts";
@@ -27,7 +27,7 @@ export function unavailableServices(
       if (owners.length === 0) return [];
       const hint = `enable ${either(owners)}, or ${providedHint(capability, facts)}`;
       const message = `refers to a service in the namespace ${namespace} of an add-on that is not enabled`;
-      return [{ path: pathOf(path), value, message, hint }];
+      return [{ path: pathOf(path), value, message, hint, edits: owners.map((name) => toEnable(name)) }];
     }),
   );
 }

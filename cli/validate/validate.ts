@@ -2,7 +2,7 @@ import { relative } from "node:path";
 import { annotateProblems } from "../../config/annotations.ts";
 import { type Location, locationText, pathInSite } from "../../config/locations.ts";
 import { printable } from "../../config/printable.ts";
-import { located, type Problem } from "../../config/problems.ts";
+import { editLinesOf, located, type Problem } from "../../config/problems.ts";
 import { counted } from "../../model/counted.ts";
 import { messageOf } from "../../model/message.ts";
 import { siteFolder } from "../../setup/places.js";
@@ -21,6 +21,8 @@ interface Validation {
   files: string[];
   errors: ValidationMessage[];
   warnings: ValidationMessage[];
+  /** Lines to paste into the stack files, which fix some of the errors. @default none */
+  fixes?: string[];
   skipped: Skipped[];
 }
 
@@ -34,6 +36,8 @@ export function validate(names: readonly string[], folder: string | undefined): 
     result.files.push(...files.map(pathInSite));
     result.errors.push(...findingsOf(errors));
     result.warnings.push(...findingsOf(warnings));
+    const fixes = editLinesOf(errors);
+    if (fixes.length > 0) result.fixes = [...(result.fixes ?? []), ...fixes];
     result.skipped.push(...skipped);
     annotateProblems("error", errors);
     annotateProblems("warning", warnings);
@@ -65,14 +69,14 @@ export function findingText({ file, line = 1, column = 1, message }: ValidationM
 }
 
 /** Findings have the form of a compiler's messages, which editors can read. */
-export function validationText({ files, errors, warnings, skipped }: Validation): string {
+export function validationText({ files, errors, warnings, fixes = [], skipped }: Validation): string {
   const count = ({ length }: unknown[], noun: string) => (length === 0 ? `no ${noun}s` : counted(length, noun));
   const findings = [
     ...errors.map((finding) => findingText(finding, "error")),
     ...warnings.map((finding) => findingText(finding, "warning")),
   ];
   return [
-    ...(findings.length > 0 ? [...findings, ""] : []),
+    ...(findings.length > 0 ? [...findings, ...fixes, ""] : []),
     "Skipped, and left to preview:",
     ...skipped.map(({ stack, reason }) => printable(`  ${stack ? `stack ${stack}: ` : ""}${reason}`)),
     "",

@@ -26,6 +26,7 @@ import type { ClusterPlan } from "./cluster-plan.ts";
 import { credentialProblems } from "./credentials.ts";
 import { checkedLookups, deadlockProblems, localNameProblems } from "./dns/name-problems.ts";
 import { type Draft, draftOf, type Existing } from "./draft.ts";
+import { withEditLines } from "./edit-lines.ts";
 import { unlessAccepted } from "./guards/accepted-risks.ts";
 import { undecidedReaders } from "./guards/addons/login-readers.ts";
 import { sharedClaimDecisions } from "./guards/addons/shared-claims.ts";
@@ -113,7 +114,8 @@ interface Checked {
 export function checkCluster(stack: string, site: Site, existing: Existing = {}): Checked {
   try {
     const checked = aboutSettingsOf(stack, () => tryCluster(stack, site, existing));
-    return { ...checked, problems: withWrittenIndexes(checked.problems, site.clusters[stack], clusterKey) };
+    const problems = withWrittenIndexes(checked.problems, site.clusters[stack], clusterKey);
+    return { ...checked, problems: withEditLines(problems, stack, site.clusters[stack]) };
   } catch (error) {
     const { message, stack: trace = "" } =
       error instanceof Error ? withSourcePositions(error) : new Error(String(error));

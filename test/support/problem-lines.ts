@@ -9,7 +9,7 @@ export function problemLines(run: () => unknown): string[] {
     assert.ok(error instanceof ConfigError, String(error));
     return error.message
       .split("\n")
-      .slice(1)
+      .slice(1, 1 + error.problems.length)
       .map((line) => line.trim());
   }
   return [];

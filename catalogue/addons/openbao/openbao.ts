@@ -224,6 +224,8 @@ function injector(facts: ClusterFacts, overrides: Values = {}): Values {
 
 function check(facts: ClusterFacts, { replicas, issuer }: Settings): Problem[] {
   const places = nodesForPods(facts);
+  const most = places % 2 === 1 ? places : places - 1;
+  const note = most === 1 ? "OpenBAO is then down whenever its node is" : undefined;
   return [
     ...untrustedNamesProblem(issuer, "names inside the cluster, which the servers use for each other"),
     ...problemIf(replicas > places, {
@@ -231,6 +233,7 @@ function check(facts: ClusterFacts, { replicas, issuer }: Settings): Problem[] {
       value: replicas,
       message: "exceeds the number of nodes that accept pods; each node runs at most one server",
       allowed: `an odd number up to ${places}`,
+      edits: most > 0 ? [{ purpose: "fit OpenBAO to the nodes", set: { replicas: most }, note }] : [],
     }),
   ];
 }

@@ -1,8 +1,10 @@
 /** Lists the volumes, databases and other data of a cluster that get backups. */
+
 import type { AddonPlan, KubernetesObject } from "../../../catalogue/addon.ts";
 import { backupAddon } from "../../../catalogue/addons/talos-backup/backup-store.ts";
 import { operatorCapabilities } from "../../../catalogue/plan/restore-order.ts";
 import { type ClusterConfig, type Problem, problemIf, type SharedConfig, unknownName } from "../../../config/index.ts";
+import { toEnable } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { type DataBackups, itemId } from "../../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../../operations/backup/data/types.ts";
@@ -44,6 +46,7 @@ export function planItems(
       path: `backup.${path}`,
       message: `needs the add-on ${addon}`,
       hint: `enable addons.${addon}, or add ${capability} to provided if another tool installs it`,
+      edits: [toEnable(addon)],
     });
   const hours = dataEveryHours ?? shared.backup?.dataEveryHours ?? 24;
   const schedule = hours === 24 ? "37 1 * * *" : `37 */${hours} * * *`;

@@ -16,6 +16,7 @@ import {
   pathOf,
   problemIf,
 } from "../../../config/index.ts";
+import { withEditPaths } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 
 type Settings = Record<string, boolean | ClusterAddon>;
@@ -138,10 +139,12 @@ export function addonPaths({ clusters, addons: common }: DownstreamConfig, entri
           return prefixOf(isThere || concerned === "" ? name : concerned);
         };
         // Add-ons, including those of users, name settings by their paths in `orrery:cluster`.
-        const text = hint?.replace(/\baddons\.([a-z0-9-]+)/g, (_, name: string) => `${prefixIn(name)}.${name}`);
+        const move = (text: string) =>
+          text.replace(/\baddons\.([a-z0-9-]+)/g, (_, name: string) => `${prefixIn(name)}.${name}`);
+        const text = hint === undefined ? undefined : move(hint);
         const other = /^(labels|backup)\b/.test(path) ? `${pathOf(["downstream", "clusters", cluster])}.${path}` : path;
         return {
-          ...problem,
+          ...withEditPaths({ path, ...problem }, move),
           path: below === undefined ? other : pathBelow(below),
           ...(text === undefined ? {} : { hint: text }),
         };

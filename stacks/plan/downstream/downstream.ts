@@ -45,7 +45,7 @@ import {
   pathOf,
   type SharedConfig,
 } from "../../../config/index.ts";
-import { type Problem, problemIf } from "../../../config/problems.ts";
+import { type Problem, problemIf, toEnable } from "../../../config/problems.ts";
 import { downstreamRollout } from "../../../config/rollout.ts";
 import { checkDownstreamConfigurations, unquotedPatchWarnings } from "../../../machines/config/checks/downstream.ts";
 import { unquotedPatchesOf } from "../../../machines/config/unquoted-patches.compat.ts";
@@ -154,6 +154,7 @@ export function planDownstream(management: Management): { downstream?: Downstrea
       value: true,
       message: "requires Argo CD or Flux in the management cluster",
       hint: "enable addons.argocd or addons.flux",
+      edits: [toEnable("argocd"), toEnable("flux")],
     }),
     ...problemIf(downstream.login && !config.machine.oidc, {
       path: "downstream.login",
@@ -472,12 +473,14 @@ function engineProblems(downstream: DownstreamConfig, provided: readonly string[
       path: "downstream.clusters",
       message: "have no network, because no engine in the management cluster installs their add-ons",
       hint: `enable addons.${platform}`,
+      edits: [toEnable(platform)],
     }),
     ...problemIf(platform === "argocd" && !provided.includes("crd:external-secrets.io"), {
       path: "downstream.platform",
       value: platform,
       message: "requires external-secrets in the management cluster, which registers each cluster with Argo CD",
       hint: "enable addons.external-secrets",
+      edits: [toEnable("external-secrets")],
     }),
     ...problemIf(crossplane && platform !== "sveltos", {
       path: "downstream.crossplane",
@@ -490,12 +493,14 @@ function engineProblems(downstream: DownstreamConfig, provided: readonly string[
       value: true,
       message: "requires Crossplane in the management cluster",
       hint: "enable addons.crossplane",
+      edits: [toEnable("crossplane")],
     }),
     ...problemIf(tenants.length > 0 && !hasCrossplane, {
       path: writeAs === "tenant-cluster" ? "downstream.writeAs" : `downstream.clusters.${tenants[0]}.writeAs`,
       value: "tenant-cluster",
       message: `requires Crossplane in the management cluster, which creates the clusters of TenantCluster objects (${tenants.join(", ")})`,
       hint: "enable addons.crossplane, or set it to cluster-api",
+      edits: [toEnable("crossplane")],
     }),
   ];
 }

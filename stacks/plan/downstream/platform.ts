@@ -29,7 +29,7 @@ import {
   type Problem,
   pathOf,
 } from "../../../config/index.ts";
-import { describe } from "../../../config/problems.ts";
+import { describe, toEnable } from "../../../config/problems.ts";
 import { registriesPatch } from "../../../machines/config/common.ts";
 import type { DownstreamAddresses, DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { clusterLabel } from "../../../model/downstream-names.ts";
@@ -147,6 +147,7 @@ export function planPlatform(
         path: isOwn(addon.name) ? place : pathOf(["downstream", "clusters", target.name, "labels"]),
         message: `the add-on ${addon.name} expects a Secret in ${target.name}, which external-secrets in the management cluster creates`,
         hint: `enable addons.external-secrets, or create the Secret yourself and set ${place}.existingSecrets to true`,
+        edits: [toEnable("external-secrets")],
       });
     }
     const selecting = selectingLabels(addons);

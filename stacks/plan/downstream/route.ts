@@ -6,6 +6,7 @@ import { catalogue } from "../../../catalogue/addons/index.ts";
 import { issuerNeed } from "../../../catalogue/common-needs.ts";
 import { unknownNameProblem } from "../../../catalogue/plan/capabilities.ts";
 import type { ClusterConfig, DownstreamConfig, Problem } from "../../../config/index.ts";
+import { toEnable } from "../../../config/problems.ts";
 import type { ClusterFacts, KubernetesObject } from "../../../model/facts.ts";
 
 export interface RouteSite {
@@ -30,7 +31,14 @@ export function routeProblems(
   const provided = [...own, ...config.provided];
   if (!provided.includes("delivery:sveltos")) {
     const message = "exposes capsule-proxy in clusters that have it, and requires Sveltos, which reads its address";
-    return [{ path: "downstream.kubeRoute", message, hint: "enable addons.sveltos, or set it to none" }];
+    return [
+      {
+        path: "downstream.kubeRoute",
+        message,
+        hint: "enable addons.sveltos, or set it to none",
+        edits: [toEnable("sveltos")],
+      },
+    ];
   }
   return [
     ...serverProblems(downstream, provided),

@@ -1,6 +1,6 @@
 /** Settings of downstream clusters that need something that the management cluster or their machines do not have. */
 import type { AddonPlan } from "../../../catalogue/addon.ts";
-import { type Problem, pathOf, problemIf } from "../../../config/problems.ts";
+import { type Problem, pathOf, problemIf, toEnable } from "../../../config/problems.ts";
 import { appsOf, type Site } from "./implied-addons.ts";
 import { domainOf, zoneOf } from "./services/dns.ts";
 
@@ -10,7 +10,9 @@ export function serviceProblems(site: Site, addons: Readonly<Record<string, read
   const needs = (isMissing: unknown, key: string, value: unknown, what: string, hint: string) =>
     problemIf(isMissing, { path: `downstream.${key}`, value, message: `requires ${what}`, hint });
   const needsAddon = (isUsed: unknown, key: string, value: unknown, addon: keyof Site["offers"]) =>
-    needs(isUsed && !offers[addon], key, value, `${addon} in the management cluster`, `enable addons.${addon}`);
+    needs(isUsed && !offers[addon], key, value, `${addon} in the management cluster`, `enable addons.${addon}`).map(
+      (problem) => ({ ...problem, edits: [toEnable(addon)] }),
+    );
   const users = Object.entries(downstream.clusters).map(([name, cluster]) => {
     const key = cluster.apps ? `${pathOf(["clusters", name])}.apps` : "apps";
     return [key, appsOf(cluster, downstream)] as const;
