@@ -3,7 +3,8 @@
  * a command must not become part of a resource or of a generated file.
  */
 import { sep } from "node:path";
-import { hasArguments, hintedStack, invocation, isAboutOtherStack } from "./hint-context.ts";
+import { hasArguments, hintedSite, hintedStack, invocation, isAboutOtherStack } from "./hint-context.ts";
+import { programClusters } from "./program-clusters.ts";
 
 /** True if Orrery runs as a dependency of a site, and false in its own repository. */
 export const isInstalled: boolean = import.meta.dirname.includes(`${sep}node_modules${sep}`);
@@ -22,8 +23,11 @@ interface HintOptions {
 const withoutLab = ["init", "start", "secrets", "stages", "completion"];
 const withoutFolder = ["completion"];
 
-/** Commands that run the program. For a `Cluster` with arguments, only Pulumi can do that. */
+/** Commands that run the program. Only Pulumi can run every program with a `Cluster`, such as an inline one. */
 const pulumiVerbs = ["up", "preview", "destroy"];
+
+/** Commands that write the settings of a cluster, which they cannot do in a program. */
+const editingVerbs = ["import", "upgrade"];
 
 /** Returns the Orrery CLI as the user calls it: `npx orrery`, or `orrery` if it is on the PATH. */
 export function commandName(): string {
@@ -41,7 +45,7 @@ export function orrery(words: string, options: HintOptions = {}): string {
   const rest = given.map((word, index) => (index === 0 ? word.replace(/\/.*/, "") : word));
   const names = rest.filter((_, index) => !rest.slice(0, index + 1).some((word) => word.startsWith("-")));
   const flags = rest.slice(names.length);
-  const ofPrograms = names.length === 0 && hasArguments() ? [hintedStack()] : names.filter(hasArguments);
+  const ofPrograms = (names.length === 0 ? [hintedStack()] : names).filter(needsPulumi);
   if (ofPrograms.length === 0) return commandLine([verb, ...rest].join(" "), options);
   const ofFiles = names.filter((name) => !ofPrograms.includes(name));
   return [
@@ -50,13 +54,19 @@ export function orrery(words: string, options: HintOptions = {}): string {
   ].join(" && ");
 }
 
+/** Returns whether a program defines a cluster, and this command has not found that it can run that program. */
+function needsPulumi(stack: string): boolean {
+  return hasArguments(stack) && !programClusters(hintedSite()?.folder ?? ".").has(stack);
+}
+
 /**
- * Returns a command in backticks that reads the cluster from its stack file, and that Pulumi has no equivalent of. For a
+ * Returns a command in backticks that plans the cluster, and that Pulumi has no equivalent of. If it does not work for a
  * `Cluster` with arguments, the step that must come first follows it.
  */
 export function stackFileCommand(words: string, stack?: string): string {
   const first = ` (first move the arguments of Cluster to the stack file: ${programCommandsPage})`;
-  return `\`${commandLine(words)}\`${hasArguments(stack) ? first : ""}`;
+  const needsFile = editingVerbs.includes(words.split(" ")[0] ?? "") && hasArguments(stack);
+  return `\`${commandLine(words)}\`${needsFile ? first : ""}`;
 }
 
 /** Returns the hint for a state that only `orrery up` can correct, because `pulumi up` edits no state. */

@@ -4,8 +4,10 @@ import { join } from "node:path";
 import { checkFile, readPatchFile, sharedFile, stackOf } from "./check-file.ts";
 import { type Checked, checkCluster, clusterKey, sharedKey } from "./check-value.ts";
 import { type ClusterConfig, clusterSchema } from "./cluster.ts";
+import { aboutSettingsOf } from "./hint-context.ts";
 import { netbootStackProblems } from "./netboot.ts";
 import { ConfigError, locate, type Problem } from "./problems.ts";
+import { programClusters } from "./program-clusters.ts";
 import type { SharedConfig } from "./shared.ts";
 import { unknownName } from "./shared-rules.ts";
 import { readChartFolder } from "./site-files.ts";
@@ -54,8 +56,11 @@ export function readStackFiles(folder: string): StackFiles {
   return { shared, clusters, created };
 }
 
-/** Reads every `Pulumi.<stack>.yaml` of a folder, and returns the valid parts with all problems. */
-export function checkStackFiles(folder: string, given?: GivenCluster): CheckedStackFiles {
+/**
+ * Reads every `Pulumi.<stack>.yaml` of a folder, and returns the valid parts with all problems.
+ * @param given what a program defines. @default the clusters that the command has read from the program
+ */
+export function checkStackFiles(folder: string, given?: GivenCluster | "none"): CheckedStackFiles {
   // No prototype, so that `constructor` is an unknown stack like any other name.
   const checked: CheckedStackFiles = {
     clusters: Object.create(null),
@@ -73,7 +78,10 @@ export function checkStackFiles(folder: string, given?: GivenCluster): CheckedSt
       checked.created[stackOf(file)] = statSync(join(folder, file)).mtimeMs;
     }
   }
-  if (given) addGiven(checked, given, folder);
+  if (typeof given === "object") addGiven(checked, given, folder);
+  for (const [stack, value] of given ? [] : programClusters(folder)) {
+    if (checked.missingClusters.has(stack)) aboutSettingsOf(stack, () => addGiven(checked, { stack, value }, folder));
+  }
   if (
     !checked.shared &&
     !checked.problems.some(({ file }) => file === sharedFile) &&
@@ -86,7 +94,7 @@ export function checkStackFiles(folder: string, given?: GivenCluster): CheckedSt
       allowed: `a file with ${sharedKey}`,
     });
   }
-  checked.problems.push(...predecessorProblems(checked.clusters));
+  checked.problems.push(...predecessorProblems(checked.clusters, [...checked.missingClusters.keys()]));
   for (const stack of Object.keys(checked.clusters)) {
     checked.problems.push(...locate(netbootStackProblems(stack, checked.clusters), stackFileName(stack), clusterKey));
   }
@@ -114,7 +122,7 @@ function addGiven(checked: CheckedStackFiles, { stack, value }: GivenCluster, fo
 }
 
 /** Clusters that wait for each other, or for one that does not exist, would never get a new release. */
-function predecessorProblems(clusters: Record<string, ClusterConfig>): Problem[] {
+function predecessorProblems(clusters: Record<string, ClusterConfig>, ofPrograms: string[]): Problem[] {
   return Object.entries(clusters).flatMap(([stack, { after, soak }]) => {
     if (after === undefined) {
       if (soak === clusterSchema.shape.soak.parse(undefined)) return [];
@@ -125,7 +133,7 @@ function predecessorProblems(clusters: Record<string, ClusterConfig>): Problem[]
       const own = { path: "after", value: after, message: "a cluster cannot wait for itself" };
       return locate([{ ...own, hint: "name another cluster, or remove it" }], stackFileName(stack), clusterKey);
     }
-    const others = Object.keys(clusters).filter((name) => name !== stack);
+    const others = [...Object.keys(clusters), ...ofPrograms].filter((name) => name !== stack);
     const problems = unknownName("after", after, "cluster", others);
     const waiting = [stack];
     for (let next: string | undefined = after; next && !waiting.includes(next); next = clusters[next]?.after) {

@@ -56,7 +56,8 @@ export function describe(problem: Problem): string {
 export function located(problem: Problem): { location?: Location; message: string } {
   const [file, path] = placeOf(problem);
   const folder = hintedSite()?.folder;
-  const position = file === argumentsPlace ? hintedCall() : folder && positionOf(problem, folder);
+  const position =
+    file === argumentsPlace ? hintedCall() : folder && file === problem.file && positionOf(problem, folder);
   if (!position) return { message: sentence(problem, [file, path]) };
   const place = [position.file === file ? "" : file, problem.line === undefined ? path : ""];
   return { location: locationOf(position), message: sentence(problem, place) };
@@ -86,8 +87,10 @@ export const argumentsPlace = "arguments of Cluster";
 /** Planners locate all settings of a cluster in its stack file, even if they are the arguments of a `Cluster`. */
 function placeOf({ file = "", path }: Problem): [file: string, path: string] {
   const key = "orrery:cluster";
-  const isArgument = file === `Pulumi.${hintedStack()}.yaml` && path.startsWith(key) && hasArguments();
-  return isArgument ? [argumentsPlace, path.slice(key.length).replace(/^\./, "")] : [file, path];
+  const [, stack] = /^Pulumi\.(.+)\.yaml$/.exec(file) ?? [];
+  if (stack === undefined || !path.startsWith(key) || !hasArguments(stack)) return [file, path];
+  const place = stack === hintedStack() ? argumentsPlace : `${argumentsPlace} in stack ${stack}`;
+  return [place, path.slice(key.length).replace(/^\./, "")];
 }
 
 /** Returns the problem as a list, which is empty if the condition is false. */

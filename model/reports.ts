@@ -14,6 +14,8 @@ export type Report =
   | { kind: "warning"; warning: Warning }
   /** The fields of a plan that the engine's events lack. Only a preview of plain Pulumi sends them. */
   | { kind: "review"; review: object }
+  /** The planned versions, nodes and add-ons of a `Cluster`. */
+  | { kind: "cluster-view"; view: Record<string, unknown> }
   /** The state has other overrides, kept namespaces or public values than the stack file, for example because a value has become a secret. */
   | { kind: "outdated-records" };
 

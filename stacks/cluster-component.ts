@@ -17,6 +17,7 @@ import { ProviderReference } from "./cluster/provider-reference.ts";
 import { runCluster } from "./cluster.ts";
 import type { ClusterInputs } from "./cluster-args.ts";
 import { type ClusterOptions, optionProblem, providerWarnings } from "./cluster-options.ts";
+import { commandRun } from "./command-run.ts";
 import { sharedStack } from "./names.ts";
 import type { Outputs, OwnProgram, SiteOptions } from "./options.ts";
 import { runInSite } from "./site-run.ts";
@@ -36,7 +37,7 @@ type Components = Parameters<OwnProgram["onComponents"]>[0];
  * ```
  */
 export class Cluster extends pulumi.ComponentResource {
-  /** All outputs of a cluster stack, once the nodes have changed. Without arguments, return them for `orrery up`. */
+  /** All outputs of a cluster stack, once the nodes have changed. */
   readonly outputs: Promise<Outputs>;
 
   private readonly created = Promise.withResolvers<Components>();
@@ -48,6 +49,7 @@ export class Cluster extends pulumi.ComponentResource {
    * @throws pulumi.RunError if the stack cannot have this cluster, or an option is not supported
    */
   constructor(name: string, args?: ClusterInputs, { folder, transforms, compose, ...opts }: ClusterOptions = {}) {
+    commandRun.getStore()?.stopAt?.({ name, args });
     const signal = claimStack(`Cluster "${name}"`);
     checkCall(name, args, opts);
     // The resources behind the inputs are deleted after the cluster.

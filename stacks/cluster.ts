@@ -5,6 +5,7 @@ import type { StackPlan } from "../components/stack-plan.ts";
 import { TalosCluster } from "../components/talos-cluster.ts";
 import { TalosImage } from "../components/talos-image.ts";
 import type { StackFiles } from "../config/index.ts";
+import { sendReport } from "../operations/hooks/hooks.ts";
 import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
 import { backupStoreOf } from "./cluster/backup-store.ts";
 import { outputsBeforeRestore } from "./cluster/before-restore.ts";
@@ -23,6 +24,7 @@ import type { Outputs, ProgramOptions } from "./options.ts";
 import { registerOutputChanges } from "./output-changes.ts";
 import { clusterOutputsIn } from "./read/cluster-outputs.ts";
 import { RecoveryFileSaver } from "./recovery-file.ts";
+import { viewOf } from "./summary/comparison.ts";
 
 /** The four components of a cluster. A site's program can pass its own function `compose` instead. */
 function fourComponents(plan: StackPlan): undefined {
@@ -61,6 +63,8 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
     const outputs = clusterOutputs(plan, composed);
     const { state } = run.apiContext;
     if (!plan.destroying) registerOutputChanges(state, plannedRecords(outputs), clusterOutputsIn(state));
+    // The outputs of the stack are those of the user's program.
+    if (options.own) sendReport({ kind: "cluster-view", view: viewOf(outputs) });
     const nodeChanges = outputsAfterNodes(plan, composed).then(async (late) => {
       await run.deployment?.end(composed.talos.kubeconfig);
       return late;

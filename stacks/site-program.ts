@@ -3,6 +3,7 @@ import { engineCommand } from "../operations/hooks/engine-command.ts";
 import { reportOnce } from "../operations/sdk-patches/failed-calls.ts";
 import { inlineRun } from "../operations/sdk-patches/run-store.ts";
 import { runCluster } from "./cluster.ts";
+import { commandRun } from "./command-run.ts";
 import { withShortFirstPreview } from "./first-preview.ts";
 import { sharedStack } from "./names.ts";
 import type { Outputs, SiteOptions } from "./options.ts";
@@ -16,6 +17,7 @@ import { claimStack } from "./stack-claim.ts";
  * resulting plan against what runs, and passes it to `compose`.
  */
 export async function program(site: SiteOptions = {}): Promise<Outputs> {
+  commandRun.getStore()?.stopAt?.({});
   const running =
     pulumi.getStack() === sharedStack
       ? runInSite(runShared, site)

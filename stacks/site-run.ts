@@ -102,11 +102,11 @@ function prepareSite({ folder = process.cwd(), transforms = [] }: SiteOptions, o
   // `exec --lab` sets it. The lab's charts, checksums and snapshots must not get into the site.
   const work = process.env.ORRERY_LAB_WORK;
   // The copy lacks the patches that only the arguments of `Cluster` name.
-  const source = own?.cluster === undefined ? undefined : folder;
+  const source = own?.cluster === undefined ? undefined : (run?.project ?? folder);
   // `recover` sets it when it runs a user's own program.
   const recovery = JSON.parse(process.env.ORRERY_RECOVERY || "null") ?? undefined;
-  const options = run?.options ?? { folder: work ?? folder, source, env: process.env, recovery };
-  if (run) run.isStarted = true;
+  const options = { source, ...(run?.options ?? { folder: work ?? folder, env: process.env, recovery }) };
+  if (run) Object.assign(run, { isStarted: true, hasCluster: own !== undefined });
   else useAddonsOf(folder);
   try {
     if (!isMocked()) writeStoredCommands(options.folder);

@@ -2,10 +2,13 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { annotateErrorsIn } from "../config/annotations.ts";
+import { cli } from "../config/command-name.ts";
 import type { StackFiles } from "../config/load.ts";
 import { ConfigError, type Problem } from "../config/problems.ts";
+import { programClusters } from "../config/program-clusters.ts";
 import { withoutStackTrace } from "../operations/sdk-patches/failed-calls.ts";
 import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
+import { commandRun } from "./command-run.ts";
 import { sharedStack } from "./names.ts";
 import type { Outputs, ProgramOptions } from "./options.ts";
 import { credentialProblems } from "./plan/credentials.ts";
@@ -25,6 +28,7 @@ export async function withStackFiles(
   work: (files: StackFiles) => Promise<Outputs>,
 ): Promise<Outputs> {
   const given = await options.own?.cluster;
+  requireSameArguments(stack, given);
   let files: StackFiles | undefined;
   try {
     const settings = isMocked() ? undefined : options.env && { ...pulumi.runtime.allConfig(), ...options.env };
@@ -45,6 +49,16 @@ export async function withStackFiles(
     if (!isMocked()) annotateErrorsIn(message);
     throw new pulumi.RunError(message);
   }
+}
+
+/** The command has planned with the arguments that it has read, for example the files that it pushes. */
+function requireSameArguments(stack: string, given: unknown): void {
+  const run = commandRun.getStore();
+  const read = run && programClusters(run.project).get(stack);
+  if (read === undefined || JSON.stringify(read) === JSON.stringify(given)) return;
+  throw new pulumi.RunError(
+    `the arguments of Cluster differ between two runs of your program; read the stack's name and configuration inside the exported function, and use no random values or times; or deploy with ${cli("pulumi", stack)} up`,
+  );
 }
 
 function missingSecretsOf(stack: string, files: StackFiles): readonly Problem[] {

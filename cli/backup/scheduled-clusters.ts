@@ -3,6 +3,7 @@ import { clusterStacksIn } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { select } from "../cluster-state/stack-selection.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
+import { readProgramOffline } from "../context/read-program.ts";
 import { withStoredCluster } from "../context/with-cluster.ts";
 import type { Terminal } from "../progress/terminal.ts";
 import { fullName } from "../project/downstream-names.ts";
@@ -10,12 +11,14 @@ import { projectFolder } from "../project/folders.ts";
 
 /**
  * Returns the clusters whose stack file enables scheduled snapshots, including downstream clusters. States decide for
- * programs and for invalid files.
+ * invalid files, and for programs that need a backend.
  */
 export async function clustersWithStore(request: ProjectRequest, { options }: Terminal): Promise<string[]> {
   const project = projectFolder(request);
   const found: string[] = [];
   let undecided = clusterStacksIn(project);
+  // A cluster has no state before its first `up`.
+  await readProgramOffline(project);
   try {
     const { plans, withoutCluster } = select(project, { ...request, verb: "status", stacks: [] });
     for (const [stack, { addons, downstream }] of Object.entries(plans)) {

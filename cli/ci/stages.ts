@@ -5,16 +5,23 @@ import { StepError } from "./github.ts";
 
 export type Stages = Record<"staging" | "production", string[]>;
 
-/** Every cluster is production unless its stack file clearly says otherwise, so that a typo does not skip an approval. */
-export function stagesOf(clusters: Record<string, ClusterConfig>): Stages {
-  const isStaging = (stack: string): boolean => {
+export type StageSettings = Pick<ClusterConfig, "purpose" | "after">;
+
+/** Every cluster is production unless its settings clearly say otherwise, so that a typo does not skip an approval. */
+export function stagesOf(clusters: Record<string, StageSettings>): Stages {
+  const isStaging = (stack: string, waiting: string[] = []): boolean => {
+    if (waiting.includes(stack)) return false;
     const { purpose = "", after } = clusters[stack] ?? {};
     return (
-      /^(staging|development|dev|test|testing)$/i.test(purpose.trim()) && (after === undefined || isStaging(after))
+      /^(staging|development|dev|test|testing)$/i.test(purpose.trim()) &&
+      (after === undefined || isStaging(after, [...waiting, stack]))
     );
   };
   const stacks = Object.keys(clusters);
-  return { staging: stacks.filter(isStaging), production: stacks.filter((stack) => !isStaging(stack)) };
+  return {
+    staging: stacks.filter((stack) => isStaging(stack)),
+    production: stacks.filter((stack) => !isStaging(stack)),
+  };
 }
 
 /**

@@ -1,13 +1,16 @@
 /** The steps of the generated workflows. They are part of the package, so that an update of Orrery brings their fixes. */
 import { errorCommand } from "../../config/annotations.ts";
+import { clusterSchema } from "../../config/cluster.ts";
 import { readStackFiles } from "../../config/load.ts";
 import { strictVariable } from "../../model/preview-variables.ts";
 import { sharedStack } from "../../stacks/names.ts";
 import { exitCodes } from "../command-line/command.ts";
+import { readProgramOffline } from "../context/read-program.ts";
 import { projectFolder } from "../project/folders.ts";
 import { Commands, type Result } from "./commands.ts";
 import { addSummary, postComment, StepError, setOutput } from "./github.ts";
-import { promotedClusters, type Stages, stagesOf } from "./stages.ts";
+import { readStages } from "./site-stages.ts";
+import { promotedClusters } from "./stages.ts";
 import { keepingSnapshots, requireCurrentSettings, requirePassphrase } from "./workspace.ts";
 
 interface Options {
@@ -41,7 +44,7 @@ export async function runStep(name: keyof typeof steps, names: string[], options
 async function plan(job: Job): Promise<number> {
   const code = summarize(await validate(job));
   if (code !== exitCodes.ok) return code;
-  const stages = readStages(job);
+  const stages = await readStages(projectFolder(job), true);
   const production = promotedClusters(stages, job.names.join(" "));
   setOutput("staging", stages.staging);
   setOutput("production", production);
@@ -59,7 +62,7 @@ async function deploy(job: Job): Promise<number> {
 /** Runs `up` between the checks of health. A cluster's own health only counts afterwards, so that `up` can repair it. */
 async function up(job: Job): Promise<number> {
   const stack = job.names[0] as string;
-  const { staging, production } = readStages(job);
+  const { staging, production } = await readStages(projectFolder(job));
   // Days can pass between the staging job and an approval, or a rerun of this job.
   if (production.includes(stack) && staging.length > 0)
     await requireHealth(job, staging, `${stack} was not deployed, because staging is not healthy; repair it first`);
@@ -88,8 +91,14 @@ async function health({ names, lab, folder, commands }: Job): Promise<number> {
     import("../run/stack-options.ts"),
     import("../run/status/wait-for-health.ts"),
   ]);
+  await readProgramOffline(projectFolder({ folder }), names);
   const { clusters } = readStackFiles(projectFolder({ folder }));
-  const seconds = Math.max(0, ...names.map((name) => clusters[name]?.rollout.healthTimeoutSeconds ?? 0));
+  const seconds = Math.max(
+    0,
+    ...names.map(
+      (name) => (clusters[name]?.rollout ?? clusterSchema.shape.rollout.parse(undefined)).healthTimeoutSeconds,
+    ),
+  );
   const request = stackRequest("status", { names, options: { lab, folder, json: false } });
   await prepare(request, undefined, false);
   if (commands.isCancelled) return exitCodes.failed;
@@ -98,7 +107,7 @@ async function health({ names, lab, folder, commands }: Job): Promise<number> {
 
 /** Previews a promotion. The run has already deployed `shared`. */
 async function preview(job: Job): Promise<number> {
-  const clusters = promotedClusters(readStages(job), job.names.join(" "));
+  const clusters = promotedClusters(await readStages(projectFolder(job)), job.names.join(" "));
   // A refusal that `up --push` can resolve must not block the repair of a cluster.
   process.env[strictVariable] = "certain";
   return summarize(await previewStacks(job, "--only", "--", ...clusters));
@@ -137,10 +146,6 @@ function previewStacks(job: Job, ...words: string[]): Promise<Result> {
 function runWithState(job: Job, command: string, ...words: string[]): Promise<Result> {
   if (!job.lab) requirePassphrase(projectFolder(job));
   return job.commands.run(command, ...words);
-}
-
-function readStages(job: Job): Stages {
-  return stagesOf(readStackFiles(projectFolder(job)).clusters);
 }
 
 function summarize({ code, text }: Result): number {

@@ -13,12 +13,16 @@ import {
 import { homedir } from "node:os";
 import { join, relative } from "node:path";
 import { keyServiceOf } from "../../config/key-service.ts";
-import { readStackFiles, stackFileName } from "../../config/load.ts";
+import { clusterStacksIn, stackFileName } from "../../config/load.ts";
 import { realPath } from "../../config/locations.ts";
 import { readText } from "../../config/text-file.ts";
 import { gitInSite } from "../../machines/tools/git.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { missingCluster } from "../cluster-state/program-clusters.ts";
 import { StepError, variable } from "./github.ts";
+
+/** Git's patterns for the files that can have the arguments of a `Cluster`. */
+const programFiles = ["Pulumi.yaml", "*.ts", "*.mts", "*.js", "*.mjs", ":!addons", ":!test"];
 
 /**
  * @param clusters whose states the job opens, in addition to that of `shared`. @default all
@@ -26,7 +30,7 @@ import { StepError, variable } from "./github.ts";
  */
 export function requirePassphrase(project: string, clusters?: string[]): void {
   if (process.env.PULUMI_ACCESS_TOKEN || process.env.PULUMI_CONFIG_PASSPHRASE) return;
-  const stacks = [...new Set([sharedStack, ...(clusters ?? Object.keys(readStackFiles(project).clusters))])];
+  const stacks = [...new Set([sharedStack, ...(clusters ?? clusterStacksIn(project))])];
   const others = stacks.filter((stack) => {
     const file = join(project, stackFileName(stack));
     return !existsSync(file) || !keyServiceOf(stack, readText(file));
@@ -42,7 +46,7 @@ export function requirePassphrase(project: string, clusters?: string[]): void {
 /** @throws StepError if the stack's settings have changed on the branch since the commit of this run */
 export async function requireCurrentSettings(project: string, stack: string): Promise<void> {
   const branch = `refs/remotes/origin/${variable("GITHUB_REF_NAME")}`;
-  const files = [sharedStack, stack].map(stackFileName);
+  const files = [...[sharedStack, stack].map(stackFileName), ...(missingCluster(project, stack) ? programFiles : [])];
   const { code, stderr } = await gitInSite(project, ["diff", "--quiet", "HEAD", branch, "--", ...files]);
   if (code === 0) return;
   if (code !== 1) throw new StepError(`cannot compare the commit of this run with ${branch}: ${stderr.trim()}`);

@@ -43,7 +43,7 @@ export function withoutSettings(missing: Problem, stack: string): Problem {
 
 /** The same for a command that plans a cluster or runs its program. */
 export function withoutPlan(missing: Problem): Problem {
-  const hint = `restore it; if your program defines the cluster, only pulumi can plan and deploy it: ${programCommandsPage}`;
+  const hint = `restore it; if your program defines the cluster, see ${programCommandsPage}`;
   return { ...missing, hint: missing.hint ?? hint };
 }
 

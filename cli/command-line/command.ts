@@ -57,6 +57,8 @@ export interface Command<O extends Options = Options> {
    * @default `lab` with --lab; otherwise all tools, if the user is logged in to a backend
    */
   tools?: "none" | "lab" | "all" | "optional" | "installed";
+  /** Whether the clusters that the site's program defines are read first, because the command plans them. @default false */
+  readsProgram?: boolean;
   /** Returns whether a call needs no lasting change in `.orrery`, and so works in a read-only or full site. @default false */
   onlyReads?(call: Call<O>): boolean;
   /**

@@ -19,6 +19,7 @@ The exit code is 1 if a check finds an error. Warnings don't affect it.`,
   ],
   options: commonOptions,
   onlyReads: () => true,
+  readsProgram: true,
   async run({ names, options: { lab, json, folder } }) {
     // Imported on demand, so that help is shown immediately.
     const [{ examine }, { renderResults }, { print }] = await Promise.all([

@@ -26,6 +26,7 @@ last saw from this machine.`,
   ],
   options: commonOptions,
   onlyReads: () => true,
+  readsProgram: true,
   async run({ names: [stack = "", name = ""], options }) {
     const { plan } = planFromFiles(projectFolder(options), stack, options.lab);
     const { nodes } = plan.facts;

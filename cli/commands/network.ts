@@ -30,6 +30,7 @@ export default defineCommand({
   ],
   options: commonOptions,
   onlyReads: () => true,
+  readsProgram: true,
   async run({ names: [stack = "", part = ""], options }) {
     const { plan, shared } = planFromFiles(projectFolder(options), stack, options.lab);
     const { facts, config } = plan;

@@ -21,6 +21,7 @@ export default defineCommand({
     folder: commonOptions.folder,
   },
   tools: "lab",
+  readsProgram: true,
   async run({ names: [stack = ""], options: { "taken-back": takenBack, ...options } }) {
     const { renderedText } = await import("../render/render-stack.ts");
     const { renderCommand } = await import("../run/gitops/render-command.ts");

@@ -17,6 +17,7 @@ want to install.`,
     ...engineOptions,
   },
   check: checkEngineOptions,
+  readsProgram: true,
   async run({ names: [stack = "", node = ""], options }) {
     const { runReplace } = await import("../run/replace.ts");
     const request = { ...engineRequest(options), verb: "replace", stack, node, yes: options.yes } as const;

@@ -21,6 +21,7 @@ secret that is already set. The exit code is 1 if a secret is still missing.`,
     ["Set luna's missing secrets after you enable an add-on", "secrets luna"],
   ],
   options: { json: commonOptions.json, folder: commonOptions.folder },
+  readsProgram: true,
   async run({ names, options: { json, folder } }) {
     const request = { folder, lab: false };
     // Like `status`, it accepts missing secrets and credentials.

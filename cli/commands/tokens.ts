@@ -27,6 +27,7 @@ Give each token its own user, because a role on a path replaces the roles that t
     narrow: { type: "string", value: "id", description: "remove the roles that this in-cluster token doesn't need" },
     ...commonOptions,
   },
+  readsProgram: true,
   async run({ options: { "token-id": account = ownToken, narrow, ...options } }) {
     // The message omits the value, which can contain the secret.
     if (!isTokenId(account) || /^-|[=,;]|!.*!/.test(account)) {

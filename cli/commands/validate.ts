@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 
@@ -26,6 +27,10 @@ The exit code is 2 if there are errors. With --strict, it is 1 if there are only
   async run({ names, options: { strict, format, json, folder } }) {
     // Imported on demand, so that help is shown immediately.
     const { findingText, validate, validationText } = await import("../validate/validate.ts");
+    const { readProgramOffline } = await import("../context/read-program.ts");
+    const { sitesOf } = await import("../validate/sites.ts");
+    // The check reports a folder that cannot be read.
+    for (const site of sitesOf(names, folder)) await readProgramOffline(resolve(site)).catch(() => {});
     const result = validate(names, folder);
     const { errors, warnings } = result;
     const ofWarnings = strict && warnings.length > 0 ? exitCodes.failed : exitCodes.ok;

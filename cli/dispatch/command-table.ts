@@ -86,9 +86,16 @@ export const commandTable: ReadonlyMap<string, Entry> = new Map(
   ),
 );
 
-/** Commands that only generated files call. Help, completion and the manual omit them. */
+/** Commands that only generated files or other commands call. Help, completion and the manual omit them. */
 export const internalCommands: ReadonlyMap<string, Omit<Entry, "group">> = new Map([
   ["ci", { summary: "run a step of a GitHub workflow", load: async () => (await import("../commands/ci.ts")).default }],
+  [
+    "read-program",
+    {
+      summary: "read a cluster from the program",
+      load: async () => (await import("../commands/read-program.ts")).default,
+    },
+  ],
 ]);
 
 export function loadCommands(): Promise<Described[]> {

@@ -47,6 +47,10 @@ export async function dispatch(argv: string[]): Promise<number> {
     const run = async (): Promise<number> => {
       await prepare({ ...request, stacks }, tools, usesPlugins(name, call.names));
       if (request.lab && tools !== "installed") await installLabPrograms(name, request, stacks);
+      if (command.readsProgram) {
+        const { readProgram } = await import("../context/read-program.ts");
+        await readProgram({ lab: false, ...request }, stacks, () => prepare({ ...request, stacks }));
+      }
       return command.run(call).catch(async (error: unknown) => {
         if (error instanceof NotDeployed) error.message += await backendNote(siteOf(request), request.lab);
         throw error;

@@ -36,7 +36,7 @@ export interface Drift {
   drift: string[];
   /** The entries of `drift` that are only changes of the stack files or an import, and wait for an `up`. Absent if there are none. */
   undeployed?: string[];
-  /** Checks that a shutdown or a maintenance has prevented, if any. They do not change the exit code. */
+  /** Checks that a shutdown or a maintenance has prevented, and stack files without a cluster, if any. They do not change the exit code. */
   skipped?: string[];
   /** Why charts or data of downstream clusters were not compared. This does not change the exit code. Absent if all were. */
   unseen?: string[];
@@ -69,6 +69,7 @@ export async function findDrift(request: Omit<RunRequest, "verb">, options: RunO
     const isPlanned = run.outcome.result === "planned" && !(run.outcome.restores && run.tracker.unchanged);
     if (isPlanned) differences.set(run.stack, differencesIn(run));
     addCharts(run, found);
+    if (run.stack === sharedStack) add(found, "skipped", run.stack, run.context.selection.skipped);
     const { releases } = run.context.selection.files.shared;
     for (const { host, text } of run.unreadable?.warnings ?? [])
       unreadImages.push({ host, text: `${run.stack}: ${text}` });

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import type { automation } from "@pulumi/pulumi";
 import type { StackFiles } from "../../config/load.ts";
+import { programClusters } from "../../config/program-clusters.ts";
 import type { Lab } from "../../lab/lab.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
@@ -225,7 +226,15 @@ export class EngineStack {
 
   private async select(how: "select" | "create"): Promise<automation.Stack> {
     const { folders, settings } = this.engine;
-    const options = { folder: folders.work, files: settings.files, git: settings.git, env: process.env };
+    // The program must plan as it does under the Pulumi CLI, where it doesn't know the `Cluster` of another stack.
+    const inFiles = Object.entries(settings.files?.clusters ?? {}).filter(
+      ([name]) => !programClusters(folders.project).has(name),
+    );
+    const files = settings.files && {
+      ...settings.files,
+      clusters: Object.assign(Object.create(null), Object.fromEntries(inFiles)),
+    };
+    const options = { folder: folders.work, files, git: settings.git, env: process.env };
     const workspace = await openWorkspace({
       program: () => runEntry(folders.project, { ...options, ...this.purpose }),
       workDir: folders.work,
@@ -239,6 +248,11 @@ export class EngineStack {
   get deployed(): Deployed {
     this.cluster ??= deployedOf(this.opened);
     return this.cluster;
+  }
+
+  /** Whether the command has read the cluster from the site's program. */
+  get isDefinedInCode(): boolean {
+    return programClusters(this.engine.folders.project).has(this.name);
   }
 
   /** False if the backend is known to be self-managed. */
@@ -278,6 +292,7 @@ export class EngineStack {
   async up(options: OperationOptions): Promise<StackOutputs> {
     await this.beginChange();
     const { outputs } = await (await this.stack()).up({ ...options, ...common });
+    if (this.isDefinedInCode) return this.outputs();
     return Object.fromEntries(Object.entries(outputs).map(([name, { value }]) => [name, value]));
   }
 
@@ -325,7 +340,8 @@ export class EngineStack {
   }
 
   async outputs(): Promise<StackOutputs> {
-    if (recordedOutputs(this.opened)) return revealed(outputsIn(await this.export({ showSecrets: true })));
+    if (this.isDefinedInCode || recordedOutputs(this.opened))
+      return revealed(outputsIn(await this.export({ showSecrets: true })));
     return readOutputs(this.name, this.engine.folders.work, await this.engine.connect());
   }
 

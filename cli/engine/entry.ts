@@ -5,7 +5,7 @@ import { isObject } from "../../config/is-object.ts";
 import { readText } from "../../config/text-file.ts";
 import { readYaml } from "../../config/yaml-text.ts";
 import { isCompiled, projectFolder as ownFolder } from "../../setup/places.js";
-import { commandRun } from "../../stacks/command-run.ts";
+import { type CommandRun, commandRun } from "../../stacks/command-run.ts";
 import type { Outputs, ProgramOptions } from "../../stacks/options.ts";
 import { projectSettings } from "../project/project-settings.ts";
 
@@ -36,19 +36,25 @@ function packageEntryOf(project: string): string {
   return typeof path === "string" && existsSync(join(project, path)) ? path : ".";
 }
 
+/** Returns the function that a project's entry point exports; undefined if it has none. */
+export async function importEntry(project: string): Promise<(() => unknown) | undefined> {
+  const main = (await import(pathToFileURL(entryOf(project) ?? defaultEntry).href)).default;
+  return typeof main === "function" ? main : undefined;
+}
+
 /**
  * Runs a project's program in this process, so that its transforms and its own resources apply as with the Pulumi CLI.
  * @throws Error if the entry point does not run Orrery's program, because the engine would delete all resources
  */
 export async function runEntry(project: string, options: ProgramOptions): Promise<Outputs> {
   const file = entryOf(project) ?? defaultEntry;
-  const main = (await import(pathToFileURL(file).href)).default;
-  const run = { options, isStarted: false };
-  const outputs = typeof main === "function" ? await commandRun.run(run, main) : undefined;
-  if (!run.isStarted || !outputs) {
+  const main = await importEntry(project);
+  const run: CommandRun = { project, options, isStarted: false };
+  const outputs = main && (await commandRun.run(run, main));
+  if (!run.isStarted || !(outputs || run.hasCluster)) {
     throw new Error(
       `${file} must export a function that returns program() of this installation of Orrery; see docs/site.md`,
     );
   }
-  return outputs as Outputs;
+  return (outputs ?? {}) as Outputs;
 }

@@ -54,7 +54,7 @@ const messageMs = 45_000;
 export class Tracker extends Reports {
   readonly errors: Message[] = [];
   readonly warnings: Message[] = [];
-  /** Outputs of the stack after the operation, without secrets. */
+  /** Outputs of the stack or of its `Cluster` after the operation, without secrets. */
   outputs?: Record<string, unknown>;
   readonly failed = new Set<string>();
   /** Inputs of failed creations, without secrets. */
@@ -151,9 +151,10 @@ export class Tracker extends Reports {
       return;
     }
     if (step.type === types.stack) {
-      this.outputs = step.new?.outputs;
-      this.outputsDiffer = JSON.stringify(step.old?.outputs ?? {}) !== JSON.stringify(step.new?.outputs ?? {});
+      this.outputs = this.clusterView ?? step.new?.outputs;
+      this.outputsDiffer ||= JSON.stringify(step.old?.outputs ?? {}) !== JSON.stringify(step.new?.outputs ?? {});
     }
+    if (step.type === types.outputs && step.op === "update" && this.clusterView) this.outputsDiffer = true;
     if (step.type === types.talosCluster && step.old && step.new && step.old.urn !== step.new.urn) this.hasMoved = true;
     // New settings of a provider must reach the state, because refreshes and deletions read them there.
     const isProviderUpdate = step.op === "update" && isOfFamily(step.type, "provider");

@@ -16,11 +16,13 @@ import { plannedEffects } from "../../stacks/summary/planned-effects.ts";
 import { setWaits } from "../../stacks/summary/reports.ts";
 import { DamagedState } from "../backend/damaged-states.ts";
 import { askedBackend } from "../backend/missing-stack.ts";
+import { missingCluster } from "../cluster-state/program-clusters.ts";
 import { orderOf, runSteps, type Steps } from "../cluster-state/schedule.ts";
 import { select } from "../cluster-state/stack-selection.ts";
 import type { RunRequest, Verb } from "../command-line/arguments.ts";
 import { ConditionReader } from "../conditions/condition-reader.ts";
 import { NotConfirmed } from "../confirmations/not-confirmed.ts";
+import { readProgram } from "../context/read-program.ts";
 import { withEngine } from "../context/with-engine.ts";
 import type { LineResult } from "../progress/display.ts";
 import type { RunOptions } from "../progress/run-options.ts";
@@ -61,6 +63,7 @@ export async function runRequest(
   const startedMs = performance.now();
   const project = projectFolder(request);
   const folders = foldersOf(project, request.lab);
+  if (request.verb !== "status" && !options.stackFiles) await readProgram(request, request.stacks);
   const { source, selection, warnings } = selectFrom(request, options, folders);
   if (request.verb === "destroy" && !request.yes && !(await (options.confirm?.(selection.stacks) ?? true))) {
     return undefined;
@@ -234,7 +237,7 @@ function addChangesAndWarnings(run: StackRun): void {
     outcome.moves = [...own, ...downstreamMovesOf(stack, outcome.changes)];
   }
   outcome.warnings.unshift(...run.warnings);
-  if (context.selection.withoutCluster.has(stack)) outcome.definedByProgram = true;
+  if (missingCluster(context.engine.folders.project, stack)) outcome.definedByProgram = true;
 }
 
 /** Adds what a deployment was planned to do. Without a preview, only the program's warnings tell that. */

@@ -18,7 +18,7 @@ export interface StackOutcome extends Plan {
   seconds: number;
   /** Whether the engine did not run, because nothing has changed since the last `up`. @default false */
   upToDate?: true;
-  /** Whether a program defines the cluster instead of its stack file; only in a status. @default false */
+  /** Whether a program defines the cluster instead of its stack file. @default false */
   definedByProgram?: true;
   /** Version of Orrery and commit of the last `up`; only in a status. @default not recorded */
   deployedFrom?: Checkout;

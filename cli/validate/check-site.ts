@@ -80,7 +80,7 @@ export function checkSite(project: string): SiteFindings {
     });
   }
   for (const stack of withoutCluster.keys()) {
-    const reason = `its file has no ${clusterKey}, and only pulumi can check a cluster that a program defines`;
+    const reason = `its file has no ${clusterKey}, and your program provides no arguments of Cluster without a backend`;
     found.skipped.push({ check: "cluster", stack, reason });
   }
   return found;

@@ -68,7 +68,7 @@ export function readSite(
   env?: Record<string, string | undefined>,
   value?: unknown,
 ): StackFiles {
-  const checked = checkStackFiles(folder, value === undefined ? undefined : { stack, value });
+  const checked = checkStackFiles(folder, value === undefined ? "none" : { stack, value });
   const { shared, clusters, created, missingClusters } = checked;
   const problems = checked.problems.concat(missingClusters.get(stack) ?? []);
   if (!shared) throw new ConfigError(problems);

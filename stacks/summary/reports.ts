@@ -15,6 +15,8 @@ export class Reports {
   /** True if an update would change only what the state records. */
   hasOutdatedRecords = false;
   review?: Pick<Plan, "comparison" | "overrides" | "moves">;
+  /** Only for a `Cluster`, whose stack can have any outputs. */
+  clusterView?: Record<string, unknown>;
   private readonly values = new Map<string, string[]>();
 
   receive(report: Report, urn = ""): void {
@@ -25,6 +27,7 @@ export class Reports {
     else if (report.kind === "outdated-records") this.hasOutdatedRecords = true;
     else if (report.kind === "fix") this.reported.fixes = [...new Set(this.reported.fixes).add(report.text)].sort();
     else if (report.kind === "review") this.review = report.review as Reports["review"];
+    else if (report.kind === "cluster-view") this.clusterView = report.view;
     else if (report.kind === "upgrade") this.reported.upgrade = report.upgrade;
     else {
       const text = labeled(urn, withoutColors(report.warning.text));

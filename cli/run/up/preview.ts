@@ -1,4 +1,5 @@
 /** The steps of `up` that decide whether a stack must be deployed, and whether it may be. */
+import { isDeepStrictEqual } from "node:util";
 import { ConfigError } from "../../../config/problems.ts";
 import { enforceGuard } from "../../../model/guards.ts";
 import { factsOfState } from "../../../operations/health/node-states.ts";
@@ -9,6 +10,7 @@ import { decisionsProblem } from "../../../stacks/plan/guards/open-decisions.ts"
 import { vmsOf } from "../../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
 import { checkCluster } from "../../../stacks/plan/plan.ts";
 import { hasClusterFiles, writeClusterFiles } from "../../cluster-state/cluster-files.ts";
+import { readSettings } from "../../cluster-state/program-clusters.ts";
 import { readSiteDefaults } from "../../cluster-state/stored-defaults.ts";
 import { requireCurrent } from "../../conditions/checkout.ts";
 import { requireLastDeployed } from "../../context/last-deployment.ts";
@@ -66,6 +68,12 @@ export async function needsUpdate(run: StackRun, stack: EngineStack): Promise<bo
   // A refresh drops the machine configurations, which `drift` and `rotate` read. An update stores them again.
   const isRefreshed = run.plan !== undefined && run.context.request.refresh;
   if (isRefreshed || resourcesOf(stack.opened).some(lacksWriteOnlyInputs)) return true;
+  // Other commands read the arguments of a `Cluster` from the state.
+  if (
+    stack.isDefinedInCode &&
+    !isDeepStrictEqual(await readSettings(stack), run.context.selection.files.clusters[run.stack])
+  )
+    return true;
   // `status` reports a failed `up` until another one succeeds, even if its change was reverted.
   return run.tracker.needsUpdate || mustStoreCommit(run) || stack.hasFailedUp();
 }

@@ -100,7 +100,7 @@ describe("the commands for a Cluster with arguments, whose program returns no ou
       Object.assign(parts.talos?.machines["vm/102021"] ?? assert.fail(), { phase: "off" }),
     );
     const { text } = await runAsText(site, "rotate luna --talos --without lunawk01");
-    assert.match(text, /lunawk01 has the old CA; .* \(first move the arguments of Cluster to the stack file/);
+    assert.match(text, /lunawk01 has the old CA; run `.* replace luna lunawk01[^`]*`$/m);
   });
 
   it("is destroyed by its program", async () => {

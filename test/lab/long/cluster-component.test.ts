@@ -176,7 +176,7 @@ describe("Cluster in a user's own program", () => {
     );
     await assert.rejects(site.run("status shop"), /orrery:cluster is missing .*run pulumi up -s shop/);
     rmSync(join(site.folder, "Pulumi.shop.yaml"));
-    await assert.rejects(site.run("up luna"), /only pulumi can plan and deploy it: docs\/pulumi\.md/);
+    await assert.rejects(site.run("up luna"), /if your program defines the cluster, see docs\/pulumi\.md/);
     assert.doesNotMatch((await site.succeed("status shared")).shared?.warnings.join() ?? "", /skipped/);
   });
 

@@ -12,6 +12,7 @@ import {
   deployCommand,
   orrery,
   settingsPlace,
+  stackFileCommand,
 } from "../../../config/command-name.ts";
 import { aboutStack, aboutThisStack, type Invocation, setInvocation } from "../../../config/hint-context.ts";
 import { describe as describeProblem } from "../../../config/problems.ts";
@@ -37,9 +38,10 @@ describe("a hint", () => {
     [real, () => correctionHint("luna"), `run \`${program} up luna\`, which corrects the state`],
     [
       real,
-      () => correctionHint("own"),
-      `run \`${program} up own\` (first move the arguments of Cluster to the stack file: docs/pulumi.md#commands-for-a-cluster-defined-in-code), which corrects the state`,
+      () => stackFileCommand("upgrade own", "own"),
+      `\`${program} upgrade own\` (first move the arguments of Cluster to the stack file: docs/pulumi.md#commands-for-a-cluster-defined-in-code)`,
     ],
+    [real, () => correctionHint("own"), `run \`${program} up own\`, which corrects the state`],
     [undefined, () => deployCommand("shared"), "pulumi up -s shared"],
     [lab, () => deployCommand("shared"), `${program} up shared --lab --folder site`],
     [undefined, () => cli("kubectl"), "kubectl"],

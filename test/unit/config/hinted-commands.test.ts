@@ -36,24 +36,10 @@ const placeholders: Record<string, string> = {
 };
 
 /** Commands that refuse a `Cluster` with arguments. */
-const needStackFile = [
-  "up",
-  "preview",
-  "destroy",
-  "upgrade",
-  "replace",
-  "render",
-  "drift",
-  "secrets",
-  "doctor",
-  "network",
-  "machine-config",
-  "import",
-];
+const needStackFile = ["upgrade", "import"];
 
 /** Their hints for these commands only appear if the cluster is in a stack file. */
-const withStackFile =
-  /^cli\/(doctor\/|import\/|render\/|run\/(replace|upgrade\/upgrade)\.ts)|^operations\/conditions\/conditions\.ts/;
+const withStackFile = /^cli\/(doctor\/|import\/|run\/upgrade\/upgrade\.ts)|^operations\/conditions\/conditions\.ts/;
 
 /** Files that name a command in a generated text, or in the report of its failure. */
 const withoutHints = new RegExp(

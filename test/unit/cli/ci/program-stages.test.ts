@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+const root = join(import.meta.dirname, "../../../..");
+
+const program = `import { Config, getStack, StackReference } from "@pulumi/pulumi";
+import { Cluster, program } from ${JSON.stringify(join(root, "stacks/public.ts"))};
+
+export default async () => {
+  const stack = getStack();
+  const config = new Config("acme");
+  if (!config.get("id")) return program({ folder: import.meta.dirname });
+  const purpose = config.get("purpose") ?? new StackReference("other").getOutput("purpose");
+  new Cluster(stack, { id: config.getNumber("id"), release: "stable", network: { mode: "vlan" }, purpose });
+};
+`;
+
+describe("a cluster defined in code, before its first `up` and without a backend", function () {
+  this.timeout(120_000);
+  let folder: string;
+  const write = (stack: string, config: object) =>
+    writeFileSync(join(folder, `Pulumi.${stack}.yaml`), `config: ${JSON.stringify(config)}\n`);
+  const orrery = (...words: string[]) =>
+    spawnSync(process.execPath, [join(root, "cli/main.ts"), ...words, "--folder", folder], { encoding: "utf8" });
+
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), "orrery-stages-"));
+    cpSync(join(root, "Pulumi.shared.yaml"), join(folder, "Pulumi.shared.yaml"));
+    symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
+    writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
+    writeFileSync(join(folder, "index.ts"), program);
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  it("is in its stage, or else is named", () => {
+    write("x", { "acme:id": 50, "acme:purpose": "staging" });
+    write("unknown", { "acme:id": 51 });
+    write("empty", {});
+    write("sol", { "orrery:cluster": { id: 52, release: "stable", network: { mode: "vlan" }, after: "x" } });
+    const { stdout, stderr } = orrery("stages", "--json");
+    assert.equal(stdout, '{"staging":["x"],"production":["sol","unknown"]}\n', stderr);
+    assert.match(stderr, /^warning: .*stack empty is in no stage/m);
+    assert.match(stderr, /^warning: .*cluster unknown counts as production/m);
+  });
+
+  it("is validated", () => {
+    write("x", { "acme:id": 999, "acme:purpose": "staging" });
+    const { status, stdout } = orrery("validate");
+    assert.equal(status, 2);
+    assert.match(stdout, /arguments of Cluster in stack x: id: .*found 999/);
+  });
+});
