@@ -17,6 +17,9 @@ endpoint.
 With --machines, it reads the NICs, disks, processors and firmware of machines in maintenance mode instead, and
 proposes their roles, addresses, install disks and extensions. It changes no machine.
 
+With --talosconfig, it reads a running cluster, writes a shared stack file with its versions, and prints the commands
+that import it. Add --endpoint if the nodes are VMs on Proxmox VE. It changes nothing in the cluster.
+
 In a terminal, it prompts for your login and for any values that you didn't pass as options. Otherwise, it logs in
 with PROXMOX_VE_API_TOKEN_<HOST>, PROXMOX_VE_API_TOKEN, or PROXMOX_VE_USERNAME and PROXMOX_VE_PASSWORD.
 
@@ -32,6 +35,7 @@ in renovate.json.`,
     ["Read the hosts from Proxmox VE, and create an API token there", "init --endpoint 192.168.1.2 --create-token"],
     ["Show which image to boot on bare metal", "init --machines none"],
     ["Read three machines in maintenance mode", "init --machines 192.168.1.101,192.168.1.102,192.168.1.103"],
+    ["Start from a running cluster, such as one from talhelper", "init --talosconfig clusterconfig/talosconfig"],
     ["Write stack files with the defaults, without connecting to a host", "init --yes --endpoint none"],
     ["Add workflows for GitHub to an existing site", "init --ci github"],
   ],
@@ -45,7 +49,10 @@ in renovate.json.`,
     const other = givenOptions(options).find((key) => key !== "install-only" && key !== "yes");
     if (other) throw new UsageError(`--${other} has no effect with --install-only`);
   },
-  async run({ names: [given], options }) {
+  async run({ names: [given], options: typed }) {
+    // From a clone, `init` continues in the site's folder.
+    const talosconfig = typed.talosconfig && resolve(typed.talosconfig.replace(/^~(?=\/)/, homedir));
+    const options = { ...typed, talosconfig };
     if (options.machines.join() === "none") {
       const { bootImageLines } = await import("../init/machines/boot-image.ts");
       const next = "Then run init again, with their addresses in --machines.";

@@ -223,12 +223,7 @@ function networkNeeds(planned: Planned): Need[] {
     [{ ...facts.addresses, bridge: bridgeOf(facts.addresses, host) }, ...(node.settings.networkDevices ?? [])].map(
       ({ bridge, vlanId }): Need => {
         const zone = bridge === facts.addresses.sdn?.vnet ? sdn?.zone : "localnetwork";
-        return {
-          privileges: ["SDN.Use"],
-          paths: [`/sdn/zones/${zone}/${bridge}${vlanId === undefined ? "" : `/${vlanId}`}`],
-          purpose: `connect VMs to ${bridge}`,
-          grant: ["/sdn", "OrreryNetworks"],
-        };
+        return bridgeNeed(zone, { bridge, vlanId });
       },
     ),
   );
@@ -237,6 +232,15 @@ function networkNeeds(planned: Planned): Need[] {
     ...(sdn ? [on("/sdn", ["SDN.Allocate", "SDN.Audit"], "create the SDN zone and its networks", "PVESDNAdmin")] : []),
     ...(firewall.enabled ? [on("/", ["Sys.Audit", "Sys.Modify"], "configure the firewall", "OrreryFirewall")] : []),
   ];
+}
+
+export function bridgeNeed(zone: string | undefined, { bridge, vlanId }: { bridge: string; vlanId?: number }): Need {
+  return {
+    privileges: ["SDN.Use"],
+    paths: [`/sdn/zones/${zone}/${bridge}${vlanId === undefined ? "" : `/${vlanId}`}`],
+    purpose: `connect VMs to ${bridge}`,
+    grant: ["/sdn", "OrreryNetworks"],
+  };
 }
 
 function on(path: string, privileges: string[], purpose: string, role: string): Need {

@@ -12,6 +12,7 @@ export interface ListedGuest {
   name?: string;
   template?: number;
   status?: string;
+  pool?: string;
 }
 
 export interface ExistingVm {

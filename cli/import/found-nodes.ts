@@ -78,8 +78,13 @@ function requireConsecutiveDevices(node: string, { vmId, networks }: ExistingVm)
   );
 }
 
-function requireMetalPlatform({ name, image }: FoundNode): void {
-  if (["metal", "container"].includes(image.platform)) return;
+export function isMetalPlatform({ image }: NodeDetails): boolean {
+  return ["metal", "container"].includes(image.platform);
+}
+
+function requireMetalPlatform(node: FoundNode): void {
+  const { name, image } = node;
+  if (isMetalPlatform(node)) return;
   throw new Error(
     `${name} is installed for the platform ${image.platform}, and could lose its address with the image for bare metal; ` +
       "import it as a VM: without --metal, and with a token that sees it on a host of Pulumi.shared.yaml",

@@ -19,25 +19,30 @@ interface TalosContext {
   key?: string;
 }
 
+/** Returns the file that `talosctl` uses by default. */
+export function usualTalosconfig(): string {
+  return process.env.TALOSCONFIG || join(homedir(), ".talos", "config");
+}
+
 /**
  * Returns a talosconfig with one context: that with the name of the cluster, or the current one.
  * @param saved file that an earlier `up` has written
  * @throws UsageError without the content of the file
  */
 export function readTalosconfig(cluster: string, given: string | undefined, saved: string) {
-  const usual = process.env.TALOSCONFIG || join(homedir(), ".talos", "config");
-  const path = given ?? (existsSync(saved) ? saved : usual);
+  const path = given ?? (existsSync(saved) ? saved : usualTalosconfig());
   const hint = "name the cluster's talosconfig with --talosconfig";
   if (!existsSync(path)) throw new UsageError(`${path} does not exist; ${hint}`);
   const { context, contexts } = contentOf(path);
   const name = contexts?.[cluster] ? cluster : (context ?? "");
   const { endpoints, nodes, ca, crt, key } = contexts?.[name] ?? {};
   if (!ca || !crt || !key) throw new UsageError(`${path} is not a talosconfig with a client certificate; ${hint}`);
-  const problem = certificateProblem(crt, cluster);
+  const problem = certificateProblem(crt, cluster || name);
   if (problem) throw new Error(`the client certificate in ${path} ${problem}`);
   const withoutPort = (address: string) =>
     isIP(address) ? address : address.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
   return {
+    context: name,
     text: talosYaml({ context: name, contexts: { [name]: { ca, crt, key } } }),
     addresses: [...new Set([...(endpoints ?? []), ...(nodes ?? [])].map(String).map(withoutPort))],
   };
@@ -54,7 +59,7 @@ function certificateProblem(crt: string, cluster: string): string | undefined {
   if (end.getTime() > Date.now()) return undefined;
   const options = `${cluster} https://localhost:6443 --with-secrets secrets.yaml --output-types talosconfig --output new.talosconfig`;
   return [
-    `expired on ${end.toISOString().slice(0, 10)}; issue a new one from the cluster's secrets, and import again with --talosconfig and --node:`,
+    `expired on ${end.toISOString().slice(0, 10)}; issue a new one from the cluster's secrets, and try again with --talosconfig and --node:`,
     `talosctl: ${cliWithoutStack("talosctl")} gen config ${options}`,
     "talhelper: talhelper genconfig",
     "topf: topf talosconfig > new.talosconfig",

@@ -1,7 +1,9 @@
 /** Checks that `init` runs before it asks a question or writes a file. */
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { orrery } from "../../config/command-name.ts";
 import { stackFilesIn } from "../../config/load.ts";
+import { shellWord } from "../../model/shell-word.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { questions } from "./answers.ts";
 import { moduleManifest, requireLocalState, requireNodeProject } from "./existing-project.ts";
@@ -21,6 +23,10 @@ export function checkFolder(folder: string, options: InitOptions): void {
   requireNodeProject(folder);
   const [{ keys: [key] = [], file } = {}] = ineffectiveOptions(folder, options);
   const hint = file === "Pulumi.yaml" ? "" : "; edit the stack files, or start a new site in an empty folder";
+  if (key && options.talosconfig && file !== "Pulumi.yaml") {
+    const command = orrery(`import <name> --talosconfig ${shellWord(options.talosconfig)}`);
+    throw new UsageError(`this site already has ${file}; to add the running cluster to it, run ${command}`);
+  }
   if (key) throw new UsageError(`--${key} has no effect, because ${file} exists${hint}`);
   givenStart(options);
   teamBackend(options.backend);

@@ -38,11 +38,11 @@ export function requireLocalState(folder: string, hasCi: boolean): void {
  * Returns the text to append to `.gitignore`, which is empty if the file has all lines.
  * @param backend URL of a new site's backend
  */
-export function missingIgnores(folder: string, backend?: string): string {
+export function missingIgnores(folder: string, backend?: string, more: string[] = []): string {
   const file = join(folder, ".gitignore");
   // Git reads this file as bytes, so it can have any encoding.
   const text = existsSync(file) ? readFileSync(file, "latin1") : "";
-  const missing = [...ignoredFiles, ...stateIgnores(folder, backend)].filter(
+  const missing = [...ignoredFiles, ...stateIgnores(folder, backend), ...more].filter(
     (line) => !text.split(/\r?\n/).includes(line),
   );
   return missing.length === 0 ? "" : `${/[^\n]$/.test(text) ? "\n" : ""}${missing.join("\n")}\n`;

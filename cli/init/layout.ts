@@ -42,11 +42,10 @@ export function typedLayout(answers: Answers): Layout {
   };
 }
 
-export function foundLayout(
-  answers: Answers,
-  found: Survey,
-  servers: Pick<Session, "endpoint" | "insecure">[],
-): Layout {
+export type HostLayout = Pick<Layout, "server" | "hosts" | "storages" | "imageStorage" | "diskStorage">;
+type Servers = Pick<Session, "endpoint" | "insecure">[];
+
+export function hostLayout(answers: Answers, found: Survey, servers: Servers): HostLayout {
   const hosts = chosenHosts(found, answers);
   const serverAt = (endpoint: string | undefined): Server => ({
     endpoint,
@@ -61,8 +60,6 @@ export function foundLayout(
       { ...server, bridge: own("bridge"), imageStorage: own("image-storage"), diskStorage: own("disk-storage") },
     ];
   });
-  const networks = chosenNetworks(found, answers);
-  const ofHosts = networks.find(({ range }) => range === answers.network);
   return {
     server: servers.length > 1 ? {} : serverAt(servers[0]?.endpoint),
     hosts: Object.fromEntries(settings),
@@ -72,10 +69,19 @@ export function foundLayout(
     }),
     imageStorage: usual("image-storage"),
     diskStorage: usual("disk-storage"),
+  };
+}
+
+export function foundLayout(answers: Answers, found: Survey, servers: Servers): Layout {
+  const hosts = chosenHosts(found, answers);
+  const networks = chosenNetworks(found, answers);
+  const ofHosts = networks.find(({ range }) => range === answers.network);
+  return {
+    ...hostLayout(answers, found, servers),
     // From another network, the nodes may not reach the nameservers of the hosts.
     nameServers: ofHosts?.gateway ? hosts[0]?.nameServers : undefined,
     link: {
-      bridge: usual("bridge"),
+      bridge: valueOn(hosts[0]?.name ?? "", answers.bridge),
       vlanId: ofHosts?.vlanId,
       mtu: unless(Math.min(1500, ...networks.map(({ mtu }) => mtu)), 1500),
     },

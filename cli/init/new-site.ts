@@ -28,12 +28,12 @@ export function stackFilesFor(answers: Answers, layout: Layout = typedLayout(ans
 }
 
 /** Plans stack files that are not written yet. */
-export function plannedSite(texts: Files, cluster: string): Planned {
+export function plannedSite(texts: Files, cluster?: string): Planned {
   const folder = mkdtempSync(join(tmpdir(), "orrery-init-"));
   try {
     for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text);
     const files = readStackFiles(folder);
-    return { files, plans: { [cluster]: planCluster(cluster, files) } };
+    return { files, plans: cluster === undefined ? {} : { [cluster]: planCluster(cluster, files) } };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

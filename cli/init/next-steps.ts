@@ -33,8 +33,6 @@ export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS
         ]
       : []),
     ...(hasPassphrase || canBeCloud(url) ? [] : ["export PULUMI_CONFIG_PASSPHRASE_FILE=<file>"]),
-    orrery("doctor"),
-    orrery("up"),
   ];
   const isUnconnected = site?.isConnected === false;
   const lab = ["Try the cluster in a simulated data center, without hosts or a login:", `  ${orrery("start")}`];
@@ -48,9 +46,13 @@ export function nextSteps(folder: string, site: NewSite | undefined, env: NodeJS
         ]
       : []),
     "",
-    `Deploy the cluster on your ${site?.isBareMetal ? "machines" : "hosts"}:`,
-    ...steps.map((step) => `  ${step}`),
-    ...(isUnconnected ? [] : ["", ...lab]),
+    ...(site?.toImport
+      ? importLines(site.toImport, steps, !site.isBareMetal)
+      : [
+          `Deploy the cluster on your ${site?.isBareMetal ? "machines" : "hosts"}:`,
+          ...[...steps, orrery("doctor"), orrery("up")].map((step) => `  ${step}`),
+          ...(isUnconnected ? [] : ["", ...lab]),
+        ]),
   ];
 }
 
@@ -62,8 +64,28 @@ export function labSteps(folder: string, site: NewSite, env: NodeJS.ProcessEnv =
       ? ["The stack files describe simulated machines. For real ones, run init without --lab in another folder."]
       : beforeRealHosts),
     "",
-    "Deploy the cluster in the lab, and check it:",
-    ...["up", "status"].map((command) => `  ${orrery(command, { lab: true })}`),
+    ...(site.toImport
+      ? importLines(site.toImport, [], false)
+      : [
+          "Deploy the cluster in the lab, and check it:",
+          ...["up", "status"].map((command) => `  ${orrery(command, { lab: true })}`),
+        ]),
+  ];
+}
+
+function importLines({ stack, flags }: NonNullable<NewSite["toImport"]>, first: string[], hasHosts: boolean): string[] {
+  const commands = [
+    "up shared",
+    `import ${stack} ${flags.join(" ")}`,
+    ...(hasHosts ? ["doctor"] : []),
+    `preview ${stack}`,
+  ];
+  return [
+    "Import the cluster. None of these commands changes a node:",
+    ...[...first, ...commands.map((command) => orrery(command))].map((step) => `  ${step}`),
+    "",
+    "Once you have read the import's output and the preview, stop using your old tool, and take over:",
+    `  ${orrery(`up ${stack}`)}`,
   ];
 }
 

@@ -2,6 +2,7 @@ import type { Call, Option } from "../command-line/command.ts";
 import { type Answers, questions } from "./answers.ts";
 import { machineQuestions } from "./machines/options.ts";
 import { permanentQuestions } from "./permanent-choices.ts";
+import { clusterOptions } from "./running/options.ts";
 
 const answerOptions = Object.fromEntries(
   Object.entries({ ...questions, ...machineQuestions, ...permanentQuestions }).map(
@@ -40,6 +41,7 @@ export const initOptions = {
     multiple: true,
     description: "use these machines in maintenance mode instead of Proxmox VE; none only prints the image to boot",
   },
+  ...clusterOptions,
   ...answerOptions,
   backend: {
     type: "string",

@@ -4,7 +4,7 @@ import { type Answers, completeAnswers, type Question } from "./answers.ts";
 
 export type PermanentChoices = Pick<Answers, "secure-boot" | "disk-encryption">;
 
-/** What is known about a bare-metal machine. Undefined means unknown. */
+/** Facts about a bare-metal machine. Undefined means unknown. */
 export interface Firmware {
   /** Name or address, for messages. */
   name: string;

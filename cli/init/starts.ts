@@ -1,11 +1,14 @@
 /** Chooses what a new site starts from, and runs the interview for it. */
 import { UsageError } from "../command-line/arguments.ts";
 import type { Dialog } from "../command-line/dialog.ts";
+import { questions } from "./answers.ts";
 import { interview, type NewSite } from "./interview.ts";
 import { machineQuestions } from "./machines/options.ts";
 import { givenOptions, type InitOptions } from "./options.ts";
+import { permanentQuestions } from "./permanent-choices.ts";
+import { clusterOptions, hostQuestions } from "./running/options.ts";
 
-type Start = "proxmox" | "machines";
+type Start = "proxmox" | "machines" | "cluster";
 
 interface StartEntry {
   /** Line in the first question. */
@@ -35,7 +38,25 @@ const starts: Record<Start, StartEntry> = {
       return interviewMachines(options.machines, options, dialog, options.lab ? folder : undefined);
     },
   },
+  cluster: {
+    description: "a running Talos cluster, which Orrery takes over",
+    options: Object.keys(clusterOptions),
+    async run(folder, options, dialog) {
+      refuseNewSettings(options);
+      const { askForTalosconfig, interviewCluster } = await import("./running/interview.ts");
+      const talosconfig = options.talosconfig ?? (await askForTalosconfig(folder, options.lab, dialog));
+      return interviewCluster(folder, { ...options, talosconfig }, dialog);
+    },
+  },
 };
+
+function refuseNewSettings(options: InitOptions): void {
+  const open: string[] = [...hostQuestions, "cluster", "id"];
+  const key = givenOptions(options).find(
+    (each) => each in { ...questions, ...permanentQuestions } && !open.includes(each),
+  );
+  if (key) throw new UsageError(`--${key} has no effect for a running cluster, which keeps its settings; omit it`);
+}
 
 /** All options that belong to a single start. */
 export const startOptions: string[] = Object.values(starts).flatMap(({ options }) => options);
@@ -47,6 +68,8 @@ export const startOptions: string[] = Object.values(starts).flatMap(({ options }
 export function givenStart(options: InitOptions): Start | undefined {
   const given = givenOptions(options);
   const [first, second] = (Object.keys(starts) as Start[]).flatMap((start) => {
+    // A running cluster can have VMs.
+    if (start === "proxmox" && options.talosconfig) return [];
     const key = starts[start].options.find((each) => given.includes(each));
     return key ? { start, key } : [];
   });
@@ -55,6 +78,7 @@ export function givenStart(options: InitOptions): Start | undefined {
   if (first && first.start !== "proxmox" && first.key !== selector) {
     throw new UsageError(`--${first.key} requires --${selector}`);
   }
+  if (options.talosconfig) refuseNewSettings(options);
   const access = accessOptions.find((key) => given.includes(key));
   if (options.lab && access && options.endpoint.join() !== "none") {
     throw new UsageError(`--${access} cannot be used with --lab, which contacts no real host`);

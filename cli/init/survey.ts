@@ -131,3 +131,13 @@ async function readStorages(host: string, get: Get, permissions: Permissions): P
   }
   return found.sort((a, b) => a.name.localeCompare(b.name));
 }
+
+export function joined(surveys: Survey[]): Survey {
+  return {
+    hosts: surveys.flatMap(({ hosts }) => hosts),
+    absent: surveys.flatMap(({ absent }) => absent),
+    vmIds: surveys.flatMap(({ vmIds }) => vmIds),
+    pools: surveys.flatMap(({ pools }) => pools),
+    addresses: surveys.flatMap(({ addresses }) => addresses),
+  };
+}

@@ -3,7 +3,7 @@ import { stringify } from "yaml";
 import { newestDefaults } from "../../config/defaults.ts";
 import { provenTalos } from "../../config/talos-versions.ts";
 import type { Answers } from "./answers.ts";
-import type { Layout } from "./layout.ts";
+import type { HostLayout, Layout } from "./layout.ts";
 import { machineText, releaseImage } from "./permanent-choices.ts";
 
 /** Versions of the release in a new site, with the newest Kubernetes that both Talos and Cilium support. */
@@ -101,17 +101,19 @@ function entriesOf(value: object): string[] {
 }
 
 export function sharedText(answers: Answers, layout: Layout): string {
-  const { pool } = answers;
-  const { server = {}, hosts, storages, imageStorage: images, diskStorage: disks, nameServers = [] } = layout;
-  const proxmox = `
+  const agent = "\n        extensions:\n          - name: siderolabs/qemu-guest-agent";
+  return sharedFile(answers, proxmoxText(answers, layout) + dnsText(layout.nameServers ?? []), agent);
+}
+
+export function proxmoxText({ pool }: Answers, layout: HostLayout): string {
+  const { server = {}, hosts, storages, imageStorage: images, diskStorage: disks } = layout;
+  return `
     proxmox:${block(server, 6)}
       hosts:${block(hosts, 8) || " {}"}
       storages:${block(storages, 8)}
       imageStorage: ${text(images)}
       diskStorage: ${text(disks)}
 ${pool === "none" ? "" : `      # Resource pool of the VMs. It must exist.\n      pool: ${text(pool)}\n`}`;
-  const agent = "\n        extensions:\n          - name: siderolabs/qemu-guest-agent";
-  return sharedFile(answers, proxmox + dnsText(nameServers), agent);
 }
 
 export function dnsText(servers: string[]): string {
@@ -122,7 +124,17 @@ export function dnsText(servers: string[]): string {
  * @param site paragraphs about the hosts and the network, each with an empty line before it
  * @param release further keys of the release, each in a new line
  */
-export function sharedFile(answers: Answers, site: string, release: string): string {
+export function sharedFile(
+  answers: Answers,
+  site: string,
+  release: string,
+  {
+    talos,
+    kubernetes,
+    cilium,
+    gatewayApi,
+  }: Record<"talos" | "kubernetes" | "cilium", string> & { gatewayApi?: string } = firstRelease,
+): string {
   return `${schemaLine}
 config:
   orrery:shared:
@@ -132,10 +144,9 @@ ${site}
     # A release is a set of versions that were tested together. Every cluster names one.
     releases:
       stable:
-        talos: ${firstRelease.talos}
-        kubernetes: ${firstRelease.kubernetes}
-        cilium: ${firstRelease.cilium}
-        gatewayApi: ${firstRelease.gatewayApi}
+        talos: ${talos}
+        kubernetes: ${kubernetes}
+        cilium: ${cilium}${gatewayApi ? `\n        gatewayApi: ${gatewayApi}` : ""}
         # Selects the versions and values of the other add-ons. An update of Orrery does not change them.
         defaults: ${firstRelease.defaults}
         image: ${inline(releaseImage(answers))}${release}

@@ -59,14 +59,15 @@ export async function writeSite(
       ...renovateFiles(folder),
       ...workflows,
     }),
-    ...amend(folder, ".gitignore", missingIgnores(folder, teamUrl), "a"),
+    ...amend(folder, ".gitignore", missingIgnores(folder, teamUrl, site?.ignored), "a"),
     ...amend(folder, "package.json", manifest, "w"),
     ...amend(folder, ".npmrc", missingNpmSettings(folder), "a"),
     ...saveAccess(folder, site),
   ];
   // After all files: npm needs `.npmrc`, and an interruption must not lose a new token.
   if (replacesSdk) lines.push(...(await installTestedSdk(folder)));
-  const getsPatches = site !== undefined && !process.env[inTests];
+  // The release of a running cluster must have the versions of its nodes.
+  const getsPatches = site !== undefined && !site.toImport && !process.env[inTests];
   if (getsPatches) lines.push("", ...(await writeNewestPatches()));
   const local = localPackageProblem(folder);
   if (local) lines.push("", `warning: ${local.message}; ${local.hint}`);

@@ -1,5 +1,5 @@
 /** Finds the nodes of a running cluster. All requests only read. */
-import type { KubernetesObject } from "../../model/facts.ts";
+import type { KubernetesObject, Versions } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { canonicalAddress } from "../../model/ranges.ts";
@@ -73,9 +73,14 @@ export function surveyCluster(access: Access, planned: AnyNode[], file: string):
 /**
  * Reads a cluster that has no stack file.
  * @param addresses of which one must be a control plane
+ * @param installTools is called once the cluster's versions are known
  * @throws Error if Kubernetes or a node does not answer
  */
-export async function discoverCluster(access: Access, addresses: string[]): Promise<DiscoveredCluster> {
+export async function discoverCluster(
+  access: Access,
+  addresses: string[],
+  installTools?: (versions: Versions) => Promise<void>,
+): Promise<DiscoveredCluster> {
   const given = addresses.map((address) => ({ name: "the node", address }));
   const answers = await new ClusterTools({ ...access, nodes: [] }).use(({ talosctl }) =>
     inBatches(given, (node) => readNode(talosctl, node).catch(messageOf)),
@@ -83,6 +88,7 @@ export async function discoverCluster(access: Access, addresses: string[]): Prom
   const controlPlanes = answers.flatMap((each) => (typeof each === "string" || each.role === "worker" ? [] : each));
   const [first] = controlPlanes;
   if (!first) throw noControlPlane(given, answers);
+  await installTools?.(first);
   return new ClusterTools({ ...access, talos: first.talos, nodes: controlPlanes }).use(async (tools) => {
     const members = await listNodes(tools).catch((error: unknown) => {
       throw new Error(`cannot list the nodes in Kubernetes: ${messageOf(error)}`);
