@@ -207,7 +207,7 @@ export const variations: Readonly<Record<string, readonly Record<string, unknown
       ],
     },
   ],
-  spegel: [{ registries: ["https://docker.io"] }, { login: false }],
+  spegel: [{ registries: ["https://docker.io"], login: true }, { login: false }],
   sveltos: [{ telemetry: true, agentless: true }],
   "talos-backup": [
     ...[2, 3, 4, 6, 8, 12].map((everyHours) => ({ ...bucket, everyHours })),

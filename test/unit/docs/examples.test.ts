@@ -3,7 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { catalogue } from "../../../catalogue/addons/index.ts";
-import { exampleKey } from "../../../catalogue/addons/talos-backup/backup-store.ts";
+import { backupAddon, exampleKey } from "../../../catalogue/addons/talos-backup/backup-store.ts";
 import { clusterSchema } from "../../../config/cluster.ts";
 import { withPatchesRead } from "../../../config/patch-sources.ts";
 import { sharedSchema } from "../../../config/shared.ts";
@@ -40,7 +40,9 @@ function addonProblems(addons: Fields): string[] {
     const { settings } = (typeof configured === "object" && configured !== null ? configured : {}) as {
       settings?: Fields;
     };
-    const issues = settings ? (addon.settings.safeParse(settings).error?.issues ?? []) : [];
+    // The bucket of the site provides the other settings.
+    const inherited = name === backupAddon ? Object(addon.example) : {};
+    const issues = settings ? (addon.settings.safeParse({ ...inherited, ...settings }).error?.issues ?? []) : [];
     return issues.map(({ path, message }) => `addons.${name}.settings.${path.join(".")}: ${message}`);
   });
 }

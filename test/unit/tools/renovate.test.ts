@@ -47,6 +47,7 @@ const notPinned = [
   "catalogue/addons/cluster-api-operator.ts 1.15.1",
   "catalogue/addons/envoy-gateway.ts 1.9.0",
   "catalogue/addons/gateway-api/version.ts 1.6.1",
+  "catalogue/addons/spegel.ts 1.12.8",
   "catalogue/delivery/argocd-downstream.ts 1.0.0",
   "catalogue/plan/own-sources.ts 1.2.3",
   "examples/home/Pulumi.shared.yaml 2.2.21",
