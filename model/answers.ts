@@ -19,6 +19,8 @@ export interface Answer {
   note?: string;
   /** Whether the settings belong in the file of the stack `shared`. @default false */
   isShared?: true;
+  /** Values that the file of the stack `shared` needs in addition. @default none */
+  setShared?: Answer["set"];
 }
 
 /** Entries that belong under one key of a file. */
@@ -37,16 +39,23 @@ interface Block {
  * @param stack @default the one that hints are about
  */
 export function answerLines(purpose: string, answer: Answer, stack: string = hintedStack()): string[] {
-  const note = answer.note ? ` (${answer.note})` : "";
+  const { note, setShared } = answer;
+  return [
+    ...linesOfFile(`to ${purpose},`, note ? ` (${note})` : "", answer, stack),
+    ...(setShared ? linesOfFile("and", "", { set: setShared, isShared: true }, stack) : []),
+  ];
+}
+
+function linesOfFile(start: string, note: string, answer: Answer, stack: string): string[] {
   if (!answer.isShared && hasArguments(stack)) {
     const properties = Object.entries(nested(pathsOf(answer))).map((entry) => `  ${typeScriptProperty(entry)},`);
-    return [`to ${purpose}, merge into the arguments of Cluster in your program${note}:`, ...properties];
+    return [`${start} merge into the arguments of Cluster in your program${note}:`, ...properties];
   }
   const [file, root] = placeOf(answer, stack);
   return blocksOf(answer, stack).flatMap(({ parent, isFlow, entries }, index) => {
     const under = parent.join(".") || root;
     return [
-      index === 0 ? `to ${purpose}, set under ${under} in ${file}${note}:` : `and under ${under}:`,
+      index === 0 ? `${start} set under ${under} in ${file}${note}:` : `and under ${under}:`,
       ...yamlLines(entries, isFlow).map((line) => `  ${line}`),
     ];
   });
@@ -67,7 +76,10 @@ export function describeAnswer(answer: Answer): string {
     const lines = settings.map(([path, value]) => `\`${flowYaml(path.at(-1))}: ${flowYaml(value)}\``).join(" and ");
     return parent ? `${lines} under \`${parent}\`` : lines;
   });
-  return `set ${edits.join(", and ")}${answer.note ? ` (${answer.note})` : ""}`;
+  const shared = answer.setShared
+    ? `, and ${describeAnswer({ set: answer.setShared })} in ${stackFileName("shared")}`
+    : "";
+  return `set ${edits.join(", and ")}${shared}${answer.note ? ` (${answer.note})` : ""}`;
 }
 
 /** Returns the edit that adds keys to `acceptRisks`, as part of a sentence. */

@@ -10,8 +10,11 @@ export const strictVariable = "ORRERY_FAIL_ON_REFUSAL";
 /** If set, a cluster's preview plans with the releases in the file of `shared`, instead of the deployed ones. */
 export const afterSharedVariable = "ORRERY_AFTER_SHARED";
 
-/** With `certain`, a preview passes if a repair by `up`, or the push that precedes it, can resolve the refusal. */
-export type FailingRefusals = "none" | "certain" | "all";
+/**
+ * With `certain`, a preview passes if a repair by `up`, or the push that precedes it, can resolve the refusal. With
+ * `decisions`, it only fails for open decisions.
+ */
+export type FailingRefusals = "none" | "decisions" | "certain" | "all";
 
 function isEnabled(variable: string, env: NodeJS.ProcessEnv = process.env): boolean {
   return !["", "0", "false"].includes(env[variable] ?? "");
@@ -26,15 +29,14 @@ export function failingRefusals(env: NodeJS.ProcessEnv = process.env): FailingRe
 
 /**
  * Returns the refusals that fail a preview of Pulumi. The one inside `up` usually leaves that to the preflight, but
- * only the engine knows the steps of a selection. With `--refresh`, the guards see an outdated state, which only the
- * update corrects.
+ * only the engine knows the steps of a selection, and only the user can answer a decision. With `--refresh`, the guards
+ * see an outdated state, which only the update corrects.
  */
 export function failingRefusalsOf(command: EngineCommand, env: NodeJS.ProcessEnv = process.env): FailingRefusals {
   const { verb, selection, refreshes } = command;
   const hasSelection = isPartial(selection) || selection.replaces.length > 0;
-  return (
-    failingRefusals(env) ?? (isReview(command) || (verb === "up" && hasSelection && !refreshes) ? "certain" : "none")
-  );
+  const ofUp = hasSelection ? "certain" : "decisions";
+  return failingRefusals(env) ?? (isReview(command) ? "certain" : verb === "up" && !refreshes ? ofUp : "none");
 }
 
 /** Returns whether a preview plans with the releases that the stack `shared` has not published yet. */
@@ -53,6 +55,7 @@ export function includesEdits(
 }
 
 export function failsPreview(verdict: ReportedVerdict, failing: FailingRefusals = "none"): boolean {
+  if (failing === "decisions") return stopsRun(verdict) && verdict.guard === "open-decisions";
   if (failing === "certain") return stopsRun(verdict) && !waitsForGit(verdict);
   return failing === "all" && verdict.kind === "refused";
 }

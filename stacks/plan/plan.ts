@@ -220,7 +220,8 @@ function checkPatches(draft: Draft, context: PatchContext): { patchWarnings: str
     const fix = needsNewNodes ? `${hint}, and replace the nodes that already have it` : hint;
     return { name: risk, risk: `${path} ${message}`, fix };
   });
-  return { patchWarnings: warnings, patchRisks };
+  const accepted = risks.filter(({ risk = "" }) => draft.config.acceptRisks?.[risk]).map(describe);
+  return { patchWarnings: warnings.filter((text) => !accepted.includes(text)), patchRisks };
 }
 
 /** Checks that the cluster can resolve the names that it uses. @returns warnings */

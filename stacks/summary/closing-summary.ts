@@ -101,7 +101,7 @@ function planOf(stack: string, record: PreviewRecord, steps: Change[], compariso
  * It leaves out the error that has ended a preview early, which Pulumi prints beside it.
  */
 function summaryOf(plan: Plan, isComplete: boolean): string | undefined {
-  const lines = [...planLines(plan, isComplete, "ORRERY_VERBOSE=1"), ...findingLines(plan)];
+  const lines = [...planLines(plan, isComplete, "ORRERY_VERBOSE=1"), ...findingLines(withShortDecisions(plan))];
   if (lines.length === 0 && !isRefused(plan)) return undefined;
   const counts = isComplete && plan.changes.length > 0 ? countChanges(plan.changes, true) : undefined;
   // The changes leave out components, but Pulumi counts those of the releases.
@@ -109,4 +109,11 @@ function summaryOf(plan: Plan, isComplete: boolean): string | undefined {
   const uncounted = hasNewVersions ? "releases to update" : "no resources to change";
   const result = counts ?? (isComplete ? uncounted : "planning failed");
   return [isRefused(plan) ? refusedHeadline(plan, counts) : `${plan.stack}: ${result}`, ...lines].join("\n");
+}
+
+/** Pulumi prints the warning with the answers next to the summary. */
+function withShortDecisions(plan: Plan): Plan {
+  const open = plan.verdicts?.find(({ guard }) => guard === "open-decisions")?.text;
+  const shorten = (text: string): string => (text === open ? text.replace(/:\n.*/s, "; see the warning above") : text);
+  return { ...plan, refusals: plan.refusals?.map(shorten) };
 }

@@ -61,8 +61,8 @@ function printedIn(output: string): Printed[] {
   let [risk, verb, file] = ["", "", ""];
   return lines.flatMap((line, index) => {
     if (/^\s*\d+\. /.test(line)) risk = line.trim();
-    const first = /\bto (\w+)[^,]*, set under (\S+) in (Pulumi\.[\w.-]+\.yaml)/.exec(line);
-    if (first) [verb, file] = [first[1], first[3]];
+    const first = /\b(?:to (\w+)[^,]*,|and) set under (\S+) in (Pulumi\.[\w.-]+\.yaml)/.exec(line);
+    if (first) [verb, file] = [first[1] ?? verb, first[3]];
     const under = first?.[2] ?? /^\s*and under (\S+):$/.exec(line)?.[1];
     return under ? { risk, verb, file, under, lines: linesBelow(lines, index) } : [];
   });

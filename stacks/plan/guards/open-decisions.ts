@@ -10,6 +10,7 @@ import {
   firewallDecisions,
   poolDecisions,
 } from "./downstream/access-decisions.ts";
+import { withNewStorages } from "./downstream/new-storages.ts";
 import { neighborDecisions, volumeDecisions } from "./downstream/shared-disks.ts";
 import { secretDecisions } from "./downstream/shared-secrets.ts";
 import { hazardDecisions } from "./hazards.ts";
@@ -35,12 +36,17 @@ type Finder = (
   clusters: Clusters,
 ) => Decision[];
 
+const movingVolumes =
+  (find: Finder): Finder =>
+  (plan, ...more) =>
+    find(plan, ...more).map((decision) => withNewStorages(decision, plan.shared));
+
 const finders: Finder[] = [
   firewallDecisions,
   poolDecisions,
   certificateDecisions,
-  volumeDecisions,
-  neighborDecisions,
+  movingVolumes(volumeDecisions),
+  movingVolumes(neighborDecisions),
   secretDecisions,
   backupKeyDecisions,
   (plan, _deployed, _guests, clusters) => productionKeyDecisions(plan, clusters),

@@ -8,8 +8,8 @@ export interface RiskKind {
   /** Completes "accepts that ...". */
   accepts: string;
   /**
-   * What shows that a key is no longer needed: a `plan` with the state, the record of the `up` that it was for, or the
-   * deployed `version`. @default nothing does, because the risk depends on a live system or on other commands
+   * Proof that a key is no longer needed: a `plan` with the state, the record of the `up` that it was for, or the
+   * deployed `version`. @default none, because the risk depends on a live system or on other commands
    */
   endsWith?: "plan" | "up" | "version";
   /** @default derived from `key` */

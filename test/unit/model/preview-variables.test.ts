@@ -17,8 +17,9 @@ describe("a preview of Pulumi", () => {
     ["preview --expect-no-changes=false", {}, "certain", "edited new"],
     ["preview", { ORRERY_FAIL_ON_REFUSAL: "0" }, "none", "edited new"],
     ["preview", { ORRERY_AFTER_SHARED: "0" }, "certain", ""],
-    ["up -s luna", {}, "none", ""],
-    ["up -s luna", { ORRERY_AFTER_SHARED: "1" }, "none", ""],
+    ["up -s luna", {}, "decisions", ""],
+    ["up --refresh", {}, "none", ""],
+    ["up -s luna", { ORRERY_AFTER_SHARED: "1" }, "decisions", ""],
     ["up -m preview --target urn", {}, "certain", ""],
     ["up --exclude urn", {}, "certain", ""],
     ["up --replace urn", {}, "certain", ""],
@@ -63,6 +64,14 @@ describe("the refusals that fail a preview", () => {
       );
     });
   }
+
+  it("are only open decisions inside `up`", () => {
+    const open = { ...refused("x needs a decision"), guard: "open-decisions" };
+    assert.deepEqual(
+      [open, ...verdicts].filter((verdict) => failsPreview(verdict, "decisions")),
+      [open],
+    );
+  });
 
   it("are left to the command without the variable", () => {
     assert.deepEqual([failingRefusals({}), failingRefusals({ ORRERY_FAIL_ON_REFUSAL: "" })], [undefined, undefined]);

@@ -39,6 +39,7 @@ describe("a key of acceptRisks", () => {
   it("is needed for as long as its patch is there", () => {
     const machine = { patches: [{ cluster: { adminKubeconfig: { certLifetime: "24h" } } }] };
     assert.deepEqual(warnings({ machine, ...accepting("short-kubeconfig") }, running()), []);
+    assert.equal(site.plan("a").patchWarnings, undefined, "the accepted risk still has its warning");
     assert.deepEqual(warnings(accepting("short-kubeconfig"), running()), unneeded("short-kubeconfig"));
   });
 
@@ -54,7 +55,7 @@ describe("a key of acceptRisks", () => {
     assert.deepEqual(warnings(accepting("move-1", "move-2"), running({ resources })), unneeded("move-1"));
   });
 
-  it("gets a warning once its upgrade is deployed, or if it names no version", () => {
+  it("gets a warning once its upgrade is deployed, or if it has no version", () => {
     const addons = { openebs: { settings: { defaultClass: true } }, seaweedfs: true };
     site.release({ defaults: "v1.4", imageTags: { seaweedfs: "4.55" } });
     site.cluster("a", { addons });
