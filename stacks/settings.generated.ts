@@ -2011,19 +2011,19 @@ export interface CatalogueSettings {
   /** The add-on scheduled, encrypted etcd snapshots in an S3 bucket, with retention and an alert. */
   "talos-backup": {
     /** URL of an S3 server outside this cluster: `https://s3.eu-central-1.amazonaws.com`. */
-    endpoint: string;
+    endpoint?: string | undefined;
     /** CA certificate of the S3 server in PEM. Default: a public CA. */
     authority?: string | undefined;
     /** Region of the bucket. For Amazon S3 and Backblaze B2, it's the one in `endpoint`. Use `auto` for Cloudflare R2, and the server's `s3_region` for Garage. Default: us-east-1. */
     region?: string | undefined;
     /** An existing bucket. Clusters can share it: each has its own folders. */
-    bucket: string;
+    bucket?: string | undefined;
     /** The bucket has Object Lock, so all jobs must send checksums, which some other services refuse. The etcd backup job then holds several copies of a snapshot in memory, up to 4 GiB. Default: false. */
     objectLock?: boolean | undefined;
     /** ID of the access key; its secret is `orrery:backupSecretKey`. */
-    accessKeyId: string;
+    accessKeyId?: string | undefined;
     /** Your age public key (from `age-keygen`), which encrypts the snapshots. With a list, any of the matching private keys can decrypt them. Keep the private keys outside the cluster and the state. */
-    publicKey: string | Array<string>;
+    publicKey?: string | Array<string> | undefined;
     /** Allows a key that an earlier `up` has removed from `publicKey`. Remove it afterwards. Default: false. */
     allowRetiredKeys?: boolean | undefined;
     /** Hours between two snapshots. After two missed ones, an alert fires. Default: 1. */

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { z } from "zod";
 import { builtInFiles, catalogue } from "../../catalogue/addons/index.ts";
+import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
 import { clusterKey, clusterSchema, sharedKey, sharedSchema } from "../../config/index.ts";
 import { patch } from "../../config/values.ts";
 import { type Commented, readComments, readSettingComments } from "./comments.ts";
@@ -43,10 +44,13 @@ function addCatalogue(addons: JsonSchema): void {
   const common = Object.keys(keys ?? {}).filter((key) => !/^(namespace|podSecurity)$/.test(key));
   const entries = catalogue().map(({ name, description, settings, movable, tested }) => {
     const source = readSettingComments(builtInFiles().get(name) ?? "");
+    const own = described(settings, source);
+    // `backup` of the stack `shared` provides the settings that a cluster leaves out.
+    if (name === backupAddon) delete own.required;
     const properties = {
       ...Object.fromEntries(common.map((key) => [key, { $ref: `${place}/${key}` }])),
       ...(movable ? { namespace: { $ref: `${place}/namespace` } } : {}),
-      settings: { description: `Settings of the add-on ${name}.`, ...described(settings, source) },
+      settings: { description: `Settings of the add-on ${name}.`, ...own },
     };
     const anyOf = [{ type: "boolean" }, { type: "object", properties, additionalProperties: false }];
     const { meaning, isExperimental } = testLevelOf({ name, tested });

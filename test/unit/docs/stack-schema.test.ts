@@ -32,6 +32,11 @@ describe("JSON schema of stack files", function () {
     assert.equal(validate(cluster({ machine: { patches: [1] } })), false);
   });
 
+  it("only requires the settings that the site's bucket doesn't provide", () => {
+    assert.ok(validate(cluster({ addons: { "talos-backup": { settings: { accessKeyId: "luna" } } } })));
+    assert.equal(validate(cluster({ addons: { "external-dns-pihole": { settings: {} } } })), false);
+  });
+
   it("refuses wrong keys and values, also in the settings of add-ons", () => {
     const addons = [{ reloader: { settings: { al: true } } }, { reloader: { delivery: "post" } }];
     for (const wrong of [{ id: 300 }, { worker: {} }, ...addons.map((each) => ({ addons: each }))]) {
