@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { run } from "../../../machines/tools/run-tool.ts";
-import { testedFile } from "../../support/built-package.ts";
 import { runCommand } from "../support/command-line.ts";
 import { ProgramSite } from "../support/program-site.ts";
 
@@ -44,7 +43,7 @@ describe("the commands that run the program, for a cluster defined in code", () 
   });
 
   it("deploy it in a job of CI, and then find no drift", async () => {
-    const args = [testedFile("cli/main.ts"), "ci", "deploy", "luna", "--lab", "--folder", site.folder];
+    const args = [join(root, "cli/main.ts"), "ci", "deploy", "luna", "--lab", "--folder", site.folder];
     const { code, stdout, stderr } = await run(process.execPath, args, { timeoutSeconds: 600 });
     assert.equal(code, 0, stdout + stderr);
     assert.equal(site.vmCount(), 1);

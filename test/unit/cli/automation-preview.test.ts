@@ -44,6 +44,20 @@ describe("the preview for a script", () => {
     });
   }
 
+  it("lists the changes that wait, although there is nothing to do", async () => {
+    const waitsFor = {
+      cluster: "terra",
+      change: "release",
+      reason: "soak",
+      until: "2026-03-03T00:00:00.000Z",
+      text: "a b",
+    } as const;
+    const events = [diagnostic("debug", encodeReport({ kind: "warning", warning: { text: "it waits", waitsFor } }))];
+    const plan = await preview(stackWith({ events }));
+    assert.deepEqual([plan.result, plan.waitsFor], ["unchanged", [waitsFor]]);
+    assert.deepEqual((await preview(stackWith({}))).waitsFor, []);
+  });
+
   it("throws if Pulumi cannot run the program, or is interrupted", async () => {
     const error = new Error("code: 255");
     const isSame = (thrown) => thrown === error;
