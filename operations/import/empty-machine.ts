@@ -14,7 +14,7 @@ import { readDisks, type SeenDisk } from "../observed/storage/disk-contents.ts";
 import { type NodeLink, nodeLinkOf } from "./node-link.ts";
 
 export interface EmptyMachine {
-  /** Where it answers in maintenance mode. */
+  /** Address in maintenance mode. */
   address: string;
   talos: string;
   /** `amd64` or `arm64`. Undefined if its Talos doesn't report it. */
