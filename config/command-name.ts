@@ -20,7 +20,7 @@ interface HintOptions {
   isRunning?: boolean;
 }
 
-const withoutLab = ["init", "start", "secrets", "stages", "completion"];
+const withoutLab = ["start", "secrets", "stages", "completion"];
 const withoutFolder = ["completion"];
 
 /** Commands that run the program. Only Pulumi can run every program with a `Cluster`, such as an inline one. */

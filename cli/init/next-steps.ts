@@ -68,7 +68,8 @@ export function labSteps(folder: string, site: NewSite, env: NodeJS.ProcessEnv =
       ? importLines(site.toImport, [], false)
       : [
           "Deploy the cluster in the lab, and check it:",
-          ...["up", "status"].map((command) => `  ${orrery(command, { lab: true })}`),
+          `  ${orrery("up", { lab: true })}`,
+          `  ${orrery("status", { lab: true })}`,
         ]),
   ];
 }

@@ -9,7 +9,7 @@ import { listOf, type Question, valueOn } from "../answers.ts";
 const smallestBytes = 10 * 1024 ** 3;
 const comfortableBytes = 30e9;
 
-export function nameOf({ dev_path }: SeenDisk): string {
+function nameOf({ dev_path }: SeenDisk): string {
   return basename(dev_path);
 }
 

@@ -7,6 +7,7 @@ import { openUsersRig, vmId } from "./users-rig.ts";
 /** The verbs of the hints that compute theirs. If the test finds another such hint, add its values here. */
 const computedVerbs: Record<string, string[]> = {
   "cli/dispatch/aliases/commands.ts": ["get", "rollout restart", "wait --for=delete", "cordon", "uncordon"],
+  "cli/init/machines/summary.ts": ["wipe disk sdx --method ZEROES", "wipe md /dev/md0"],
   "operations/observed/hardware-requirements.ts": ["wipe disk sdx --method ZEROES", "wipe md /dev/md0"],
   "operations/observed/node-causes.ts": ["get routes", "dmesg", "services", "containers -k"],
   "operations/observed/storage/volume-disks.ts": ["wipe disk sdx --method ZEROES", "wipe md /dev/md0"],

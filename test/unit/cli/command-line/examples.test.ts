@@ -4,7 +4,7 @@ import { commandHelp, parseCall, splitCommand } from "../../../../cli/dispatch/p
 
 /** Splits a line like a shell. Refuses all syntax other than single quotes. */
 function wordsOf(line: string): string[] {
-  assert.match(line.replace(/'[^']*'/g, ""), /^[\w ~./:-]+$/);
+  assert.match(line.replace(/'[^']*'/g, ""), /^[\w ~.,/:-]+$/);
   return (line.match(/(?:'[^']*'|\S)+/g) ?? []).map((word) => word.replaceAll("'", ""));
 }
 
