@@ -15,7 +15,7 @@ export function withGuardTables(page: string): string {
     ["key", "accepts that"],
     riskKinds.map(({ key, accepts }) => [`\`${key}\``, accepts]),
   );
-  return fillSections(page, { risks, ...conditionsSections(), ...Object.fromEntries(tables) });
+  return fillSections(page, { ...conditionsSections(), risks, ...Object.fromEntries(tables) });
 }
 
 function table(group: Record<string, GuardEntry>, sources: ReadonlyMap<string, string[]>): string {

@@ -151,7 +151,6 @@ export const decisionCases: DecisionCase[] = [
       {},
       { clusters: { demo: { id: 3, addons: csiOn("tank") }, second: { id: 4, addons: csiOn("tank") } } },
     ),
-    byHand: { cluster: management({}, { clusters: { demo: { id: 3, addons: csiOn("tank") }, second: { id: 4 } } }) },
   },
   {
     source: `${guards}/downstream/shared-secrets.ts`,
@@ -228,13 +227,16 @@ export const decisionCases: DecisionCase[] = [
     source: `${guards}/addons/shared-images.ts`,
     risk: /^Spegel serves the images/,
     cluster: { addons: { spegel: { values: { basicAuthSecretName: "" } } } },
-    byHand: { cluster: {} },
+  },
+  {
+    source: `${guards}/addons/shared-images.ts`,
+    risk: /without a login/,
+    cluster: { addons: { spegel: { settings: { login: false } } } },
   },
   {
     source: `${guards}/addons/shared-images.ts`,
     risk: /can run each other's private images/,
     cluster: { addons: { ...capsule, spegel: true } },
-    byHand: { cluster: { addons: capsule } },
   },
   {
     source: `${guards}/hazards.ts`,
