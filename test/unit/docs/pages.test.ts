@@ -65,7 +65,7 @@ describe("docs/guards.md", () => {
   it("gets outdated tables replaced, unless a marker is missing", () => {
     assert.equal(withGuardTables(written.replace("| `quorum` |", "| `outdated` |")), written);
     for (const marker of [/<!-- Generated .*/, /<!-- End .*/])
-      assert.throws(() => withGuardTables(written.replace(marker, "")), /must contain .*: conditions -->/);
+      assert.throws(() => withGuardTables(written.replace(marker, "")), /must contain .*: risks -->/);
   });
 
   it("gives the rules for every command", () => {
