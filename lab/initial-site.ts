@@ -55,7 +55,10 @@ export function siteOf(files: { shared: SharedConfig; clusters: Record<string, C
   const { proxmox } = files.shared;
   const clusters = Object.values(files.clusters);
   const access = clusters.map(({ downstream }) => downstream && withAccess(downstream, files.shared).proxmox);
-  const pools = [proxmox.pool, ...access.flatMap((each) => [each?.pool, each?.templatePool])];
+  const ownPools = clusters.flatMap(({ downstream }) =>
+    Object.values(downstream?.clusters ?? {}).map(({ resourcePool }) => resourcePool),
+  );
+  const pools = [proxmox.pool, ...access.flatMap((each) => [each?.pool, each?.templatePool]), ...ownPools];
   // In a site without pools, the token has its roles on all VMs.
   const clonesAnywhere = clusters.some(
     ({ downstream }) => downstream?.proxmox && !(downstream.proxmox.pool ?? proxmox.pool),

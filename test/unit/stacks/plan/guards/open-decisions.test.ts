@@ -13,6 +13,7 @@ import { repositoryObjects } from "../../../../../components/downstream-clusters
 import { removalHooks } from "../../../../../components/downstream-clusters/deletion-hooks.ts";
 import { readStackFiles } from "../../../../../config/load.ts";
 import { overridesIn } from "../../../../../config/overrides.ts";
+import { siteOf } from "../../../../../lab/initial-site.ts";
 import { deployedAccess, renderedAccess } from "../../../../../machines/proxmox/cluster-api-access.compat.ts";
 import { labels } from "../../../../../machines/proxmox/cluster-api-access.ts";
 import { vmTemplateArguments } from "../../../../../machines/proxmox/vms/vm-template.ts";
@@ -371,6 +372,7 @@ describe("open decisions", () => {
           .filter(({ kind }) => kind === "ProxmoxMachineTemplate")
           .map(({ metadata, spec }) => `${metadata.namespace} ${spec.template.spec.pool}`);
         assert.deepEqual([...new Set(pools)], ["demo a", "second b"]);
+        assert.deepEqual(siteOf(readStackFiles(folder)).pools?.slice(-2), ["a", "b"]);
         for (const line of [
           "pool add b$",
           "modify /pool/b .*OrreryMachines",
@@ -412,7 +414,7 @@ describe("open decisions", () => {
           [inPool("a"), inPool("b"), "a resource pool", ["resourcePool", "resourcePool"]],
           [inPool("a", "a"), inPool("b", "a/b"), "a resource pool", ["resourcePool", "resourcePool"]],
           [apart("a"), apart("b", { tokenId: "a@pve!csi" }), "a token", ["tokenId", "tokenId"]],
-          [apart("a"), apart("b", { storageClasses: classes("a") }), "a storage", ["storageClasses"]],
+          [apart("a"), apart("b", { storageClasses: classes("a") }), "a storage", ["storageClasses", "content"]],
         ]) {
           both(demo, second);
           assert.match(risks().join(), RegExp(`share ${shared} for proxmox-csi`));
