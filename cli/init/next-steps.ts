@@ -75,15 +75,16 @@ export function labSteps(folder: string, site: NewSite, env: NodeJS.ProcessEnv =
 }
 
 function importLines({ stack, flags }: NonNullable<NewSite["toImport"]>, first: string[], hasHosts: boolean): string[] {
+  const importFlags = flags.join(" ");
   const commands = [
-    "up shared",
-    `import ${stack} ${flags.join(" ")}`,
-    ...(hasHosts ? ["doctor"] : []),
-    `preview ${stack}`,
+    orrery("up shared"),
+    orrery(`import ${stack} ${importFlags}`),
+    ...(hasHosts ? [orrery("doctor")] : []),
+    orrery(`preview ${stack}`),
   ];
   return [
     "Import the cluster. None of these commands changes a node:",
-    ...[...first, ...commands.map((command) => orrery(command))].map((step) => `  ${step}`),
+    ...[...first, ...commands].map((step) => `  ${step}`),
     "",
     "Once you have read the import's output and the preview, stop using your old tool, and take over:",
     `  ${orrery(`up ${stack}`)}`,

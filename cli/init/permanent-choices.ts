@@ -2,10 +2,10 @@
 import type { Dialog } from "../command-line/dialog.ts";
 import { type Answers, completeAnswers, type Question } from "./answers.ts";
 
-export type PermanentChoices = Pick<Answers, "secure-boot" | "disk-encryption">;
+type PermanentChoices = Pick<Answers, "secure-boot" | "disk-encryption">;
 
 /** Facts about a bare-metal machine. Undefined means unknown. */
-export interface Firmware {
+interface Firmware {
   /** Name or address, for messages. */
   name: string;
   enforcesSecureBoot?: boolean;

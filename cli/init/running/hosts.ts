@@ -18,7 +18,7 @@ import { proposals } from "../proposals.ts";
 import { joined, type Survey } from "../survey.ts";
 import { hostQuestions } from "./options.ts";
 
-export interface NodeVm extends ExistingVm {
+interface NodeVm extends ExistingVm {
   node: NodeDetails;
   endpoint: string;
   pool?: string;

@@ -2,7 +2,7 @@
 import { advisories } from "../../../catalogue/versions/advisories.ts";
 import { clusterSchema } from "../../../config/cluster.ts";
 
-export interface RiskKind {
+interface RiskKind {
   /** `<name>` stands for any name, and `[...]` for an optional part. */
   key: string;
   /** Completes "accepts that ...". */

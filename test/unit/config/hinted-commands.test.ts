@@ -26,6 +26,7 @@ const samples: Samples = {
   time: ["2026-01-02T03:04:05Z"],
   options: ["", " --taken-back"],
   sharedStack: ["shared"],
+  importFlags: ["--talosconfig talosconfig"],
 };
 
 /** Values for the placeholders that the parser checks. */
@@ -39,7 +40,8 @@ const placeholders: Record<string, string> = {
 const needStackFile = ["upgrade", "import"];
 
 /** Their hints for these commands only appear if the cluster is in a stack file. */
-const withStackFile = /^cli\/(doctor\/|import\/|run\/upgrade\/upgrade\.ts)|^operations\/conditions\/conditions\.ts/;
+const withStackFile =
+  /^cli\/(doctor\/|import\/|init\/|run\/upgrade\/upgrade\.ts)|^operations\/conditions\/conditions\.ts/;
 
 /** Files that name a command in a generated text, or in the report of its failure. */
 const withoutHints = new RegExp(
