@@ -1,8 +1,11 @@
 /** Separates the problems of the clusters that a command reads or rescues from those of their neighbors. */
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { checkFile, sharedFile } from "../../config/check-file.ts";
+import type { ClusterConfig } from "../../config/cluster.ts";
 import { checkStackFiles, clusterStacksIn, type StackFiles, stackFileName } from "../../config/load.ts";
 import { ConfigError, describe, type Problem } from "../../config/problems.ts";
+import { sharedStack } from "../../stacks/names.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 import type { Site } from "../../stacks/plan/site.ts";
 import type { Folders } from "./folders.ts";
@@ -18,8 +21,7 @@ type CheckedFiles = ReturnType<typeof checkStackFiles> & {
 
 /**
  * Like `checkStackFiles`, but only the files of `stacks` and `shared` must be valid. Another cluster with an invalid file
- * has the settings that an earlier command has left on this machine. Without those it is left out, like a cluster that a
- * program defines.
+ * has the settings that are still known. Without any it is left out, like a cluster that a program defines.
  */
 export function checkOwnFiles(folders: Folders, stacks: readonly string[], purpose: Purpose): CheckedFiles {
   const checked = checkStackFiles(folders.project);
@@ -33,20 +35,53 @@ export function checkOwnFiles(folders: Folders, stacks: readonly string[], purpo
     // `after` and `netboot` are also reported if they name a cluster whose file cannot be read.
     return ownFiles.includes(file) && (problemsIn(file).includes(problem) || !neighbors.includes(String(value)));
   };
-  const usable = usableFiles(folders).clusters;
+  const copies = usableFiles(folders).clusters;
   const invalid = neighbors.filter((stack) => problemsIn(stackFileName(stack)).length > 0);
-  if (purpose === "rescue" && invalid.some((stack) => !usable[stack]) && stacks.some(dependsOnNeighbors(clusters)))
-    return { ...checked, ignored: [] };
-  for (const stack of invalid) {
-    if (usable[stack]) clusters[stack] = usable[stack];
-    else delete clusters[stack];
+  const versions = invalid.map((stack) => ({ stack, copy: copies[stack], validPart: clusters[stack] }));
+  const isNeeded = (neighbor: Versions) => stacks.some((stack) => needsFile(clusters[stack], neighbor));
+  if (purpose === "rescue" && versions.some(isNeeded)) return { ...checked, ignored: [] };
+  for (const neighbor of versions) {
+    // `shared` deletes the images that no cluster needs. It asks the state of a cluster that it has no settings of.
+    const isDeployingShared = purpose === "rescue" && stacks.includes(sharedStack);
+    const config = isDeployingShared ? undefined : settingsFor(purpose, neighbor);
+    if (config) clusters[neighbor.stack] = config;
+    else delete clusters[neighbor.stack];
   }
   return { ...checked, problems: problems.filter(isOwn), ignored: problems.filter((problem) => !isOwn(problem)) };
 }
 
+/** What is known of an invalid file. */
+interface Versions {
+  /** The version that an earlier command has left on this machine, which can be months old. */
+  copy?: ClusterConfig;
+  /** The file without its mistakes; undefined if it cannot be parsed. */
+  validPart?: ClusterConfig;
+}
+
+/** A rescue also deploys the pending edits of its cluster, so it compares them with what the neighbor's file says today. */
+function settingsFor(purpose: Purpose, neighbor: Versions): ClusterConfig | undefined {
+  return purpose === "read" || isCurrent(neighbor) ? neighbor.copy : (neighbor.validPart ?? neighbor.copy);
+}
+
+/** Returns whether the copy has the same machines and addresses as the file. */
+function isCurrent({ copy, validPart }: Versions): boolean {
+  const keys = [
+    "id",
+    "name",
+    "release",
+    "network",
+    "controlPlanes",
+    "workers",
+    "overrides",
+    "metal",
+    "downstream",
+  ] as const;
+  return Boolean(copy && validPart && keys.every((key) => isDeepStrictEqual(copy[key], validPart[key])));
+}
+
 /** Tinkerbell boots the machines of other stacks, and the templates of downstream clusters depend on those of the others. */
-function dependsOnNeighbors(clusters: StackFiles["clusters"]): (stack: string) => boolean {
-  return (stack) => Boolean(clusters[stack]?.downstream || clusters[stack]?.addons.tinkerbell);
+function needsFile(own: ClusterConfig | undefined, neighbor: Versions): boolean {
+  return own?.addons.tinkerbell ? !isCurrent(neighbor) : Boolean(own?.downstream && !neighbor.copy);
 }
 
 /** @throws ConfigError with the problems of `stacks` and `shared` */

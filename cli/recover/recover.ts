@@ -68,7 +68,7 @@ export async function recover(request: RecoverRequest, terminal: Terminal, confi
   const { files, ignored } = readOwnFiles(folders, deployed, "rescue");
   for (const warning of ignoredWarnings(ignored)) terminal.log(`warning: ${warning}`);
   const skipped = invalidFiles(folders, ignored);
-  if (request.rehearsal || isRehearsal()) beginRehearsal(request, files);
+  if (request.rehearsal || isRehearsal()) beginRehearsal(request);
   const identities = readIdentities(request.key && resolve(request.key));
   const source = { from: request.from ?? "latest", cwd: process.cwd(), identities };
   const session: Session = {

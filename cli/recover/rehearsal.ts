@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { aboutStack } from "../../config/hint-context.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";
-import type { StackFiles } from "../../config/load.ts";
+import { clusterStacksIn, type StackFiles } from "../../config/load.ts";
 import { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import type { Variables } from "../../machines/proxmox/credentials.ts";
 import { checkEndpoints } from "../../machines/proxmox/group-access.ts";
@@ -29,10 +29,10 @@ import type { ClusterRecovery } from "./outcome.ts";
 import type { RecoverRequest } from "./session.ts";
 
 /** @throws UsageError in a clone that is used for production */
-export function beginRehearsal(request: RecoverRequest, { clusters }: StackFiles): void {
+export function beginRehearsal(request: RecoverRequest): void {
   if (request.etcd !== undefined && request.etcd !== noSnapshot) throw new UsageError(noEtcdText);
-  const { root } = foldersOf(projectFolder(request), request.lab);
-  const used = Object.keys(clusters).find((name) => existsSync(join(root, name)));
+  const { project, root } = foldersOf(projectFolder(request), request.lab);
+  const used = clusterStacksIn(project).find((name) => existsSync(join(root, name)));
   if (used && !isRehearsalClone(request))
     throw new UsageError(`--rehearsal needs a new clone of the site, because this one is used for cluster ${used}`);
   enterRehearsal(request);

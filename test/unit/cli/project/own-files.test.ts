@@ -6,7 +6,9 @@ import { stringify } from "yaml";
 import { checkSelection } from "../../../../cli/cluster-state/stack-selection.ts";
 import { foldersOf } from "../../../../cli/project/folders.ts";
 import { checkOwnFiles, filesWith, type Purpose } from "../../../../cli/project/own-files.ts";
-import { sharedValue } from "../../../support/site.ts";
+import { beginRehearsal } from "../../../../cli/recover/rehearsal.ts";
+import { canKeepRelease } from "../../../../stacks/shared/images.ts";
+import { externalNetwork, sharedValue } from "../../../support/site.ts";
 
 describe("the stack files of a command that reads or rescues a cluster", () => {
   let folder: string;
@@ -71,14 +73,54 @@ describe("the stack files of a command that reads or rescues a cluster", () => {
     assert.deepEqual(Object.keys(selection?.plans ?? {}), ["x"]);
   });
 
-  it("must include a valid version of each neighbor to deploy a cluster that boots their machines", () => {
+  /** Leaves the copy of an earlier command. */
+  const writeCopy = (stack: string, cluster: object) => {
+    const { work } = foldersOf(folder, true);
+    mkdirSync(work, { recursive: true });
+    write(stack, cluster, work);
+  };
+
+  it("must include a current version of each neighbor to deploy a cluster that boots their machines", () => {
     write("x", { id: 50, addons: { tinkerbell: true } });
     write("y", typo);
-    const folders = foldersOf(folder, true);
-    assert.deepEqual(filesWith(checkOwnFiles(folders, ["x"], "rescue").problems), ["Pulumi.y.yaml"]);
-    mkdirSync(folders.work, { recursive: true });
-    write("y", { id: 53 }, folders.work);
-    const { problems, clusters } = checkOwnFiles(folders, ["x"], "rescue");
-    assert.deepEqual([problems, clusters.y?.id], [[], 53]);
+    const stops = () => filesWith(checkOwnFiles(foldersOf(folder, true), ["x"], "rescue").problems).join();
+    assert.equal(stops(), "Pulumi.y.yaml");
+    writeCopy("y", { id: 51 });
+    assert.equal(stops(), "");
+    writeCopy("y", { id: 53 });
+    assert.equal(stops(), "Pulumi.y.yaml");
+    write("y", "config: [");
+    assert.equal(stops(), "Pulumi.y.yaml");
+  });
+
+  it("do not let a neighbor's typo hide its addresses from a rescue", () => {
+    const elsewhere = { nodeSubnets: ["192.168.2.0/24"], gateways: ["192.168.2.1"], vip: "192.168.2.10" };
+    const loadBalancerRanges = ["10.9.0.0/24"];
+    write("x", { id: 50, network: { ...externalNetwork, loadBalancerRanges } });
+    write("y", { ...typo, network: { ...externalNetwork, ...elsewhere } });
+    assert.equal(verdict("rescue"), "ignores: y");
+    write("y", { ...typo, network: { ...externalNetwork, ...elsewhere, loadBalancerRanges } });
+    assert.equal(verdict("rescue"), "stops: x,y");
+    writeCopy("y", { id: 51, network: { ...externalNetwork, ...elsewhere } });
+    assert.deepEqual([verdict("read"), verdict("rescue")], ["ignores: y", "stops: x,y"]);
+  });
+
+  it("do not let shared delete the boot image of a neighbor whose old copy waits for no release", () => {
+    write("x", { id: 50 });
+    write("y", { ...typo, after: "x" });
+    writeCopy("y", { id: 51 });
+    const { problems, clusters } = checkOwnFiles(foldersOf(folder, true), ["shared"], "rescue");
+    assert.deepEqual([problems, canKeepRelease(clusters.y)], [[], true]);
+  });
+
+  it("do not let a rehearsal start in the clone of a neighbor with an invalid file", () => {
+    write("x", { id: 50 });
+    write("y", "config: [");
+    mkdirSync(join(foldersOf(folder, true).root, "y"), { recursive: true });
+    const request = { folder, lab: true, json: false, clusters: ["x"] };
+    assert.throws(
+      () => beginRehearsal(request),
+      /needs a new clone of the site, because this one is used for cluster y/,
+    );
   });
 });
