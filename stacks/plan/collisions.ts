@@ -19,7 +19,7 @@ import { nodesWithVms } from "./guards/proxmox/vm-id-conflicts.ts";
 import { reservedIdProblems } from "./identifier-collisions.ts";
 import { nameProblems } from "./name-collisions.ts";
 import { asnRanges } from "./network/bgp.ts";
-import { internalRanges } from "./network/internal-ranges.ts";
+import { internalRanges, unroutingHint } from "./network/internal-ranges.ts";
 import { rangesOf, type Side, type Site, sidesOf } from "./site.ts";
 import { addressesIn } from "./used-addresses.ts";
 import { vnetCollisions } from "./vnet-collisions.ts";
@@ -156,8 +156,14 @@ function rangeProblems(own: Side, other: Side, { shared, newStack }: Site): Prob
     const isExempt = hasOtherCni(side.config) && side.stack !== newStack;
     return isExempt ? ranges.filter(({ isInternal }) => !isInternal) : ranges;
   };
+  const hintFor = (...ranges: { key?: string; isInternal: boolean }[]): Pick<Problem, "hint"> => {
+    if (!ranges.every(({ key }) => key === "podSubnets" || key === "serviceSubnets")) return {};
+    const routing = [own, other].filter((_, index) => !ranges[index]?.isInternal);
+    const edits = routing.map(({ stack, config }) => unroutingHint(stack, config, shared));
+    return edits.every(Boolean) ? { hint: `or keep them inside each cluster: ${edits.join(", and ")}` } : {};
+  };
   const theirs = comparedIn(other);
-  const problems = comparedIn(own).flatMap(({ path, what, range, isInternal }) =>
+  const problems = comparedIn(own).flatMap(({ path, key, what, range, isInternal }) =>
     theirs
       .filter((candidate) => overlap(range, candidate.range) && !(isInternal && candidate.isInternal))
       .map((candidate) => ({
@@ -165,6 +171,7 @@ function rangeProblems(own: Side, other: Side, { shared, newStack }: Site): Prob
         value: range.cidr,
         message: `${what} overlap ${candidate.what} ${candidate.range.cidr} of stack ${other.stack}`,
         allowed: "ranges that no other stack uses",
+        ...hintFor({ key, isInternal }, candidate),
       })),
   );
   return uniqueByPath(problems);
