@@ -96,5 +96,7 @@ export function downstreamRollout(management: RolloutSource | undefined, cluster
 /** Quotes a setting of `rollout` for a hint, with its path for the cluster that the hint is about. */
 export function rolloutSetting(setting: string): string {
   const [, cluster] = hintedStack().split("/");
-  return `\`${cluster ? `downstream.clusters.${cluster}.` : ""}rollout.${setting}\``;
+  const path = `${cluster ? `downstream.clusters.${cluster}.` : ""}rollout`;
+  // A stack file refuses a line with a dotted key.
+  return setting.includes(": ") ? `\`${setting}\` under \`${path}\`` : `\`${path}.${setting}\``;
 }

@@ -82,6 +82,11 @@ export function describeAnswer(answer: Answer): string {
   return `set ${edits.join(", and ")}${shared}${answer.note ? ` (${answer.note})` : ""}`;
 }
 
+/** Returns one setting as part of a sentence: "`b: true` under `a`". A stack file refuses the form `a.b: true`. */
+export function describeSetting(path: string, value: unknown): string {
+  return describeAnswer({ set: { [path]: value } }).replace(/^set /, "");
+}
+
 /** Returns the edit that adds keys to `acceptRisks`, as part of a sentence. */
 export function describeAcceptance(...keys: string[]): string {
   return describeAnswer({ set: Object.fromEntries(keys.map((key) => [`acceptRisks.${key}`, true])) });

@@ -3,6 +3,7 @@ import { unknownName } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { objectName } from "../../config/values.ts";
 import { listAt } from "../../machines/config/patches/stack-patches.ts";
+import { describeSetting } from "../../model/answers.ts";
 import { acceptsPods, nodesForPods } from "../../model/scheduling.ts";
 import { cephShortage } from "../../operations/addons/ceph-start.ts";
 import type { CephCluster } from "../../operations/clients/custom-objects.ts";
@@ -220,7 +221,7 @@ function unusedDiskWarnings(facts: ClusterFacts, { disks, onControlPlanes }: Set
   const unused = namedNodes(facts, disks).flatMap((node) => (isReserved(facts, node) ? node.name : []));
   if (onControlPlanes || unused.length === 0) return [];
   return [
-    `by default, Ceph does not start on ${unused.join(", ")}, because the control plane nodes only run system pods; to use their disks, set \`settings.onControlPlanes: true\``,
+    `by default, Ceph does not start on ${unused.join(", ")}, because the control plane nodes only run system pods; to use their disks, set ${describeSetting("settings.onControlPlanes", true)}`,
   ];
 }
 

@@ -1,4 +1,5 @@
 import { either, suggestion } from "../../config/suggest.ts";
+import { describeSetting } from "../../model/answers.ts";
 import type { Addon, ClusterFacts, Need, Problem } from "../addon.ts";
 import type { Selected } from "./addon-selection.ts";
 import { type Choices, editsFor } from "./enable-edits.ts";
@@ -204,7 +205,7 @@ function conflictingProviders(providers: ReadonlyMap<string, string[]>, selected
       hint:
         capability === "default-storage-class"
           ? "in the settings of one of them, make its classes non-default"
-          : `disable one of them: addons.${names.includes("cilium") && capability === "cni" ? "cilium" : names.at(-1)}: false`,
+          : `disable one of them: set ${describeSetting(`addons.${names.includes("cilium") && capability === "cni" ? "cilium" : names.at(-1)}`, false)}`,
     }));
 }
 

@@ -1,7 +1,9 @@
 /** Finds labels that were meant to select an add-on, but do not. */
+
 import { distance } from "fastest-levenshtein";
 import type { ClusterConfig } from "../../config/cluster.ts";
 import { type Problem, pathOf } from "../../config/problems.ts";
+import { describeSetting } from "../../model/answers.ts";
 import type { Addon } from "../addon.ts";
 
 /**
@@ -24,7 +26,7 @@ export function labelTypos(
     );
     if (!addon) return [];
     const selector = Object.entries(addon.selectedBy?.[0] ?? {}).map(([name, wanted]) => `${name}: "${wanted}"`);
-    const instead = selector.length > 0 ? selector.join(" and ") : `addons.${addon.name}: true`;
+    const instead = selector.length > 0 ? selector.join(" and ") : describeSetting(`addons.${addon.name}`, true);
     const hint = `write ${instead}; to keep the label without the add-on, set addons.${addon.name} to false`;
     return [{ path: pathOf(["labels", key]), value, message: `does not select the add-on ${addon.name}`, hint }];
   });

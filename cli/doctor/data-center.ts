@@ -1,5 +1,7 @@
 /** Runs the checks that need the API of Proxmox VE. None of them changes anything. */
+
 import { needsRealCluster } from "../../config/command-name.ts";
+import { describeSetting } from "../../model/answers.ts";
 import { messageOf } from "../../model/message.ts";
 import { hasStatus } from "../../model/request-error.ts";
 import type { Guest } from "../../stacks/plan/guards/proxmox/vm-id-conflicts.ts";
@@ -26,11 +28,11 @@ const checkToken = (): string =>
 const hints: [pattern: RegExp, fix: string, step?: Step][] = [
   [
     /altnames|hostname/i,
-    "use a name from the host's certificate in the endpoint, or set proxmox.insecure: true in Pulumi.shared.yaml",
+    `use a name from the host's certificate in the endpoint, or set ${describeSetting("proxmox.insecure", true)} in Pulumi.shared.yaml`,
   ],
   [
     /certificate/,
-    "add /etc/pve/pve-root-ca.pem of a host to proxmox-ca.pem in this folder (not on macOS) or to the trusted certificates of this machine, or set proxmox.insecure: true in Pulumi.shared.yaml",
+    `add /etc/pve/pve-root-ca.pem of a host to proxmox-ca.pem in this folder (not on macOS) or to the trusted certificates of this machine, or set ${describeSetting("proxmox.insecure", true)} in Pulumi.shared.yaml`,
     "machine",
   ],
 ];

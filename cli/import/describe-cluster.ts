@@ -8,6 +8,7 @@ import { dnsService } from "../../machines/config/checks/components.ts";
 import { foldedPatch } from "../../machines/config/forms/fold.ts";
 import { type Plain, settingAt } from "../../machines/config/patches/stack-patches.ts";
 import { rangeOf } from "../../machines/nodes/node-members.ts";
+import { describeSetting } from "../../model/answers.ts";
 import { isSame } from "../../operations/import/differences.ts";
 import { describeImage, imageProblems, imageWarnings, releaseProblem } from "./describe-images.ts";
 import { describeNetwork, type Network, needsOwnLinks } from "./describe-network.ts";
@@ -96,7 +97,7 @@ export function describeKeys(
   warnings.push(...nodes.flatMap((node) => [...nodeWarnings(node), ...imageWarnings(node)]));
   if (!machine.scheduleOnControlPlanes && numbers.worker === 0) {
     warnings.push(
-      "no node accepts ordinary pods; before you enable add-ons, set machine.scheduleOnControlPlanes: true",
+      `no node accepts ordinary pods; before you enable add-ons, set ${describeSetting("machine.scheduleOnControlPlanes", true)}`,
     );
   }
   const endpoint = String(settingAt(first.main, "cluster.controlPlane.endpoint"));

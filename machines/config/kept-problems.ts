@@ -1,7 +1,9 @@
 /** Problems of `kept`. Its patches can set what Orrery manages on other nodes, but not what identifies the cluster. */
+
 import type { ClusterConfig } from "../../config/index.ts";
 import { joinPath, type Problem, pathOf, problemIf } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
+import { describeSetting } from "../../model/answers.ts";
 import { foldedPatch } from "./forms/fold.ts";
 import { isDeletion, keptPatches, settingAt } from "./patches/stack-patches.ts";
 import { clusterSecrets } from "./reserved-settings.ts";
@@ -28,7 +30,7 @@ export function keptProblems(config: ClusterConfig, names: readonly string[]): P
     ...problemIf(kept.length > 0 && (!config.provided.includes("cni") || config.network.mode !== "external"), {
       path: "kept",
       message: "leaves out settings that Orrery's Cilium and networks need",
-      hint: "remove it, or set provided: [cni] and network.mode: external",
+      hint: `remove it, or set \`provided: [cni]\`, and ${describeSetting("network.mode", "external")}`,
     }),
     ...kept.flatMap((name) =>
       problemIf(!names.includes(name), {

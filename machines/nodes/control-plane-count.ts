@@ -1,6 +1,8 @@
 /** etcd needs a majority of its members, so an even number of them has no benefit. */
+
 import type { ClusterConfig } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
+import { describeSetting } from "../../model/answers.ts";
 import type { NodePlan } from "../../model/facts.ts";
 
 type Nodes = readonly Pick<NodePlan, "role">[];
@@ -14,7 +16,7 @@ export function quorumProblems(nodes: Nodes, { controlPlanes }: ClusterConfig): 
   return problemIf(count % 2 === 0 && !controlPlanes.allowEvenCount, {
     ...problem,
     message: drawbackOf(count),
-    hint: `if the cluster already has ${count}, set \`${setting}: true\``,
+    hint: `if the cluster already has ${count}, set ${describeSetting(setting, true)}`,
   });
 }
 

@@ -1,6 +1,7 @@
 /** A kubeconfig and a talosconfig with a person's name, a role and a lifetime. */
 
 import { requireWithin } from "../../machines/wait.ts";
+import { describeSetting } from "../../model/answers.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { messageOf } from "../../model/message.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
@@ -79,7 +80,7 @@ function tryOnNodes(cluster: RunningCluster, role: Role, log: Issuer["log"]): Pr
       throw new Error(`no node accepts the new credentials: ${failures[0]}`);
     if (unrestricted.length > 0) {
       throw new Error(
-        `every talosconfig is an administrator on ${unrestricted.sort().join(", ")}; set machine.features.rbac: true in a patch, and deploy the cluster first`,
+        `every talosconfig is an administrator on ${unrestricted.sort().join(", ")}; set ${describeSetting("machine.features.rbac", true)} in a patch, and deploy the cluster first`,
       );
     }
     for (const failure of failures) log(`warning: the role was not checked on one node: ${failure}`);

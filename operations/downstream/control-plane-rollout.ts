@@ -8,6 +8,7 @@
  */
 
 import { requireWithin, tryUntil } from "../../machines/wait.ts";
+import { describeSetting } from "../../model/answers.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
@@ -131,9 +132,13 @@ class Rollout {
     const reason = "this computer cannot reach port 50000 on the control plane nodes";
     const unchecked = "without a snapshot and without the health gate";
     if (waitsForUp(this.wanted))
-      throw new Error(`${reason} (with \`downstream.controlPlaneUpdates: provider\`, it replaces them ${unchecked})`);
+      throw new Error(
+        `${reason} (with ${describeSetting("downstream.controlPlaneUpdates", "provider")}, it replaces them ${unchecked})`,
+      );
     if (this.options.requireReady && !isOptional)
-      throw new Error(`${reason} (with \`rollout.requireReady: false\`, their provider replaces them ${unchecked})`);
+      throw new Error(
+        `${reason} (with ${describeSetting("rollout.requireReady", false)}, their provider replaces them ${unchecked})`,
+      );
     this.options.log(`warning: ${reason} of ${this.cluster}, so their provider replaces them ${unchecked}`);
     return true;
   }

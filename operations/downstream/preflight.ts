@@ -9,6 +9,7 @@
 import { type Rollout, rolloutSetting } from "../../config/rollout.ts";
 import type { Client } from "../../machines/proxmox/group-access.ts";
 import { readInventory } from "../../machines/proxmox/vms/vm-inventory.ts";
+import { describeSetting } from "../../model/answers.ts";
 import type { WarningLog } from "../../model/effects.ts";
 import { textsOf } from "../../model/findings.ts";
 import { decided } from "../../model/guards.ts";
@@ -126,13 +127,13 @@ async function waitProblem(
     const failed = machines.filter((each) => each.node && !each.ready && !each.deleting && !each.controlPlane);
     if (failed.length > 0)
       preflight.log(
-        `cluster ${cluster}: \`up\` can wait up to an hour for ${failed.map(({ name }) => name).join(", ")} to become ready; start the VMs, or set \`downstream.wait: false\``,
+        `cluster ${cluster}: \`up\` can wait up to an hour for ${failed.map(({ name }) => name).join(", ")} to become ready; start the VMs, or set ${describeSetting("downstream.wait", false)}`,
       );
     return undefined;
   }
   const seen = await observe(() => view.budgets(cluster));
   if (seen.isKnown) return undefined;
-  return `\`up\` would wait for the cluster ${cluster}, which has no ready control plane (${seen.reason}); start its VMs and their hosts, or set \`downstream.wait: false\``;
+  return `\`up\` would wait for the cluster ${cluster}, which has no ready control plane (${seen.reason}); start its VMs and their hosts, or set ${describeSetting("downstream.wait", false)}`;
 }
 
 /**

@@ -4,11 +4,13 @@
  * memory, and returns to the previous one after a timeout, unless it gets another one.
  * Source: github.com/siderolabs/talos, v1.13.9 and v1.14.1: v1alpha1_server.go (`ApplyConfiguration`).
  */
+
 import { settingsPlace, stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import { settingAt } from "../../machines/config/patches/stack-patches.ts";
 import { LastingError, pause, tryUntil } from "../../machines/wait.ts";
+import { describeSetting } from "../../model/answers.ts";
 import { messageOf } from "../../model/message.ts";
 import { offlineHint } from "../../model/offline.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
@@ -31,8 +33,6 @@ const seconds = { settle: 5, probes: 20, repair: 100, trial: 120 };
 
 /** First line of a trial configuration. Talos keeps comments, so this shows whether a trial is still active. */
 const mark = "# Orrery is trying these network settings. The node has not stored them.\n";
-
-const override = "`rollout.requireReady: false`";
 
 interface Probe {
   server: string;
@@ -74,7 +74,7 @@ export class UplinkTrial {
     if (lost.length + unrestored.length === 0) return;
     throw new LastingError(
       `the trial of the new ${keys} has failed: ${[...lost, describeUndo(unrestored)].join("; ")}; ` +
-        `correct the change in ${settingsPlace()}, then run \`up\` again; if the loss is intended, set ${override}`,
+        `correct the change in ${settingsPlace()}, then run \`up\` again; if the loss is intended, set ${describeSetting("rollout.requireReady", false)}`,
     );
   }
 

@@ -1,6 +1,7 @@
 /** Decides whether the copies of data fit a set of nodes: the planned ones, or those that run. Pure functions. */
 
 import { isDeepStrictEqual } from "node:util";
+import { describeSetting } from "../../model/answers.ts";
 import { type Finding, refusals, warnings } from "../../model/findings.ts";
 import { controlPlaneTaint } from "../../model/scheduling.ts";
 import { truncateList } from "../../model/truncate-list.ts";
@@ -190,7 +191,9 @@ function harmWithout(
 function taintHint(closed: readonly FitNode[], tolerations: readonly Toleration[]): string {
   const keys = new Set(closed.flatMap(({ taints }) => untolerated(taints, tolerations)));
   const hintOf = (key: string): string =>
-    key === controlPlaneTaint ? "set `machine.scheduleOnControlPlanes: true`" : `remove or tolerate the taint ${key}`;
+    key === controlPlaneTaint
+      ? `set ${describeSetting("machine.scheduleOnControlPlanes", true)}`
+      : `remove or tolerate the taint ${key}`;
   return [...keys].map(hintOf).join(", and ");
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { rolloutSetting } from "../../config/rollout.ts";
+import { describeSetting } from "../../model/answers.ts";
 import type { Finding } from "../../model/findings.ts";
 import { controlPlaneTaint } from "../../model/scheduling.ts";
 import { canUse, describePlace, type LabeledNode, type RestrictedVolume } from "../observed/storage/volume-affinity.ts";
@@ -73,7 +74,7 @@ function findingOf(volume: RestrictedVolume, change: NodeChange) {
   const isClosed = is === rank.controlPlane && after.some(({ name }) => lost.includes(name));
   const left = is === rank.none ? "no node" : "only nodes with taints";
   const start = `${left} could use the volumes of`;
-  const ways = `they require a node ${place}, such as ${lost.sort().join(", ")}, so ${isClosed ? "set `machine.scheduleOnControlPlanes: true`" : "keep one there"} or add another`;
+  const ways = `they require a node ${place}, such as ${lost.sort().join(", ")}, so ${isClosed ? `set ${describeSetting("machine.scheduleOnControlPlanes", true)}` : "keep one there"} or add another`;
   const isAccepted =
     is === rank.tainted || (isClosed && isReserved) || trusted.some((each) => [driver, "*"].includes(each));
   if (isAccepted) return finding(start, `${ways}: ${strandedGuide}`);

@@ -1,5 +1,7 @@
 /** Upgrades broken nodes first, so that another patch version can repair what the running version has broken. */
+
 import { minorOf } from "../../config/compatibility.ts";
+import { describeSetting } from "../../model/answers.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
 import { withRunningKubernetes } from "../observed/configured-versions.ts";
@@ -22,7 +24,7 @@ export function requireSameMinor(found: Survey, withoutApi: GateNode[]): void {
   if (!due || repairsIn(found, withoutApi).length > 0) return;
   throw new Error(
     `the API server on ${due.node.name} is down; repair it with the previous release first, ` +
-      "or set `rollout.requireReady: false` if this upgrade repairs it",
+      `or set ${describeSetting("rollout.requireReady", false)} if this upgrade repairs it`,
   );
 }
 

@@ -6,6 +6,7 @@
 
 import { settingsPlace } from "../../config/command-name.ts";
 import { tryUntil } from "../../machines/wait.ts";
+import { describeSetting } from "../../model/answers.ts";
 import type { PlannedUpgrade } from "../../model/effects.ts";
 import type { UpgradeTimes } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
@@ -133,7 +134,7 @@ export class Upgrade extends Operation<UpgradeOptions> {
     const problems = await tryUntil(reporting("waiting for the canaries", progress, poll), healthTimeoutSeconds);
     if (problems.length === 0) return;
     throw new Error(
-      `${problems.join("; ")}; set the previous release, or \`rollout.requireReady: false\` if this change repairs it`,
+      `${problems.join("; ")}; set the previous release, or ${describeSetting("rollout.requireReady", false)} if this change repairs it`,
     );
   }
 
@@ -211,7 +212,7 @@ function requireKnownWrites({ unknownWrites, waves }: Survey): void {
   if (unknownWrites === undefined || waves.length > 0) return;
   throw new Error(
     `cannot check whether a node starts another system at its next reboot: ${unknownWrites}; ` +
-      "set `rollout.requireReady: false` if this change repairs Kubernetes",
+      `set ${describeSetting("rollout.requireReady", false)} if this change repairs Kubernetes`,
   );
 }
 

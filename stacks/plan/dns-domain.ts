@@ -1,7 +1,9 @@
 /** DNS domain of services and pods, which a patch can set. Pure functions. */
+
 import { type ClusterConfig, type Problem, problemIf } from "../../config/index.ts";
 import { dnsName } from "../../config/values.ts";
 import { isDeletion, settingAt, stackPatches } from "../../machines/config/patches/stack-patches.ts";
+import { describeSetting } from "../../model/answers.ts";
 import { type Deployed, defaultDnsDomain, type NodePlan } from "../../model/facts.ts";
 
 interface Setting {
@@ -37,7 +39,7 @@ export function planDnsDomain(
       value,
       message:
         "the DNS domain cannot change while the cluster is deployed, because running pods and certificates use it",
-      allowed: `cluster.network.dnsDomain: ${running}`,
+      allowed: describeSetting("cluster.network.dnsDomain", running),
     }),
     ...problemIf(`.${config.domain}`.endsWith(`.${dnsDomain}`), {
       path: "domain",

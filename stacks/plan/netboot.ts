@@ -1,4 +1,5 @@
 /** Plans the bare-metal machines that Tinkerbell boots: those of the cluster itself, and those of other stacks. Pure functions. */
+
 import type { AddonPlan } from "../../catalogue/addon.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { hardwareOf, type NetbootMachine } from "../../catalogue/addons/tinkerbell/hardware.ts";
@@ -10,6 +11,7 @@ import { netbootServers } from "../../config/netboot.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { resolverOf } from "../../machines/config/network/node-network.ts";
 import { subnetOf } from "../../model/addressing.ts";
+import { describeSetting } from "../../model/answers.ts";
 import type { ClusterFacts, NodePlan } from "../../model/facts.ts";
 import { canonicalAddress, familyOf, parseRange } from "../../model/ranges.ts";
 import { nodesForPods, podsOnControlPlanes } from "../../model/scheduling.ts";
@@ -127,7 +129,7 @@ function ownRefusals({ facts }: Cluster, node: NodePlan): Refusal[] {
     ...refusalIf(
       nodesForPods({ nodes: first, podsOnControlPlanes: true }) === 0,
       "leaves no node for Tinkerbell, because all nodes that accept pods wait for it",
-      "set machine.scheduleOnControlPlanes: true, or boot one worker from its image",
+      `set ${describeSetting("machine.scheduleOnControlPlanes", true)}, or boot one worker from its image`,
     ),
   ];
 }

@@ -2,6 +2,7 @@ import { plainVersion } from "../../../config/addons.ts";
 import { cli } from "../../../config/command-name.ts";
 import { compareVersions, minorNumber, minorOf } from "../../../config/compatibility.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
+import { describeSetting } from "../../../model/answers.ts";
 import { releasedRule, releasedVersions } from "../../../model/defaults/defaults.ts";
 import { applyRule, type VersionRule, versionsInRule } from "../../../model/defaults/version-rule.ts";
 import type { BreakingVersions, ClusterFacts, Platform } from "../../addon.ts";
@@ -53,7 +54,7 @@ export function hasGatewayApi(facts: ClusterFacts, version: string): boolean {
 
 export function newestGatewayApiHint({ release, releaseName, charts }: ClusterFacts): string {
   const cilium = minorNumber(release.cilium) < 20 ? "Cilium 1.20 and " : "";
-  if (charts?.["gateway-api"]) return `set ${cilium}addons.gateway-api.chart.version: 1.6.1`;
+  if (charts?.["gateway-api"]) return `set ${cilium}${describeSetting("addons.gateway-api.chart.version", "1.6.1")}`;
   return `set ${cilium}gatewayApi: 1.6.1 in the release ${releaseName}`;
 }
 

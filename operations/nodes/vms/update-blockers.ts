@@ -2,6 +2,7 @@
  * Checks a VM in Proxmox VE before it is updated. The update would remove disks and devices that someone else has
  * added, and a lock, its protection, a snapshot or a leftover volume can make it fail halfway.
  */
+
 import { cliWithoutStack, needsRealCluster, orrery, settingsPlace } from "../../../config/command-name.ts";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import { freeingHint, isDriveOf, volumesOn } from "../../../machines/proxmox/leftover-volumes.ts";
@@ -20,6 +21,7 @@ import {
   movedVolumes,
   storagesOf,
 } from "../../../machines/proxmox/vms/vm-volumes.ts";
+import { describeSetting } from "../../../model/answers.ts";
 import { observe } from "../../observed/observation.ts";
 import { foreignCards } from "../../observed/vm-devices.ts";
 import {
@@ -130,7 +132,7 @@ async function liveMigrationProblem(api: Api, vm: VmAddress, { old, next }: VmUp
   const target = String(next.nodeName);
   const preconditions = await new VmControl(api).preconditions(vm);
   const because = (cause: string, remedy: string): string =>
-    `its VM cannot migrate to ${target}, because ${cause}; to leave it there, set \`overrides.${next.name}.host: ${vm.host}\`, or ${remedy}`;
+    `its VM cannot migrate to ${target}, because ${cause}; to leave it there, set ${describeSetting(`overrides.${next.name}.host`, vm.host)}, or ${remedy}`;
   const devices = preconditions.local_resources?.join(", ");
   if (devices) return because(`it uses ${devices} of ${vm.host}`, `remove ${devices} in Proxmox VE`);
   const ofTarget = preconditions.not_allowed_nodes?.[target] ?? {};

@@ -1,6 +1,7 @@
 /** Warns of changes that Kubernetes accepts, but that stop an application. */
 
 import { entryOf } from "../../../catalogue/versions/upgrade-rules.ts";
+import { describeSetting } from "../../../model/answers.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { titleOf } from "../../../operations/charts/manifest.ts";
@@ -32,7 +33,7 @@ export async function podWarnings(
   const warnings = answers.value.forbidden.map(({ workload, reason }) => {
     const level = reason.includes('"restricted:') ? "baseline" : "privileged";
     const isOwn = hasSetting && workload.metadata.namespace === namespace;
-    const hint = `correct the values of ${name}${isOwn ? `, or set \`${path}.podSecurity: ${level}\`` : ""}`;
+    const hint = `correct the values of ${name}${isOwn ? `, or set ${describeSetting(`${path}.podSecurity`, level)}` : ""}`;
     return `${titleOf(workload)} will get no new pods, because they violate ${mask(reason)}; ${hint}`;
   });
   return { warnings, unchecked: answers.value.unchecked };

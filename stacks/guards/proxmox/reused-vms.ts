@@ -2,6 +2,7 @@
  * Decides what a run does about VMs that are no longer at their ID. The program refuses a state that still acts on
  * another guest's ID, and `orrery` corrects that state first. Pure functions.
  */
+
 import { correctionHint, needsRealCluster, orrery, qm, stackFileCommand } from "../../../config/command-name.ts";
 import type { ConfiguredGuest } from "../../../machines/proxmox/vms/guest-configs.ts";
 import { isSameVm } from "../../../machines/proxmox/vms/vm-inventory.ts";
@@ -11,6 +12,7 @@ import {
   foreignGuestIn,
   type IdentifiedVms,
 } from "../../../machines/proxmox/vms/vm-ownership.ts";
+import { describeSetting } from "../../../model/answers.ts";
 import { removalSteps } from "../../../model/removal-hints.ts";
 import type { OwnedVm } from "../../../operations/observed/owned-vms.ts";
 import type { StackClaim, WantedVm } from "../../../operations/observed/vm-claims.ts";
@@ -120,8 +122,8 @@ function poolStep({ pool }: WantedVm, guest: ConfiguredGuest): string {
 }
 
 function overridesFor({ host }: StackClaim, { key }: WantedVm, guest: ConfiguredGuest): string {
-  const id = `\`overrides.${key}.vmId: ${guest.vmId}\``;
-  return guest.host === host ? id : `${id} and \`overrides.${key}.host: ${guest.host}\``;
+  const id = describeSetting(`overrides.${key}.vmId`, guest.vmId);
+  return guest.host === host ? id : `\`host: ${guest.host}\` and ${id}`;
 }
 
 /** Talos selects its NIC by the MAC address, and derives the key for `diskEncryption: nodeID` from the UUID. */

@@ -3,6 +3,7 @@
 import { orrery } from "../../../config/command-name.ts";
 import type { SharedConfig } from "../../../config/index.ts";
 import { overrideKey } from "../../../machines/nodes/node-settings.ts";
+import { describeSetting } from "../../../model/answers.ts";
 import type { Warning } from "../../../model/effects.ts";
 import type { NodePlan } from "../../../model/facts.ts";
 import { type Finding, refusals, warnings } from "../../../model/findings.ts";
@@ -61,7 +62,7 @@ export function undeletableVmFindings(
     .map(
       ({ name, host }) =>
         `cannot delete the VM of ${name}, because host ${host} is offline; to remove the node now and its VM later, ` +
-        `set \`proxmox.hosts.${host}.offline: true\` in orrery:shared; if the host is lost, see docs/lost-nodes.md#a-host-is-lost`,
+        `set ${describeSetting(`proxmox.hosts.${host}.offline`, true)} in orrery:shared; if the host is lost, see docs/lost-nodes.md#a-host-is-lost`,
     );
   const notes = waiting.map(
     ({ name, vmId, host }) =>

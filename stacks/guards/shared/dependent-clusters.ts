@@ -7,6 +7,7 @@ import type { ClusterConfig, SharedConfig, StackFiles } from "../../../config/in
 import type { Client } from "../../../machines/proxmox/group-access.ts";
 import { blindSpot, mediaIn, readReferences } from "../../../machines/proxmox/guest-references.ts";
 import { filesInDrivesOf } from "../../../machines/proxmox/vms/vm-drive.ts";
+import { describeSetting } from "../../../model/answers.ts";
 import { type Finding, refusals } from "../../../model/findings.ts";
 import { messageOf } from "../../../model/message.ts";
 import { types } from "../../../model/resource-types.ts";
@@ -93,7 +94,7 @@ export async function checkLostResources(
     const commands = users.map(({ stack }) => deployCommand(stack)).join(", ");
     const hint =
       what === "network" && isRenamed
-        ? `restore \`sdn.zone: ${zone.id}\``
+        ? `restore ${describeSetting("sdn.zone", zone.id)}`
         : `deploy their clusters first, which moves them: ${commands}`;
     return refusals(`VMs on ${[...new Set(removed)].join(", ")} would lose their ${what} (${names}); ${hint}`);
   }

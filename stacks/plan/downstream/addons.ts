@@ -140,7 +140,9 @@ export function addonPaths({ clusters, addons: common }: DownstreamConfig, entri
         };
         // Add-ons, including those of users, name settings by their paths in `orrery:cluster`.
         const move = (text: string) =>
-          text.replace(/\baddons\.([a-z0-9-]+)/g, (_, name: string) => `${prefixIn(name)}.${name}`);
+          text
+            .replace(/\baddons\.([a-z0-9-]+)/g, (_, name: string) => `${prefixIn(name)}.${name}`)
+            .replace(/(?<=`([a-z0-9-]+): \w+` under `)addons(?=`)/g, (_, name: string) => prefixIn(name));
         const text = hint === undefined ? undefined : move(hint);
         const other = /^(labels|backup)\b/.test(path) ? `${pathOf(["downstream", "clusters", cluster])}.${path}` : path;
         return {

@@ -1,9 +1,11 @@
 /** Checks the control planes and the pools of a downstream cluster. Pure functions. */
+
 import { type DownstreamConfig, pathOf, type SharedConfig, unknownName } from "../../../config/index.ts";
 import { type Problem, problemIf, uniqueByPath } from "../../../config/problems.ts";
 import { repeatedTaints, restrictedLabels } from "../../../machines/nodes/node-labels.ts";
 import { managementIdOf, vmIdRange } from "../../../machines/proxmox/cluster-api.ts";
 import { machineHosts } from "../../../machines/proxmox/cluster-api-hosts.ts";
+import { describeSetting } from "../../../model/answers.ts";
 import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { groupsOf, inUse, type MachineGroup, mostMachines, poolsOf } from "../../../model/machine-groups.ts";
 import { parseRange } from "../../../model/ranges.ts";
@@ -166,6 +168,6 @@ function hostWarnings(cluster: DownstreamCluster, shared: SharedConfig): string[
     cluster.config.infrastructure === "proxmox" && machineHosts(cluster.downstream, shared).isLocal(storage);
   if (!isLocal || replicas === 1 || settings.hosts?.length === 1) return [];
   return [
-    `cluster ${cluster.name}: all control plane nodes run on ${hosts[0]}, because Cluster API needs shared storage to spread them; use a cluster with its own stack, or accept it with controlPlanes.hosts: [${hosts[0]}]`,
+    `cluster ${cluster.name}: all control plane nodes run on ${hosts[0]}, because Cluster API needs shared storage to spread them; use a cluster with its own stack, or accept it with ${describeSetting("controlPlanes.hosts", hosts.slice(0, 1))}`,
   ];
 }

@@ -3,6 +3,7 @@
 import { type MetalNode, type Problem, problemIf, type Release } from "../../../config/index.ts";
 import { stackPatches } from "../../../machines/config/patches/stack-patches.ts";
 import { usesTpm } from "../../../machines/nodes/node-provisions.ts";
+import { describeSetting } from "../../../model/answers.ts";
 import type { NodePlan } from "../../../model/facts.ts";
 import type { NodeImage } from "../../../model/node-image.ts";
 import type { ImageContext } from "./extensions.ts";
@@ -60,12 +61,14 @@ function tpmProblems({ facts, config }: ImageContext, node: NodePlan): Problem[]
   if (path === undefined) return [];
   if (!isSet && node.vm && !node.vm.isImported) {
     const message = `encrypts a volume with a TPM, which ${node.name} does not have`;
-    return [{ path, message, hint: "set machine.diskEncryption: tpm, which adds one to each VM" }];
+    return [
+      { path, message, hint: `set ${describeSetting("machine.diskEncryption", "tpm")}, which adds one to each VM` },
+    ];
   }
   const own = machineOf(config, node);
   const place = own
-    ? `${own.path}.secureBoot: true`
-    : `releases.${facts.releaseName}.image: { source: factory, secureBoot: true } in Pulumi.shared.yaml`;
+    ? describeSetting(`${own.path}.secureBoot`, true)
+    : `${describeSetting(`releases.${facts.releaseName}.image`, { source: "factory", secureBoot: true })} in Pulumi.shared.yaml`;
   return problemIf(!variantOf(facts.release, own?.machine).secureBoot, {
     path,
     message: `keys in a TPM need an image for Secure Boot, and ${node.name} would not start without one`,

@@ -2,7 +2,9 @@
  * Plans the changes of the data center's firewall. The program's own entries have a comment that starts with `orrery:`,
  * and the options that it has found are in the comment of an empty IP set. Both survive a lost state.
  */
+
 import type { Change, ChangePlan } from "../../../components/network/api-resources.ts";
+import { describeSetting } from "../../../model/answers.ts";
 import {
   enabledOptions,
   isClosed,
@@ -60,7 +62,7 @@ export function enablingPlan(
     ...openingWarnings(now, options),
     isForeign &&
       (wanted.hasZone || wanted.inputPolicy !== undefined) &&
-      `the firewall of the data center keeps its input policy ${policy} and gets no rules for the hosts; to add them, set \`firewall.inputPolicy: ${policy}\``,
+      `the firewall of the data center keeps its input policy ${policy} and gets no rules for the hosts; to add them, set ${describeSetting("firewall.inputPolicy", policy)}`,
     isClosed(now) &&
       added.length > 0 &&
       "the firewall of the data center gets entries that allow more access to the hosts",

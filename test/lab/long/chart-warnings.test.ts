@@ -22,7 +22,7 @@ describe("the preview of a change that Kubernetes accepts", () => {
   it("names pods that Pod Security forbids", async () => {
     assert.match(
       await warningsAfter("pod-security-passes-preview", { hostNetwork: true }),
-      /shop\/web will get no new pods.*"baseline:latest".*`addons.shop.podSecurity: privileged`/,
+      /shop\/web will get no new pods.*"baseline:latest".*`podSecurity: privileged` under `addons.shop`/,
     );
   });
 

@@ -117,7 +117,7 @@ describe("the control planes of a downstream cluster", () => {
     const requireReady = (value: boolean): void =>
       site.edit("sol", (config) => Object.assign(config, { rollout: { ...config.rollout, requireReady: value } }));
     define({ ...flag("event-ttl"), cores: 2 });
-    assert.match(await failure(closed), /cannot reach port 50000.*rollout.requireReady: false/);
+    assert.match(await failure(closed), /cannot reach port 50000.*`requireReady: false` under `rollout`/);
     await assertSettled(old);
     requireReady(false);
     const unread: FaultRule = { ...closed, provider: "kubectl", argument: "get persistentvolumes" };

@@ -72,7 +72,10 @@ describe("a downstream cluster that loses a host or a machine", () => {
     setWorkers(4);
     const failed = await site.run("up sol --only", silent, { previewFirst: false });
     assert.equal(failed.ok, false);
-    assert.match(String(failed.stacks[0]?.warnings), /can wait up to an hour for media-workers-.*downstream.wait/);
+    assert.match(
+      String(failed.stacks[0]?.warnings),
+      /can wait up to an hour for media-workers-.*`wait: false` under `downstream`/,
+    );
     await withLab(site, ({ env }) => stopVms(env, namesOf("media-")));
     setWorkers(3, { renewal: 1 });
     const { sol } = await site.succeed("up sol --only");

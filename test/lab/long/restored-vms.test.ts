@@ -39,7 +39,7 @@ describe("a node's VM", () => {
       const { host } = await asAdministrator(site, (admin) => admin.restore(worker, 777));
       if (isRefreshed) await site.refresh("luna");
       const refusal = new RegExp(
-        `the VM of lunawk01 was restored as VM 777 on ${host}, and a new one would have the same addresses; to adopt it, add it to the pool \\(\`pveum pool modify orrery --vms 777\`\\), set \`overrides.lunawk01.vmId: 777\` and run`,
+        `the VM of lunawk01 was restored as VM 777 on ${host}, and a new one would have the same addresses; to adopt it, add it to the pool \\(\`pveum pool modify orrery --vms 777\`\\), set \`vmId: 777\` under \`overrides.lunawk01\` and run`,
       );
       assert.match(await failureOf("up luna --only --refresh"), refusal);
       assert.match((await runPulumi(site.folder, "luna", "up")).failure, refusal);
@@ -87,7 +87,8 @@ describe("a node's VM", () => {
       admin.restore(worker, 777);
       admin.state.vms[worker] = { ...original, status: "stopped" };
     });
-    const refusal = /VM 777 on \w+ is a copy of lunawk01, .* delete VM 102021 and set `overrides.lunawk01.vmId: 777`/;
+    const refusal =
+      /VM 777 on \w+ is a copy of lunawk01, .* delete VM 102021 and set `vmId: 777` under `overrides.lunawk01`/;
     assert.match(await failureOf("up luna --only --refresh"), refusal);
     assert.match((await runPulumi(site.folder, "luna", "up")).failure, refusal);
     assert.equal(site.world().parts.proxmox.vms[worker].status, "stopped");

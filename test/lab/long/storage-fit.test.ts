@@ -47,7 +47,7 @@ describe("a cluster of three nodes with Longhorn, in the lab", () => {
     const hint = await refusal();
     assert.match(
       hint,
-      /start on xcp01, xcp02, xcp03, with replicas of seaweedfs\/seaweedfs; set `machine.scheduleOnControlPlanes: true`.*first add nodes/,
+      /start on xcp01, xcp02, xcp03, with replicas of seaweedfs\/seaweedfs; set `scheduleOnControlPlanes: true` under `machine`.*first add nodes/,
     );
     set({ workers: { wk: { count: 3 } }, machine: { scheduleOnControlPlanes: true } });
     await site.succeed("up x --only");
@@ -83,7 +83,7 @@ describe("a cluster of three nodes with Longhorn, in the lab", () => {
       xcp04: { host: "pve1" },
     };
     set({ controlPlanes: { suffixes: [11, 12, 14] }, overrides });
-    assert.match(await refusal(), /cannot delete the VM of xcp03, .*set `proxmox.hosts.pve3.offline: true`/);
+    assert.match(await refusal(), /cannot delete the VM of xcp03, .*set `offline: true` under `proxmox.hosts.pve3`/);
     markHost(true);
     assert.match(await warningsOf("up x"), /VM 50013 of the removed node xcp03 stays on pve3/);
     assert.equal((await site.succeed("up x --only --refresh")).x?.result, "unchanged");

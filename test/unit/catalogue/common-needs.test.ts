@@ -144,7 +144,7 @@ describe("missing objects that settings refer to", () => {
   it("rejects two storage classes with the same name", () => {
     const openebs = { settings: { storageClass: "fast" } };
     assert.deepEqual(problems({ openebs, "proxmox-csi": proxmoxCsi(fast) }), [
-      "addons: openebs and proxmox-csi both provide storage-class:fast, but a cluster can only have one (disable one of them: addons.proxmox-csi: false)",
+      "addons: openebs and proxmox-csi both provide storage-class:fast, but a cluster can only have one (disable one of them: set `proxmox-csi: false` under `addons`)",
     ]);
   });
 

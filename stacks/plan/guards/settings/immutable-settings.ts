@@ -5,6 +5,7 @@ import { cli } from "../../../../config/command-name.ts";
 import { type ClusterConfig, type Problem, problemIf, uniqueByPath } from "../../../../config/index.ts";
 import { type Member, planMembers } from "../../../../machines/nodes/node-members.ts";
 import { bridgeOf } from "../../../../model/addressing.ts";
+import { describeSetting } from "../../../../model/answers.ts";
 import type { AddressPlan, Deployed, DeployedNode, NodePlan } from "../../../../model/facts.ts";
 import { familyOf } from "../../../../model/ranges.ts";
 import { addAgainHint, removalSteps } from "../../../../model/removal-hints.ts";
@@ -234,6 +235,6 @@ export function schedulingWarnings({ nodes: before }: Deployed, { machine }: Clu
     return [];
   return [
     "the cluster gets its first workers, so its control plane nodes no longer accept ordinary pods; those with volumes on a control plane " +
-      "could not start again: set `machine.scheduleOnControlPlanes: true` to keep them there",
+      `could not start again: set ${describeSetting("machine.scheduleOnControlPlanes", true)} to keep them there`,
   ];
 }

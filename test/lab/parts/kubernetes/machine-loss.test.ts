@@ -187,7 +187,10 @@ describe("the volumes on downstream machines that a change deletes", () => {
       log: assert.fail,
     };
     assert.equal((await runPreflight(view, preflight)).kind, "allowed");
-    assert.match(JSON.stringify(await runPreflight(down, preflight)), /refused.*start its VMs.*downstream.wait: false/);
+    assert.match(
+      JSON.stringify(await runPreflight(down, preflight)),
+      /refused.*start its VMs.*`wait: false` under `downstream`/,
+    );
     assert.equal((await runPreflight(down, { ...preflight, awaited: [] })).kind, "allowed");
   });
 

@@ -172,7 +172,10 @@ describe("nodes that are broken before a run", () => {
     rig = await openRig("v1.13.8", [11]);
     const message = "Unable to connect to the server: dial tcp: i/o timeout";
     rig.lab.world.faults.add({ provider: "kubectl", operation: "get", kind: "error", message, times: 10_000 });
-    await assert.rejects(rig.upgrade({ to: "v1.13.9" }).run(), /cannot lose it now.*`rollout.requireReady: false`/);
+    await assert.rejects(
+      rig.upgrade({ to: "v1.13.9" }).run(),
+      /cannot lose it now.*`requireReady: false` under `rollout`/,
+    );
     assert.deepEqual(rig.events("node.reboot", "node.upgrade"), []);
     rig.options.requireReady = false;
     await assert.rejects(rig.upgrade({ to: "v1.13.9" }).run(), /node11 was upgraded but is not healthy/);

@@ -69,7 +69,7 @@ describe("reboots of nodes with replicas", () => {
     );
     await assert.rejects(
       gate().reboot("node21"),
-      /cannot lose it now: Longhorn volume of shop\/data-2 is degraded; fix[^;]*; [^;]*storageChecks: false`$/,
+      /cannot lose it now: Longhorn volume of shop\/data-2 is degraded; fix[^;]*; [^;]*storageChecks: false` under `rollout`$/,
     );
     assert.deepEqual(rig.events("node.cordon"), []);
     await changes().before("node21");

@@ -52,7 +52,10 @@ describe("the servers that a node reaches", () => {
       network: { ...gateway(router).network, ...nameServer(right).network },
     });
     await change(through(right));
-    await assert.rejects(change(through(wrong)), /no longer reaches a registry .*`rollout.requireReady: false`/);
+    await assert.rejects(
+      change(through(wrong)),
+      /no longer reaches a registry .*`requireReady: false` under `rollout`/,
+    );
     await new NodeChanges({ ...rig.optionsWith({ machine: through(wrong) }), requireReady: false }).before("node21");
   });
 

@@ -331,7 +331,7 @@ describe("catalogue: volsync", () => {
   it("can only be enabled once: the project's own version, or the fork with Kopia", () => {
     const both = { volsync: true, "volsync-kopia": true, "snapshot-controller": true };
     assert.deepEqual(refused("luna", both), [
-      "addons: volsync and volsync-kopia both provide crd:volsync.backube, but a cluster can only have one; disable one of them: addons.volsync-kopia: false",
+      "addons: volsync and volsync-kopia both provide crd:volsync.backube, but a cluster can only have one; disable one of them: set `volsync-kopia: false` under `addons`",
     ]);
   });
 

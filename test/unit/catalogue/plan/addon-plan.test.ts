@@ -260,7 +260,7 @@ describe("plan of add-ons", () => {
     it("rejects two providers of a unique capability, and allows several of others", () => {
       const second = entry("second", { provides: () => ["cni"], byDefault: true });
       assert.deepEqual(problems({}, [network, second]), [
-        "addons: network and second both provide cni, but a cluster can only have one (disable one of them: addons.second: false)",
+        "addons: network and second both provide cni, but a cluster can only have one (disable one of them: set `second: false` under `addons`)",
       ]);
       const disks = ["one", "two"].map((name) => entry(name, { provides: () => ["storage-class"], byDefault: true }));
       assert.deepEqual(problems({}, [network, ...disks]), []);

@@ -448,7 +448,7 @@ describe("gate for changes to running nodes", () => {
     it("refuses all others", async () => {
       await assert.rejects(
         gate({ cluster: single }).beforeMachine("solcp01", { isDrained: true }),
-        /`rollout.requireReady: false`/,
+        /`requireReady: false` under `rollout`/,
       );
       const reason = /no control plane has a healthy etcd member/;
       await assert.rejects(gate({ cluster: single, requireReady: false }).before("solwk01"), reason);

@@ -131,7 +131,7 @@ describe("the nodes for the copies of a volume", () => {
       [
         "not if it closes all",
         { nodes: [tainted("a", role), tainted("b", role), c, node("d")] },
-        /^refusal: .* on a, b, .*; set `machine.scheduleOnControlPlanes: true`; .*, first copy the data$/,
+        /^refusal: .* on a, b, .*; set `scheduleOnControlPlanes: true` under `machine`; .*, first copy the data$/,
       ],
       ["not if it closes one and removes the other", { nodes: [tainted("a"), c, node("d")] }, /^refusal: .* on a, /],
       [

@@ -291,7 +291,7 @@ it("the first worker of a cluster causes a warning, because pods leave the contr
     return schedulingWarnings({ ...empty, nodes }, config, planCluster("luna", files).facts.nodes);
   };
   assert.deepEqual(warnings(["controlplane"]), [
-    "the cluster gets its first workers, so its control plane nodes no longer accept ordinary pods; those with volumes on a control plane could not start again: set `machine.scheduleOnControlPlanes: true` to keep them there",
+    "the cluster gets its first workers, so its control plane nodes no longer accept ordinary pods; those with volumes on a control plane could not start again: set `scheduleOnControlPlanes: true` under `machine` to keep them there",
   ]);
   assert.deepEqual(warnings(["controlplane"], { scheduleOnControlPlanes: true }), []);
   assert.deepEqual([...warnings(["controlplane", "worker"]), ...warnings([])], []);

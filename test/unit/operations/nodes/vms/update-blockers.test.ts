@@ -157,7 +157,7 @@ describe("obstacles to the update of a VM", () => {
   it("are devices of the host for a migration", async () => {
     assert.match(
       await find({ nodeName: "b", name: "wk" }, {}, { migrate: { local_resources: ["usb0"] } }),
-      /its VM cannot migrate to b, because it uses usb0 of a; to leave it there, set `overrides.wk.host: a`, or remove usb0 in Proxmox VE$/,
+      /its VM cannot migrate to b, because it uses usb0 of a; to leave it there, set `host: a` under `overrides.wk`, or remove usb0 in Proxmox VE$/,
     );
   });
 

@@ -76,15 +76,15 @@ describe("a VM that is no longer at its ID", () => {
       [restored(), { wanted: { ...wanted, role: "controlplane" } }],
       /otherwise, (?!remove the node from the stack file$)/,
     ],
-    ["the new ID", [restored()], /adopt it, set `overrides.xwk01.vmId: 777` and run/],
-    ["the new ID and host", [restored({ host: "b" })], /vmId: 777` and `overrides.xwk01.host: b` and run/],
+    ["the new ID", [restored()], /adopt it, set `vmId: 777` under `overrides.xwk01` and run/],
+    ["the new ID and host", [restored({ host: "b" })], /`host: b` and `vmId: 777` under `overrides.xwk01` and run/],
     ["the pool", [restored(), inPool], /adopt it, add it to the pool \(`pveum pool modify k8s --vms 777`\), set/],
     ["no pool for a VM that has one", [restored({ pool: "k8s" }), inPool], /adopt it, set/],
     ["the deletion of the VM of a removed node", [restored(), removed], /777 on a, which stays; delete it yourself/],
     [
       "the old identity for a clone",
       [copied({ config }), record],
-      /`qm set 777 --smbios1 uuid=old,serial=a --net0 virtio=02:00:00:00:00:0A,bridge=vmbr0` on a, start it, and set `overrides.xwk01.vmId: 777`;/,
+      /`qm set 777 --smbios1 uuid=old,serial=a --net0 virtio=02:00:00:00:00:0A,bridge=vmbr0` on a, start it, and set `vmId: 777` under `overrides.xwk01`;/,
     ],
     [
       "only the UUID for a clone without a NIC",

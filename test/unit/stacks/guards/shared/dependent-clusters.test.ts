@@ -236,7 +236,7 @@ describe("clusters that use the stack shared", () => {
     assert.equal(await refusal("sdn", {}, "pve01"), "accepted");
     assert.equal(
       await refusal("sdn", { zone: "prod" }, "pve01"),
-      "VMs on pve01, pve02 would lose their network (lunacp01); restore `sdn.zone: evpnz1`",
+      "VMs on pve01, pve02 would lose their network (lunacp01); restore `zone: evpnz1` under `sdn`",
     );
     assert.equal(
       await refusal("sdn", { storage: "files" }, "pve02"),
@@ -302,7 +302,7 @@ describe("a change of the stack shared", () => {
       [
         "not with the zone of a cluster that has another name than its stack",
         { state: { zone: zone(["pve01"]) }, shared: site(kept), all: inZone },
-        /network \(lunacp01\); restore `sdn.zone: z1`$/,
+        /network \(lunacp01\); restore `zone: z1` under `sdn`$/,
       ],
       [
         "if Proxmox VE itself keeps the zone of an unknown cluster",

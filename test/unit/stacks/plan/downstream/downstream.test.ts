@@ -44,6 +44,14 @@ describe("downstream clusters of a stack", () => {
     assert.match(withLabels({ "cert-manager": "yes" }).join(), /^downstream\.clusters\.media\.labels\.cert-manager: /);
   });
 
+  it("have their own place in the line of a hint", () => {
+    const media = { id: 1, addons: { volsync: true, "volsync-kopia": true } };
+    assert.match(
+      problemsOf({ proxmox, clusters: { media } }).join(),
+      /set `volsync-kopia: false` under `downstream\.clusters\.media\.addons`/,
+    );
+  });
+
   it("have one problem for a wrong range", () => {
     const clusters = { media: { id: 1 }, dev: { id: 3 } };
     for (const clusterRange of ["10.0.0.0/8", "172.16.0.0/16"]) {

@@ -49,7 +49,7 @@ describe("Secure Boot", () => {
   it("is required for keys in a TPM", () => {
     const needs = "keys in a TPM need an image for Secure Boot";
     assert.deepEqual(check(tpm).problems, [
-      `machine.diskEncryption: ${needs}, and xcp01 would not start without one (set releases.stable.image: { source: factory, secureBoot: true } in Pulumi.shared.yaml, or encrypt with nodeID)`,
+      `machine.diskEncryption: ${needs}, and xcp01 would not start without one (set \`image: { source: factory, secureBoot: true }\` under \`releases.stable\` in Pulumi.shared.yaml, or encrypt with nodeID)`,
     ]);
     const encryption = { provider: "luks2", keys: [{ slot: 0, tpm: {} }] };
     for (const patch of [
@@ -57,7 +57,7 @@ describe("Secure Boot", () => {
       { machine: { systemDiskEncryption: { ephemeral: encryption } } },
     ]) {
       assert.deepEqual(check(metal({ patches: [patch] })).problems, [
-        `metal[0].patches[0]: ${needs}, and box would not start without one (set metal[0].secureBoot: true, or encrypt with nodeID)`,
+        `metal[0].patches[0]: ${needs}, and box would not start without one (set \`secureBoot: true\` under \`metal[0]\`, or encrypt with nodeID)`,
       ]);
       assert.deepEqual(check(metal({ patches: [patch], secureBoot: true })).problems, []);
       assert.match(check({ nodes: { patches: [patch] } }, signed).problems.join(), /a TPM, which xcp01 does not have/);
