@@ -9,7 +9,6 @@ interface Firmware {
   /** Name or address, for messages. */
   name: string;
   enforcesSecureBoot?: boolean;
-  hasTpm?: boolean;
   /** SMBIOS UUID; empty if the machine has none. */
   uuid?: string;
 }
@@ -101,6 +100,9 @@ function encryptionLines(choices: PermanentChoices, machines: Machines): string[
     `  nodeID  ${keys.nodeID}`,
     ...(choices["secure-boot"] === "yes" ? [`  tpm     ${keys.tpm}`] : []),
     "  none    Anyone who gets a control plane node's disk can take over the cluster.",
+    machines === "vms"
+      ? "An encrypted disk only opens in its own VM, so you can't rescue its data by attaching it to another one."
+      : "An encrypted disk only opens on its own mainboard, so you need backups if that breaks.",
   ];
 }
 
@@ -123,20 +125,18 @@ function secureBootQuestion(given: PermanentChoices, machines: Machines): Questi
 
 function encryptionQuestion(choices: PermanentChoices, machines: Machines): Question {
   const isSigned = choices["secure-boot"] === "yes";
-  const withoutTpm = namesOf(machines, ({ hasTpm }) => hasTpm === false);
   const withoutUuid = namesOf(machines, ({ uuid }) => uuid !== undefined && !isUsableUuid(uuid));
   const obstacles: Record<string, string> = {
     nodeID: withoutUuid && `the firmware of ${withoutUuid} has no UUID that Talos accepts as a key`,
-    tpm: isSigned ? withoutTpm && `init has found no TPM 2.0 in ${withoutTpm}` : "tpm needs --secure-boot yes",
+    tpm: isSigned ? "" : "tpm needs --secure-boot yes",
     none: "",
   };
   const possible = Object.keys(obstacles).filter((key) => !obstacles[key]);
-  // A virtual TPM is a file next to the disk, whereas the UUID is in the configuration on the host.
-  const haveRealTpms = machines !== "vms" && machines.length > 0 && machines.every(({ hasTpm }) => hasTpm);
   return {
     description: "key that encrypts the disks of the nodes",
     value: "nodeID|tpm|none",
-    suggest: () => (isSigned && haveRealTpms ? "tpm" : withoutUuid ? "none" : "nodeID"),
+    // Both keys are lost with the mainboard or the VM, even if its disks survive, so only the user can choose them.
+    suggest: () => "none",
     check(answer) {
       if (possible.includes(answer)) return undefined;
       return `${possible.join(" or ")}${Object.hasOwn(obstacles, answer) ? `, because ${obstacles[answer]}` : ""}`;
@@ -146,7 +146,7 @@ function encryptionQuestion(choices: PermanentChoices, machines: Machines): Ques
 
 /**
  * Many boards have no UUID, or a placeholder that mostly consists of zeros.
- * Source: github.com/siderolabs/talos, v1.14.1: internal/pkg/encryption/keys/nodeid.go.
+ * Source: github.com/siderolabs/talos, v1.14.1 and v1.15.0: internal/pkg/encryption/keys/nodeid.go.
  */
 export function isUsableUuid(uuid: string): boolean {
   const repeated = [...Map.groupBy(uuid, (character) => character).values()];

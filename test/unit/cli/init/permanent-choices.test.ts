@@ -24,17 +24,17 @@ describe("the choices in `init` that can't be changed later", () => {
     return { settings, summary: site.summary.join("\n"), shown: shown.join("\n") };
   }
 
-  it("encrypts without a terminal, and states the result and the memory", async () => {
+  it("ties no disk to its VM without a terminal, and states the result and the memory", async () => {
     const { settings, summary, shown } = await init({ hosts: "pve" });
-    assert.deepEqual([settings, shown], [[undefined, "nodeID"], ""]);
-    assert.match(summary, /^The cluster needs 20 GiB of memory on pve\.\nSecure Boot is off, and the disks are encr/);
+    assert.deepEqual([settings, shown], [[undefined, "none"], ""]);
+    assert.match(summary, /^The cluster needs 20 GiB of memory on pve\.\nSecure Boot is off, and the disks are not /);
   });
 
   it("explains and asks in a terminal, and asks again for a key that needs Secure Boot", async () => {
-    const { settings, summary, shown } = await init({}, { Key: ["tpm"], "  must be nodeID or none": ["none"] });
-    assert.deepEqual(settings, [undefined, "none"]);
-    assert.match(shown, /on or off later.*Secure Boot, yes or no \[no\].*wiping each node.*\[nodeID\].*tpm needs/s);
-    assert.match(summary, /36 GiB of memory: 12 GiB on pve01, 12 GiB on pve02, 12 GiB on pve03.*are not encrypted/s);
+    const { settings, summary, shown } = await init({}, { Key: ["tpm"], "  must be nodeID or none": ["nodeID"] });
+    assert.deepEqual(settings, [undefined, "nodeID"]);
+    assert.match(shown, /on or off later.*Secure Boot, yes or no \[no\].*wiping each node.*own VM.*\[none\].*tpm needs/s);
+    assert.match(summary, /36 GiB of memory: 12 GiB on pve01, 12 GiB on pve02, 12 GiB on pve03.*are encrypted/s);
     assert.deepEqual((await init({}, { "Use Secure": ["yes"], Key: ["tpm"] })).settings, [true, "tpm"]);
   });
 
@@ -44,20 +44,20 @@ describe("the choices in `init` that can't be changed later", () => {
     assert.doesNotMatch(shown, /Secure Boot|encrypt/i);
   });
 
-  const board = (more: object) => [{ name: "a", enforcesSecureBoot: true, hasTpm: true, uuid, ...more }];
+  const board = (more: object) => [{ name: "a", enforcesSecureBoot: true, uuid, ...more }];
   const plain = { enforcesSecureBoot: false };
   const cases: [given: object, Machines, expected: string | RegExp][] = [
-    [{ "secure-boot": "yes" }, "vms", "yes nodeID"],
+    [{ "secure-boot": "yes" }, "vms", "yes none"],
     [{ "disk-encryption": "tpm" }, "vms", "yes tpm"],
     [{ "disk-encryption": "tpm", "secure-boot": "no" }, "vms", /--secure-boot must be yes, because --disk-encr/],
     [{ "secure-boot": "on" }, "vms", /--secure-boot must be yes or no, got "on"/],
     [{ "disk-encryption": "constructor" }, "vms", /--disk-encryption must be nodeID or none, got/],
-    [{}, board({}), "yes tpm"],
-    [{}, board({ hasTpm: undefined }), "yes nodeID"],
-    [{}, board(plain), "no nodeID"],
-    [{}, board({ ...plain, uuid: placeholder }), "no none"],
+    [{}, board({}), "yes none"],
+    [{}, board(plain), "no none"],
+    [{ "disk-encryption": "nodeID" }, board(plain), "no nodeID"],
+    [{ "disk-encryption": "nodeID" }, board({ ...plain, uuid: placeholder }), /must be none, because the firmware/],
     [{ "disk-encryption": "nodeID" }, board({ uuid: "" }), /must be tpm or none, because the firmware of a has no/],
-    [{ "disk-encryption": "tpm" }, board({ hasTpm: false }), /because init has found no TPM 2.0 in a/],
+    [{ "disk-encryption": "tpm" }, board({}), "yes tpm"],
     [{ "secure-boot": "no" }, board({}), /unless you turn Secure Boot off on a/],
     [{ "secure-boot": "yes" }, board(plain), /unless you enroll the keys and turn it on for a/],
   ];

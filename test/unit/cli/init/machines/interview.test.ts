@@ -47,7 +47,7 @@ describe("cli/init/machines", () => {
       ...{ role: "controlplane", suffix: 13, maintenanceAddress: "192.168.1.103" },
       ...{ macAddress: "a0:36:9f:00:00:67", installDisk: { serial: "S103" } },
     });
-    assert.deepEqual(cluster.machine, { diskEncryption: "nodeID", scheduleOnControlPlanes: true });
+    assert.deepEqual(cluster.machine, { scheduleOnControlPlanes: true });
     assert.deepEqual(cluster.network.gateways, ["192.168.1.254"]);
     assert.deepEqual(Object.keys(shared), ["siteId", "releases", "confirm"]);
     assert.equal(shared.releases.stable.extensions, undefined);
@@ -209,6 +209,15 @@ describe("cli/init/machines", () => {
       ]);
       assert.deepEqual([shared.dns, shared.ntpServers], [{ servers: ["192.168.1.2"] }, ["192.168.1.3"]]);
     });
+  });
+
+  it("only encrypts on request, and not with a UUID that Talos rejects", async () => {
+    const given = { "disk-encryption": "nodeID" };
+    assert.equal((await init(three, given)).cluster.machine.diskEncryption, "nodeID");
+    await assert.rejects(
+      init([machine(101), machine(102, { uuid: "11111111-0000-1111-1111-111111111111" })], given),
+      /must be none, because the firmware of 192\.168\.1\.102 has no UUID that Talos accepts/,
+    );
   });
 
   it("follows the firmware", async () => {
