@@ -4,19 +4,26 @@ import { freeAddresses, type IsAnswering, isInRange, numberIn, spanIn } from "./
 
 export const tooFewAddresses = "init has found too few free addresses outside the range of DHCP";
 
-/** Skips a question for a new VLAN. */
+/** Skips a question for a new VLAN, and the search for a default if an option has the answer. */
 export function inRange(suggest: (range: string, earlier: Answers) => string | Promise<string>): Question["suggest"] {
-  return (earlier) => (earlier.network === "vlan" ? undefined : suggest(earlier.network ?? "", earlier));
+  return (earlier, given) =>
+    earlier.network === "vlan" ? undefined : given || suggest(earlier.network ?? "", earlier);
+}
+
+/** Returns whether an address is in a range that the user's DHCP server hands out. */
+export function isLeased(address: string, { network = "", dhcp }: Answers): boolean {
+  const number = numberIn(network, address);
+  const spans = listOf(dhcp).map((each) => spanIn(network, each));
+  return spans.some((span) => span && span[0] <= number && number <= span[1]);
 }
 
 /** @param users of the addresses that are known to be taken */
 export function addressSearch(users: Map<string, string>, isAnswering: IsAnswering) {
-  function userOf(address: string, { network = "", gateway, vip, dhcp }: Answers): string | undefined {
+  function userOf(address: string, earlier: Answers): string | undefined {
+    const { gateway, vip } = earlier;
     if (address === gateway) return "the gateway";
     if (address === vip) return "the Kubernetes API";
-    const number = numberIn(network, address);
-    const spans = listOf(dhcp).map((each) => spanIn(network, each));
-    return spans.some((span) => span && span[0] <= number && number <= span[1]) ? "DHCP" : users.get(address);
+    return isLeased(address, earlier) ? "DHCP" : users.get(address);
   }
   function find(earlier: Answers, from: number, count: number, taken: string[] = []): Promise<string[]> {
     const isReserved = (address: string) => taken.includes(address) || userOf(address, earlier) !== undefined;

@@ -8,8 +8,11 @@ export interface Question {
   description: string;
   /** Placeholder in the help. */
   value: string;
-  /** Returns the default; empty if there is none, and undefined if the earlier answers make the question unnecessary. */
-  suggest: (earlier: Answers) => string | undefined | Promise<string>;
+  /**
+   * Returns the default; empty if there is none, and undefined if the earlier answers make the question unnecessary.
+   * @param given value of its option, with which nothing may be contacted to find a default
+   */
+  suggest: (earlier: Answers, given?: string) => string | undefined | Promise<string>;
   /** Reason why there can be no default. */
   unknown?: string;
   /** Options without which the question is unnecessary. @default "--network <range>" */
@@ -132,8 +135,8 @@ export async function completeAnswers(
   const answers: Answers = {};
   for (const [name, question] of Object.entries(all) as [keyof Answers, Question][]) {
     const { description, suggest, check, requires = "--network <range>", unknown } = question;
-    const suggested = await suggest(answers);
     let answer = given[name]?.trim();
+    const suggested = await suggest(answers, answer);
     if (suggested === undefined && answer !== undefined) throw new UsageError(`--${name} requires ${requires}`);
     if (suggested === undefined) continue;
     if (!ask) answer ??= suggested;

@@ -6,7 +6,7 @@ import { type EmptyMachine, readEmptyMachine } from "../../../operations/import/
 import { keptTalosObstacle } from "../../../operations/observed/kept-system.ts";
 import { UsageError } from "../../command-line/arguments.ts";
 import type { Ask, Dialog } from "../../command-line/dialog.ts";
-import { type Answers, completeAnswers, listOf } from "../answers.ts";
+import { type Answers, completeAnswers } from "../answers.ts";
 import type { IsAnswering } from "../free-addresses.ts";
 import type { NewSite } from "../interview.ts";
 import { plannedSite } from "../new-site.ts";
@@ -18,7 +18,7 @@ import { questionsFor } from "./questions.ts";
 import { filesForMachines } from "./stack-files.ts";
 import { describeMachine, summaryOf } from "./summary.ts";
 
-const allowed = "IPv4 addresses such as 192.168.1.101,192.168.1.102";
+const allowed = "different IPv4 addresses such as 192.168.1.101,192.168.1.102";
 
 /**
  * @param named values of `--machines`. Without any, it asks
@@ -68,9 +68,11 @@ export async function siteForMachines(
   return { files, isConnected: true, isBareMetal: true, steps: [], summary: summaryOf(machines, answers, nodes) };
 }
 
+/** A repeated address is a typo, with which the cluster would lack a machine, and maybe two control plane nodes. */
 function addressesIn(text: string): string[] | undefined {
-  const addresses = listOf(text);
-  return addresses.length > 0 && addresses.every((address) => isIPv4(address)) ? addresses : undefined;
+  const addresses = text.split(/[\s,]+/).filter(Boolean);
+  const isValid = addresses.every((address, index) => isIPv4(address) && addresses.indexOf(address) === index);
+  return addresses.length > 0 && isValid ? addresses : undefined;
 }
 
 async function askForAddresses(ask: Ask): Promise<string[]> {

@@ -1,6 +1,6 @@
 /** The questions for machines in maintenance mode, with the defaults that follow from what they report. */
 import type { EmptyMachine } from "../../../operations/import/empty-machine.ts";
-import { addressSearch, rangeQuestions, tooFewAddresses } from "../address-questions.ts";
+import { addressSearch, inRange, isLeased, rangeQuestions, tooFewAddresses } from "../address-questions.ts";
 import { type Answers, listOf, type Question, questions } from "../answers.ts";
 import { addressIn, type IsAnswering, isInRange, isPrivate } from "../free-addresses.ts";
 import { extensionsFor, worksAlone } from "./extensions.ts";
@@ -72,22 +72,27 @@ function limited(isAnswering: IsAnswering): IsAnswering {
 
 /** A node gets a static address, because a lease can change. It may keep the one that it has. */
 function addressQuestions(machines: EmptyMachine[], isAnswering: IsAnswering) {
-  const search = addressSearch(new Map(machines.map(({ address }) => [address, "another machine"])), isAnswering);
+  const users = new Map([
+    ...machines.flatMap(({ timeServers }) => timeServers.map((each) => [each, "an NTP server"] as const)),
+    ...machines.flatMap(({ nameServers }) => nameServers.map((each) => [each, "a DNS server"] as const)),
+    ...machines.map(({ address }) => [address, "another machine"] as const),
+  ]);
+  const search = addressSearch(users, isAnswering);
   const { dhcp, vip } = rangeQuestions(search);
   const addresses: Question = {
     ...questions.addresses,
     description: "addresses for the nodes, control plane nodes first",
     unknown: tooFewAddresses,
-    async suggest(earlier) {
+    suggest: inRange(async (network, earlier) => {
       const chosen: string[] = [];
       for (const { machine, suffix } of rolesOf(machines, earlier)) {
-        const isInPlace = machine.address === addressIn(earlier.network ?? "", suffix);
+        const isInPlace = machine.address === addressIn(network, suffix) && !isLeased(machine.address, earlier);
         const [address] = isInPlace ? [machine.address] : await search.find(earlier, suffix, 1, chosen);
         if (!address) return "";
         chosen.push(address);
       }
       return chosen.join(",");
-    },
+    }),
     check(answer, earlier) {
       const { network = "" } = earlier;
       const given = listOf(answer);

@@ -33,7 +33,10 @@ describe("the choices in `init` that can't be changed later", () => {
   it("explains and asks in a terminal, and asks again for a key that needs Secure Boot", async () => {
     const { settings, summary, shown } = await init({}, { Key: ["tpm"], "  must be nodeID or none": ["nodeID"] });
     assert.deepEqual(settings, [undefined, "nodeID"]);
-    assert.match(shown, /on or off later.*Secure Boot, yes or no \[no\].*wiping each node.*own VM.*\[none\].*tpm needs/s);
+    assert.match(
+      shown,
+      /on or off later.*Secure Boot, yes or no \[no\].*wiping each node.*own VM.*\[none\].*tpm needs/s,
+    );
     assert.match(summary, /36 GiB of memory: 12 GiB on pve01, 12 GiB on pve02, 12 GiB on pve03.*are encrypted/s);
     assert.deepEqual((await init({}, { "Use Secure": ["yes"], Key: ["tpm"] })).settings, [true, "tpm"]);
   });

@@ -26,7 +26,8 @@ describe("cli/init/starts", () => {
 
   it("refuses a range of machines, which it would have to scan", async () => {
     await assert.rejects(askForSite(".", optionsOf("--machines 192.168.1.0/24"), { tell() {} }), {
-      message: '--machines must be none, or IPv4 addresses such as 192.168.1.101,192.168.1.102, got "192.168.1.0/24"',
+      message:
+        '--machines must be none, or different IPv4 addresses such as 192.168.1.101,192.168.1.102, got "192.168.1.0/24"',
     });
   });
 

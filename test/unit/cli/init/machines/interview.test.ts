@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { parse } from "yaml";
 import type { Answers } from "../../../../../cli/init/answers.ts";
 import { bootImageLines } from "../../../../../cli/init/machines/boot-image.ts";
-import { siteForMachines } from "../../../../../cli/init/machines/interview.ts";
+import { interviewMachines, siteForMachines } from "../../../../../cli/init/machines/interview.ts";
 import type { EmptyMachine } from "../../../../../operations/import/empty-machine.ts";
 import type { SeenDisk } from "../../../../../operations/observed/storage/disk-contents.ts";
 
@@ -54,6 +54,14 @@ describe("cli/init/machines", () => {
     assert.deepEqual(probed, ["192.168.1.10", "192.168.1.11", "192.168.1.12", "192.168.1.13"]);
   });
 
+  it("refuses a repeated address, instead of making a smaller cluster", async () => {
+    const dialog = { tell: assert.fail };
+    await assert.rejects(interviewMachines(["192.168.1.101,192.168.1.102", "192.168.1.101"], {}, dialog), {
+      message:
+        /^--machines must be none, or different IPv4 addresses .*, got "192.168.1.101,192.168.1.102,192.168.1.101"$/,
+    });
+  });
+
   it("names the image that fits the choice of Secure Boot", () => {
     assert.match(bootImageLines("no").join("\n"), /\/376567988ad3\w{52}\/v1\.\d+\.\d+\/metal-amd64\.iso$/m);
     assert.match(bootImageLines("yes").join("\n"), /\/metal-amd64-secureboot\.iso$/m);
@@ -69,7 +77,7 @@ describe("cli/init/machines", () => {
         each("maintenanceAddress"),
         [101, 102, 103, 97, 98, 99].map((number) => `192.168.1.${number}`),
       );
-      assert.equal(cluster.machine.scheduleOnControlPlanes, undefined);
+      assert.equal(cluster.machine, undefined);
       assert.match(summary, /^warning: 192\.168\.1\.97 has less than 2 GiB of memory$/m);
     });
 
@@ -187,6 +195,34 @@ describe("cli/init/machines", () => {
         init(three, { addresses: "192.168.1.102,192.168.1.101,192.168.1.103" }),
         /\(192\.168\.1\.102 belongs to another machine\)/,
       );
+    });
+
+    it("contacts no other address if options name them all", async () => {
+      const { probed } = await init(three, {
+        vip: "192.168.1.40",
+        addresses: "192.168.1.41,192.168.1.42,192.168.1.43",
+      });
+      assert.deepEqual(probed, []);
+    });
+
+    it("moves a machine out of the range of DHCP, even if its lease ends in its suffix", async () => {
+      const { each } = await init([machine(11)], { dhcp: "192.168.1.11-192.168.1.50" });
+      assert.deepEqual(each("addresses"), [["192.168.1.51"]]);
+    });
+
+    it("doesn't propose the address of a DNS or NTP server that ignores the probe", async () => {
+      const { each, cluster } = await init([
+        machine(101, { nameServers: ["192.168.1.10"], timeServers: ["192.168.1.11"] }),
+      ]);
+      assert.deepEqual([cluster.network.vip, each("addresses")], ["192.168.1.12", [["192.168.1.13"]]]);
+    });
+
+    it("plans the addresses that it has checked in the upper half of a network", async () => {
+      const { link } = machine(200);
+      const addresses = [{ address: "192.168.1.200", subnet: "192.168.1.128/25", gateway: "192.168.1.129" }];
+      const { probed, summary } = await init([machine(200, { link: { ...link, addresses } })]);
+      assert.deepEqual(probed, ["192.168.1.138", "192.168.1.139"]);
+      assert.match(summary, /lunacp01 {2}192\.168\.1\.139 /);
     });
 
     it("doesn't scan a network in which everything answers", async () => {
