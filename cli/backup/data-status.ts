@@ -182,8 +182,11 @@ async function inBucket(
   // VolSync saves no snapshot of an empty volume, so another `backup` would not help.
   if (nowMs - Date.parse((await emptyAt) ?? "") <= maxAgeHours * 3_600_000) {
     if (!latest) return status;
-    const restore = `to get its files back, run \`${commandToRestore(stack, item, latest.id)}\``;
-    return { ...status, problem: `${itemId(item)} is empty, and its last backup is ${itemText(status)}; ${restore}` };
+    // That job can be a day old, and a restore would replace the files written since.
+    const seen = `${itemId(item)} was empty when its backup job last ran, and its last backup is ${itemText(status)}`;
+    const backUp = `if it has new files, run \`${orrery(`backup ${stack}`)}\``;
+    const restore = `if it is still empty, get its files back with \`${commandToRestore(stack, item, latest.id)}\``;
+    return { ...status, problem: `${seen}; ${backUp}; ${restore}` };
   }
   const problem = latest
     ? `the last backup of ${itemId(item)} is ${itemText(status)}`

@@ -50,7 +50,7 @@ export function checkOwnFiles(folders: Folders, stacks: readonly string[], purpo
   return { ...checked, problems: problems.filter(isOwn), ignored: problems.filter((problem) => !isOwn(problem)) };
 }
 
-/** What is known of an invalid file. */
+/** The known versions of an invalid file. */
 interface Versions {
   /** The version that an earlier command has left on this machine, which can be months old. */
   copy?: ClusterConfig;
@@ -58,7 +58,7 @@ interface Versions {
   validPart?: ClusterConfig;
 }
 
-/** A rescue also deploys the pending edits of its cluster, so it compares them with what the neighbor's file says today. */
+/** A rescue also deploys the pending edits of its cluster, so it compares them with the neighbor's current settings. */
 function settingsFor(purpose: Purpose, neighbor: Versions): ClusterConfig | undefined {
   return purpose === "read" || isCurrent(neighbor) ? neighbor.copy : (neighbor.validPart ?? neighbor.copy);
 }

@@ -220,7 +220,7 @@ describe("the data that no backup covers", () => {
       const replicationsources = [source(name, hours, { logs: "== Directory is empty skipping backup ===" })];
       const coverage = readCoverage(clusterWith({ persistentvolumeclaims: [named(name)], replicationsources }));
       const item = (await dataStatus(coverage, listed, nowMs)).items.find((each) => each.name === name);
-      return [item && itemText(item), item?.problem?.replace(/`.*?`/, "COMMAND")];
+      return [item && itemText(item), item?.problem?.replace(/`.*?`/g, "COMMAND")];
     };
     assert.deepEqual(await statusOf("empty", 1), ["none (no data)", undefined]);
     assert.deepEqual(await statusOf("empty", 72), [
@@ -229,7 +229,7 @@ describe("the data that no backup covers", () => {
     ]);
     assert.deepEqual(await statusOf("old", 1), [
       "3 days old",
-      "volume a/old is empty, and its last backup is 3 days old; to get its files back, run COMMAND",
+      "volume a/old was empty when its backup job last ran, and its last backup is 3 days old; if it has new files, run COMMAND; if it is still empty, get its files back with COMMAND",
     ]);
   });
 
