@@ -18,10 +18,12 @@ export function withEditLines(problems: Problem[], stack: string, config: unknow
   });
 }
 
-/** Returns false if an edit enables an add-on that has a required setting, or would replace the user's entry for it. */
+/** Returns false if an edit enables an add-on that has a required setting or erases disks, or would replace the user's entry for it. */
 function canBePasted({ set }: Edit, config: unknown): boolean {
   return Object.keys(set).every((path) => {
     const [, name] = /(?:^|\.)addons\.([^.]+)$/.exec(path) ?? [];
+    // Without settings, Ceph takes all data disks of the VMs.
+    if (name === "rook-ceph-cluster") return false;
     const addon = catalogue().find((entry) => entry.name === name);
     return !addon || (addon.settings.safeParse({}).success && !isObject(valueAt(config, path.split("."))));
   });
