@@ -9,6 +9,7 @@ import { parse } from "yaml";
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { talosYaml } from "../../config/go-yaml.ts";
 import { EncodingError, readText } from "../../config/text-file.ts";
+import { shellWord } from "../../model/shell-word.ts";
 import { UsageError } from "../command-line/arguments.ts";
 
 interface TalosContext {
@@ -34,7 +35,12 @@ export function readTalosconfig(cluster: string, given: string | undefined, save
   const hint = "name the cluster's talosconfig with --talosconfig";
   if (!existsSync(path)) throw new UsageError(`${path} does not exist; ${hint}`);
   const { context, contexts } = contentOf(path);
-  const name = contexts?.[cluster] ? cluster : (context ?? "");
+  const names = Object.keys(contexts ?? {});
+  const name = names.includes(cluster) ? cluster : String(context ?? "");
+  if (names.length > 0 && !names.includes(name)) {
+    const select = `${cliWithoutStack("talosctl")} --talosconfig ${shellWord(path)} config context <name>`;
+    throw new UsageError(`${path} has no current context; select one of ${names.join(", ")} with: ${select}`);
+  }
   const { endpoints, nodes, ca, crt, key } = contexts?.[name] ?? {};
   if (!ca || !crt || !key) throw new UsageError(`${path} is not a talosconfig with a client certificate; ${hint}`);
   const problem = certificateProblem(crt, cluster || name);
@@ -43,8 +49,9 @@ export function readTalosconfig(cluster: string, given: string | undefined, save
     isIP(address) ? address : address.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
   return {
     context: name,
+    otherContexts: names.filter((each) => each !== name),
     text: talosYaml({ context: name, contexts: { [name]: { ca, crt, key } } }),
-    addresses: [...new Set([...(endpoints ?? []), ...(nodes ?? [])].map(String).map(withoutPort))],
+    addresses: [...new Set([endpoints ?? [], nodes ?? []].flat().map(String).map(withoutPort))],
   };
 }
 

@@ -80,7 +80,7 @@ export interface TalosSpecs {
   nodename: { nodename: string };
   operatorspecs: { operator: string; linkName: string };
   /** IDs in hexadecimal, such as `0x03` and `0x8086`. */
-  pcidevices: { class_id: string; vendor_id: string };
+  pcidevices: { class_id: string; vendor_id: string; product_id: string };
   platformmetadata: { platform?: string };
   processors: { manufacturer?: string };
   resolvers: { dnsServers?: string[] };

@@ -11,18 +11,22 @@ const microcode = [
   ["siderolabs/amd-ucode", /advanced micro devices|\bamd\b|authenticamd/i],
 ] as const;
 
-/** By the PCI class and vendor of the devices that need them. */
-const drivers = [
-  ["siderolabs/i915", display, "0x8086"],
+/** Intel's GPUs from Lunar Lake and Battlemage on, which i915 doesn't drive. Source: Linux, include/drm/intel/pciids.h. */
+const xeProducts = /^0x(64|b0|d74|e2|fd8)/;
+
+/** By the PCI class, vendor and product of the devices that need them. */
+const drivers: [name: string, kind: string, vendor: string, isProduct?: (id: string) => boolean][] = [
+  ["siderolabs/i915", display, "0x8086", (id) => !xeProducts.test(id)],
+  ["siderolabs/xe", display, "0x8086", (id) => xeProducts.test(id)],
   ["siderolabs/amdgpu", display, "0x1002"],
   ["siderolabs/realtek-firmware", network, "0x10ec"],
-] as const;
+];
 
 /** Includes those of the booted image, without which the machine may not find its NIC or its disks. */
 export function extensionsFor({ processors, pciDevices, image }: EmptyMachine): string[] {
   const found = [
     ...microcode.filter(([, maker]) => processors.some((name) => maker.test(name))),
-    ...drivers.filter(([, kind, vendor]) => hasDevice({ pciDevices }, kind, vendor)),
+    ...drivers.filter(([, ...device]) => hasDevice({ pciDevices }, ...device)),
   ];
   return [...new Set([...found.map(([name]) => name), ...image.extensions.filter(worksAlone)])].sort();
 }
@@ -43,6 +47,11 @@ export function chosenExtensions(machine: EmptyMachine, all: EmptyMachine[], cho
   return chosen.filter((name) => own.includes(name) || !proposed.includes(name));
 }
 
-function hasDevice({ pciDevices }: Pick<EmptyMachine, "pciDevices">, kind: string, vendor: string): boolean {
-  return pciDevices.some(({ class_id, vendor_id }) => class_id === kind && vendor_id === vendor);
+function hasDevice(
+  { pciDevices }: Pick<EmptyMachine, "pciDevices">,
+  kind: string,
+  vendor: string,
+  isProduct = (_id: string) => true,
+): boolean {
+  return pciDevices.some((each) => each.class_id === kind && each.vendor_id === vendor && isProduct(each.product_id));
 }

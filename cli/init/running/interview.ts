@@ -1,7 +1,7 @@
 /** Writes the shared stack file for a running cluster. `import` writes that of the cluster, because it can encrypt secrets. */
-import { existsSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { homedir } from "node:os";
-import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
+import { basename, dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
 import { invocation } from "../../../config/hint-context.ts";
 import { stackFileName } from "../../../config/load.ts";
 import type { Variables } from "../../../machines/proxmox/credentials.ts";
@@ -40,7 +40,11 @@ export async function interviewCluster(
   const access = hosts && (await accessFor(used, planned, (part) => importNeeds(part, hosts.vms), dialog, env));
 
   const path = resolve(options.talosconfig);
-  const inSite = relative(folder, path);
+  // The two paths can lead through different links, as they do after `init <folder>` has entered the site.
+  const inSite = relative(
+    existsSync(folder) ? realpathSync(folder) : folder,
+    join(realpathSync(dirname(path)), basename(path)),
+  );
   const isInSite = !inSite.startsWith(`..${sep}`) && !isAbsolute(inSite);
   const flags = [
     `--talosconfig ${shellWord(isInSite && invocation()?.folder === undefined ? inSite : path)}`,

@@ -34,7 +34,7 @@ export async function readCluster(folder: string, options: ClusterOptions, dialo
   // The lab changes the working directory.
   const path = resolve(options.talosconfig);
   const read = async (): Promise<ReadCluster> => {
-    const name = await askForName(options, readTalosconfig(options.cluster ?? "", path, path).context, dialog);
+    const name = await askForName(options, readTalosconfig(options.cluster ?? "", path, path), dialog);
     // As in `import`, the name selects a context.
     const { text, addresses, context } = readTalosconfig(name, path, path);
     const given = options.node.length > 0 || addresses.length > 0 ? options.node : await askForNode(dialog);
@@ -51,14 +51,21 @@ export async function readCluster(folder: string, options: ClusterOptions, dialo
   return inLab(folder, path, dialog, read);
 }
 
-async function askForName(given: ClusterOptions, context: string, { ask }: Dialog): Promise<string> {
+/** The default is never the name of another context, which would select another cluster. */
+async function askForName(
+  given: ClusterOptions,
+  { context, otherContexts }: ReturnType<typeof readTalosconfig>,
+  { ask }: Dialog,
+): Promise<string> {
   const plain = context
     .toLowerCase()
     .replace(/^.*@/, "")
     .replace(/[^a-z0-9]+/g, "-")
     .replace(/^[^a-z]+|-$/g, "");
-  const suggest = () => (questions.cluster.check?.(plain, {}) ? "home" : plain);
-  const cluster = { ...questions.cluster, description: "name of the cluster's stack", suggest };
+  const base = questions.cluster.check?.(plain, {}) ? "home" : plain;
+  let name = base;
+  for (let number = 2; otherContexts.includes(name); number += 1) name = `${base}-${number}`;
+  const cluster = { ...questions.cluster, description: "name of the cluster's stack", suggest: () => name };
   return (await completeAnswers(given, ask, { cluster })).cluster ?? "";
 }
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parse } from "yaml";
+import { parse, stringify } from "yaml";
 import { interviewCluster } from "../../../cli/init/running/interview.ts";
 import { enterLab } from "../../../cli/lab/enter-lab.ts";
 import { foldersOf } from "../../../cli/project/folders.ts";
@@ -11,6 +11,7 @@ import { fakeHost, fingerprint, token } from "../../unit/cli/init/fake-host.ts";
 import { linkOrrery, typeCommands } from "../support/follow-page.ts";
 import { foreign, startForeignCluster } from "../support/foreign-cluster.ts";
 import { changesOf, events, importOf } from "../support/import.ts";
+import { runInLab } from "../support/lab-command.ts";
 import { TestSite } from "../support/site.ts";
 
 const disruption = /etcd\.bootstrap|node\.(install|reset|reboot|upgrade)|vm\.(create|delete|stop|shutdown)/;
@@ -43,6 +44,34 @@ describe("init from a running cluster", function () {
       }
     } finally {
       rmSync(folder, { recursive: true, force: true });
+    }
+  });
+
+  it("reads the current context of an untidy talosconfig, and keeps the file out of Git", async () => {
+    const root = mkdtempSync(join(tmpdir(), "orrery-contexts-"));
+    const [folder, link] = [join(root, "site"), join(root, "link")];
+    const file = join(link, "talosconfig");
+    const init = () => runInLab(folder, ["init", "--talosconfig", file]);
+    function initWith(config: object) {
+      rmSync(join(folder, "Pulumi.shared.yaml"), { force: true });
+      writeFileSync(file, `\ufeff${stringify(config).replaceAll("\n", "\r\n")}`);
+      return init();
+    }
+    try {
+      mkdirSync(folder);
+      symlinkSync(folder, link);
+      await init();
+      assert.match(readFileSync(join(folder, ".gitignore"), "utf8"), /^\/talosconfig$/m);
+      const { home } = parse(readFileSync(file, "utf8")).contexts;
+      const contexts = { "admin@home": home, home: { ...home, endpoints: ["192.168.1.77"] } };
+
+      assert.match((await initWith({ context: "admin@home", contexts })).stdout, /orrery import home-2 /);
+      const untidy = await initWith({ context: 2024, contexts: { 2024: { ...home, endpoints: "192.168.1.50" } } });
+      assert.match(untidy.stdout, /orrery import home /);
+      const { stderr } = await initWith({ contexts });
+      assert.match(stderr, /has no current context; select one of admin@home, home with: .* config context <name>/);
+    } finally {
+      rmSync(root, { recursive: true, force: true });
     }
   });
 

@@ -139,7 +139,11 @@ describe("cli/init/machines", () => {
   });
 
   describe("extensions", () => {
-    const device = (class_id: string, vendor_id: string) => ({ class_id, vendor_id });
+    const device = (class_id: string, vendor_id: string, product_id = "0x46d1") => ({
+      class_id,
+      vendor_id,
+      product_id,
+    });
     const overlay = { name: "rpi_generic", image: "siderolabs/sbc-raspberrypi" };
     const machines = [
       machine(101, { processors: ["Intel(R) Corporation"], pciDevices: [device("0x03", "0x8086")] }),
@@ -163,6 +167,11 @@ describe("cli/init/machines", () => {
       assert.deepEqual(each("overlay"), [undefined, undefined, overlay]);
       assert.match(summary, /103 has booted with siderolabs\/tailscale, which needs further settings/);
       assert.match(summary, /NVIDIA GPU of 192\.168\.1\.102/);
+    });
+
+    it("have the driver xe for a GPU that i915 doesn't support", async () => {
+      const { each } = await init([machine(101, { pciDevices: [device("0x03", "0x8086", "0xe20b")] })]);
+      assert.deepEqual(each("extensions"), [["siderolabs/xe"]]);
     });
 
     it("must work without further settings", async () => {
