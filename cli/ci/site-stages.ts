@@ -4,6 +4,8 @@ import { describe, type Problem } from "../../config/problems.ts";
 import { readProgramOffline } from "../context/read-program.ts";
 import { type StageSettings, type Stages, stagesOf } from "./stages.ts";
 
+const guessed = "your program can get it from ESC, another stack or a provider";
+
 /**
  * Returns the stages of all clusters, including those that the program defines. It uses no backend, so that all jobs agree.
  * @param warns whether to name the stack files that get no job, or only a guessed stage
@@ -21,8 +23,10 @@ export async function readStages(project: string, warns = false): Promise<Stages
       continue;
     }
     if (!stage)
-      warn(`cluster ${stack} counts as production, because its purpose isn't known without a backend: ${problem}`);
-    clusters[stack] ??= { purpose: String(stage?.purpose ?? ""), after: stage?.after };
+      warn(
+        `cluster ${stack} counts as production, because its purpose isn't known without a backend: ${problem ?? guessed}`,
+      );
+    clusters[stack] = { purpose: String(stage?.purpose ?? ""), after: stage?.after };
   }
   if (warns) {
     for (const warning of warnings) process.stderr.write(`warning: ${describe(warning)}\n`);

@@ -18,7 +18,7 @@ export interface Reading {
   arguments?: unknown;
   /** Why the arguments are not known. */
   problem?: string;
-  /** The settings that decide the stage in CI, which can be known without the others. */
+  /** The settings that decide the stage in CI, which can be known without the others. Absent if they may rest on a guess. */
   stage?: { purpose?: string; after?: string };
   /** Whether the program can define something else with its secrets, its providers and the states. @default false */
   needsEngine?: boolean;
@@ -44,7 +44,7 @@ export async function readWithMocks(project: string, stack: string): Promise<Rea
   supplyConfig(mocks, () => programConfig(project, stack, name));
   await pulumi.runtime.setMocks(mocks, name, stack, true, "organization");
   await pulumi.runtime.runInPulumiStack(async () => undefined);
-  const reading = await read(project);
+  const reading = await read(project, () => hasGuessed);
   const hasSecret = JSON.stringify(reading.arguments ?? null).includes(placeholderStart);
   return { ...reading, needsEngine: reading.needsEngine !== false && (hasGuessed || hasSecret || !!reading.problem) };
 }
@@ -61,7 +61,8 @@ export async function readWithEngine(stack: EngineStack): Promise<Reading> {
   return reading ?? { problem: String(failure) };
 }
 
-async function read(project: string): Promise<Reading> {
+/** @param hasGuessed returns whether the program has so far got a value that a deployment wouldn't give it */
+async function read(project: string, hasGuessed = () => false): Promise<Reading> {
   let stage: Reading["stage"];
   try {
     const main = await importEntry(project);
@@ -70,7 +71,11 @@ async function read(project: string): Promise<Reading> {
     const { name, args } = (await firstCall(project, main)) ?? {};
     if (name === undefined || !args) return {};
     const { purpose, after } = args as Record<string, unknown>;
-    stage = (await plainArguments(name, { purpose, after })) as Reading["stage"];
+    const wasGuessed = hasGuessed();
+    const known = (await plainArguments(name, { purpose, after })) as Reading["stage"];
+    // A wrong guess would deploy production without an approval. Later guesses only reach outputs and promises.
+    const isPlain = [purpose, after].every((each) => typeof each !== "object" && typeof each !== "function");
+    if (!(isPlain ? wasGuessed : hasGuessed())) stage = known;
     return { arguments: await plainArguments(name, args), stage };
   } catch (error) {
     return { problem: messageOf(error), stage };

@@ -6,15 +6,19 @@ import { join } from "node:path";
 
 const root = join(import.meta.dirname, "../../../..");
 
-const program = `import { Config, getStack, StackReference } from "@pulumi/pulumi";
+const program = `import { Config, getStack, runtime, StackReference } from "@pulumi/pulumi";
 import { Cluster, program } from ${JSON.stringify(join(root, "stacks/public.ts"))};
 
 export default async () => {
   const stack = getStack();
   const config = new Config("acme");
   if (!config.get("id")) return program({ folder: import.meta.dirname });
-  const purpose = config.get("purpose") ?? new StackReference("other").getOutput("purpose");
-  new Cluster(stack, { id: config.getNumber("id"), release: "stable", network: { mode: "vlan" }, purpose });
+  const other = () => new StackReference("other");
+  let purpose = config.get("purpose") ?? other().getOutput("purpose");
+  if (config.get("awaits") && (await other().getOutputValue("isLive"))) purpose = "production";
+  if (config.get("calls")) purpose = runtime.invoke("acme:index:getTier", {}).then(({ tier }) => tier ?? "staging");
+  const owner = config.get("refers") && other().getOutput("owner");
+  new Cluster(stack, { id: config.getNumber("id"), release: "stable", network: { mode: "vlan" }, purpose, owner });
 };
 `;
 
@@ -44,6 +48,17 @@ describe("a cluster defined in code, before its first `up` and without a backend
     assert.equal(stdout, '{"staging":["x"],"production":["sol","unknown"]}\n', stderr);
     assert.match(stderr, /^warning: .*stack empty is in no stage/m);
     assert.match(stderr, /^warning: .*cluster unknown counts as production/m);
+  });
+
+  it("needs an approval if a value that the mocks don't have can make it production", () => {
+    const staging = (id: number, more = {}) => ({ "acme:id": id, "acme:purpose": "staging", ...more });
+    write("awaits", staging(50, { "acme:awaits": true }));
+    write("calls", staging(51, { "acme:calls": true }));
+    writeFileSync(join(folder, "Pulumi.esc.yaml"), JSON.stringify({ environment: ["live"], config: staging(52) }));
+    write("refers", staging(53, { "acme:refers": true }));
+    const { stdout, stderr } = orrery("stages", "--json");
+    assert.equal(stdout, '{"staging":["refers"],"production":["awaits","calls","esc"]}\n', stderr);
+    assert.match(stderr, /^warning: .*cluster esc counts as production.* from ESC/m);
   });
 
   it("is validated", () => {
