@@ -165,7 +165,10 @@ function withDisks(facts: ClusterFacts, chosen: Written): Settings {
   return { ...chosen, disks: { by: "node", devices: Object.fromEntries(devices) } };
 }
 
-function nodesWithDataDisks(facts: ClusterFacts, { onControlPlanes }: Written): NodePlan[] {
+export function nodesWithDataDisks(
+  facts: ClusterFacts,
+  { onControlPlanes }: Pick<Written, "onControlPlanes">,
+): NodePlan[] {
   return facts.nodes.filter((node) => dataDiskPaths(node).length > 0 && (onControlPlanes || !isReserved(facts, node)));
 }
 
@@ -173,18 +176,16 @@ function dataDiskPaths({ vm }: NodePlan): string[] {
   return (vm?.disks.slice(1) ?? []).map((disk) => `/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-${disk.interface}`);
 }
 
-/** Ceph only gets disks without being told if Orrery has created them, and nothing else is meant to use them. */
+/** stacks/plan/guards/storage/ceph-default-disks.ts checks that nothing else is meant to use the disks. */
 function defaultDiskProblems(facts: ClusterFacts, chosen: Written): Problem[] {
-  const nodes = nodesWithDataDisks(facts, chosen);
-  const taken = nodes.find(({ vm, settings }) => vm?.isImported || settings.userVolumes?.length);
-  if (nodes.length > 0 && !taken) return [];
-  const reason = taken
-    ? `${taken.name} ${taken.vm?.isImported ? "is an imported VM" : "has user volumes"}, so its data disks can be in use`
-    : "no VM that can run Ceph has a data disk";
-  const list = "list the disks for Ceph, as in `disks: { by: node, devices: { <node>: [/dev/disk/by-id/<disk>] } }`";
-  const hint = taken ? list : `set dataDisksGiB for the workers, or ${list}`;
-  const message = facts.clusterApi ? "is required in a downstream cluster" : `is required, because ${reason}`;
-  return [{ path: "disks", message, hint: facts.clusterApi ? "select the disks with `by: path` and `filter`" : hint }];
+  if (nodesWithDataDisks(facts, chosen).length > 0) return [];
+  if (facts.clusterApi) {
+    const hint = "select the disks with `by: path` and `filter`";
+    return [{ path: "disks", message: "is required in a downstream cluster", hint }];
+  }
+  const hint =
+    "set dataDisksGiB for the workers, or list the disks for Ceph, as in `disks: { by: node, devices: { <node>: [/dev/disk/by-id/<disk>] } }`";
+  return [{ path: "disks", message: "is required, because no VM that can run Ceph has a data disk", hint }];
 }
 
 /** Rook ignores unknown nodes, and Ceph waits indefinitely for a node to place the next replica. */

@@ -26,6 +26,7 @@ import { downstreamDataProblems, downstreamDatapathProblems } from "./guards/dow
 import { datapathProblems } from "./guards/network/cilium-datapath.ts";
 import { uninstalledPluginProblems } from "./guards/network/cni-change.ts";
 import { oneGroupProblems } from "./guards/proxmox/standalone-hosts.ts";
+import { cephDefaultDiskProblems } from "./guards/storage/ceph-default-disks.ts";
 import { withAllowedNodes } from "./kept/allowed-nodes.ts";
 import { withCiliumDefaults } from "./kept/cilium-defaults.ts";
 import { withDeployedListeners } from "./kept/listeners.ts";
@@ -57,6 +58,7 @@ export function planPlatform(draft: Draft, facts: ClusterFacts): Platform {
   const isComplete = addonProblems.length === 0;
   problems.push(...(isComplete ? backupProblems : addonProblems));
   problems.push(...oneGroupProblems(config, shared.proxmox, facts.nodes, names));
+  problems.push(...cephDefaultDiskProblems({ config, facts, addons }));
   if (deployed) problems.push(...guards.by("addon-data", dataProblems(deployed, addons)));
   if (deployed) problems.push(...guards.by("network-plugin", datapathProblems(deployed, config, addons)));
   if (deployed && isComplete)

@@ -73,7 +73,7 @@ function ownCluster(plan: ClusterPlan): FolderCluster {
   };
 }
 
-function canUseEmptyDisks({ name, values, provides }: AddonPlan): boolean {
+export function canUseEmptyDisks({ name, values, provides }: AddonPlan): boolean {
   if (name.startsWith("rook-ceph") || valueAt(values, ["defaultSettings", "v2DataEngine"])) return true;
   return !entryOf(name) && provides.includes("storage-class");
 }

@@ -10,6 +10,7 @@ import type { NodePlan } from "../../../../model/facts.ts";
 import { acceptsPods } from "../../../../model/scheduling.ts";
 import type { ClusterPlan } from "../../cluster-plan.ts";
 import { unlessAccepted } from "../accepted-risks.ts";
+import { whyCephNeedsDisks } from "./ceph-default-disks.ts";
 
 /** The plugin uses the first free interface from scsi1 to scsi29. */
 const slots = Array.from({ length: 29 }, (_, index) => index + 1);
@@ -29,8 +30,10 @@ export function cephSelectorDecisions(
     });
   if (found.length === 0) return [];
   const risk = `Ceph can erase a pod's volume, because it selects ${found.join(", ")}, where proxmox-csi can attach one`;
-  const fix =
-    "remove addons.rook-ceph-cluster.settings.disks, which gives Ceph all data disks of the VMs, or list only some of them there, with `by: node` and paths such as /dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi1";
+  const form = "with `by: node` and paths such as /dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi1";
+  const fix = whyCephNeedsDisks({ addons, config, facts })
+    ? `list only each node's disks for Ceph in addons.rook-ceph-cluster.settings.disks, ${form}`
+    : `remove addons.rook-ceph-cluster.settings.disks, which gives Ceph all data disks of the VMs, or list only some of them there, ${form}`;
   return unlessAccepted(config, "ceph-selects-pod-volumes", risk, fix);
 }
 

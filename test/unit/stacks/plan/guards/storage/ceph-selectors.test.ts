@@ -43,14 +43,8 @@ describe("Ceph's disks beside proxmox-csi", () => {
       assert.deepEqual(selected({ onControlPlanes: true }), [{ name: "xcp01", devices: [disk(1)] }, worker]);
     });
 
-    it("must be listed if there are none, or if a user volume can be on one", () => {
-      const userVolumes = [{ name: "a", diskMatch: "!system_disk", minSizeGiB: 10 }];
-      const problem = (wk: object) =>
-        plan({ wk })
-          .problems.filter((each) => each.includes("settings.disks"))
-          .join();
-      assert.match(problem({ count: 1 }), /is required, because no VM that can run Ceph has a data disk/);
-      assert.match(problem({ ...workers.wk, userVolumes }), /is required, because xwk01 has user volumes/);
+    it("must be listed if there are none", () => {
+      assert.match(plan({ wk: { count: 1 } }).problems.join(), /disks: is required, because no VM that can run Ceph/);
     });
   });
 
