@@ -10,6 +10,7 @@ import type { ClusterConfig, SharedConfig } from "../../../../config/index.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
 import { planNodes } from "../../../../machines/nodes/node-plan.ts";
 import { defaultPools } from "../../../../machines/proxmox/cluster-api-access.ts";
+import { machineStorages } from "../../../../machines/proxmox/cluster-api-hosts.ts";
 import type { Answer, Decision } from "../../../../model/decisions.ts";
 import type { ClusterPlan } from "../../cluster-plan.ts";
 import { mergeAddons } from "../../downstream/addons.ts";
@@ -83,7 +84,9 @@ export function neighborDecisions(
       overlaps && names.every((name) => canHaveOwnPool(config.downstream, name))
         ? separation(plan, overlaps, usedBy(clusters, plan.shared))
         : `keep ${driver} in one of them. In the others, set its existingSecrets to true and create its Secret yourself, or copy any volumes to another storage, such as openebs, and disable it. Then replace the credentials`;
-    const risk = `the downstream clusters ${names.join(", ")} share ${shared} ${driver}, so their admins can read and delete each other's disks`;
+    // A single cluster reaches the machines of the others.
+    const affected = names.length > 1 ? names : users;
+    const risk = `the downstream clusters ${affected.join(", ")} share ${shared} ${driver}, so their admins can read and delete each other's disks`;
     return unlessAccepted(config, `downstream-${driver}`, risk, fix);
   });
 }
@@ -109,10 +112,17 @@ function overlapsOf(plan: ClusterPlan, users: readonly string[]): Overlap[] {
   return all.flatMap((own) => {
     const others = all.filter((other) => other !== own);
     const token = others.some((other) => other.token === own.token);
-    const storages = own.storages.filter((storage) => others.some((other) => other.storages.includes(storage)));
+    const ofOthers = others.flatMap((other) => [...other.storages, ...systemStorages(plan, other.cluster)]);
+    const storages = own.storages.filter((storage) => ofOthers.includes(storage));
     const pool = others.some((other) => other.pool.startsWith(own.pool) || own.pool.startsWith(other.pool));
     return token || pool || storages.length > 0 ? { ...own, token, storages, pool } : [];
   });
+}
+
+/** Returns the storages that have the disks of a cluster's machines. */
+function systemStorages({ downstream, shared }: ClusterPlan, cluster: string): string[] {
+  const entry = downstream?.settings.clusters[cluster];
+  return entry ? machineStorages({ ...downstream.settings, clusters: { [cluster]: entry } }, shared) : [];
 }
 
 function sharedParts(overlaps: readonly Overlap[]): string {
@@ -124,10 +134,15 @@ function sharedParts(overlaps: readonly Overlap[]): string {
   return [parts.slice(0, -1).join(", "), parts.at(-1)].filter(Boolean).join(" and ");
 }
 
-/** The first cluster on a storage keeps it. None keeps a shared token, because the others know its secret. */
+/** The first cluster on a storage keeps it, unless it has machines. None keeps a shared token, because the others know its secret. */
 function separation(plan: ClusterPlan, overlaps: readonly Overlap[], used: Used): Answer {
   const settings = overlaps.flatMap(({ cluster, addon, token, storages, pool }, index): [string, unknown][] => {
-    const taken = [...used.storages, ...overlaps.slice(0, index).flatMap((other) => other.storages)];
+    const neighbors = Object.keys(plan.downstream?.addons ?? {}).filter((other) => other !== cluster);
+    const taken = [
+      ...used.storages,
+      ...neighbors.flatMap((other) => systemStorages(plan, other)),
+      ...overlaps.slice(0, index).flatMap((other) => other.storages),
+    ];
     const moved = storages.length > 0 ? storagesOf(addon).filter((storage) => taken.includes(storage)) : [];
     const path = `downstream.clusters.${cluster}`;
     const own = ownNames(cluster);

@@ -425,6 +425,17 @@ describe("open decisions", () => {
         }
       });
 
+      it("moves volumes off the storage of the neighbor's machines", () => {
+        const clusters = { demo: { id: 3, ...apart("tank") }, second: { id: 4, ...apart("b") } };
+        const storages = { ...site.proxmox.storages, tank: { content: ["images"] } };
+        write(management({}, { clusters, proxmox: { url, storage: "tank" } }), {
+          proxmox: { ...site.proxmox, storages },
+        });
+        assert.match(risks().join(), /clusters demo, second share a storage for proxmox-csi/);
+        answer("fix");
+        assert.deepEqual(pathsOf("tank@pve!csi"), ["/pool/tank", "/storage/demo-volumes"]);
+      });
+
       it("refuses the pool of the nodes, and a pool for a TenantCluster", () => {
         both({ resourcePool: "orrery" }, {});
         assert.throws(plan, /demo.resourcePool: would give the tokens of this cluster access to the nodes/);
