@@ -47,6 +47,6 @@ describe("an invalid platform is rejected during preview", () => {
       "rook-ceph-cluster": true,
     });
     assert.match(message, /metrics-server\.values\.replica: the chart has no such value.*replicas/);
-    assert.match(message, /rook-ceph-cluster\.settings\.\w+: is missing/);
+    assert.match(message, /rook-ceph-cluster\.settings\.disks: is required/);
   });
 });

@@ -384,7 +384,10 @@ table(
 );
 
 describe("Ceph beside proxmox-csi", () => {
-  const vm = (...interfaces: string[]) => ({ disks: ["scsi0", ...interfaces].map((each) => ({ interface: each })) });
+  const vm = (...interfaces: string[]) => ({
+    disks: ["scsi0", ...interfaces].map((each) => ({ interface: each })),
+    isImported: true,
+  });
   const worker = (name: string, vm?: object) => ({ name, role: "worker", vm });
   const path = (devicePathFilter: string) => ({ useAllNodes: true, devicePathFilter });
   const everything = { useAllNodes: true, useAllDevices: true };
@@ -400,7 +403,7 @@ describe("Ceph beside proxmox-csi", () => {
         name,
         values: name.startsWith("rook") ? { cephClusterSpec: { storage } } : {},
       }));
-      const found = cephSelectorDecisions({ addons, config: {}, facts: { nodes } }, deployed ?? undefined);
+      const found = cephSelectorDecisions({ addons, config: { addons: {} }, facts: { nodes } }, deployed ?? undefined);
       return found.map(({ risk }) => /selects (.*), where/.exec(risk)[1]);
     },
     [
