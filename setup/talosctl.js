@@ -12,7 +12,7 @@ import {
 import path from "node:path";
 import { buildFromModule } from "./go.js";
 import { inTests, refuseInTests } from "./in-tests.js";
-import { exampleFolder, executable, isCompiled, talosctlBinary, toolModule, toolsFolder } from "./places.js";
+import { executable, isCompiled, talosctlBinary, toolModule, toolsFolder } from "./places.js";
 import { isolatedVersionOf, isRunnable, placesOnPath } from "./programs.js";
 import { builtInstead, downloadAsset } from "./release.js";
 import { SetupError } from "./run-quietly.js";
@@ -59,7 +59,7 @@ export function planTalosctl(env, folders, forLab = false) {
         if (!failure) return;
         note?.(failure);
         if (!existsSync(moduleOf(version))) {
-          const buildable = requiredVersions([exampleFolder]).at(-1) ?? version;
+          const buildable = newestBuildable();
           // An earlier version than both cannot write the form of the configuration.
           if (forLab && newestMinor(env) < Math.min(minorOf(version), minorOf(buildable)))
             await builtInstead(failure, build(`${buildable}-lab`, env, signal, report));
@@ -70,6 +70,12 @@ export function planTalosctl(env, folders, forLab = false) {
         rmSync(path.dirname(talosctlBinary(env, `${version}-lab`)), { recursive: true, force: true });
       },
     }));
+}
+
+/** Returns the newest version that has a pinned module. */
+function newestBuildable() {
+  const versions = readdirSync(toolModule(".")).flatMap((name) => /^talosctl-(v.*)/.exec(name)?.[1] ?? []);
+  return versions.reduce((newest, each) => (minorOf(each) > minorOf(newest) ? each : newest));
 }
 
 /** @param {string} version */

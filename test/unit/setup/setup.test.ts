@@ -3,12 +3,14 @@ import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
   chmodSync,
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   utimesSync,
   writeFileSync,
 } from "node:fs";
@@ -214,6 +216,18 @@ describe("set-up", () => {
     it("is replaced by another version", async () => {
       mkdirSync(path.join(folder, ".orrery/tools/talosctl/v1.13.9"), { recursive: true });
       assert.equal(await install(), `is not available, so another version is used; to install it, ${remedy}`);
+    });
+
+    it("is replaced by the newest pinned version in the lab of a package, which has no example to name it", async () => {
+      cpSync(path.join(projectFolder, "setup"), path.join(folder, "package/setup"), { recursive: true });
+      cpSync(path.join(projectFolder, "package.json"), path.join(folder, "package/package.json"));
+      symlinkSync(path.join(projectFolder, "node_modules"), path.join(folder, "package/node_modules"));
+      const installed = await import(path.join(folder, "package/setup/talosctl.js"));
+      mkdirSync(path.join(folder, ".orrery/tools/talosctl/v1.98.0"), { recursive: true });
+      writeFileSync(path.join(folder, ".orrery/tools/talosctl/v1.98.0/talosctl"), "");
+      writeFileSync(path.join(folder, "Pulumi.shared.yaml"), "talos: v1.99.0\n");
+      const [task] = installed.planTalosctl({ ...env, ORRERY_GITHUB: "http://127.0.0.1:1" }, [folder], true);
+      assert.match(await task.run(() => {}, never), /^is not available, so another version is used/);
     });
   });
 
