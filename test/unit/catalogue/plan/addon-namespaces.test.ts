@@ -179,7 +179,7 @@ describe("warnings of add-ons", () => {
 
   it("name software that is no longer maintained", () => {
     for (const name of ["minio", "ingress-nginx", "envoy-gateway", "volsync-kopia"]) {
-      assert.match(warnings(name), new RegExp(`^add-on ${name}: .*(no security fixes|no longer developed); `));
+      assert.match(warnings(name), new RegExp(`^add-on ${name}: .*(no security fixes|no longer developed)[;,] `));
     }
     assert.equal(warnings("seaweedfs"), "");
   });

@@ -43,7 +43,9 @@ describe("the hints during a raise of the defaults", () => {
     const usable = { extensions: ["siderolabs/iscsi-tools", "siderolabs/util-linux-tools"] };
     site.release({ ...usable, ...release });
     for (const stack of stacks) {
-      site.cluster(stack, { addons: { [name]: true } });
+      // Each step before Longhorn 1.12.2 has this flaw, and `outdated` writes no version that `up` refuses.
+      const acceptRisks = name === "longhorn" ? { "longhorn-loses-writes": "until the last step" } : undefined;
+      site.cluster(stack, { addons: { [name]: true }, acceptRisks });
       site.up(stack);
     }
   }
