@@ -29,6 +29,7 @@ const secretKeys = new Set([
   "proxmoxCsiToken",
   "routerKey",
   "seaweedfsAdminKey",
+  "spegelPassword",
   "vaultAuthority",
   "vaultSecretId",
   "zitadelAdminPassword",
@@ -40,8 +41,8 @@ const secretKeys = new Set([
  * @param value distinguishes the webhook of a receiver from the user's own key, such as `alertsChannel`
  */
 export function isSecretKey(name: string, value = ""): boolean {
-  // The add-ons of downstream clusters have their own keys, and so does each receiver of alerts.
-  const own = name.replace(/^downstream([A-Z])/, (_, first: string) => first.toLowerCase());
+  // The add-ons of downstream clusters have their own keys, some for each cluster, and so does each receiver of alerts.
+  const own = name.replace(/^downstream([A-Z])(\w*).*/, (_, first: string, rest: string) => first.toLowerCase() + rest);
   return secretKeys.has(name) || secretKeys.has(own) || (/^alerts[A-Z]/.test(own) && /^https?:/.test(value));
 }
 

@@ -27,11 +27,12 @@ describe("secret keys in plain text", () => {
     ]);
     const others = {
       "orrery:downstreamCloudflareToken": "a",
+      "orrery:downstreamProxmoxCsiToken-media": "a",
       "orrery:alertsChat": "https://chat.example.net/b",
       "site:alertsChat": `https://chat.example.net/hooks/${"x".repeat(24)}`,
       "orrery:piholePassword": 471100,
     };
-    assert.equal(problemsWith(others).length, 4);
+    assert.equal(problemsWith(others).length, 5);
   });
 
   it("include the key of a receiver that the stack file has, whatever its value", () => {
