@@ -44,7 +44,7 @@ describe("the hints during a raise of the defaults", () => {
     site.release({ ...usable, ...release });
     for (const stack of stacks) {
       // Each step before Longhorn 1.12.2 has this flaw, and `outdated` writes no version that `up` refuses.
-      const acceptRisks = name === "longhorn" ? { "longhorn-loses-writes": "until the last step" } : undefined;
+      const acceptRisks = name === "longhorn" ? { "longhorn-loses-writes": true } : undefined;
       site.cluster(stack, { addons: { [name]: true }, acceptRisks });
       site.up(stack);
     }
