@@ -88,6 +88,8 @@ config:
         media:
           id: 1
           release: plain
+          # The token of proxmox-csi reaches the disks of all machines in this pool, so dev must be in another one.
+          resourcePool: downstream-media
           labels: { proxmox-csi: "true", openbao-injector: "true", monitoring: "true", fluxcd: "true" }
           addons:
             # With its own token and storage, the cluster cannot reach the disks of sol: docs/security.md#credentials.

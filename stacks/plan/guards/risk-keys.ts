@@ -54,7 +54,7 @@ export const riskKinds: readonly RiskKind[] = [
   ...["proxmox-csi", "harvester-csi"].map(
     (driver): RiskKind => ({
       key: `downstream-${driver}`,
-      accepts: "downstream clusters share that driver's credentials, and reach each other's disks",
+      accepts: "that driver's credentials in one downstream cluster reach the disks of another",
       endsWith: "plan",
     }),
   ),

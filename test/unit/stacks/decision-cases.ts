@@ -153,6 +153,14 @@ export const decisionCases: DecisionCase[] = [
     ),
   },
   {
+    source: `${guards}/downstream/shared-disks.ts`,
+    risk: /^proxmox-csi in the downstream cluster demo shares a storage and a resource pool with second,/,
+    cluster: management(
+      {},
+      { proxmox: { url, storage: "tank" }, clusters: { demo: { id: 3, addons: csiOn("tank") }, second: { id: 4 } } },
+    ),
+  },
+  {
     source: `${guards}/downstream/shared-secrets.ts`,
     risk: /^the tenant of the downstream cluster demo can read/,
     cluster: management(

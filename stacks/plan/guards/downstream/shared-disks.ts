@@ -57,7 +57,7 @@ export function volumeDecisions(
   );
 }
 
-/** Finds downstream clusters whose drivers reach each other's disks. */
+/** Finds downstream clusters whose drivers reach the disks of a neighbor, which needs no driver for that. */
 export function neighborDecisions(
   plan: ClusterPlan,
   _deployed: unknown,
@@ -74,49 +74,112 @@ export function neighborDecisions(
         ? cluster
         : [],
     );
-    if (users.length < 2) return [];
+    const ask = (risk: string, fix: Decision["fix"]): Decision[] =>
+      unlessAccepted(config, `downstream-${driver}`, risk, fix);
     // The stack has one credential for harvester-csi.
-    const overlaps = driver === proxmoxCsi ? overlapsOf(plan, users) : undefined;
+    const overlaps = driver === proxmoxCsi && users.length > 1 ? overlapsOf(plan, users) : undefined;
     const names = overlaps?.map(({ cluster }) => cluster) ?? users;
-    if (names.every((name) => entries[name]?.allowSharedDisks)) return [];
-    const shared = overlaps ? `${sharedParts(overlaps)} for` : "the credentials of";
-    const fix =
-      overlaps && names.every((name) => canHaveOwnPool(config.downstream, name))
-        ? separation(plan, overlaps, usedBy(clusters, plan.shared))
-        : `keep ${driver} in one of them. In the others, set its existingSecrets to true and create its Secret yourself, or copy any volumes to another storage, such as openebs, and disable it. Then replace the credentials`;
+    const isMutual = users.length > 1 && !names.every((name) => entries[name]?.allowSharedDisks);
     // A single cluster reaches the machines of the others.
     const affected = names.length > 1 ? names : users;
-    const risk = `the downstream clusters ${affected.join(", ")} share ${shared} ${driver}, so their admins can read and delete each other's disks`;
-    return unlessAccepted(config, `downstream-${driver}`, risk, fix);
+    const mutualRisk = (all: readonly string[], shared: string): string =>
+      `the downstream clusters ${all.join(", ")} share ${shared} ${driver}, so their admins can read and delete each other's disks`;
+    if (isMutual && !(overlaps && names.every((name) => canHaveOwnPool(config.downstream, name)))) {
+      return ask(
+        mutualRisk(affected, overlaps ? `${sharedParts(overlaps)} for` : "the credentials of"),
+        `keep ${driver} in one of them. In the others, set its existingSecrets to true and create its Secret yourself, or copy any volumes to another storage, such as openebs, and disable it. Then replace the credentials`,
+      );
+    }
+    if (driver !== proxmoxCsi) return [];
+    const oneWay = users.flatMap((cluster) => reachOf(plan, cluster, users, clusters));
+    const all = [...(isMutual ? (overlaps ?? []) : []), ...oneWay];
+    if (all.length === 0) return [];
+    const reaching = oneWay.map(({ cluster }) => cluster);
+    const reached = [...new Set(oneWay.flatMap(({ neighbors = [] }) => neighbors))];
+    const risk = isMutual
+      ? mutualRisk([...new Set([...affected, ...reaching])], `${sharedParts(all)} for`)
+      : `${driver} in the downstream cluster ${reaching.join(" and ")} shares ${sharedParts(all)} with ${reached.join(", ")}, so its admins can read and delete the disks of ${reached.length > 1 ? "those clusters" : "that cluster"}`;
+    return ask(risk, separation(plan, all, usedBy(clusters, plan.shared)));
   });
 }
 
-/** The resources that the driver of a cluster shares with that of a neighbor. */
+/** The resources that the driver of a cluster shares with a neighbor. */
 interface Overlap {
   cluster: string;
   addon: AddonPlan;
   token: boolean;
   storages: string[];
-  pool: boolean;
+  /** The clusters that need a new resource pool. */
+  pools: string[];
+  /** The neighbors without a token whose disks it reaches. */
+  neighbors?: string[];
+}
+
+function driverOf({ downstream }: ClusterPlan, cluster: string): AddonPlan | undefined {
+  return downstream?.addons[cluster]?.find(({ name }) => name === proxmoxCsi);
 }
 
 /** A role on a pool also applies to the pools in it, and without a pool, the role is on all VMs. */
+function coversPoolOf(plan: ClusterPlan, cluster: string, other: string): boolean {
+  const pool = machinePoolOf(plan, cluster);
+  return !pool || `${machinePoolOf(plan, other) ?? ""}/`.startsWith(`${pool}/`);
+}
+
 function overlapsOf(plan: ClusterPlan, users: readonly string[]): Overlap[] {
   const all = users.flatMap((cluster) => {
-    const addon = plan.downstream?.addons[cluster]?.find(({ name }) => name === proxmoxCsi);
-    const pool = machinePoolOf(plan, cluster);
-    return addon
-      ? { cluster, addon, token: tokenOf(addon), storages: storagesOf(addon), pool: pool ? `${pool}/` : "" }
+    const addon = driverOf(plan, cluster);
+    return addon ? { cluster, addon, token: tokenOf(addon) } : [];
+  });
+  return all.flatMap(({ cluster, addon, token: id }) => {
+    const others = all.filter((other) => other.cluster !== cluster);
+    const token = others.some((other) => other.token === id);
+    const ofOthers = others.flatMap((other) => diskStorages(plan, other.cluster));
+    const storages = storagesOf(addon).filter((storage) => ofOthers.includes(storage));
+    const pool = others.some(
+      (other) => coversPoolOf(plan, cluster, other.cluster) || coversPoolOf(plan, other.cluster, cluster),
+    );
+    return token || pool || storages.length > 0
+      ? { cluster, addon, token, storages, pools: pool ? [cluster] : [] }
       : [];
   });
-  return all.flatMap((own) => {
-    const others = all.filter((other) => other !== own);
-    const token = others.some((other) => other.token === own.token);
-    const ofOthers = others.flatMap((other) => [...other.storages, ...systemStorages(plan, other.cluster)]);
-    const storages = own.storages.filter((storage) => ofOthers.includes(storage));
-    const pool = others.some((other) => other.pool.startsWith(own.pool) || own.pool.startsWith(other.pool));
-    return token || pool || storages.length > 0 ? { ...own, token, storages, pool } : [];
-  });
+}
+
+/** Finds what the token of a cluster reaches of the neighbors that get none. */
+function reachOf(
+  plan: ClusterPlan,
+  cluster: string,
+  users: readonly string[],
+  clusters: Record<string, ClusterConfig>,
+): Overlap[] {
+  const { downstream } = plan.config;
+  const entries = downstream?.clusters ?? {};
+  const others = Object.keys(entries).filter(
+    (name) => entries[name]?.infrastructure === "proxmox" && !users.includes(name),
+  );
+  const addon = others.length > 0 && !entries[cluster]?.allowSharedDisks && driverOf(plan, cluster);
+  if (!addon) return [];
+
+  const inPool = others.filter((other) => coversPoolOf(plan, cluster, other));
+  const pool = machinePoolOf(plan, cluster);
+  const canLeave = canHaveOwnPool(downstream, cluster) && pool !== ownNames(cluster).pool;
+  const pools = canLeave && inPool.length > 0 ? [cluster] : inPool;
+  // No setting separates two TenantClusters, or one whose token has a role on all VMs.
+  if (!canLeave && !(pool && pools.every((name) => canHaveOwnPool(downstream, name)))) return [];
+
+  // A storage of the clusters with their own stacks has its own decision, which moves the same volumes.
+  const storages = storagesOf(addon)
+    .filter((storage) => others.some((other) => diskStorages(plan, other).includes(storage)))
+    .filter((storage) => !usedBy(clusters, plan.shared).storages.includes(storage));
+  const neighbors = others.filter(
+    (other) => inPool.includes(other) || diskStorages(plan, other).some((storage) => storages.includes(storage)),
+  );
+  return neighbors.length > 0 ? [{ cluster, addon, token: false, storages, pools, neighbors }] : [];
+}
+
+/** Returns the storages that have the volumes of a cluster, or the disks of its machines. */
+function diskStorages(plan: ClusterPlan, cluster: string): string[] {
+  const addon = driverOf(plan, cluster);
+  return [...(addon ? storagesOf(addon) : []), ...systemStorages(plan, cluster)];
 }
 
 /** Returns the storages that have the disks of a cluster's machines. */
@@ -129,25 +192,26 @@ function sharedParts(overlaps: readonly Overlap[]): string {
   const parts = [
     ...(overlaps.some(({ token }) => token) ? ["a token"] : []),
     ...(overlaps.some(({ storages }) => storages.length > 0) ? ["a storage"] : []),
-    ...(overlaps.some(({ pool }) => pool) ? ["a resource pool"] : []),
+    ...(overlaps.some(({ pools }) => pools.length > 0) ? ["a resource pool"] : []),
   ];
   return [parts.slice(0, -1).join(", "), parts.at(-1)].filter(Boolean).join(" and ");
 }
 
 /** The first cluster on a storage keeps it, unless it has machines. None keeps a shared token, because the others know its secret. */
 function separation(plan: ClusterPlan, overlaps: readonly Overlap[], used: Used): Answer {
-  const settings = overlaps.flatMap(({ cluster, addon, token, storages, pool }, index): [string, unknown][] => {
+  const settings = overlaps.flatMap(({ cluster, addon, token, storages, pools }, index): [string, unknown][] => {
     const neighbors = Object.keys(plan.downstream?.addons ?? {}).filter((other) => other !== cluster);
     const taken = [
       ...used.storages,
       ...neighbors.flatMap((other) => systemStorages(plan, other)),
-      ...overlaps.slice(0, index).flatMap((other) => other.storages),
+      ...overlaps.slice(0, index).flatMap((other) => (other.cluster === cluster ? [] : other.storages)),
+      ...overlaps.flatMap((other) => (other.neighbors ? other.storages : [])),
     ];
     const moved = storages.length > 0 ? storagesOf(addon).filter((storage) => taken.includes(storage)) : [];
     const path = `downstream.clusters.${cluster}`;
     const own = ownNames(cluster);
     return Object.entries({
-      ...(pool && { [`${path}.resourcePool`]: own.pool }),
+      ...Object.fromEntries(pools.map((name) => [`downstream.clusters.${name}.resourcePool`, ownNames(name).pool])),
       ...(token && { [`${path}.addons.${proxmoxCsi}.settings.tokenId`]: own.token }),
       ...(moved.length > 0 && {
         [`${path}.addons.${proxmoxCsi}.settings.storageClasses`]: movedClasses(
@@ -231,10 +295,14 @@ function sharedAccess(
       other !== cluster && addons.some(({ name, secrets }) => name === proxmoxCsi && secrets.length > 0),
   );
   const own = ownNames(hasNeighbor ? cluster : "downstream");
+  const ofNeighbors = Object.keys(plan.downstream?.addons ?? {}).flatMap((other) =>
+    other === cluster ? [] : diskStorages(plan, other),
+  );
+  const taken = [...used.storages, ...ofNeighbors];
   const [free] =
     Object.entries(plan.shared.proxmox.storages).find(
       ([name, { content }]) =>
-        content.join() === "images" && !used.storages.includes(name) && (!hasNeighbor || name === own.storage),
+        content.join() === "images" && !taken.includes(name) && (!hasNeighbor || name === own.storage),
     ) ?? [];
   const moved = movedClasses(plan, cluster, addon, storages, free ?? own.storage);
   const path = `downstream.clusters.${cluster}.addons.${proxmoxCsi}.settings`;

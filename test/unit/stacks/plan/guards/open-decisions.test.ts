@@ -436,6 +436,72 @@ describe("open decisions", () => {
         assert.deepEqual(pathsOf("tank@pve!csi"), ["/pool/tank", "/storage/demo-volumes"]);
       });
 
+      describe("that has no token", () => {
+        const pool = (name: string) => `downstream.clusters.${name}.resourcePool: orrery-downstream-${name}`;
+        const engines = { crossplane: true };
+        const withTenants = (demo: object, second: object) =>
+          write(
+            management(
+              {},
+              { ...engines, clusters: { demo: { id: 3, ...demo }, second: { id: 4, ...second } } },
+              engines,
+            ),
+          );
+
+        it("takes the cluster with the driver out of their pool", () => {
+          for (const second of [{}, { createdBy: "tenant" }]) {
+            withTenants(on("tank"), second);
+            assert.match(
+              risks().join(),
+              /^proxmox-csi in the downstream cluster demo shares a resource pool with second,/,
+            );
+            assert.deepEqual(answer("fix"), [pool("demo")]);
+            assert.deepEqual(grants().slice(1), ["/pool/orrery-downstream-demo", "/storage/tank"]);
+          }
+        });
+
+        it("changes nothing if the risk is accepted", () => {
+          both(on("tank"), {});
+          const { downstream } = plan();
+          assert.deepEqual(answer("accept"), ["acceptRisks.downstream-proxmox-csi: true"]);
+          assert.deepEqual(repositoryObjects(plan().downstream), repositoryObjects(downstream));
+        });
+
+        it("only asks if the token's pool contains that of the neighbor", () => {
+          for (const [demo, second, count] of [
+            ["a", undefined, 0],
+            [undefined, "b", 0],
+            ["a/b", "a", 0],
+            ["a", "ab", 0],
+            ["a", "a/b", 1],
+          ]) {
+            both({ ...on("tank"), resourcePool: demo }, { resourcePool: second });
+            assert.equal(risks().length, count, `${demo} and ${second}`);
+          }
+        });
+
+        it("moves volumes off the storage of its volumes", () => {
+          both(apart("a"), { addons: { "proxmox-csi": { ...on("a").addons["proxmox-csi"], existingSecrets: true } } });
+          assert.match(risks().join(), /demo shares a storage with second,/);
+          answer("fix");
+          assert.deepEqual(pathsOf("a@pve!csi"), ["/pool/a", "/storage/demo-volumes"]);
+        });
+
+        it("separates the cluster from it and from the nodes with one round of answers", () => {
+          both(withLabel, {}, own);
+          answer("fix");
+          assert.deepEqual(grants().slice(1), ["/pool/orrery-downstream-demo", "/storage/downstream-volumes"]);
+        });
+
+        it("moves the neighbor of a TenantCluster, unless that is one too", () => {
+          const written = { writeAs: "tenant-cluster" };
+          withTenants({ ...on("tank"), ...written }, {});
+          assert.deepEqual(answer("fix"), [pool("second")]);
+          withTenants({ ...on("tank"), ...written }, written);
+          assert.deepEqual(risks(), []);
+        });
+      });
+
       it("refuses the pool of the nodes, and a pool for a TenantCluster", () => {
         both({ resourcePool: "orrery" }, {});
         assert.throws(plan, /demo.resourcePool: would give the tokens of this cluster access to the nodes/);

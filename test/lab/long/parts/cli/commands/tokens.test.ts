@@ -125,16 +125,17 @@ describe("tokens", () => {
   it("gives the tokens of pods only their storages and pools", () => {
     const { commands } = runTokenScript(script);
     const paths = ["/", "/vms/100", "/storage", "/storage/backups", "/storage/rbd-vm", "/storage/rbd-downstream"];
+    const pools = ["/pool/orrery", "/pool/downstream", "/pool/downstream-media", "/pool/templates"];
     const where = (token: string, privilege: string) =>
-      [...paths, "/pool/orrery", "/pool/downstream", "/pool/templates"]
+      [...paths, ...pools]
         .filter((path) => granted(commands, token, path)[privilege])
         .filter((path) => !path.startsWith(privilege.startsWith("VM.") ? "/storage" : "/pool"));
     assert.deepEqual(where("kubernetes-csi@pve!csi", "Datastore.Allocate"), ["/storage/rbd-vm"]);
     assert.deepEqual(where("kubernetes-csi@pve!csi", "VM.Config.Disk"), ["/pool/orrery"]);
     assert.deepEqual(where("downstream-csi@pve!csi", "Datastore.Allocate"), ["/storage/rbd-downstream"]);
-    assert.deepEqual(where("downstream-csi@pve!csi", "VM.Config.Disk"), ["/pool/downstream"]);
+    assert.deepEqual(where("downstream-csi@pve!csi", "VM.Config.Disk"), ["/pool/downstream-media"]);
     assert.deepEqual(where("capmox@pve!capi", "VM.Clone"), ["/pool/templates"]);
-    assert.deepEqual(where("capmox@pve!capi", "VM.Audit"), ["/pool/orrery", "/pool/downstream", "/pool/templates"]);
+    assert.deepEqual(where("capmox@pve!capi", "VM.Audit"), pools);
   });
 
   describe("--narrow", () => {
@@ -163,7 +164,7 @@ describe("tokens", () => {
           guests: [
             { pool: ofTemplate, tags, template: 1, vmid: 100 },
             { tags: "other", template: 1, vmid: 101 },
-            { pool: ofMachine, tags: `media;${tags};talos`, template: 0, vmid: 101501 },
+            { pool: ofMachine, tags: `dev;${tags};talos`, template: 0, vmid: 101501 },
           ],
         });
       const [template, machine] = [run("orrery", "downstream"), run("templates", "orrery")];
