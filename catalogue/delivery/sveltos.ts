@@ -115,7 +115,7 @@ export function sveltosChart(
   return [values, profile(name, addon, dependsOn, { helmCharts: [helmChart] })];
 }
 
-function templateMap(name: string, key: string, text: string): KubernetesObject {
+export function templateMap(name: string, key: string, text: string): KubernetesObject {
   const annotations = { "projectsveltos.io/template": "ok" };
   return {
     apiVersion: "v1",
@@ -125,7 +125,7 @@ function templateMap(name: string, key: string, text: string): KubernetesObject 
   };
 }
 
-function referenceTo({ kind, metadata }: KubernetesObject): Record<string, unknown> {
+export function referenceTo({ kind, metadata }: KubernetesObject): Record<string, unknown> {
   return { kind, name: metadata.name, namespace: metadata.namespace };
 }
 

@@ -11,6 +11,7 @@ import {
   downstreamValues,
   selectingLabels,
 } from "../../../catalogue/delivery/sveltos-downstream.ts";
+import { tenantLogin } from "../../../catalogue/delivery/sveltos-spegel.ts";
 import { mergeValues } from "../../../catalogue/merge.ts";
 import { hasAddonFile } from "../../../catalogue/plan/addon-folder.ts";
 import { machineRequirements, planAddons } from "../../../catalogue/plan/addon-plan.ts";
@@ -174,6 +175,7 @@ export function planPlatform(
   const objects = [
     ...(isRegistered ? [kubeconfigReader()] : []),
     ...engine,
+    ...(hasTenants ? tenantLogin(engine, platforms) : []),
     ...routes(platforms, downstream, management),
   ];
   const addons = withOwnTokenKeys(

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { parse } from "yaml";
 import { repositoryObjects } from "../../../../components/downstream-clusters/cluster-plan.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
+import { instantiate } from "../../../../lab/kubernetes/engines/template.ts";
 import { plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
 import { expectedSecrets } from "../../../../stacks/plan/secrets.ts";
 import { check } from "../../stacks/plan/images/site.ts";
@@ -61,6 +63,59 @@ describe("Spegel's login", () => {
     const text = JSON.stringify([expectedSecrets(open), repositoryObjects(open.downstream ?? assert.fail())]);
     assert.match(text, /downstream-spegel/);
     assert.doesNotMatch(text, /SpegelPassword|spegel-login|debugWebEnabled/);
+  });
+});
+
+describe("Spegel in a tenant's cluster without an entry", () => {
+  const engines = ["cert-manager", "cluster-api-operator", "external-secrets", "sveltos", "crossplane"];
+  const label = { spegel: "true" };
+
+  /** Returns the documents that the profiles give to a cluster with Spegel's label. */
+  function deliveredTo(name: string, downstream = {}, more = {}) {
+    const plan = planOf({
+      addons: Object.fromEntries(engines.map((engine) => [engine, true])),
+      network: { mode: "vlan" },
+      downstream: {
+        proxmox: { url: "https://pve.example.net:8006" },
+        crossplane: true,
+        clusters: { a: { id: 1, labels: label } },
+        ...downstream,
+      },
+      ...more,
+    });
+    const objects = repositoryObjects(plan.downstream ?? assert.fail());
+    const texts = objects
+      .filter(({ kind, spec }) => kind === "ClusterProfile" && spec.clusterSelector.matchLabels?.spegel)
+      .filter(({ spec }) => !spec.clusterSelector.matchExpressions.some(({ values }) => values?.includes(name)))
+      .flatMap(({ spec }) => spec.policyRefs ?? spec.helmCharts[0].valuesFrom)
+      .flatMap((reference) => Object.values(objects.find(({ metadata }) => metadata.name === reference.name).data));
+    const documents = texts.map((text) =>
+      parse(instantiate(text, { Cluster: { metadata: { name, uid: `${name}-uid` } } })),
+    );
+    return {
+      login: documents.find(({ spegel }) => spegel).basicAuthSecretName,
+      secrets: documents.filter(({ kind }) => kind === "Secret"),
+    };
+  }
+
+  it("gets the Secret that its values name, with its own password", () => {
+    const { login, secrets } = deliveredTo("lab");
+    assert.equal(login, "spegel-login");
+    assert.deepEqual(
+      secrets.map(({ metadata, stringData }) => [metadata, stringData]),
+      [
+        [
+          { name: login, namespace: "spegel" },
+          { username: "spegel", password: "lab-uid" },
+        ],
+      ],
+    );
+  });
+
+  it("adds no Secret to a listed cluster, or to a site without such tenants or without the login", () => {
+    assert.deepEqual(deliveredTo("a"), { login: "spegel-login", secrets: [] });
+    assert.deepEqual(deliveredTo("lab", { tenantIds: [] }).secrets, []);
+    assert.deepEqual(deliveredTo("lab", {}, accepted), { login: undefined, secrets: [] });
   });
 });
 
