@@ -116,7 +116,7 @@ describe("doctor, on the way through docs/platform.md", function () {
       git: `exec '${execFileSync("sh", ["-c", "command -v git"], { encoding: "utf8" }).trim()}' "$@"`,
       kubectl: "echo Client Version: v1.35.0",
       ...Object.fromEntries(missingPlugins({ HOME: folder }).map(({ name }) => [`pulumi-resource-${name}`, ""])),
-      ...(did("site") ? { talosctl: "" } : {}),
+      ...(did("site") ? { talosctl: `echo Talos ${sol.facts.release.talos}` } : {}),
     };
     for (const [name, text] of Object.entries(tools))
       writeFileSync(join(bin, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
