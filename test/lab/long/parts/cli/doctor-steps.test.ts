@@ -223,6 +223,8 @@ describe("doctor, on the way through docs/platform.md", function () {
 
   it("misses each pool, token and grant", async () => {
     const lines = commands.match(/^pveum (pool|acl|user token) .*/gm) ?? assert.fail();
-    for (const line of lines) await expectStep("tokens", /pveum/, ["deploy", "login"], line);
+    // Orrery's token inherits the roles of its user, unless a token policy forbids that.
+    const needed = lines.filter((line) => !line.includes("--tokens orrery@pve!pulumi "));
+    for (const line of needed) await expectStep("tokens", /pveum/, ["deploy", "login"], line);
   });
 });
