@@ -12,11 +12,12 @@ export function siteWith(metal: MachineHardware[]): Site {
 /** Returns a small PC with two empty disks that has booted plain Talos. An IPv4 address always gets the same machine. */
 export function emptyMachine(address: string, talosVersion: string, secureBoot = false): MachineHardware {
   const bytes = address.split(".").map((part) => Number(part).toString(16).padStart(2, "0"));
-  const disk = (name: string, sizeGiB: number, model: string) => ({
-    name,
-    sizeGiB,
-    properties: { model, serial: `LAB-${name}-${bytes.join("")}` },
-  });
+  const disk = (name: string, sizeGiB: number, model: string) => {
+    const serial = `LAB-${name}-${bytes.join("")}`;
+    // Talos reports the links of udev, which names a disk after its bus, model and serial number.
+    const link = `/dev/disk/by-id/${name.startsWith("nvme") ? "nvme" : "ata"}-${model.replaceAll(" ", "_")}_${serial}`;
+    return { name, sizeGiB, properties: { model, serial, symlinks: [link] } };
+  };
   const schematic = schematicId({ extraKernelArguments: [], officialExtensions: [], extensionImages: [] });
   return {
     key: `metal/02:00:${bytes.join(":")}`,

@@ -183,8 +183,12 @@ function defaultDiskProblems(facts: ClusterFacts, chosen: Written): Problem[] {
     const hint = "select the disks with `by: path` and `filter`";
     return [{ path: "disks", message: "is required in a downstream cluster", hint }];
   }
-  const hint =
-    "set dataDisksGiB for the workers, or list the disks for Ceph, as in `disks: { by: node, devices: { <node>: [/dev/disk/by-id/<disk>] } }`";
+  const list = "list the disks for Ceph, as in `disks: { by: node, devices: { <node>: [/dev/disk/by-id/<disk>] } }`";
+  if (!facts.nodes.some((node) => node.vm && (chosen.onControlPlanes || !isReserved(facts, node)))) {
+    const hint = `${list}; to find their links, see docs/volumes.md#select-a-disk`;
+    return [{ path: "disks", message: "is required on bare metal", hint }];
+  }
+  const hint = `set dataDisksGiB for the workers, or ${list}`;
   return [{ path: "disks", message: "is required, because no VM that can run Ceph has a data disk", hint }];
 }
 

@@ -70,8 +70,8 @@ export const clusterChecks: readonly ((cluster: ClusterView, options: RemainingO
 export const hostChecks: readonly ((options: RemainingOptions) => Promise<Finding[]>)[] = [vmFindings];
 
 /** Returns whether a step of the program has its own warning about an entry. */
-export function isWarnedByProgram({ kind }: Remaining): boolean {
-  return kind === "vm" || kind === "host-name";
+export function isWarnedByProgram({ kind, addon }: Remaining): boolean {
+  return kind === "vm" || kind === "host-name" || (kind === "disk-name" && addon !== undefined);
 }
 
 /** No `up` gives a deployed node its first domain. */

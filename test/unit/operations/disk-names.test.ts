@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
+import { emptyMachine } from "../../../lab/empty-machines.ts";
+import { specOf } from "../../../lab/talos/disks.ts";
 import { kernelNamesIn } from "../../../model/disk-names.ts";
-import { stableInstallDisk, stableMatch } from "../../../operations/observed/stable-selectors.ts";
+import { stableInstallDisk, stableMatch, stablePath } from "../../../operations/observed/stable-selectors.ts";
 import { wantedVolumesIn } from "../../../operations/observed/storage/desired-volumes.ts";
 import { selectorMatches } from "../../../operations/observed/storage/disk-selector.ts";
 import { overwriteProblem, usedDiskProblem } from "../../../operations/observed/storage/volume-disks.ts";
+import { isWarnedByProgram } from "../../../operations/pending-settings/checks.ts";
 import { diskFindings } from "../../../operations/pending-settings/volumes.ts";
 import { kernelDiskWarnings } from "../../../stacks/plan/guards/storage/kernel-disk-names.ts";
 import { table } from "../../support/tables.ts";
@@ -44,6 +47,21 @@ describe("the kernel's names of disks", () => {
       ["not by a link that changes too", { symlinks: ["/dev/disk/by-diskseq/1"] }, [undefined, undefined]],
     ],
   );
+
+  it("can be replaced by links on the lab's empty machines", () => {
+    const { disks } = emptyMachine("10.0.60.101", "v1.14.1");
+    assert.deepEqual(disks.map(specOf).map(stablePath), [
+      "/dev/disk/by-id/nvme-Simulated_NVMe_LAB-nvme0n1-0a003c65",
+      "/dev/disk/by-id/ata-Simulated_SSD_LAB-sda-0a003c65",
+    ]);
+  });
+
+  it("of Ceph get one warning in an `up`, which names no serial number", () => {
+    const config = { metal: [], addons: { ceph: { settings: { disks: { devices: { box: ["/dev/sda"] } } } } } };
+    assert.match(kernelDiskWarnings(config, [], { nodes: new Map() }).join(), /; use the disk's link in \S+ docs\S+$/);
+    const live = { kind: "disk-name", nodes: ["box"], reason: "", next: "" };
+    assert.deepEqual([{ ...live, addon: "ceph" }, live].map(isWarnedByProgram), [true, false]);
+  });
 
   const metal = [{ suffix: 21, installDisk: "/dev/sda" }];
   const ceph = (storage: object) => ({ addons: { ceph: { values: storage } } });

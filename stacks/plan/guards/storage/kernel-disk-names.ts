@@ -26,7 +26,7 @@ export function kernelDiskWarnings(config: ClusterConfig, nodes: readonly NodePl
   if (paths.length === 0) return [];
   return [
     `${joinTruncated(paths, shownPaths)}: ${namesCanChange}, so a name such as /dev/sda can select another disk; ` +
-      "use a serial number or a link in /dev/disk/by-id: docs/volumes.md#select-a-disk",
+      "use the disk's link in /dev/disk/by-id: docs/volumes.md#select-a-disk",
   ];
 }
 

@@ -46,6 +46,14 @@ describe("Ceph's disks beside proxmox-csi", () => {
     it("must be listed if there are none", () => {
       assert.match(plan({ wk: { count: 1 } }).problems.join(), /disks: is required, because no VM that can run Ceph/);
     });
+
+    it("must be listed on bare metal, where `dataDisksGiB` has no effect", () => {
+      const metal = [{ role: "worker", suffix: 21, maintenanceAddress: "192.0.2.21", installDisk: { type: "nvme" } }];
+      const addons = { "rook-ceph": true, "rook-ceph-cluster": true };
+      const problems = check({ workers: {}, metal, addons }, {}, deployedIn({})).problems.join();
+      assert.match(problems, /disks: is required on bare metal/);
+      assert.doesNotMatch(problems, /dataDisksGiB/);
+    });
   });
 
   const all = { values: { cephClusterSpec: { storage: { useAllDevices: true } } } };
