@@ -65,7 +65,11 @@ export function judgePlatform(
   // ready and the pod of its network plugin.
   const causes = merged(first.some(counts) ? first.filter(counts) : own);
   const addons = expected.addons.map((addon): AddonState => {
-    const [found] = [...first.filter(counts), ...own].filter((finding) => finding.addon === addon).map(withTimeLimit);
+    const [found] = [...first.filter(counts), ...own]
+      .filter((finding) => finding.addon === addon)
+      // The engine has not failed if it only waits for the same push as its add-ons.
+      .map((each): PlatformFault => (isUnpushed(each) && !first.includes(each) ? { ...each, state: "pending" } : each))
+      .map(withTimeLimit);
     const version = versionOf(addon, objectsOf(addon));
     const reason = found && `${found.object}: ${found.reason}`;
     return { name: addon.name, state: found?.state ?? "ready", ...(version && { version }), ...(reason && { reason }) };

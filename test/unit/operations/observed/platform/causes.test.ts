@@ -364,6 +364,9 @@ describe("the first cause", () => {
     assert.deepEqual((await observe(all, [root("app path does not exist")])).lines, [
       "Application argocd/a and Application argocd/b: it has not arrived from Git",
     ]);
+    const engineState = async (message: string) => (await observe(all, [root(message)])).addons[0]?.state;
+    assert.equal(await engineState("app path does not exist"), "pending");
+    assert.equal(await engineState("no such kind"), "failed");
   });
 });
 
