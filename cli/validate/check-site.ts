@@ -134,15 +134,18 @@ function checkPlan(
   const secrets = secretProblems(stack, text, plan, project);
   const missing = secrets.filter(({ isCommand }) => isCommand);
   found.errors.push(...secrets.filter(({ isCommand }) => !isCommand));
-  if (missing.length > 0 && !hasSecrets(texts)) {
+  const isOnlyInLab = missing.length > 0 && !hasSecrets(texts);
+  if (isOnlyInLab) {
     const reason = `secrets, because the site has none yet; real hosts need ${missing.map(({ path }) => path).join(", ")}`;
     found.skipped.push({ check: "secrets", stack, reason });
   } else found.warnings.push(...missing);
   if (usesEsc(text)) found.skipped.push({ check: "secrets", stack, reason: "secrets, which Pulumi ESC can provide" });
+  // Without its secrets, a site can only be previewed in the lab.
+  const preview = orrery(`preview ${stack}`, isOnlyInLab ? { lab: true } : {});
   const risks = (plan.decisions ?? []).map(({ risk }) => ({
     path: "",
     message: risk,
-    hint: `\`${orrery(`preview ${stack}`)}\` prints the lines to fix or accept this`,
+    hint: `\`${preview}\` prints the lines to fix or accept this`,
   }));
   // Only the state shows whether `up` refuses these, or asks for a decision.
   const hazards = unacceptedHazards(plan);

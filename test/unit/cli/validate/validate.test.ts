@@ -99,6 +99,13 @@ describe("validate", () => {
       assert.doesNotMatch(warnings(), /discovery document/);
     });
 
+    it("about a decision, with a preview in the lab until the site has secrets", () => {
+      writeCluster("luna", { addons: { spegel: true, capsule: true, "cert-manager": true } });
+      assert.match(warnings(), /`npx orrery preview luna --lab --folder .* prints the lines/);
+      appendFileSync(join(site, "Pulumi.luna.yaml"), "secretsprovider: passphrase\n");
+      assert.match(warnings(), /`npx orrery preview luna --folder .* prints the lines/);
+    });
+
     it("about unreleased defaults", () => {
       release({ defaults: "next" });
       assert.match(warnings(), /the defaults next change with each update of Orrery/);
