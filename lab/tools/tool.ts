@@ -36,8 +36,9 @@ export class ToolFailure extends Error {
  * Returns the error for a command that only a real cluster has.
  * @param command such as `kubectl logs`
  * @param condition follows the command: `of a binary file`
+ * @param next what the user can do
  */
-export function notSimulated(command: string, condition?: string): ToolFailure {
+export function notSimulated(command: string, condition?: string, next = "that needs a real cluster"): ToolFailure {
   const what = condition ? `"${command}" ${condition}` : `"${command}"`;
-  return new ToolFailure(`error: the lab doesn't simulate ${what}; that needs a real cluster`);
+  return new ToolFailure(`error: the lab doesn't simulate ${what}; ${next}`);
 }

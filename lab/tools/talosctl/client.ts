@@ -34,7 +34,7 @@ export function connect(api: TalosApi, call: ToolCall, parsed: Parsed): Session 
   const endpoints = listed("endpoints");
   const endpoint = endpoints.find((address) => api.machines.at(address)) ?? endpoints[0] ?? "";
   const [node = endpoint, ...others] = listed("nodes");
-  if (others.length > 0) throw notSimulated("talosctl", "for several nodes");
+  if (others.length > 0) throw notSimulated("talosctl", "for several nodes", "run it for one node at a time");
   if (insecure) return { node, machine: api.connectInsecure(node) };
   if (endpoint === "") throw new ToolFailure("error constructing client: failed to determine endpoints");
   const { ca = "", crt = "", key = "" } = context;

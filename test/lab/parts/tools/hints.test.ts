@@ -30,7 +30,10 @@ describe("the commands in hints", () => {
         if (args.length === 0 || (tool === "talosctl" && isOffline(args))) continue;
         const { stderr } = await rig.run([tool, ...filledIn(tool, args)]);
         // A command that reaches no cluster would prove nothing.
-        if (/needs a real cluster|is not registered$|refused|no route/m.test(stderr) && args.at(-1) !== "get") {
+        if (
+          /needs a real cluster|one node at a time|is not registered$|refused|no route/m.test(stderr) &&
+          args.at(-1) !== "get"
+        ) {
           problems.push(`${place}: ${tool} ${args.join(" ")}: ${stderr}`);
         }
         if (!args.some((word) => /^(reset|upgrade|reboot|destroy)$/.test(word))) continue;

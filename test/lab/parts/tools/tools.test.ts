@@ -53,6 +53,11 @@ describe("lab/tools", () => {
   }
 
   describe("talosctl", () => {
+    it("asks for one node at a time", async () => {
+      const { stderr } = await talosctl(11, ["-n", address(12), "get", "disks"]);
+      assert.match(stderr, /for several nodes; run it for one node at a time\n$/);
+    });
+
     it("shows the state of etcd before and after the bootstrap", async () => {
       await addNode(lab, 11, "controlplane");
       await lab.world.clock.sleep(120_000);
