@@ -1,3 +1,4 @@
+import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
 import { type JobAccount, onlyOthersWrite } from "../../operations/backup/kept-snapshots.ts";
 import { isScheduled, type Store } from "../../operations/backup/store.ts";
@@ -21,7 +22,7 @@ export async function backupStatus(
   try {
     const all = await store.list();
     const last = all.at(-1);
-    if (!last) return { location, problem: `${location} has no etcd snapshot` };
+    if (!last) return { location, problem: noSnapshot(location) };
     const ageOf = (time: string) => Math.max(0, Math.round((nowMs - Date.parse(time)) / 1000));
     const newest = { ...last, ageSeconds: ageOf(last.time) };
     const isOld = (seconds: number) => seconds > access.maxAgeHours * 3600;
@@ -40,6 +41,19 @@ export async function backupStatus(
   } catch (error) {
     return { location, problem: messageOf(error) };
   }
+}
+
+function noSnapshot(location: string): string {
+  return `${location} has no etcd snapshot`;
+}
+
+/** Returns the problem with its next step. @param cluster its name in a command, such as `sol/media` */
+export function backupWarning({ location, problem }: BackupStatus, cluster: string): string | undefined {
+  return problem === noSnapshot(location) ? `${problem}; ${backupHint(cluster)}` : problem;
+}
+
+export function backupHint(stack: string): string {
+  return `\`${orrery(`backup ${stack}`)}\` takes one, or reports why it cannot`;
 }
 
 export function backupText(status: BackupStatus | undefined): string {

@@ -21,7 +21,7 @@ import type { BackupItem, RestorePoint } from "../../operations/backup/data/type
 import { earlierPasswordsIn } from "../../operations/backup/earlier-keys.ts";
 import type { Store } from "../../operations/backup/store.ts";
 import { observe } from "../../operations/observed/observation.ts";
-import { ageText } from "./backup-status.ts";
+import { ageText, backupHint } from "./backup-status.ts";
 
 export interface ItemStatus extends Pick<BackupItem, "kind" | "namespace" | "name"> {
   backup: "found" | "none" | "unknown";
@@ -192,10 +192,6 @@ async function inBucket(
     ? `the last backup of ${itemId(item)} is ${itemText(status)}`
     : `${itemId(item)} has no backup yet`;
   return { ...status, problem: `${problem}; ${reason}` };
-}
-
-function backupHint(stack: string): string {
-  return `\`${orrery(`backup ${stack}`)}\` takes one, or reports why it cannot`;
 }
 
 /** The bucket does not always show that a snapshot is from a job that has failed. */

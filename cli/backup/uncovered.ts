@@ -1,6 +1,9 @@
 /** Finds the PVCs and databases that a cluster with a bucket would lose, for `status --strict`. */
 import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
+import { orrery, settingsPlace } from "../../config/command-name.ts";
+import { hasArguments } from "../../config/hint-context.ts";
 import type { ClusterConfig } from "../../config/index.ts";
+import { clusterKey } from "../../config/load.ts";
 import { itemId } from "../../operations/backup/data/record.ts";
 import type { BackupItem } from "../../operations/backup/data/types.ts";
 import type { DataGaps, DataStatus, ItemStatus } from "./data-status.ts";
@@ -10,6 +13,24 @@ interface CoveredCluster {
   setting: ClusterConfig["backup"];
   /** Items of the last `up`. */
   deployed: readonly BackupItem[];
+}
+
+interface NextEdit {
+  /** `in your program` */
+  place: string;
+  /** Deploys the edit. */
+  command: string;
+}
+
+/**
+ * Returns where the user changes the settings of a stack, and how to deploy them.
+ * @param needsPush whether a part of the cluster comes from Git
+ */
+export function nextEdit(stack: string, needsPush: boolean): NextEdit {
+  return {
+    place: `${hasArguments() ? "" : `under ${clusterKey} `}in ${settingsPlace()}`,
+    command: orrery(`up ${stack}${needsPush ? " --push" : ""}`),
+  };
 }
 
 const placeOf = ({ namespace, name }: Pick<BackupItem, "namespace" | "name">): string => `${namespace}/${name}`;
@@ -58,13 +79,12 @@ export function optOutGaps(
 /**
  * Returns the warning for items without backups, with the lines for either answer.
  * @param keys path of the setting `backup`, below `orrery:cluster`
- * @param place where the user changes it
  */
 export function missingText(
   missing: string[],
   setting: CoveredCluster["setting"],
   keys: string[],
-  place: string,
+  { place, command }: NextEdit,
 ): string {
   const { volumes = [], databases = [], exclude = [] } = setting || {};
   const placesOf = (kind: string): string[] =>
@@ -78,7 +98,7 @@ export function missingText(
   const [newVolumes, newDatabases] = [placesOf("volume"), placesOf("database")];
   return [
     `no backup covers ${missing.join(", ")}`,
-    `to back up the data, set this in ${place}, and run \`up\`:`,
+    `to back up the data, set this ${place}, and run ${command}:`,
     ...lines([...entry("volumes", volumes, newVolumes), ...entry("databases", databases, newDatabases)]),
     "for data that you can afford to lose, set instead:",
     ...lines(entry("exclude", exclude, [...newVolumes, ...newDatabases])),

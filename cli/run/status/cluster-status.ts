@@ -12,9 +12,9 @@ import { readNodeVersions } from "../../../operations/observed/node-versions.ts"
 import { readTalosCauses, withTalosCauses } from "../../../operations/observed/platform/talos-causes.ts";
 import { otherImages } from "../../../operations/observed/running-release.ts";
 import { expiringCertificates } from "../../../operations/rotation/expiring-certificates.ts";
-import { backupStatus } from "../../backup/backup-status.ts";
+import { backupStatus, backupWarning } from "../../backup/backup-status.ts";
 import { dataStatus, listedItems, objectStatus } from "../../backup/data-status.ts";
-import { gapsIn, missingText, optOutGaps, undeployedGaps } from "../../backup/uncovered.ts";
+import { gapsIn, missingText, nextEdit, optOutGaps, undeployedGaps } from "../../backup/uncovered.ts";
 import { clusterFiles, storeOf } from "../../cluster-state/cluster-files.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { knownFaults } from "../../cluster-state/vulnerabilities.ts";
@@ -25,7 +25,7 @@ import { readStackVms, reportCopiedVms, type StackVms } from "./copied-vms.ts";
 import { type LocatedCluster, locateCluster } from "./displaced-nodes.ts";
 import { reportDownstreamAddons } from "./downstream-addons.ts";
 import { addDownstreamNodes } from "./downstream-nodes.ts";
-import { reportGit } from "./git-status.ts";
+import { dependsOnGit, reportGit } from "./git-status.ts";
 import { reportPausedApplications } from "./paused-applications.ts";
 import { addRemaining } from "./pending-settings.ts";
 import { addDownstreamPlatforms, addPlatform, readyAmong } from "./platform.ts";
@@ -108,7 +108,8 @@ async function readHealth(
 async function reportSnapshots({ run, summary }: DeployedCluster, store: Store): Promise<void> {
   const readAccount = () => ownJobAccount(summary.kubeconfig);
   summary.backup = await backupStatus(store, Date.now(), isAvailable(summary) ? readAccount : undefined);
-  if (summary.backup.problem) run.outcome.warnings.push(summary.backup.problem);
+  const warning = backupWarning(summary.backup, run.stack);
+  if (warning) run.outcome.warnings.push(warning);
 }
 
 function reportOfflineNodes({ run, summary }: DeployedCluster): void {
@@ -138,7 +139,9 @@ async function reportDataBackups(
   run.outcome.warnings.push(...(undeployed?.failing ?? []), ...(optedOut?.failing ?? []));
   const gaps = optedOut ?? (store ? gapsIn(summary.data, { setting, deployed: listed?.items ?? [] }) : undeployed);
   if (gaps) summary.data.gaps = gaps;
-  if (gaps?.missing.length) run.outcome.warnings.push(missingText(gaps.missing, setting, ["backup"], settingsPlace()));
+  if (!gaps?.missing.length) return;
+  const edit = nextEdit(run.stack, run.plan !== undefined && dependsOnGit(run.plan));
+  run.outcome.warnings.push(missingText(gaps.missing, setting, ["backup"], edit));
 }
 
 async function reportCertificates({ run, summary }: DeployedCluster): Promise<void> {

@@ -1,6 +1,5 @@
 /** The part of `status` that looks into downstream clusters. It reads all of them at the same time. */
 
-import { settingsPlace } from "../../../config/command-name.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
 import { clusterTimeMs } from "../../../model/cluster-time.ts";
@@ -23,14 +22,15 @@ import { adviceText } from "../../../operations/etcd/advice.ts";
 import { etcdProblems, readEtcdSummary } from "../../../operations/etcd/summary.ts";
 import { stateOf } from "../../../operations/health/node-states.ts";
 import { type Observation, observe } from "../../../operations/observed/observation.ts";
-import { backupStatus } from "../../backup/backup-status.ts";
+import { backupStatus, backupWarning } from "../../backup/backup-status.ts";
 import { dataStatus, listedItems, objectStatus } from "../../backup/data-status.ts";
-import { gapsIn, missingText } from "../../backup/uncovered.ts";
+import { gapsIn, missingText, nextEdit } from "../../backup/uncovered.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { downstreamBackups } from "../../cluster-state/downstream-command.ts";
 import { findDownstream, fullName } from "../../project/downstream-names.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import type { StackRun } from "../stack-run.ts";
+import { dependsOnGit } from "./git-status.ts";
 
 type Entry = ClusterSummary["downstream"][number];
 type Inside = Pick<Entry, "nodes" | "etcd" | "problems">;
@@ -56,7 +56,7 @@ export async function addDownstreamNodes(
         ).catch(() => undefined),
       ])
     : [];
-  const place = settingsPlace();
+  const edit = nextEdit(stack, plan !== undefined && dependsOnGit(plan));
   const read = async (entry: Entry): Promise<string[]> => {
     const { name, machines } = entry;
     const backups = clusterState && downstreamBackups(clusterState, store, name);
@@ -85,7 +85,7 @@ export async function addDownstreamNodes(
     entry.paused = pauseOf(objects?.get(name));
     if (entry.paused) entry.problems = [...(entry.problems ?? []), "Cluster API is paused"];
     const keys = ["downstream", "clusters", name, "backup"];
-    const missing = gaps?.missing.length ? [missingText(gaps.missing, setting, keys, place)] : [];
+    const missing = gaps?.missing.length ? [missingText(gaps.missing, setting, keys, edit)] : [];
     return [...warningsOf(stack, entry), ...missing.map((text) => `downstream cluster ${name}: ${text}`)];
   };
   const readings = summary.downstream.map((entry) =>
@@ -108,7 +108,7 @@ function addInside(entry: Entry, inside: Observation<Inside> | undefined, isName
 function warningsOf(stack: string, { name, paused, etcd, backup, data }: Entry): string[] {
   const texts = [
     etcd?.advice && adviceText(etcd.advice),
-    backup?.problem,
+    backup && backupWarning(backup, fullName({ stack, cluster: name })),
     ...(data?.items ?? []).map(({ problem }) => problem),
     ...(data?.objectProblems ?? []),
   ];

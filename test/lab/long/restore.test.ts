@@ -44,7 +44,10 @@ describe("backup and restore in the lab", () => {
 
   it("puts the snapshot before an upgrade into the bucket, whose age `status` shows", async () => {
     const status = async () => (await site.succeed("status luna")).luna ?? assert.fail();
-    assert.deepEqual((await status()).warnings, ["s3://backups/etcd/luna/ has no etcd snapshot"]);
+    assert.match(
+      (await status()).warnings.join("\n"),
+      /^s3:\/\/backups\/etcd\/luna\/ has no etcd snapshot; `.* backup luna\b.*` takes one, or reports why it cannot$/,
+    );
     site.edit("shared", ({ releases }) => Object.assign(Object(releases).stable, { kubernetes: "1.35.13" }));
     await site.succeed("up luna");
     const { summary, warnings } = await status();

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { backupWarning } from "../../../../cli/backup/backup-status.ts";
 import {
   type DataStatus,
   dataStatus,
@@ -6,7 +7,7 @@ import {
   type ListedItems,
   objectStatus,
 } from "../../../../cli/backup/data-status.ts";
-import { gapsIn, missingText, optOutGaps, undeployedGaps } from "../../../../cli/backup/uncovered.ts";
+import { gapsIn, missingText, nextEdit, optOutGaps, undeployedGaps } from "../../../../cli/backup/uncovered.ts";
 import { readCoverage } from "../../../../operations/backup/data/coverage.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 
@@ -236,10 +237,10 @@ describe("the data that no backup covers", () => {
   it("has lines to paste that keep the existing entries", () => {
     const setting = { volumes: ["a/current"], exclude: ["b/*"] };
     assert.deepEqual(
-      missingText(["database a/db", "volume a/plain"], setting, ["backup"], "the stack file").split("\n"),
+      missingText(["database a/db", "volume a/plain"], setting, ["backup"], nextEdit("luna", false)).split("\n"),
       [
         "no backup covers database a/db, volume a/plain",
-        "to back up the data, set this in the stack file, and run `up`:",
+        "to back up the data, set this under orrery:cluster in the stack file, and run npx orrery up luna:",
         "  backup:",
         "    volumes: [a/current, a/plain]",
         "    databases: [a/db]",
@@ -248,6 +249,21 @@ describe("the data that no backup covers", () => {
         "    exclude: [b/*, a/plain, a/db]",
       ],
     );
+  });
+});
+
+describe("the next step of a warning about backups", () => {
+  it("pushes if a part of the cluster comes from Git", () => {
+    assert.match(missingText(["volume a/b"], {}, ["backup"], nextEdit("luna", true)), /run npx orrery up luna --push:/);
+  });
+
+  it("takes the first etcd snapshot, but not if the bucket cannot be read", () => {
+    const location = "s3://backups/etcd/sol/downstream/media/";
+    assert.match(
+      backupWarning({ location, problem: `${location} has no etcd snapshot` }, "sol/media") ?? "",
+      /has no etcd snapshot; `npx orrery backup sol\/media` takes one/,
+    );
+    assert.equal(backupWarning({ location, problem: "access denied" }, "sol/media"), "access denied");
   });
 });
 
