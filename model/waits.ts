@@ -2,7 +2,7 @@
 export interface WaitsFor {
   /** The cluster in `after`. Absent for the reason `canaries`. */
   cluster?: string;
-  /** What is held back: the release, the newer defaults for a new cluster, or the chart of `addon`. */
+  /** The change that waits: the release, the newer defaults for a new cluster, or the chart of `addon`. */
   change: "release" | "defaults" | "chart";
   /** Only for a chart: `cert-manager`, or `<downstream cluster>/cert-manager`. */
   addon?: string;

@@ -28,7 +28,7 @@ describe("the overrides in docs/guards.md", () => {
     const named = namesIn(settings, firstCell);
     const keys = namesIn(read("configuration.md"), /^\| `(allow[A-Z]\w+)`/gm);
     assert.ok(keys.includes("allowDataLoss"));
-    // It has a warning of its own, and overrides no guard of a run.
+    // It has its own warning, and overrides no guard of a run.
     const ordinary = ["allowEvenCount"];
     const missing = keys.filter((key) => !ordinary.includes(key) && !named.some((name) => endsWith(name, key)));
     assert.deepEqual(missing, []);

@@ -27,7 +27,7 @@ export interface DecisionCase extends Files {
   existing?: (planOf: (files: Files) => ClusterPlan) => Existing;
   /** Decisions that need a request. @param isFixed whether the user has taken the steps of the fix */
   live?: (plan: ClusterPlan, isFixed: boolean) => Promise<Decision[]>;
-  /** What the user changes for a fix that has no lines. */
+  /** The edit by hand for a fix that has no lines. */
   byHand?: Files & { existing?: Existing };
   /** Whether only a deployed cluster can keep the risk. The mocks have no state, so they cannot deploy that answer. */
   needsState?: true;
