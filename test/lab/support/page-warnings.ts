@@ -9,11 +9,7 @@ const warnings: Record<string, string[]> = {
   "docs/first-cluster.md": [noBackup],
   "examples/frr/README.md": [noBackup],
   "examples/harvester/README.md": [noBackup],
-  "examples/home/README.md": [
-    "s3://backups/etcd/home/ has no etcd snapshot",
-    "volume photos/photos has no backup yet",
-    "volume seaweedfs/seaweedfs has no backup yet",
-  ],
+  "examples/home/README.md": ["s3://backups/etcd/home/ has no etcd snapshot"],
   "examples/own-flux/README.md": [noBackup],
   "examples/sveltos-flux/README.md": [
     noBackup,

@@ -80,10 +80,12 @@ function otherId({ message, world, property, planned }: Refusal): WayOut[] {
     const own = vmOf(world, property, node);
     // The refusal must name a restored VM, and ask for an unused ID if there is none.
     const isOffered = own ? own.vmId !== Number(id) && names(message, own.vmId) : message.includes("unused ID");
-    if (!message.includes(set) || !isOffered) return [];
+    const offers = (key: string) =>
+      new RegExp(`overrides\\.${node}\\.${key}|\`${key}: \\S+\` under \`overrides\\.${node}\``).test(message);
+    if (!offers("vmId") || !isOffered) return [];
     const to = own?.vmId ?? Math.max(800, ...Object.keys(planned).map((each) => (Number(each) % 1000) + 1));
     const host = `overrides.${node}.host`;
-    const edits = [{ set, to }, ...(message.includes(host) ? [{ set: host, to: own?.host }] : [])];
+    const edits = [{ set, to }, ...(offers("host") ? [{ set: host, to: own?.host }] : [])];
     return { text: `give ${node} the ID ${to}`, edits, commands: [{ run: "orrery up" }] };
   });
 }

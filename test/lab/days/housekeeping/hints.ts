@@ -224,7 +224,8 @@ function exchangedDisk(reading: Reading) {
 }
 
 function hostDevice({ line }: Reading) {
-  const [, set = "", to] = /cannot migrate .* set `(\S+): (\w+)`, or remove usb\d/.exec(line) ?? [];
+  const [, to, node] = /cannot migrate .* set `host: (\w+)` under `(\S+)`, or remove usb\d/.exec(line) ?? [];
+  const set = `${node}.host`;
   const act = ({ admin, vm }: Scene) => admin.removeUsbs(vm.vmId);
   return to
     ? [
