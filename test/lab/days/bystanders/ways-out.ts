@@ -81,7 +81,9 @@ function otherId({ message, world, property, planned }: Refusal): WayOut[] {
     // The refusal must name a restored VM, and ask for an unused ID if there is none.
     const isOffered = own ? own.vmId !== Number(id) && names(message, own.vmId) : message.includes("unused ID");
     const offers = (key: string) =>
-      new RegExp(`overrides\\.${node}\\.${key}|\`${key}: \\S+\` under \`overrides\\.${node}\``).test(message);
+      new RegExp(`overrides\\.${node}\\.${key}|\`${key}: \\S+\`( and \`[^\`]+\`)? under \`overrides\\.${node}\``).test(
+        message,
+      );
     if (!offers("vmId") || !isOffered) return [];
     const to = own?.vmId ?? Math.max(800, ...Object.keys(planned).map((each) => (Number(each) % 1000) + 1));
     const host = `overrides.${node}.host`;
