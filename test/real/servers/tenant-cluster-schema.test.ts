@@ -16,6 +16,7 @@ function planned(isShared: boolean): KubernetesObject {
   files.shared.proxmox.storages["rbd-vm"].shared = isShared;
   Object.assign(files.clusters.sol?.downstream?.clusters.media ?? assert.fail(), {
     writeAs: "tenant-cluster",
+    resourcePool: undefined,
     controlPlanes: { count: 1, memoryMiB: 4096 },
     workers: { wk: { count: 2 }, big: { min: 1, max: 2, cores: 8, hosts: ["pve02"], labels: { size: "big" } } },
   });

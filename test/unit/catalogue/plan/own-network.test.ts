@@ -38,7 +38,10 @@ describe("an own add-on as the network plugin", () => {
   });
 
   it("needs Cilium to be disabled", () => {
-    assert.match(check({ addons: { net: plugin.net } }).problems.join(), /both provide cni.*addons\.cilium: false/);
+    assert.match(
+      check({ addons: { net: plugin.net } }).problems.join(),
+      /both provide cni.*`cilium: false` under `addons`/,
+    );
   });
 
   it("cannot replace Cilium or be removed in a running cluster, unless the change is allowed", () => {
