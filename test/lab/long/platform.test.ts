@@ -164,7 +164,7 @@ describe("a platform in the lab", () => {
       const replace = (resource: string) =>
         withPulumi(site, "luna", (stack, options) => stack.up({ ...options, replace: [resource] }));
       const refusal =
-        'before hook "luna-keep-platform" failed: cannot replace the Namespace minio: Pulumi would delete the old one after the update, together with everything that belongs to it; if `--refresh` has found that it no longer exists, run `up` again to create it';
+        "cannot replace the Namespace minio: Pulumi would delete the old one after the update, together with everything that belongs to it; if `--refresh` has found that it no longer exists, run `up` again to create it";
       const errors = await replace(urn("core/v1:Namespace", "namespace-minio"));
       assert.ok(errors.includes(refusal), errors.join("\n"));
       assert.deepEqual(await replace(urn("helm.sh/v3:Release", "minio")), []);
