@@ -79,7 +79,8 @@ async function main(signal: AbortSignal): Promise<boolean> {
   if (driver) await describeDriver();
   else requireMachine();
   await installTools(signal);
-  if (!driver) await buildNodes(signal);
+  const hasCluster = names.some((name) => name !== "init");
+  if (!driver) await buildNodes(hasCluster, signal);
 
   using cleanUp = new DisposableStack();
   // With `--prepare`, the installation only fills npm's cache.
@@ -89,7 +90,7 @@ async function main(signal: AbortSignal): Promise<boolean> {
     await installPackage(folder, signal);
     process.env.ORRERY_TALOS_PACKAGE = folder;
   }
-  return values.prepare || (await (driver ? runHere : runInSandbox)(command, signal));
+  return values.prepare || (await (driver ? runHere(command, signal) : runInSandbox(command, hasCluster, signal)));
 }
 
 const stop = new AbortController();

@@ -23,32 +23,35 @@ export const registryUrl = `http://${routerAddress}:5000`;
 const gatewayApiModule = "sigs.k8s.io/gateway-api";
 const registries = ["docker.io", "factory.talos.dev", "ghcr.io", "quay.io", "registry.k8s.io"];
 
-/** Only this step needs the package registries. */
-export async function buildNodes(signal: AbortSignal): Promise<void> {
+/**
+ * Only this step needs the package registries.
+ * @param hasCluster whether a test creates a cluster. Machines in maintenance mode only need Talos.
+ */
+export async function buildNodes(hasCluster: boolean, signal: AbortSignal): Promise<void> {
   await installDebian(signal);
   // One at a time, so that the line with the progress shows the build that runs.
-  for (const recipe of [talos, containerd, ...kubernetesVersions.map(kubernetes), cilium, coredns]) {
-    await buildPrograms(recipe, signal);
-  }
-  await kubernetesProvider();
-  // A run also reads files from these modules, which Go's cache can have lost since the build.
+  for (const recipe of [talos, containerd]) await buildPrograms(recipe, signal);
+  // A run also reads files from some modules, which Go's cache can have lost since the build.
   for (const module of [talosModule, `${talosModule}/pkg/machinery`]) await sourceFolder(talos, module);
+  if (!hasCluster) return;
+  for (const recipe of [...kubernetesVersions.map(kubernetes), cilium, coredns]) await buildPrograms(recipe, signal);
+  await kubernetesProvider();
   for (const module of [ciliumModule, gatewayApiModule]) await sourceFolder(cilium, module);
 }
 
 /** Writes what driver.sh and inside.ts read. */
-export async function assemble(run: string): Promise<void> {
+export async function assemble(run: string, hasCluster: boolean): Promise<void> {
   for (const name of ["logs", "nodes", "sources", "tmp"]) mkdirSync(join(run, name));
   symlinkSync(debianFolder, join(run, "debian"));
   await writeRootFiles(join(run, "talos"), routerAddress);
   writeFileSync(join(run, "talos-version"), talosVersion);
-  writeFileSync(join(run, "images.json"), JSON.stringify(await writeImages(join(run, "blobs"))));
-  const gatewayApi = await linkCharts(join(run, "sources"));
+  writeFileSync(join(run, "images.json"), JSON.stringify(hasCluster ? await writeImages(join(run, "blobs")) : {}));
+  const gatewayApi = hasCluster ? await linkCharts(join(run, "sources")) : undefined;
   const description = {
     kubernetes: kubernetesVersions,
     canReboot: true,
     registry: registryUrl,
-    kubernetesProvider: await kubernetesProvider(),
+    kubernetesProvider: hasCluster ? await kubernetesProvider() : undefined,
     release: { talos: talosVersion, cilium: ciliumVersion, gatewayApi },
     machine: {
       dnsServers: [routerAddress],

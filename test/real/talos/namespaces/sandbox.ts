@@ -14,10 +14,11 @@ import { cgroupRoot } from "./requirements.ts";
 
 /**
  * @param command of the tests
+ * @param hasCluster whether they need the images and charts of a cluster
  * @param signal ends the run at once
  * @returns whether the tests have passed
  */
-export async function runInSandbox(command: string[], signal: AbortSignal): Promise<boolean> {
+export async function runInSandbox(command: string[], hasCluster: boolean, signal: AbortSignal): Promise<boolean> {
   // The nodes need a disk for their images, and /tmp is often in memory.
   const run = mkdtempSync("/var/tmp/orrery-talos-");
   const cgroup = join(cgroupRoot(), basename(run));
@@ -27,7 +28,7 @@ export async function runInSandbox(command: string[], signal: AbortSignal): Prom
   cleanUp.defer(() => removeCgroup(cgroup));
   symlinkSync(cgroup, join(run, "cgroup"));
   console.error(`assembling Talos and its images in ${run}`);
-  await assemble(run);
+  await assemble(run, hasCluster);
   signal.throwIfAborted();
 
   const env = {
