@@ -9,7 +9,8 @@
 import { AsyncResource } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { inlineRun } from "./run-store.ts";
+import { hasConnectionCode } from "./lost-engine.ts";
+import { inlineRun, type RunStore } from "./run-store.ts";
 
 interface Monitor {
   signalAndWaitForShutdown(request: unknown, answer: (...result: unknown[]) => void): void;
@@ -39,7 +40,25 @@ export function deleteNothingAfterErrors(): void {
   const signal = monitor?.signalAndWaitForShutdown?.bind(monitor);
   if (!store || !monitor || !signal || pulumi.runtime.isDryRun()) return;
   const errors = store.logErrorCount;
+  const hasUnlogged = watchUnloggedErrors(store);
   // Rejections are reported after the microtasks that cause them.
   monitor.signalAndWaitForShutdown = (request, answer) =>
-    void nextTurn().then(() => (store.logErrorCount === errors ? signal(request, answer) : answer(null)));
+    void nextTurn().then(() =>
+      store.logErrorCount === errors && !hasUnlogged() ? signal(request, answer) : answer(null),
+    );
+}
+
+/** The SDK doesn't log a rejection with the code of a lost connection. Returns a function that tells if one has come. */
+function watchUnloggedErrors(store: RunStore): () => boolean {
+  let hasError = false;
+  const note = (reason: unknown): void => {
+    hasError ||= inlineRun() === store && hasConnectionCode(reason);
+  };
+  // However a run ends, the SDK then removes its own listeners.
+  const stop = (event: string | symbol): void => {
+    if (event !== "uncaughtException" || inlineRun() !== store) return;
+    process.off("removeListener", stop).off("unhandledRejection", note);
+  };
+  process.on("unhandledRejection", note).on("removeListener", stop);
+  return () => hasError;
 }

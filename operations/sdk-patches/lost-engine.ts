@@ -9,3 +9,14 @@ export const lostEngine: string = failureMessage(
   "lost-engine",
   "the connection between the program and the engine broke",
 );
+
+/** Returns whether the SDK treats an error as the end of the engine. It only checks for UNAVAILABLE and CANCELLED. */
+export function hasConnectionCode(reason: unknown): boolean {
+  const { code } = (reason ?? {}) as { code?: unknown };
+  return code === 14 || code === 1;
+}
+
+/** Returns whether such an error comes from gRPC. A command that exits with 1 has the same code. */
+export function isOfConnection(reason: unknown): boolean {
+  return hasConnectionCode(reason) && "metadata" in (reason as object);
+}

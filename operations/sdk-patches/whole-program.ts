@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { deleteNothingAfterErrors } from "./end-of-plan.ts";
 import { hideLaterRejections, withoutStackTrace } from "./failed-calls.ts";
-import { lostEngine } from "./lost-engine.ts";
+import { isOfConnection, lostEngine } from "./lost-engine.ts";
 import { isMocked } from "./mock-monitor.ts";
 import { forwardQueuedMessages } from "./queued-messages.ts";
 import { currentRun, inlineRun, type RunStore } from "./run-store.ts";
@@ -131,10 +131,4 @@ function watchTermination(store: RunStore, onTermination: () => void): () => voi
     delete store.terminated;
     store.terminated = terminated;
   };
-}
-
-/** Returns whether an error is UNAVAILABLE or CANCELLED, which the SDK treats as the end of the engine. */
-function isOfConnection(reason: unknown): boolean {
-  const { code } = (reason ?? {}) as { code?: unknown };
-  return code === 14 || code === 1;
 }

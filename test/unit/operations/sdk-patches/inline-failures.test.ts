@@ -15,6 +15,7 @@ const script = `
   import * as pulumi from "@pulumi/pulumi";
   import { LanguageServer } from "@pulumi/pulumi/automation/server.js";
   import language from "@pulumi/pulumi/proto/language_pb.js";
+  import { reportOnce } from "../../../../operations/sdk-patches/failed-calls.ts";
   import { holdProgram } from "../../../../operations/sdk-patches/held-program.ts";
   import { guardRegistrations } from "../../../../operations/sdk-patches/registrations.ts";
   import { registerAllResources } from "../../../../operations/sdk-patches/whole-program.ts";
@@ -30,6 +31,18 @@ const script = `
     orrery(hold.release).catch(hold.fail);
   };
   const broken = () => pulumi.output(sleep(50)).apply(() => { throw new Error("it is broken"); });
+  // The error of execFile has the exit code, and 1 is also gRPC's CANCELLED.
+  const exitError = () => Object.assign(new Error("git has failed"), { code: 1 });
+  const failingCluster = () => {
+    const hold = holdProgram();
+    const outputs = sleep(50).then(() => {
+      const error = exitError();
+      reportOnce(outputs);
+      hold.fail(error);
+      throw error;
+    });
+    return outputs;
+  };
   const cases = {
     async harmless() { await orrery(); thing("own", sleep(50)); },
     async loggedBefore() { await registerAllResources(() => pulumi.log.error("an add-on has failed")); },
@@ -39,6 +52,11 @@ const script = `
     async brokenBeside() { cluster(); thing("own", broken()); },
     async refusedSerially() { cluster(); thing("refused", sleep(50)); },
     async refusedInQueue() { cluster(); thing("refused", sleep(50)); },
+    async exitCodeBeside() { failingCluster(); },
+    async exitCodeInOutputs() { return { value: failingCluster() }; },
+    async exitCodeAfter() { await orrery(); return { value: sleep(50).then(() => Promise.reject(exitError())) }; },
+    async exitCodeInInput() { cluster(); thing("own", sleep(50).then(() => Promise.reject(exitError()))); },
+    async exitCodeInLaterInput() { await orrery(); thing("own", sleep(50).then(() => Promise.reject(exitError()))); },
     async next() { await orrery(); },
   };
   process.on("unhandledRejection", () => {});
@@ -50,6 +68,7 @@ const script = `
     const ended = new Promise((resolve) => new LanguageServer(program).run({ request }, resolve));
     results[name] = await Promise.race([ended.then((error) => error?.message ?? "succeeded"), sleep(20_000, "hangs")]);
   }
+  results.listeners = String(process.listenerCount("unhandledRejection"));
   console.log(JSON.stringify(results));
   process.exit();
 `;
@@ -95,6 +114,11 @@ describe("an inline program", () => {
     ["deletes nothing if the input of that resource fails", "brokenBeside", /it is broken/, false],
     ["ends after a refusal with --parallel 1", "refusedSerially", /it is refused/, false],
     ["deletes nothing if the refusal comes with the cluster's last answer", "refusedInQueue", /it is refused/, false],
+    ["fails if a cluster fails with the exit code of a command", "exitCodeBeside", /git has failed/, false],
+    ["also fails if it exports an output of that cluster", "exitCodeInOutputs", /git has failed/, false],
+    ["fails if its own output has such an error", "exitCodeAfter", /git has failed/, false],
+    ["deletes nothing if an input beside a cluster has it", "exitCodeInInput", /git has failed/, false],
+    ["deletes nothing if an input after Orrery's resources has it", "exitCodeInLaterInput", /git has failed/, false],
     ["runs after that in the same process", "next", /^succeeded$/, true],
   ]) {
     it(title, () => {
@@ -102,4 +126,8 @@ describe("an inline program", () => {
       assert.equal(deleting.includes(name), deletes);
     });
   }
+
+  it("leaves no listener that would hide the later rejections of its process", () => {
+    assert.equal(results.listeners, "1");
+  });
 });
