@@ -27,7 +27,7 @@ export function isSlow({ rotational, transport = "" }: SeenDisk): boolean {
 
 /**
  * Returns the smallest fast disk that is empty, which leaves the larger ones for volumes. A USB disk is never proposed,
- * because it also looks empty with a format that Talos doesn't know.
+ * because it also looks empty with a format that has no signature.
  */
 function proposedDisk(machine: EmptyMachine): SeenDisk | undefined {
   const rank = (disk: SeenDisk) => 2 * Number(disk.size < comfortableBytes) + Number(isSlow(disk));
@@ -40,6 +40,16 @@ function proposedDisk(machine: EmptyMachine): SeenDisk | undefined {
 export function chosenDisk(machine: EmptyMachine, answer: string | undefined): SeenDisk | undefined {
   const name = basename(valueOn(machine.address, answer));
   return name === "" ? proposedDisk(machine) : candidatesOf(machine).find((disk) => nameOf(disk) === name);
+}
+
+/**
+ * Returns whether a name for several machines selects a USB disk, which can have taken it from an internal one. `up`
+ * would not notice, because the stack file then has that disk's serial number.
+ */
+function selectsStrayDisk(machine: EmptyMachine, answer: string): boolean {
+  const isOwn = listOf(answer).some((part) => part.startsWith(`${machine.address}=`));
+  const hasInternal = candidatesOf(machine).some(({ transport }) => transport !== "usb");
+  return !isOwn && hasInternal && chosenDisk(machine, answer)?.transport === "usb";
 }
 
 /** @throws Error if a machine has no disk that Talos can use */
@@ -64,6 +74,9 @@ export function diskQuestion(all: EmptyMachine[]): Partial<Question> {
     check(answer) {
       const rest = listOf(answer).filter((part) => !machines.some(({ address }) => part.startsWith(`${address}=`)));
       const isUsable = machines.every((machine) => chosenDisk(machine, answer));
+      const stray = machines.length > 1 ? machines.filter((machine) => selectsStrayDisk(machine, answer)) : [];
+      if (stray.length > 0)
+        return `a list with <address>=<disk> for each machine on which ${rest[0]} is a USB disk (${offers(stray)})`;
       if (isUsable && rest.length <= 1 && !rest[0]?.includes("=")) return undefined;
       return `a disk such as sda, and <address>=<disk> for each machine that differs (${offers(machines)})`;
     },

@@ -39,6 +39,9 @@ export function summaryOf(machines: EmptyMachine[], answers: Answers, nodes: rea
   return [
     `Cluster ${answers.cluster}, with its Kubernetes API at ${answers.vip}:`,
     ...rows,
+    ...(machines.some((machine) => !machine.isContainer && chosenDisk(machine, answers.disks)?.contents?.length === 0)
+      ? ["up erases the empty disks above. Check them first: a disk with VeraCrypt or firmware RAID can look empty."]
+      : []),
     `A control plane node needs ${neededGiB.controlplane} GiB of memory and a worker ${neededGiB.worker} GiB, plus that of your pods.`,
     ...permanentSummary(answers),
     ...(answers["disk-encryption"] === "none" && machines.some(({ uuid }) => !isUsableUuid(uuid))

@@ -127,6 +127,26 @@ describe("cli/init/machines", () => {
       );
     });
 
+    it("doesn't take a USB disk that has the name of the other machines' disk, unless it is named by address", async () => {
+      const machines = [
+        machine(101),
+        machine(102, { disks: [disk("sda", 500, { transport: "usb" }), disk("sdb", 120)] }),
+      ];
+      await assert.rejects(init(machines, { disks: "sda" }), {
+        message:
+          '--disks must be a list with <address>=<disk> for each machine on which sda is a USB disk (192.168.1.102 has /dev/sda (500 GB, usb, empty), /dev/sdb (120 GB, sata, empty)), got "sda"',
+      });
+      assert.deepEqual((await init(machines)).each("installDisk")[1], { serial: "S-sdb" });
+      const named = await init(machines, { disks: "sda,192.168.1.102=sda" });
+      assert.deepEqual(named.each("installDisk")[1], { serial: "S-sda" });
+    });
+
+    it("says that an empty disk can have data, unless Talos stays on each disk", async () => {
+      assert.match((await init(three)).summary, /^up erases the empty disks above\. .* can look empty\.$/m);
+      const disks = [disk("sda", 500, { hasTalos: true, contents: ["META"] })];
+      assert.doesNotMatch((await init([machine(101, { disks })])).summary, /erases/);
+    });
+
     it("doesn't select by a serial number that several machines have", async () => {
       const disks = [disk("sda", 500, { serial: "QM00001", model: "QEMU HARDDISK" })];
       const { each } = await init([machine(101, { disks }), machine(102, { disks })]);
