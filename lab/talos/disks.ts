@@ -8,6 +8,9 @@ import type { Machine } from "./state.ts";
 
 const gibibyte = 1024 ** 3;
 
+/** File systems that udev recognizes, but not Talos. Source: github.com/siderolabs/go-blockdevice, blkid/internal/chain. */
+const unknownToTalos = ["ntfs", "exfat", "f2fs"];
+
 export function specOf({ name, sizeGiB, busPath, properties }: LabDisk): Disk {
   const transport = name.startsWith("nvme") ? "nvme" : "sata";
   // udev names a SCSI disk of a VM after its drive in QEMU, whose number is the LUN.
@@ -34,7 +37,13 @@ export function diskSpecs(machine: Machine): Record<string, Disk> {
       { dev_path: `/dev/dm-${index}`, size: sizeGiB * gibibyte, symlinks, secondary_disks: [name] },
     ];
   });
-  return Object.fromEntries([...machine.hardware.disks.map((disk) => [disk.name, specOf(disk)]), ...logical]);
+  const physical = machine.hardware.disks.map((disk, index) => {
+    const spec = specOf(disk);
+    const hasLink = [...unknownToTalos, "xfs", "ext4"].includes(contentsOf(machine, disk).format);
+    const symlinks = [...(spec.symlinks ?? []), `/dev/disk/by-uuid/5EED-000${index}`];
+    return [disk.name, hasLink ? { ...spec, symlinks } : spec];
+  });
+  return Object.fromEntries([...physical, ...logical]);
 }
 
 /** Returns the name of the disk that has Talos. */
@@ -130,8 +139,11 @@ export function discoveredVolumes(machine: Machine): Record<string, object> {
           partition_index: index + 1,
         },
       ]);
-      const name = format === "dos" ? "" : format;
-      return [[disk.name, { dev_path, size, name, label }], ...(format === "gpt" ? nested : [])];
+      const name = ["dos", ...unknownToTalos].includes(format) ? "" : format;
+      return [
+        [disk.name, { dev_path, size, name, label: name ? label : undefined }],
+        ...(format === "gpt" ? nested : []),
+      ];
     }),
   );
 }

@@ -2,7 +2,7 @@ import { etcdMountOf } from "../../machines/config/checks/system-mounts.ts";
 import { mainDocumentOf } from "../../machines/config/configuration-diff.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
-import { readDisks } from "../observed/storage/disk-contents.ts";
+import { hasNothingKnown, readDisks } from "../observed/storage/disk-contents.ts";
 
 /**
  * Rejects an empty disk for the mount that has the data of etcd. A disk with content passes: another path can name the
@@ -18,6 +18,7 @@ export async function etcdDiskProblem(
   if (!before || !after || before === after) return undefined;
   const disks = await readDisks(node, talosctl);
   const disk = disks.find(({ dev_path, symlinks = [] }) => [dev_path, ...symlinks].includes(String(after)));
-  if (disk?.contents?.length !== 0) return undefined;
-  return `etcd would start without its data, which is on ${before}, because ${after} is empty; restore the device in the patch, or change it for one node at a time and replace that node`;
+  if (!disk?.contents || !hasNothingKnown(disk)) return undefined;
+  const state = disk.contents.length > 0 ? `contains ${disk.contents.join()}` : "is empty";
+  return `etcd would start without its data, which is on ${before}, because ${after} ${state}; restore the device in the patch, or change it for one node at a time and replace that node`;
 }

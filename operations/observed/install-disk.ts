@@ -31,7 +31,7 @@ export function isWritable({ transport, readonly, cdrom }: Disk): boolean {
 
 /**
  * Returns whether `installDisk` may have selected a USB disk by accident. One that was left plugged in can take the name
- * `/dev/sda`, and looks empty if it has no partitions and a format that Talos does not know, such as NTFS.
+ * `/dev/sda`, and looks empty if it has no partitions and a format without a signature, such as VeraCrypt's.
  * @param others the machine's other disks on which Talos could be installed
  */
 export function isStrayUsbDisk(wanted: InstallDisk, target: Disk, others: readonly Disk[]): boolean {

@@ -1,6 +1,7 @@
 /**
  * Reads and describes the disks of a machine.
- * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/block (discovery.go, devices.go).
+ * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/block (discovery.go, devices.go,
+ * symlinks.go), and `TestSymlinks` in internal/integration/api/volumes.go.
  */
 import { basename } from "node:path";
 import { printable } from "../../../config/printable.ts";
@@ -18,7 +19,7 @@ export interface SeenDisk extends Disk {
   hasTalos: boolean;
   /** Whether an ISO image was written to it. */
   isBootMedium: boolean;
-  /** Whether it has partitions, but no table that Talos reads. */
+  /** Whether Talos treats it as empty, although it has partitions or a file system. */
   looksEmpty: boolean;
   /** RAID arrays that use it. Talos 1.14 also assembles them in maintenance mode. */
   arrays: Disk[];
@@ -34,6 +35,8 @@ const formatNames: Record<string, string> = {
   linux_raid_member: "RAID",
 };
 
+const unknownFileSystem = "an unknown file system";
+
 export async function readDisks(at: NodeAddress, talosctl: Talosctl): Promise<SeenDisk[]> {
   const [disks, volumes] = await Promise.all([talosctl.disks(at), talosctl.volumes(at)]);
   const partitioned = await talosctl.partitionedDisks(at);
@@ -43,6 +46,7 @@ export async function readDisks(at: NodeAddress, talosctl: Talosctl): Promise<Se
       format === "gpt" && !index ? [] : formatNames[format] || label || format || (index ? "unknown partition" : []),
     );
     if (names.length === 0 && partitioned.includes(disk.dev_path)) names.push("unknown partitions");
+    if (names.length === 0 && hasFileSystemLink(disk)) names.push(unknownFileSystem);
     const arrays = disks.filter(
       ({ dev_path, secondary_disks }) =>
         dev_path.startsWith("/dev/md") && secondary_disks?.includes(basename(disk.dev_path)),
@@ -55,12 +59,22 @@ export async function readDisks(at: NodeAddress, talosctl: Talosctl): Promise<Se
       hasTalos: own.some(isMeta),
       isBootMedium: own.some(({ format, size }) => format === "iso9660" && size === disk.size),
       looksEmpty:
-        partitioned.includes(disk.dev_path) &&
+        (partitioned.includes(disk.dev_path) || hasFileSystemLink(disk)) &&
         own.some(({ format, size, index }) => !format && !index && size === disk.size),
       arrays,
       ...(own.some(({ format }) => format === "lvm2-pv") && { volumeGroups: volumeGroupsOn(disk, disks) }),
     };
   });
+}
+
+/** udev recognizes more formats than Talos, such as NTFS, exFAT and F2FS, and links to a disk by their UUID and label. */
+function hasFileSystemLink({ symlinks = [] }: Disk): boolean {
+  return symlinks.some((link) => /^\/dev\/disk\/by-(uuid|label)\//.test(link));
+}
+
+/** Returns whether Talos has found nothing on a disk. udev can be ahead of it, for example with the LUKS of a new OSD. */
+export function hasNothingKnown({ contents = [] }: SeenDisk): boolean {
+  return contents.every((name) => name === unknownFileSystem);
 }
 
 /** The device mapper names a logical volume `<group>-<volume>`, and doubles the hyphens in both parts. */

@@ -5,7 +5,7 @@
  */
 import { basename } from "node:path";
 import { type Kubectl, listObjects, listType } from "../../clients/kubectl.ts";
-import type { SeenDisk } from "./disk-contents.ts";
+import { hasNothingKnown, type SeenDisk } from "./disk-contents.ts";
 
 export interface Osd {
   /** Name of its Deployment. */
@@ -91,10 +91,10 @@ export function possibleOsds(disk: SeenDisk, osds: readonly Osd[], staying: read
   const paths = [disk.dev_path, ...(disk.symlinks ?? [])];
   return osds.filter(
     ({ format, path = "", canSpanDisks }) =>
-      (canSpanDisks && (!disk.contents?.length || count(disk.volumes, format) > 0)) ||
+      (canSpanDisks && (hasNothingKnown(disk) || count(disk.volumes, format) > 0)) ||
       count(osds, format) > count(volumes, format) ||
       (format === "lvm2-pv" && count(disk.volumes, format) > 0 && !isElsewhere(path, disk, staying)) ||
-      ((hasCephLabel(disk) || !disk.contents?.length) && paths.includes(path)),
+      ((hasCephLabel(disk) || hasNothingKnown(disk)) && paths.includes(path)),
   );
 }
 

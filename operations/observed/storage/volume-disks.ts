@@ -1,6 +1,6 @@
 /**
- * Finds old data that a new volume would overwrite, or that leaves it no room. Talos does not read an MBR, so it treats such
- * a disk as empty. It refuses any other format, and only uses the free space of a GPT.
+ * Finds old data that a new volume would overwrite, or that leaves it no room. Talos treats a disk with an MBR or an unknown
+ * file system as empty. It refuses any other format, and only uses the free space of a GPT.
  * Source: github.com/siderolabs/talos, v1.14.1: controllers/block/internal/volumes/disk.go (`CheckDiskForProvisioning`).
  */
 import { cli, needsRealCluster } from "../../../config/command-name.ts";

@@ -49,6 +49,7 @@ describe("the disk of an installation", () => {
     ["ZFS", table("gpt", "vfat", "zfs"), "vfat, ZFS"],
     ["a file system that Talos does not know", table("gpt", ""), "unknown partition"],
     ["an MBR, which Talos does not read", table("dos", "ext4"), "unknown partitions"],
+    ["NTFS without partitions, which only udev recognizes", { format: "ntfs" }, "an unknown file system"],
   ] as const) {
     it(`is refused with ${what}, until the user wipes it`, async () => {
       await boot({ contents, properties: { model: "Big" } });
@@ -110,6 +111,13 @@ describe("the disk of an installation", () => {
       assert.equal((await withVolume(hinted.replace("<selector>", match)))?.impact, "none");
     }
     assert.equal((await withVolume("!system_disk", 5000))?.impact, "none");
+  });
+
+  it("is refused if a user volume would then overwrite a file system that Talos does not know", async () => {
+    await boot({ contents: { format: "exfat" } });
+    const userVolumes = [{ name: "a", diskMatch: "!system_disk", minSizeGiB: 10, filesystem: "xfs" as const }];
+    const { detail = "" } = (await preview({ installDisk: "/dev/sdb", userVolumes })) ?? {};
+    assert.match(detail, /volume a can overwrite \/dev\/sda \(4\.3 TB, sata, contains an unknown file system\)/);
   });
 
   describe("with a user volume", () => {

@@ -37,6 +37,7 @@ describe("an OSD on the disk /dev/sdb", () => {
       [labeled],
       true,
     ],
+    ["only udev has seen a format on it, and the OSD names it", ["an unknown file system"], raw, [labeled], true],
     ["it has a file system, and the OSD's path is from an earlier boot", ["xfs"], raw, [labeled], false],
     ["the OSD's logical volume is on another disk", ["lvm2-pv"], logical, [physical, mapped], false],
   ];
