@@ -109,6 +109,8 @@ export interface ProgramOptions extends Purpose {
   source?: string;
   /** Checked stack files. @default read from the folder */
   files?: StackFiles;
+  /** Folder with earlier copies of the stack files, if a command has accepted the invalid ones of neighbors. @default all must be valid */
+  copies?: string;
   /** The checkout when `files` were read. @default as it is now */
   git?: GitHistory;
   /** Environment with the credentials for Proxmox VE. @default not checked here */

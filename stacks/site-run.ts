@@ -103,9 +103,10 @@ function prepareSite({ folder = process.cwd(), transforms = [] }: SiteOptions, o
   const work = process.env.ORRERY_LAB_WORK;
   // The copy lacks the patches that only the arguments of `Cluster` name.
   const source = own?.cluster === undefined ? undefined : (run?.project ?? folder);
-  // `recover` sets it when it runs a user's own program.
+  // `recover` sets both when it runs a user's own program.
+  const copies = process.env.ORRERY_FILE_COPIES;
   const recovery = JSON.parse(process.env.ORRERY_RECOVERY || "null") ?? undefined;
-  const options = { source, ...(run?.options ?? { folder: work ?? folder, env: process.env, recovery }) };
+  const options = { source, ...(run?.options ?? { folder: work ?? folder, env: process.env, recovery, copies }) };
   if (run) Object.assign(run, { isStarted: true, hasCluster: own !== undefined });
   else useAddonsOf(folder);
   try {

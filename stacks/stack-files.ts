@@ -33,7 +33,8 @@ export async function withStackFiles(
   try {
     const settings = isMocked() ? undefined : options.env && { ...pulumi.runtime.allConfig(), ...options.env };
     const site =
-      (given === undefined && options.files) || readSite(stack, options.source ?? options.folder, settings, given);
+      (given === undefined && options.files) ||
+      readSite(stack, options.source ?? options.folder, settings, given, options.copies);
     files = site;
     const missing = options.files && settings ? credentialProblems(settings, site.shared) : [];
     const problems = [

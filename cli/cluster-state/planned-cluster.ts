@@ -1,11 +1,12 @@
 import { stackFileName } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import type { SharedConfig } from "../../config/shared.ts";
+import { checkOwnFiles } from "../../stacks/plan/neighbor-files.ts";
 import type { ClusterPlan } from "../../stacks/plan/plan.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { foldersOf } from "../project/folders.ts";
 import { refuseOtherName } from "../project/other-names.ts";
-import { checkForReading, checkOwnFiles, warnOfIgnored } from "../project/own-files.ts";
+import { checkForReading, warnOfIgnored } from "../project/own-files.ts";
 import { withoutPlan } from "./program-clusters.ts";
 
 /**

@@ -13,6 +13,7 @@ import { ConfigError, type Problem } from "../../config/problems.ts";
 import { suggestion } from "../../config/suggest.ts";
 import { readText } from "../../config/text-file.ts";
 import { sharedStack } from "../../stacks/names.ts";
+import { checkOwnFiles, type Purpose } from "../../stacks/plan/neighbor-files.ts";
 import { type ClusterPlan, checkCluster, problemsOfOthers } from "../../stacks/plan/plan.ts";
 import { namedChartProblems } from "../../stacks/plan/release-charts.ts";
 import { sidesOf } from "../../stacks/plan/site.ts";
@@ -20,7 +21,7 @@ import { type RunRequest, UsageError } from "../command-line/arguments.ts";
 import { environmentProblems, secretProblems } from "../engine/stack-secrets.ts";
 import { foldersOf } from "../project/folders.ts";
 import { refuseOtherName } from "../project/other-names.ts";
-import { checkForReading, checkOwnFiles, type Purpose } from "../project/own-files.ts";
+import { checkForReading } from "../project/own-files.ts";
 import { clusterFiles } from "./cluster-files.ts";
 import { emptyFileHint, withoutPlan } from "./program-clusters.ts";
 

@@ -234,7 +234,9 @@ export class EngineStack {
       ...settings.files,
       clusters: Object.assign(Object.create(null), Object.fromEntries(inFiles)),
     };
-    const options = { folder: folders.work, files, git: settings.git, env: process.env };
+    // A `Cluster` with arguments reads the stack files again, and must accept those that the command has accepted.
+    const copies = files && folders.work;
+    const options = { folder: folders.work, files, copies, git: settings.git, env: process.env };
     const workspace = await openWorkspace({
       program: () => runEntry(folders.project, { ...options, ...this.purpose }),
       workDir: folders.work,

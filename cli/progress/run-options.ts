@@ -1,6 +1,6 @@
 import type { Ask } from "../../machines/tools/askpass.ts";
+import type { Purpose } from "../../stacks/plan/neighbor-files.ts";
 import type { LabSettings } from "../lab/enter-lab.ts";
-import type { Purpose } from "../project/own-files.ts";
 import type { Display } from "./display.ts";
 import type { Stop } from "./stop.ts";
 

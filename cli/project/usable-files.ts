@@ -4,6 +4,7 @@ import { checkFile, sharedFile } from "../../config/check-file.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { checkStackFiles, clusterStacksIn, stackFileName, stackFilesIn } from "../../config/load.ts";
 import type { Problem } from "../../config/problems.ts";
+import { validVersion } from "../../stacks/plan/neighbor-files.ts";
 import { type ClusterPlan, checkCluster } from "../../stacks/plan/plan.ts";
 import type { Folders } from "./folders.ts";
 
@@ -26,14 +27,11 @@ export interface UsableFiles {
 /** Instead of an invalid or missing file, uses the copy that an earlier command has left on this machine. */
 export function usableFiles({ project, work }: Folders): UsableFiles {
   const { problems } = checkStackFiles(project);
-  const read = (folder: string, name: string, file = name) => checkFile(join(folder, name), file);
-  const isValid = (version: { problems: Problem[] }) => version.problems.length === 0;
-  const usable = (file: string) =>
-    [read(project, file)].find(isValid) ?? [read(work, file), read(work, `${file}.aside`, file)].find(isValid);
+  const usable = (file: string) => validVersion({ project, work }, file);
   const clusters: UsableFiles["clusters"] = Object.create(null);
   const configOf = (stack: string) => clusters[stack] ?? usable(stackFileName(stack))?.cluster;
   const skipped = stackFilesIn(project).filter((file) => {
-    const { problems: own, shared, cluster } = read(project, file);
+    const { problems: own, shared, cluster } = checkFile(join(project, file), file);
     // Without an earlier copy, a file that can be parsed still provides its credentials.
     return own.length > 0 && (usable(file) !== undefined || !(shared ?? cluster));
   });

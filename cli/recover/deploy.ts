@@ -62,6 +62,7 @@ function deployProgram(
         {
           ...(await engine.connect()),
           ORRERY_RECOVERY: JSON.stringify(recovery),
+          ORRERY_FILE_COPIES: folders.work,
           ...(settings.lab && { ORRERY_LAB_WORK: folders.work }),
         },
       );

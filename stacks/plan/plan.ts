@@ -37,6 +37,7 @@ import { checkAddonFolders } from "./guards/storage/addon-folders.ts";
 import { unusedRiskWarnings } from "./guards/unused-risks.ts";
 import { planNodeImages } from "./images/node-images.ts";
 import { planMachines } from "./machines.ts";
+import { checkOwnFiles } from "./neighbor-files.ts";
 import { netbootProblems } from "./netboot.ts";
 import { withoutRangeEffects } from "./network/range-causes.ts";
 import { routerAsnProblems } from "./network/router-asn.ts";
@@ -60,6 +61,7 @@ export function planCluster(stack: string, files: StackFiles, existing?: Existin
  * Reads the stack files of a folder for one stack.
  * @param env environment with the credentials for Proxmox VE; not checked if undefined
  * @param value the stack's cluster, if the program defines it
+ * @param copies folder with earlier copies of the stack files. With it, the file of a neighbor can be invalid
  * @throws ConfigError with all problems of all files, including those in the plan of this stack
  */
 export function readSite(
@@ -67,8 +69,12 @@ export function readSite(
   folder: string,
   env?: Record<string, string | undefined>,
   value?: unknown,
+  copies?: string,
 ): StackFiles {
-  const checked = checkStackFiles(folder, value === undefined ? "none" : { stack, value });
+  const given = value === undefined ? "none" : { stack, value };
+  const checked = copies
+    ? checkOwnFiles({ project: folder, work: copies }, [stack], "rescue", given)
+    : checkStackFiles(folder, given);
   const { shared, clusters, created, missingClusters } = checked;
   const problems = checked.problems.concat(missingClusters.get(stack) ?? []);
   if (!shared) throw new ConfigError(problems);

@@ -129,7 +129,7 @@ describe("recover, for a cluster in a user's own program", function () {
   const site = new ProgramSite();
   after(() => site.remove());
 
-  it("runs the program with Pulumi", async () => {
+  it("runs the program with Pulumi, despite a mistake in the stack file of another cluster", async () => {
     const key = await addBucket(site);
     const args = {
       id: 102,
@@ -153,11 +153,15 @@ import { Cluster, program } from ${JSON.stringify(join(projectFolder, "stacks/pu
 const site = { folder: import.meta.dirname };
 export default () => (getStack() === "shared" ? program(site) : void new Cluster("luna", ${JSON.stringify(args)}, site));`,
     );
+    const neighbor = "config:\n  orrery:cluster: { id: 51, release: stable, network: { mode: vlan }, addon: {} }\n";
+    writeFileSync(join(site.folder, "Pulumi.y.yaml"), neighbor);
     assert.match(JSON.stringify(await recoverIn(site, key)), /"etcd":"none"/);
     const { snapshot } = await runCommand(site, 0, "backup", "luna");
     await withLab(site, ({ env }) => stopVms(env, ["lunacp01"], "delete"));
     assert.equal((await recoverIn(site, key, snapshot)).action, "rebuild");
     await byHand(site, "luna", async ({ api }) => assert.ok(api.get("apps/v1", "DaemonSet", "cilium", "kube-system")));
+    await runCommand(site, 2, "preview", "luna");
+    await runCommand(site, 0, "destroy", "luna", "--yes");
   });
 });
 

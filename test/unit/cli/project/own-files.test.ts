@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { stringify } from "yaml";
 import { checkSelection } from "../../../../cli/cluster-state/stack-selection.ts";
 import { foldersOf } from "../../../../cli/project/folders.ts";
-import { checkOwnFiles, filesWith, type Purpose } from "../../../../cli/project/own-files.ts";
+import { filesWith } from "../../../../cli/project/own-files.ts";
 import { beginRehearsal } from "../../../../cli/recover/rehearsal.ts";
+import { checkOwnFiles, type Purpose } from "../../../../stacks/plan/neighbor-files.ts";
 import { canKeepRelease } from "../../../../stacks/shared/images.ts";
 import { externalNetwork, sharedValue } from "../../../support/site.ts";
 

@@ -1,0 +1,106 @@
+/** Decides which settings stand in for the invalid stack file of a neighbor, for the commands and for the program. */
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { checkFile, sharedFile } from "../../config/check-file.ts";
+import type { ClusterConfig } from "../../config/cluster.ts";
+import { checkStackFiles, clusterStacksIn, stackFileName } from "../../config/load.ts";
+import type { Problem } from "../../config/problems.ts";
+import { sharedStack } from "../names.ts";
+
+interface FileFolders {
+  /** Folder with the stack files. */
+  project: string;
+  /** Folder with the copies that earlier commands have left on this machine. */
+  work: string;
+}
+
+/** `rescue` also runs the program of the cluster, so a conflict with a neighbor still stops it. */
+export type Purpose = "read" | "rescue";
+
+type CheckedFiles = ReturnType<typeof checkStackFiles> & {
+  /** Problems of other clusters, which don't stop the command. */
+  ignored: Problem[];
+};
+
+/**
+ * Like `checkStackFiles`, but only the files of `stacks` and `shared` must be valid. Another cluster with an invalid file
+ * has the settings that are still known. Without any it is left out, like a cluster that a program defines.
+ */
+export function checkOwnFiles(
+  folders: FileFolders,
+  stacks: readonly string[],
+  purpose: Purpose,
+  given?: Parameters<typeof checkStackFiles>[1],
+): CheckedFiles {
+  const checked = checkStackFiles(folders.project, given);
+  const { shared, clusters, problems } = checked;
+  if (!shared || problems.length === 0) return { ...checked, ignored: [] };
+  const neighbors = clusterStacksIn(folders.project).filter((stack) => !stacks.includes(stack));
+  const problemsIn = (file: string) => checkFile(join(folders.project, file), file).problems;
+  const ownFiles = [sharedFile, ...stacks.map(stackFileName)];
+  const isOwn = (problem: Problem): boolean => {
+    const { file = sharedFile, path, value } = problem;
+    // `after` and `netboot` are also reported if they name a cluster whose file cannot be read.
+    const namesNeighbor = /\b(after|netboot)\b/.test(path) && neighbors.includes(String(value));
+    return ownFiles.includes(file) && (problemsIn(file).includes(problem) || !namesNeighbor);
+  };
+  const invalid = neighbors.filter((stack) => problemsIn(stackFileName(stack)).length > 0);
+  const versions = invalid.map((stack) => ({
+    stack,
+    copy: validVersion(folders, stackFileName(stack))?.cluster,
+    validPart: clusters[stack],
+  }));
+  const isNeeded = (neighbor: Versions) => stacks.some((stack) => needsFile(clusters[stack], neighbor));
+  if (purpose === "rescue" && versions.some(isNeeded)) return { ...checked, ignored: [] };
+  for (const neighbor of versions) {
+    // `shared` deletes the images that no cluster needs. It asks the state of a cluster that it has no settings of.
+    const isDeployingShared = purpose === "rescue" && stacks.includes(sharedStack);
+    const config = isDeployingShared ? undefined : settingsFor(purpose, neighbor);
+    if (config) clusters[neighbor.stack] = config;
+    else delete clusters[neighbor.stack];
+  }
+  return { ...checked, problems: problems.filter(isOwn), ignored: problems.filter((problem) => !isOwn(problem)) };
+}
+
+/** The known versions of an invalid file. */
+interface Versions {
+  /** The version that an earlier command has left on this machine, which can be months old. */
+  copy?: ClusterConfig;
+  /** The file without its mistakes; undefined if it cannot be parsed. */
+  validPart?: ClusterConfig;
+}
+
+/** A rescue also deploys the pending edits of its cluster, so it compares them with the neighbor's current settings. */
+function settingsFor(purpose: Purpose, neighbor: Versions): ClusterConfig | undefined {
+  return purpose === "read" || isCurrent(neighbor) ? neighbor.copy : (neighbor.validPart ?? neighbor.copy);
+}
+
+/** Returns whether the copy has the same machines and addresses as the file. */
+function isCurrent({ copy, validPart }: Versions): boolean {
+  const keys = [
+    "id",
+    "name",
+    "release",
+    "network",
+    "controlPlanes",
+    "workers",
+    "overrides",
+    "metal",
+    "downstream",
+  ] as const;
+  return Boolean(copy && validPart && keys.every((key) => isDeepStrictEqual(copy[key], validPart[key])));
+}
+
+/** Tinkerbell boots the machines of other stacks, and the templates of downstream clusters depend on those of the others. */
+function needsFile(own: ClusterConfig | undefined, neighbor: Versions): boolean {
+  return own?.addons.tinkerbell ? !isCurrent(neighbor) : Boolean(own?.downstream && !neighbor.copy);
+}
+
+/** Returns a stack file if it is valid, or else its valid copy; undefined without either. */
+export function validVersion({ project, work }: FileFolders, file: string): ReturnType<typeof checkFile> | undefined {
+  for (const path of [join(project, file), join(work, file), join(work, `${file}.aside`)]) {
+    const version = checkFile(path, file);
+    if (version.problems.length === 0) return version;
+  }
+  return undefined;
+}
