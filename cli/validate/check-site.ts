@@ -140,8 +140,8 @@ function checkPlan(
     found.skipped.push({ check: "secrets", stack, reason });
   } else found.warnings.push(...missing);
   if (usesEsc(text)) found.skipped.push({ check: "secrets", stack, reason: "secrets, which Pulumi ESC can provide" });
-  // Without its secrets, a site can only be previewed in the lab.
-  const preview = orrery(`preview ${stack}`, isOnlyInLab ? { lab: true } : {});
+  // A preview on real hosts needs credentials, even if no add-on has a secret.
+  const preview = orrery(`preview ${stack}`, hasSecrets(texts) || usesEsc(text) ? {} : { lab: true });
   const risks = (plan.decisions ?? []).map(({ risk }) => ({
     path: "",
     message: risk,

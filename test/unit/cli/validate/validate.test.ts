@@ -106,6 +106,12 @@ describe("validate", () => {
       assert.match(warnings(), /`npx orrery preview luna --folder .* prints the lines/);
     });
 
+    it("about a decision, with a preview in the lab even if the cluster needs no secret", () => {
+      writeCluster("luna", { addons: { spegel: { settings: { login: false } } } });
+      assert.doesNotMatch(JSON.stringify(check().skipped), /real hosts need/);
+      assert.match(warnings(), /`npx orrery preview luna --lab --folder .* prints the lines/);
+    });
+
     it("about unreleased defaults", () => {
       release({ defaults: "next" });
       assert.match(warnings(), /the defaults next change with each update of Orrery/);
