@@ -1,4 +1,3 @@
-import { resolve } from "node:path";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 
@@ -26,12 +25,8 @@ The exit code is 2 if there are errors. With --strict, it is 1 if there are only
   },
   async run({ names, options: { strict, format, json, folder } }) {
     // Imported on demand, so that help is shown immediately.
-    const { findingText, validate, validationText } = await import("../validate/validate.ts");
-    const { readProgramOffline } = await import("../context/read-program.ts");
-    const { sitesOf } = await import("../validate/sites.ts");
-    // The check reports a folder that cannot be read.
-    for (const site of sitesOf(names, folder)) await readProgramOffline(resolve(site)).catch(() => {});
-    const result = validate(names, folder);
+    const { findingText, validateWithPrograms, validationText } = await import("../validate/validate.ts");
+    const result = await validateWithPrograms(names, folder);
     const { errors, warnings } = result;
     const ofWarnings = strict && warnings.length > 0 ? exitCodes.failed : exitCodes.ok;
     const code = errors.length > 0 ? exitCodes.wrong : ofWarnings;

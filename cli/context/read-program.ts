@@ -8,6 +8,7 @@ import { clusterStacksIn, stackFileName } from "../../config/load.ts";
 import { ConfigError, type Problem } from "../../config/problems.ts";
 import { programClusters } from "../../config/program-clusters.ts";
 import { readText } from "../../config/text-file.ts";
+import { mapConcurrently } from "../../model/worker-pool.ts";
 import { isCompiled, projectFolder as ownFolder } from "../../setup/places.js";
 import { missingCluster } from "../cluster-state/program-clusters.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
@@ -33,14 +34,10 @@ export async function readProgramOffline(
   const stacks = clusterStacksIn(project).filter((stack) => isNamed(stack) && missingCluster(project, stack));
   const found = new Map(stacks.map((stack): [string, Reading] => [stack, {}]));
   if (stacks.length === 0 || !entryOf(project)) return found;
-  const queue = stacks.values();
-  const work = async (): Promise<void> => {
-    for (const stack of queue) {
-      const reading = readings.get(keyOf(project, stack)) ?? (await readInChild(project, stack));
-      found.set(stack, remember(project, stack, reading));
-    }
-  };
-  await Promise.all(Array.from({ length: availableParallelism() }, work));
+  await mapConcurrently(stacks, availableParallelism(), async (stack) => {
+    const reading = readings.get(keyOf(project, stack)) ?? (await readInChild(project, stack));
+    found.set(stack, remember(project, stack, reading));
+  });
   return found;
 }
 
@@ -73,7 +70,7 @@ export async function readProgram(
   if (problems.length > 0) throw new ConfigError(problems);
 }
 
-function unreadProgram(stack: string, problem: string): Problem {
+export function unreadProgram(stack: string, problem: string): Problem {
   return {
     file: stackFileName(stack),
     path: "",
@@ -107,5 +104,7 @@ async function readInChild(project: string, stack: string): Promise<Reading> {
   child.on("message", (message) => (reading = message as Reading));
   await once(child, "close");
   const end = child.killed ? `has run for ${timeoutSeconds} seconds` : "has ended";
-  return reading ?? { problem: `it ${end} without creating a Cluster`, needsEngine: true };
+  // A program also ends like this if it waits for an output that the mocks leave unknown.
+  const fault = child.killed || child.exitCode === 0 ? "possible" : "certain";
+  return reading ?? { problem: `it ${end} without creating a Cluster`, fault, needsEngine: true };
 }

@@ -5,7 +5,7 @@ import { stackFileName } from "../../config/load.ts";
 import { readText } from "../../config/text-file.ts";
 import { messageOf } from "../../model/message.ts";
 import { supplyConfig } from "../../operations/sdk-patches/mock-config.ts";
-import { plainArguments } from "../../stacks/cluster/arguments.ts";
+import { plainArguments, unknownArgument } from "../../stacks/cluster/arguments.ts";
 import { type ClusterCall, commandRun } from "../../stacks/command-run.ts";
 import { placeholderStart, programConfig } from "../../stacks/read/program-config.ts";
 import { projectSettings } from "../project/project-settings.ts";
@@ -18,6 +18,8 @@ export interface Reading {
   arguments?: unknown;
   /** Why the arguments are not known. */
   problem?: string;
+  /** Whether the program is `certain` to fail in a deployment too, or that is `possible`. @default the mocks explain the problem */
+  fault?: "certain" | "possible";
   /** The settings that decide the stage in CI, which can be known without the others. Absent if they may rest on a guess. */
   stage?: { purpose?: string; after?: string };
   /** Whether the program can define something else with its secrets, its providers and the states. @default false */
@@ -64,10 +66,13 @@ export async function readWithEngine(stack: EngineStack): Promise<Reading> {
 /** @param hasGuessed returns whether the program has so far got a value that a deployment wouldn't give it */
 async function read(project: string, hasGuessed = () => false): Promise<Reading> {
   let stage: Reading["stage"];
+  let main: (() => unknown) | undefined;
   try {
-    const main = await importEntry(project);
-    if (!main)
-      return { problem: "its entry point must export a function that creates the Cluster", needsEngine: false };
+    main = await importEntry(project);
+    if (!main) {
+      const problem = "its entry point must export a function that creates the Cluster";
+      return { problem, fault: "certain", needsEngine: false };
+    }
     const { name, args } = (await firstCall(project, main)) ?? {};
     if (name === undefined || !args) return {};
     const { purpose, after } = args as Record<string, unknown>;
@@ -78,7 +83,10 @@ async function read(project: string, hasGuessed = () => false): Promise<Reading>
     if (!(isPlain ? wasGuessed : hasGuessed())) stage = known;
     return { arguments: await plainArguments(name, args), stage };
   } catch (error) {
-    return { problem: messageOf(error), stage };
+    const problem = messageOf(error);
+    const lacksValue =
+      hasGuessed() || [unknownArgument.message, placeholderStart].some((text) => problem.includes(text));
+    return { problem, stage, ...(!(main && lacksValue) && { fault: "certain" }) };
   }
 }
 

@@ -1,4 +1,4 @@
-import { relative } from "node:path";
+import { relative, resolve } from "node:path";
 import { annotateProblems } from "../../config/annotations.ts";
 import { type Location, locationText, pathInSite } from "../../config/locations.ts";
 import { printable } from "../../config/printable.ts";
@@ -8,6 +8,7 @@ import { messageOf } from "../../model/message.ts";
 import { siteFolder } from "../../setup/places.js";
 import { useInHints } from "../context/invocation.ts";
 import { projectFolder } from "../project/folders.ts";
+import { checkProgram, type ProgramFindings } from "./check-program.ts";
 import { alwaysSkipped, checkSite, type SiteFindings, type Skipped } from "./check-site.ts";
 import { sitesOf } from "./sites.ts";
 
@@ -26,13 +27,26 @@ interface Validation {
   skipped: Skipped[];
 }
 
+/** Like {@link validate}, but first runs the program of each site. */
+export async function validateWithPrograms(names: readonly string[], folder: string | undefined): Promise<Validation> {
+  const programs = new Map<string, ProgramFindings>();
+  for (const site of sitesOf(names, folder)) programs.set(site, await checkProgram(resolve(site)));
+  return validate(names, folder, programs);
+}
+
 /** Checks the whole of each site that the names belong to, because its files depend on each other. */
-export function validate(names: readonly string[], folder: string | undefined): Validation {
+export function validate(
+  names: readonly string[],
+  folder: string | undefined,
+  programs?: ReadonlyMap<string, ProgramFindings>,
+): Validation {
   const result: Validation = { files: [], errors: [], warnings: [], skipped: [] };
   for (const site of sitesOf(names, folder)) {
     // Hints must name any other site than the default one.
     useInHints({ folder: folder ?? (site === siteFolder() ? undefined : relative("", site) || ".") }, ["pulumi"]);
     const { files, errors, warnings, skipped } = findingsIn(site);
+    errors.push(...(programs?.get(site)?.errors ?? []));
+    warnings.push(...(programs?.get(site)?.warnings ?? []));
     result.files.push(...files.map(pathInSite));
     result.errors.push(...findingsOf(errors));
     result.warnings.push(...findingsOf(warnings));

@@ -9,7 +9,7 @@ const secret = {
   hint: "settings appear in previews, in messages and on the hosts; keep secrets in the stack's configuration, or wrap a value that is not confidential in pulumi.unsecret",
 };
 
-const unknown = {
+export const unknownArgument = {
   message: "is not known yet",
   hint: "the settings decide which resources exist, so a preview needs them; first deploy the resource that has this output, with --target or in another stack",
 };
@@ -37,7 +37,7 @@ export async function plainArguments(name: string, args: object): Promise<unknow
       // The list tells a value that is undefined from one that is unknown.
       const known = await knownValue(value.apply((content) => [content]));
       if (await pulumi.isSecret(value)) return refuse(secret);
-      return known ? copy(known[0], path) : refuse(unknown);
+      return known ? copy(known[0], path) : refuse(unknownArgument);
     }
     if (!Array.isArray(value) && !isObject(value)) return value;
     // One at a time, so that the problems have the order of the arguments.

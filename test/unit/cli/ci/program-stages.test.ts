@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -66,5 +66,36 @@ describe("a cluster defined in code, before its first `up` and without a backend
     const { status, stdout } = orrery("validate");
     assert.equal(status, 2);
     assert.match(stdout, /arguments of Cluster in stack x: id: .*found 999/);
+  });
+
+  for (const [fault, text, expected] of [
+    ["has a syntax error", "export default {", /doesn't provide one: .*(Expected|Unexpected)/],
+    ["throws", 'export default () => { throw new Error("no tier"); };', /doesn't provide one: no tier/],
+    ["exports no function", "export {};", /must export a function/],
+    ["exits", "export default () => process.exit(3);", /has ended without creating a Cluster/],
+  ] as const) {
+    it(`is not valid if the program ${fault}`, () => {
+      write("x", {});
+      writeFileSync(join(folder, "index.ts"), text);
+      const { status, stdout } = orrery("validate");
+      assert.equal(status, 2, stdout);
+      assert.match(stdout, expected);
+    });
+  }
+
+  it("is not valid if the entry point cannot be determined", () => {
+    write("x", {});
+    rmSync(join(folder, "package.json"));
+    mkdirSync(join(folder, "package.json"));
+    const { status, stdout } = orrery("validate");
+    assert.equal(status, 2, stdout);
+    assert.match(stdout, /^error: .*EISDIR/m);
+  });
+
+  it("is skipped by validate if its arguments come from another stack", () => {
+    write("x", { "acme:id": 51 });
+    const { status, stdout } = orrery("validate");
+    assert.equal(status, 0, stdout);
+    assert.match(stdout, /stack x: .*provides no arguments of Cluster without a backend/);
   });
 });
