@@ -36,14 +36,3 @@ export const zitadelOfChart: Readonly<Record<string, string>> = { "9.34.0": "v4.
 
 /** The image that the defaults up to v2.0 gave this chart. A cluster that stays with the chart keeps it with newer defaults. */
 export const openbaoPatchOfChart: Readonly<Record<string, string>> = { "0.29.6": "2.6.6" };
-
-/** The image tags of the autoscaler up to the defaults v2.0, by the version of Kubernetes. */
-export const earlierAutoscalers: Readonly<Record<string, string>> = {
-  "1.30": "v1.30.7",
-  "1.31": "v1.31.5",
-  "1.32": "v1.32.7",
-  "1.33": "v1.33.6",
-  "1.34": "v1.34.5",
-  "1.35": "v1.35.2",
-  "1.36": "v1.36.1",
-};

@@ -11,10 +11,9 @@
 import type { Chart } from "../../catalogue/addon.ts";
 import { cascade } from "../../catalogue/delivery/argocd.ts";
 import { fluxRelease } from "../../catalogue/delivery/flux.ts";
-import { earlierAutoscalers } from "../../catalogue/versions/earlier-versions.compat.ts";
 import { plainVersion } from "../../config/addons.ts";
 import { minorNumber, minorOf } from "../../config/compatibility.ts";
-import { defaultsOf, includesDefaults } from "../../model/defaults/defaults.ts";
+import { defaultsOf, releasedVersions } from "../../model/defaults/defaults.ts";
 import type { DownstreamCluster } from "../../model/downstream-cluster.ts";
 import type { KubernetesObject } from "../../model/facts.ts";
 import { isAutoscaled } from "../../model/machine-groups.ts";
@@ -25,8 +24,8 @@ export const autoscalerChart = {
   version: "9.61.0",
 } as const;
 
-/** Latest autoscaler for each Kubernetes version. All of them support v1beta2 of Cluster API. */
-const releases: Record<string, string> = {
+/** Latest autoscaler for each Kubernetes version, for the defaults `next`. All of them support v1beta2 of Cluster API. */
+export const autoscalerTags: Readonly<Record<string, string>> = {
   "1.30": "v1.30.7",
   "1.31": "v1.31.5",
   "1.32": "v1.32.7",
@@ -48,7 +47,7 @@ export interface AutoscalerPlan {
 /** Returns the autoscaler of a cluster; undefined if the stack file sets the number of workers. */
 export function autoscaler({ name, config, release, defaults }: DownstreamCluster): AutoscalerPlan | undefined {
   if (!isAutoscaled(config)) return undefined;
-  const tags = includesDefaults(defaultsOf({ release, defaults }), "v2.1") ? releases : earlierAutoscalers;
+  const tags = releasedVersions[defaultsOf({ release, defaults })]?.autoscalers ?? autoscalerTags;
   const tag = tags[minorOf(release.kubernetes)];
   const version = release.charts?.[autoscalerChart.name];
   return {

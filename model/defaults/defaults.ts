@@ -13,6 +13,8 @@ export interface ReleasedVersions {
   /** By the keys of `charts` in a release. */
   charts: Readonly<Record<string, VersionRule>>;
   images: Readonly<Partial<Record<ImageName, string>>>;
+  /** Image tags of the autoscaler, by the minor version of Kubernetes. */
+  autoscalers: Readonly<Partial<Record<string, string>>>;
 }
 
 /** `npm run defaults` writes the file. The defaults `next` have no entry. */

@@ -5,7 +5,7 @@ import { gatewayApiRule } from "../../catalogue/addons/gateway-api/version.ts";
 import { catalogue } from "../../catalogue/addons/index.ts";
 import { releaseKeys } from "../../catalogue/versions/named-version.ts";
 import { providerEntry, providers } from "../../catalogue/versions/providers.ts";
-import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
+import { autoscalerChart, autoscalerTags } from "../../components/downstream-clusters/autoscaler.ts";
 import { imageNames, nextDefaults } from "../../config/defaults.ts";
 import type { ReleasedVersions } from "../../model/defaults/defaults.ts";
 import { imageParts } from "../../model/defaults/images.ts";
@@ -25,7 +25,7 @@ export function sourceVersions(addons: readonly Versioned[] = catalogue()): Rele
     ...Object.fromEntries(entries.map((each) => [each.name, ruleOf(each)])),
   };
   const images = imageNames.map((name) => [name, imageParts(name, { release: { defaults: nextDefaults } }).tag]);
-  return { charts: sorted(charts), images: Object.fromEntries(images) };
+  return { charts: sorted(charts), images: Object.fromEntries(images), autoscalers: autoscalerTags };
 }
 
 function ruleOf({ name, chart }: Versioned): VersionRule {
@@ -43,10 +43,15 @@ export function withNewNames(file: ReleasedFile, source: ReleasedVersions): Rele
   const added = <T>(part: keyof ReleasedVersions, values: Readonly<Record<string, T>>): Record<string, T> =>
     Object.fromEntries(Object.entries(values).filter(([name]) => !all.some((entry) => name in entry[part])));
   const [charts, images] = [added("charts", source.charts), added("images", source.images)];
+  const autoscalers = added("autoscalers", source.autoscalers);
   return Object.fromEntries(
     Object.entries(file).map(([name, entry]) => [
       name,
-      { charts: sorted({ ...entry.charts, ...charts }), images: sorted({ ...entry.images, ...images }) },
+      {
+        charts: sorted({ ...entry.charts, ...charts }),
+        images: sorted({ ...entry.images, ...images }),
+        autoscalers: sorted({ ...entry.autoscalers, ...autoscalers }),
+      },
     ]),
   );
 }

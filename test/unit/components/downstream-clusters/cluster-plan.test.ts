@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { manifestText } from "../../../../catalogue/delivery/manifests.ts";
+import { autoscalerTags } from "../../../../components/downstream-clusters/autoscaler.ts";
 import { planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
 import { awaited } from "../../../../components/downstream-clusters/readiness.ts";
 import type { DownstreamCluster } from "../../../../model/downstream-cluster.ts";
@@ -183,6 +184,18 @@ describe("plan of downstream clusters", () => {
       );
     assert.deepEqual(tagsWith("v2.0"), ["v1.34.5", "v1.35.2", "v1.36.1", undefined]);
     assert.deepEqual(tagsWith("v2.1"), ["v1.34.6", "v1.35.3", "v1.36.2", "v1.37.0"]);
+  });
+
+  it("keeps the autoscaler of released defaults when its tag in the source is raised", () => {
+    const cluster = exampleCluster("dev", {}, { kubernetes: "1.36.8" });
+    const tagWith = (defaults: string) => planDownstreamCluster({ ...cluster, defaults }).autoscaler?.values.image?.tag;
+    const before = { ...autoscalerTags };
+    try {
+      Object.assign(autoscalerTags, { "1.36": "v1.36.99" });
+      assert.deepEqual([tagWith("v2.1"), tagWith("next")], ["v1.36.2", "v1.36.99"]);
+    } finally {
+      Object.assign(autoscalerTags, before);
+    }
   });
 
   it("reads credentials from a Secret", () => {
