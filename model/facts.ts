@@ -82,6 +82,8 @@ export interface NodePlan {
   derivedName?: string;
   /** True if it is in `kept`, and so has none of Orrery's own settings. @default false */
   isKept?: true;
+  /** Source of the key of its disks. @default they are not encrypted */
+  diskEncryption?: "nodeID" | "tpm";
   /** True while its machine waits for repair. @default false */
   isOffline?: true;
   /** Addresses without prefix length, primary family first. */

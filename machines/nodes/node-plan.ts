@@ -114,6 +114,7 @@ function planNode(member: Member, config: ClusterConfig, shared: SharedConfig, p
   if (member.derivedName) node.derivedName = member.derivedName;
   if (member.hostName) node.hostName = member.hostName;
   if (keptEntryOf(config, name)) node.isKept = true;
+  if (config.machine.diskEncryption !== "none") node.diskEncryption = config.machine.diskEncryption;
   if ((metal ?? override).offline) node.isOffline = true;
   if (plan.bgp) node.asn = nodeAsn(plan.clusterId, suffix);
   if (metal) {

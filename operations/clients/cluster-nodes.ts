@@ -31,6 +31,8 @@ export interface GateNode extends NodeAddress {
   installDisk?: InstallDisk;
   /** Of a bare-metal machine, for previews without its configuration. @default none */
   userVolumes?: NodePlan["settings"]["userVolumes"];
+  /** Of a bare-metal machine. @default none */
+  diskEncryption?: NodePlan["diskEncryption"];
   /** Whether the system of a bare-metal machine is signed for Secure Boot. @default unknown */
   secureBoot?: boolean;
   /** Names or MAC addresses of the ports of its bond. @default it has none */

@@ -1,5 +1,6 @@
 /** Deletes the VMs of a cluster and resets its bare metal. Each step follows from what the machines report. */
 
+import type { DiskEncryption } from "../../machines/config/disk-key.ts";
 import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
 import { clientOf } from "../../machines/proxmox/group-access.ts";
 import { volumeOwnerId } from "../../machines/proxmox/pod-volumes.ts";
@@ -28,6 +29,7 @@ export interface Machines {
   /** Has the records of their disks. */
   deployed: Deployed;
   allowDataLoss: readonly string[];
+  diskEncryption: DiskEncryption;
   api: () => Promise<ProxmoxApi>;
   timeoutSeconds: number;
   log: (message: string) => void;
@@ -43,7 +45,7 @@ export async function requireDeletableVms(machines: Machines): Promise<Vm[]> {
   const inventory = await identifyVms(api, vms);
   const found: Vm[] = [];
   const problems: string[] = [];
-  const deletions = new VmDeletions(api, machines.allowDataLoss);
+  const deletions = new VmDeletions(api, machines.allowDataLoss, machines.diskEncryption);
   const disks: Promise<Finding[]>[] = [];
   for (const known of vms) {
     const refusal = `the VM of ${known.name} was not deleted`;

@@ -339,6 +339,7 @@ export class NodeHooks {
       recordOf: (node) => this.args.deployed.vmRecords?.vms[node],
       keptInputs: (node) => this.args.deployedStack.keptInputs.get(node) ?? [],
       allowDataLoss: this.args.config.allowDataLoss,
+      diskEncryption: this.args.config.machine.diskEncryption,
       diskUse: async (removal) => observeDiskUse(facts.release.talos, this.args.deployed, removal),
       areSeparate: (hosts) => separation(shared.proxmox, hosts) !== undefined,
       site: { stack: this.stack, storages: shared.proxmox.storages },

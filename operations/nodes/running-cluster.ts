@@ -49,7 +49,18 @@ export function withSystems<Cluster extends Pick<RunningCluster, "nodes">>(
 
 export function gateNodesOf(facts: MachineContext["facts"]): AnyNode[] {
   return facts.nodes.map(
-    ({ name, role, addresses: [address = "", second], metal, image, settings, macAddress, isKept, isOffline }) => {
+    ({
+      name,
+      role,
+      addresses: [address = "", second],
+      metal,
+      image,
+      settings,
+      macAddress,
+      isKept,
+      isOffline,
+      diskEncryption,
+    }) => {
       const node = {
         name,
         role,
@@ -66,6 +77,7 @@ export function gateNodesOf(facts: MachineContext["facts"]): AnyNode[] {
       const machine = {
         ...node,
         ...(userVolumes && { userVolumes }),
+        ...(diskEncryption && { diskEncryption }),
         ...(image && (image.secureBoot || !image.installer) && { secureBoot: image.secureBoot === true }),
         macAddresses,
         installDisk,

@@ -5,12 +5,14 @@
  */
 
 import { needsRealCluster } from "../../config/command-name.ts";
+import { type DiskEncryption, reassignedDiskNote } from "../../machines/config/disk-key.ts";
 import { describeDisk, storageOf, unusedVolumes, volumesIn } from "../../machines/proxmox/vms/attached-disks.ts";
 import { at, firmwareBytes, isLeftByMove, provenDisks } from "../../machines/proxmox/vms/disk-ownership.ts";
 import type { ConfiguredGuest } from "../../machines/proxmox/vms/guest-configs.ts";
 import { isPodVolume } from "../../machines/proxmox/vms/vm-changes.ts";
 import type { VmAddress, VmConfig } from "../../machines/proxmox/vms/vm-control.ts";
 import { describeGuest } from "../../machines/proxmox/vms/vm-ownership.ts";
+import { uuidIn } from "../../machines/proxmox/vms/vm-uuid.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { type Finding, finding } from "../../model/findings.ts";
 import { foreignDisks } from "./vm-devices.ts";
@@ -22,6 +24,8 @@ export interface DeletedVm extends VmAddress {
   config: VmConfig;
   /** Whether its deletion includes the volumes that it does not refer to. */
   deletesUnreferenced: boolean;
+  /** Of its cluster. @default none */
+  diskEncryption?: DiskEncryption;
 }
 
 /** `removal` of one node keeps the node's detached disks too, and a `deletion` only those of others. */
@@ -32,12 +36,12 @@ export type VolumeSizes = ReadonlyMap<string, number>;
 
 const reassign = "give it to another VM (Disk Action > Reassign Owner)";
 
-export function disksDeletedWith(
-  { name, vmId, config }: DeletedVm,
-  sizes: VolumeSizes,
-  deployed: Deployed,
-  cause: Cause,
-): Finding[] {
+function keyNote({ diskEncryption, config }: DeletedVm): string {
+  return reassignedDiskNote(diskEncryption, uuidIn(config.smbios1));
+}
+
+export function disksDeletedWith(vm: DeletedVm, sizes: VolumeSizes, deployed: Deployed, cause: Cause): Finding[] {
+  const { name, vmId, config } = vm;
   const known = ownDisksOf(deployed, name);
   // A command that runs no program has the record of the last `up`.
   const stored = storedDisks(deployed, name);
@@ -54,7 +58,7 @@ export function disksDeletedWith(
       const origin = former
         ? `which was attached by hand in the place of the node's disk of ${former.sizeGiB} GiB`
         : "which was attached by hand";
-      const message = `${subject} would delete ${describeDisk(disk)}, ${origin}; to keep it, ${reassign}; otherwise, detach and remove it in Proxmox VE`;
+      const message = `${subject} would delete ${describeDisk(disk)}, ${origin}; to keep it, ${reassign}; otherwise, detach and remove it in Proxmox VE${keyNote(vm)}`;
       return finding.refusal(message);
     });
   const unused = unusedVolumes(config)
@@ -65,13 +69,15 @@ export function disksDeletedWith(
       const former = own.find((disk) => disk.volume === volume && disk.sizeGiB === sizeGiB);
       const disk = `the detached disk ${key} (${volume}${sizeGiB ? `, ${sizeGiB} GiB` : ""})`;
       if ((bytes && isLeftByMove(volume, bytes, record)) || (former && cause === "deletion"))
-        return finding.warning(`${subject} also deletes ${disk}; to keep it, first ${reassign}`, {
+        return finding.warning(`${subject} also deletes ${disk}; to keep it, first ${reassign}${keyNote(vm)}`, {
           effects: ["data-loss"],
         });
       const origin = former
         ? `which was its disk ${former.interface} and can still have its data`
         : "which can have been added by hand";
-      return finding.refusal(`${subject} would delete ${disk}, ${origin}; remove it in Proxmox VE, or ${reassign}`);
+      return finding.refusal(
+        `${subject} would delete ${disk}, ${origin}; remove it in Proxmox VE, or ${reassign}${keyNote(vm)}`,
+      );
     });
   return [...attached, ...unused];
 }
@@ -87,7 +93,7 @@ export function unreferencedProblems(vm: DeletedVm, sizes: VolumeSizes, known: r
     .filter(([volume, bytes]) => deletes(vm, volume) && isDisk(volume, bytes) && !referenced.includes(volume))
     .map(
       ([volume]) =>
-        `the deletion of ${name} would delete ${volume}, which has its ID but is not among its disks; to keep it, run \`${needsRealCluster(`qm disk rescan --vmid ${vmId}`)}\` on ${host} and ${reassign}; otherwise, run \`${needsRealCluster(`pvesm free ${volume}`)}\` there`,
+        `the deletion of ${name} would delete ${volume}, which has its ID but is not among its disks; to keep it, run \`${needsRealCluster(`qm disk rescan --vmid ${vmId}`)}\` on ${host} and ${reassign}; otherwise, run \`${needsRealCluster(`pvesm free ${volume}`)}\` there${keyNote(vm)}`,
     );
 }
 

@@ -6,6 +6,7 @@
 
 import { stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
+import { newHardwareHint } from "../../machines/config/disk-key.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { RunningCluster, Tools } from "../clients/cluster-tools.ts";
 import type { MachineStatus, NodeAddress } from "../clients/talosctl.ts";
@@ -154,7 +155,7 @@ export async function describeMissing(node: GateNode, { talosctl }: Asking): Pro
   return (
     `${name} does not answer at ${address}${second}; power it on, or boot an empty machine from the Talos image ` +
     "and set `macAddress` and `maintenanceAddress` to what its console shows; " +
-    "if it only has a new NIC or mainboard, set these keys and keep its disks"
+    newHardwareHint(node.diskEncryption)
   );
 }
 

@@ -5,6 +5,7 @@
 
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
+import type { DiskEncryption } from "../../machines/config/disk-key.ts";
 import type { Client } from "../../machines/proxmox/group-access.ts";
 import { attachedDisks, storageOf, unusedVolumes, volumesIn } from "../../machines/proxmox/vms/attached-disks.ts";
 import { type ConfiguredGuest, GuestConfigs } from "../../machines/proxmox/vms/guest-configs.ts";
@@ -57,10 +58,12 @@ interface Guests {
 export class VmDeletions {
   private readonly api: Client;
   private readonly allowDataLoss: readonly string[];
+  private readonly diskEncryption?: DiskEncryption;
   /** Deletions at the same time share one reading. */
   private reading?: Promise<Guests>;
 
-  constructor(api: Client, allowDataLoss: readonly string[]) {
+  constructor(api: Client, allowDataLoss: readonly string[], diskEncryption?: DiskEncryption) {
+    this.diskEncryption = diskEncryption;
     this.api = api;
     this.allowDataLoss = allowDataLoss;
   }
@@ -82,7 +85,10 @@ export class VmDeletions {
       ];
     }
     const found = await observe(() =>
-      this.read({ name, vmId, host, config: guest?.config ?? {}, deletesUnreferenced }, deletion),
+      this.read(
+        { name, vmId, host, config: guest?.config ?? {}, deletesUnreferenced, diskEncryption: this.diskEncryption },
+        deletion,
+      ),
     );
     const problem = guest && deletionProblem({ vmId, host }, guest.config);
     const ofVm = refusals(problem && `cannot delete ${name}, because ${problem}`);

@@ -64,7 +64,7 @@ export async function beginClusterRun(
   const protection = new Protection(stack, config?.protect === true, options);
   const deployed = deployedIn(state);
   const wanted = wantedVms(config, stack, deployed, files.shared.proxmox.pool);
-  const ownVms = new OwnVms(proxmox.api, deployed, wanted, config?.allowDataLoss);
+  const ownVms = new OwnVms(proxmox.api, deployed, wanted, config?.allowDataLoss, config?.machine.diskEncryption);
   const routerProblem = destroyedRoutersCheck(state, config?.allowDataLoss ?? []);
   const guard = await guardStack(opened, {
     destroyProblem: async () =>

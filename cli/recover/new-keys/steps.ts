@@ -123,6 +123,7 @@ function machinesIn(
     vms: nodeClaims(clusterState.deployed, facts.nodes),
     deployed: clusterState.deployed,
     allowDataLoss: config.allowDataLoss,
+    diskEncryption: config.machine.diskEncryption,
     api: once(() => proxmoxOf(engine, name, files.shared.proxmox)),
     timeoutSeconds: config.rollout.healthTimeoutSeconds,
     log,

@@ -2,7 +2,9 @@
  * Decides whether the provider may change the disks of a VM. It gives an empty interface a new disk, takes over whichever
  * disk is on a planned one, and detaches all others. Pure functions.
  */
+
 import { needsRealCluster, orrery, settingsPlace } from "../../../config/command-name.ts";
+import { reassignedDiskNote } from "../../../machines/config/disk-key.ts";
 import { diskNumber } from "../../../machines/nodes/node-settings.ts";
 import {
   type AttachedDisk,
@@ -12,6 +14,7 @@ import {
 } from "../../../machines/proxmox/vms/attached-disks.ts";
 import { at, isOwnDisk, namesakeOf } from "../../../machines/proxmox/vms/disk-ownership.ts";
 import type { VmConfig } from "../../../machines/proxmox/vms/vm-control.ts";
+import { uuidIn } from "../../../machines/proxmox/vms/vm-uuid.ts";
 import { addressOf, disksOf } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import type { RecordedDisk } from "../../../model/vm-record.ts";
 import { foreignDisks } from "../../observed/vm-devices.ts";
@@ -49,7 +52,7 @@ function detachmentProblem(update: VmUpdate, config: VmConfig, known: RecordedDi
   if (!second && first.volume === volume && first.key.startsWith("unused")) {
     return `its disk ${name} (${volume}) is now ${first.key}, and the node would lose its data; in Proxmox VE, attach it to VM ${vmId} on ${host} as ${name} again and ${finish}, or remove it from the VM if the data is not needed`;
   }
-  return `its disk ${name} (${sizeGiB} GiB) is no longer attached, and its data can be on ${listed(candidates)}; in Proxmox VE, attach the right one to VM ${vmId} on ${host} as ${name} and ${finish}, or for an empty disk, first remove these or give them to another VM`;
+  return `its disk ${name} (${sizeGiB} GiB) is no longer attached, and its data can be on ${listed(candidates)}; in Proxmox VE, attach the right one to VM ${vmId} on ${host} as ${name} and ${finish}, or for an empty disk, first remove these or give them to another VM${keyNote(update, config)}`;
 }
 
 function exchangeProblem(update: VmUpdate, config: VmConfig, known: RecordedDisk, present: AttachedDisk): string {
@@ -65,7 +68,12 @@ function exchangeProblem(update: VmUpdate, config: VmConfig, known: RecordedDisk
     candidates.length > 0
       ? `if ${listed(candidates)} has the data, run \`${needsRealCluster(`qm set ${vmId} --${name} <that volume>`)}\` on ${host}, which keeps the present disk as an unused one`
       : "if it is not the node's, give it to another VM (Disk Action > Reassign Owner), and the node gets an empty disk";
-  return `${finding}; if it has the node's data, ${accept}; ${other}; then run \`${orrery(`up ${update.stack} --refresh`)}\``;
+  const note = isLike || candidates.length === 0 ? keyNote(update, config) : "";
+  return `${finding}; if it has the node's data, ${accept}; ${other}; then run \`${orrery(`up ${update.stack} --refresh`)}\`${note}`;
+}
+
+function keyNote({ diskEncryption }: VmUpdate, config: VmConfig): string {
+  return reassignedDiskNote(diskEncryption, uuidIn(config.smbios1));
 }
 
 function listed(candidates: readonly { key: string; volume: string }[]): string {
@@ -107,7 +115,8 @@ export function systemDiskProblem({ next, record }: VmUpdate, config: VmConfig):
 }
 
 /** Must be called after {@link missingDiskProblem}, so that it advises detaching no disk that can be the node's. */
-export function foreignDiskProblem({ stack, old, next, record }: VmUpdate, config: VmConfig): string | undefined {
+export function foreignDiskProblem(update: VmUpdate, config: VmConfig): string | undefined {
+  const { stack, old, next, record } = update;
   const disks = foreignDisks(config, record.disks, next);
   if (disks.length === 0) return undefined;
   const { vmId, host } = addressOf(old);
@@ -125,7 +134,7 @@ export function foreignDiskProblem({ stack, old, next, record }: VmUpdate, confi
     isNext && `add ${entries} at position ${count} of this node's \`dataDisksGiB\` in \`overrides\``,
     resizes.length > 0 && `run \`${resizes.join("; ")}\` on ${host} and then \`${orrery(`up ${stack} --refresh`)}\``,
     named.length > 0
-      ? `first deploy ${named.map((disk) => `${disk.interface} with { sizeGiB: ${disk.sizeGiB}, storage: ${disk.storage} }`).join(", ")} if it is the node's, or else give it to another VM (Disk Action > Reassign Owner)`
+      ? `first deploy ${named.map((disk) => `${disk.interface} with { sizeGiB: ${disk.sizeGiB}, storage: ${disk.storage} }`).join(", ")} if it is the node's, or else give it to another VM (Disk Action > Reassign Owner)${keyNote(update, config)}`
       : `detach ${disks.map((disk) => disk.interface).join(", ")} in Proxmox VE until \`up\` has finished${later}`,
   ];
   return `the provider would detach or take over ${disks.map(describeDisk).join(", ")}, which ${settingsPlace()} does not name; ${ways.filter(Boolean).join(", or ")}`;

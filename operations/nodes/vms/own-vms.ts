@@ -4,6 +4,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
+import type { DiskEncryption } from "../../../machines/config/disk-key.ts";
 import { type Client, clientOf } from "../../../machines/proxmox/group-access.ts";
 import { haComment } from "../../../machines/proxmox/ha/anti-affinity.ts";
 import { foreignMemberProblem } from "../../../machines/proxmox/ha/rule-members.ts";
@@ -56,9 +57,15 @@ export class OwnVms implements NewVms {
   /** MAC addresses that the program gives its VMs, by name. */
   private readonly macAddresses: Map<string, string>;
 
-  constructor(api: Client, deployed: Deployed, wanted: readonly WantedVm[], allowDataLoss: readonly string[] = []) {
+  constructor(
+    api: Client,
+    deployed: Deployed,
+    wanted: readonly WantedVm[],
+    allowDataLoss: readonly string[] = [],
+    diskEncryption?: DiskEncryption,
+  ) {
     this.api = api;
-    this.deletions = new VmDeletions(api, allowDataLoss);
+    this.deletions = new VmDeletions(api, allowDataLoss, diskEncryption);
     this.deployed = deployed;
     this.stored = deployed.vmRecords;
     this.claims = stackClaims(deployed, wanted);

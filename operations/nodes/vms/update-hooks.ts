@@ -6,6 +6,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { settingsPlace } from "../../../config/command-name.ts";
 import { aboutThisStack } from "../../../config/hint-context.ts";
+import type { DiskEncryption } from "../../../machines/config/disk-key.ts";
 import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
 import type { ApartRule } from "../../../machines/proxmox/ha/anti-affinity.ts";
 import type { HaMembership } from "../../../machines/proxmox/ha/membership.ts";
@@ -73,6 +74,7 @@ export interface VmGates {
   keptInputs: (node: string) => readonly string[];
   /** Names the removed disks whose volumes are deleted. */
   allowDataLoss: readonly string[];
+  diskEncryption: DiskEncryption;
   /** Asks the node and Ceph whether they use the disks that an update detaches. */
   diskUse: (removal: DiskRemoval) => Promise<DiskUse[]>;
   /** Returns whether two hosts have different endpoints. */
@@ -215,6 +217,7 @@ async function updateOf({ name, oldOutputs, newInputs = {} }: Step, gates: VmGat
     next: newInputs,
     config: await observeConfig(gates.api, addressOf(oldOutputs)),
     isImported: gates.isImported(name),
+    diskEncryption: gates.diskEncryption,
     record: {
       ...record,
       disks: record?.disks ?? describedDisks(oldOutputs),

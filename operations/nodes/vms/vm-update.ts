@@ -1,3 +1,4 @@
+import type { DiskEncryption } from "../../../machines/config/disk-key.ts";
 import type { VmConfig } from "../../../machines/proxmox/vms/vm-control.ts";
 import type { VmValues } from "../../../machines/proxmox/vms/vm-volumes.ts";
 import type { RecordedDisk, VmRecord } from "../../../model/vm-record.ts";
@@ -12,6 +13,8 @@ export interface VmUpdate {
   config: Observation<VmConfig>;
   /** Whether the provider leaves its devices and volumes alone. */
   isImported: boolean;
+  /** Of its cluster. @default none */
+  diskEncryption?: DiskEncryption;
   /** The parts of it that are ours. Until its disks are recorded, these are the ones in the state. */
   record: Pick<VmRecord, "spareVolumes" | "devices"> & { disks: readonly RecordedDisk[] };
 }

@@ -1,6 +1,7 @@
 /** Finds problems of a plan that only the running nodes can show. They are only queried if the plan requires it. */
 
 import { type Problem, problemIf } from "../../../config/index.ts";
+import { reassignedDiskNote } from "../../../machines/config/disk-key.ts";
 import { overrideKey } from "../../../machines/nodes/node-settings.ts";
 import type { GroupProvider } from "../../../machines/proxmox/group-providers.ts";
 import type { UnfinishedVm } from "../../../machines/proxmox/leftovers.ts";
@@ -20,7 +21,7 @@ import type { ClusterPlan } from "../../plan/plan.ts";
  */
 export async function checkRunningNodes(
   stack: string,
-  { facts: { nodes, release } }: ClusterPlan,
+  { facts: { nodes, release }, config }: ClusterPlan,
   deployed: Deployed,
   guests: Guest[],
   start: ((vm: UnfinishedVm) => Promise<void>) | undefined,
@@ -60,7 +61,7 @@ export async function checkRunningNodes(
     ...problemIf(withData.length > 0, {
       path: "",
       message: `VMs without a configuration exist that the state does not have, and their data disks can contain data (${dataNames})`,
-      hint: "to keep the data, first reassign those disks to another VM in Proxmox VE; delete the VMs on their hosts, then run `up` again",
+      hint: `to keep the data, first reassign those disks to another VM in Proxmox VE${reassignedDiskNote(config.machine.diskEncryption)}; delete the VMs on their hosts, then run \`up\` again`,
     }),
   ];
   if (problems.length > 0) return { findings: settingsRefusal(stack, problems), unfinished: [] };

@@ -17,6 +17,7 @@ async function findings({
   ownership = { kind: "own", guest: { host: "a", config: { scsi0, ...config } } },
   allowDataLoss = [],
   isRefreshed = false,
+  diskEncryption = "none",
 }) {
   async function call(_: string, path: string) {
     if (path === "/nodes")
@@ -39,13 +40,38 @@ async function findings({
   const vms = { wk: vm, other: { vmId: 101 } };
   const deployed = { nodes: new Map([["wk", { disks: [system, data] }]]), vmRecords: { vms } };
   const owned = { claim: { name: "wk", vmId: 100, host: "a" }, ownership };
-  return new VmDeletions({ call }, allowDataLoss).findings(owned, { cause, deployed, stored, isRefreshed });
+  return new VmDeletions({ call }, allowDataLoss, diskEncryption).findings(owned, {
+    cause,
+    deployed,
+    stored,
+    isRefreshed,
+  });
 }
 
 const wordsFor = async (situation: object) =>
   (await findings(situation))
     .map(({ kind }) => ({ refusal: "refused", warning: "warned", unknown: "unknown" })[kind])
     .join();
+
+describe("the hint to keep a disk of a deleted VM", () => {
+  const uuid = "84c06299-1f0e-4d3b-9a57-2b6c7d8e9f01";
+  const situations = {
+    "attached by hand": { config: { scsi2: disk(5, 9) } },
+    "detached by hand": { config: { unused0: volume(5) }, volumes: { [volume(5)]: 9 } },
+    "the node's detached one": { config: { unused0: volume(1) }, volumes: { [volume(1)]: 100 }, cause: "deletion" },
+    unreferenced: { volumes: { [volume(7)]: 9 }, stored: purging },
+  };
+  for (const [name, situation] of Object.entries(situations)) {
+    it(`says what its key depends on if the cluster is encrypted, and the disk is ${name}`, async () => {
+      const config = { ...situation.config, smbios1: `uuid=${uuid.toUpperCase()}` };
+      const text = async (diskEncryption: string) =>
+        (await findings({ ...situation, config, diskEncryption })).map((each) => each.text).join();
+      assert.match(await text("nodeID"), new RegExp(`Reassign Owner.* note the UUID ${uuid}: .*cryptsetup open`));
+      assert.match(await text("tpm"), /Reassign Owner.* only opens with the TPM of its VM.* first copy its data/);
+      assert.match(await text("none"), /Reassign Owner(?!.*encrypted)/);
+    });
+  }
+});
 
 describe("a VM that Proxmox VE would not delete", () => {
   for (const cause of ["removal", "deletion"]) {

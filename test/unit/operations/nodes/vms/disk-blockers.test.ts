@@ -79,11 +79,15 @@ describe("an update that enlarges a data disk from 100 to 200 GiB", () => {
     ],
   ]) {
     it(`is ${problem ? "refused" : "allowed"} if ${situation}`, async () => {
-      const found = await findObstacle(apiWith(), {
+      const update = {
         ...{ stack: "x", old: vm(old), next: vm({ size: 200, ...next }), isImported: false },
         config: { isKnown: true, value: { scsi0, ...config } },
         record: { ...record, ...own },
-      });
+      };
+      const found = await findObstacle(apiWith(), update);
+      const encrypted = (await findObstacle(apiWith(), { ...update, diskEncryption: "tpm" }))?.reason ?? "";
+      assert.equal(/only opens with the TPM/.test(encrypted), /to another VM/.test(encrypted), encrypted);
+      assert.doesNotMatch(found?.reason ?? "", /encrypted/);
       assert.match(found?.reason ?? "", problem ?? /^$/);
       assert.doesNotMatch(found?.reason ?? "", /\bdetach scsi/);
     });

@@ -61,6 +61,13 @@ describe("checkRunningNodes", () => {
       assert.deepEqual(await problems({ isBootstrapped: true }, guests, undefined, plan), [
         "  Pulumi.luna.yaml: orrery:cluster: VMs without a configuration exist that the state does not have, and their data disks can contain data (lunawk01: VM 102021 on pve01) (to keep the data, first reassign those disks to another VM in Proxmox VE; delete the VMs on their hosts, then run `up` again)",
       ]);
+      const machine = { diskEncryption: "nodeID" };
+      const encrypted = testCluster({ id: 102, controlPlanes: { count: 1 }, machine, ...disks }, "luna");
+      const withKeys = planCluster("luna", { shared: testShared(), clusters: { luna: encrypted } });
+      assert.match(
+        String(await problems({ isBootstrapped: true }, guests, undefined, withKeys)),
+        /reassign those disks .* first note the UUID in its `smbios1` option: .*; delete the VMs/,
+      );
     });
 
     it("rejects one in another group of hosts, unless it is the only one and waits for a configuration", async () => {
