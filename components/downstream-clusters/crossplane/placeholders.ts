@@ -66,6 +66,8 @@ export function withPlaceholders(
       ...base.config,
       id: 1,
       vmIdCount: undefined,
+      // In the pool of the base cluster, its proxmox-csi token would reach the disks of every TenantCluster.
+      resourcePool: undefined,
       infrastructure,
       workers,
       // No cluster has this number. The type only allows valid ones.

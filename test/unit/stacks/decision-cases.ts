@@ -161,6 +161,24 @@ export const decisionCases: DecisionCase[] = [
     ),
   },
   {
+    source: `${guards}/downstream/shared-disks.ts`,
+    risk: /^proxmox-csi in the downstream cluster demo shares a resource pool with second, so/,
+    cluster: management(
+      {},
+      {
+        writeAs: "tenant-cluster",
+        tenantIds: [],
+        clusters: { demo: { id: 3, addons: csiOn("tank") }, second: { id: 4 } },
+      },
+      { crossplane: true },
+    ),
+  },
+  {
+    source: `${guards}/downstream/shared-disks.ts`,
+    risk: /^proxmox-csi in the downstream cluster demo shares a resource pool with any cluster that a tenant creates/,
+    cluster: management({ addons: csiOn("tank") }, { crossplane: true }, { crossplane: true }),
+  },
+  {
     source: `${guards}/downstream/shared-secrets.ts`,
     risk: /^the tenant of the downstream cluster demo can read/,
     cluster: management(

@@ -17,10 +17,14 @@ import { mergeAddons } from "../../downstream/addons.ts";
 import { offersOf } from "../../downstream/management.ts";
 import { canHaveOwnPool, machinePoolOf } from "../../downstream/resource-pools.ts";
 import { planAddresses } from "../../network/addresses.ts";
+import { unusedAddresses } from "../../network/downstream.ts";
 import { unlessAccepted } from "../accepted-risks.ts";
 
 const proxmoxCsi = "proxmox-csi";
 export const volumeDrivers: readonly string[] = [proxmoxCsi, "harvester-csi"];
+
+/** Stands for the clusters that are not in the stack file, in place of a neighbor's name. */
+const unlisted = "any cluster that a tenant creates without an entry";
 
 /** Resources that the clusters with their own stacks use. */
 interface Used {
@@ -44,12 +48,21 @@ export function volumeDecisions(
         if (allowSharedDisks) return [];
         const path = `downstream.clusters.${cluster}`;
         const accept = { set: { [`${path}.allowSharedDisks`]: true } };
+        const removal = { [`${path}.addons.${addon.name}`]: false };
+        const copyFirst = "first copy any volumes to another storage, such as openebs";
         if (createdBy === "tenant") {
           const risk = `the tenant of ${cluster} gets the credentials of ${addon.name}, which reach the disks of other clusters`;
-          const note = "first copy any volumes to another storage, such as openebs, and then replace the credentials";
-          return { risk, fix: { set: { [`${path}.addons.${addon.name}`]: false }, note }, accept };
+          return { risk, fix: { set: removal, note: `${copyFirst}, and then replace the credentials` }, accept };
         }
         if (addon.name !== proxmoxCsi) return [];
+        const neighbors = inseparableFrom(plan, cluster);
+        if (neighbors.length > 0) {
+          const risk = oneWayRisk([cluster], "a resource pool", neighbors);
+          const note = `${copyFirst}, and then revoke its token; to keep the driver instead, see docs/downstream-clusters.md#volumes-in-a-tenantcluster`;
+          const [open] = unlessAccepted(plan.config, `downstream-${proxmoxCsi}`, risk, { set: removal, note });
+          // Without the driver, the cluster needs no other storage or token.
+          if (open) return open;
+        }
         used ??= usedBy(clusters, plan.shared);
         const found = sharedAccess(plan, cluster, addon, used);
         return found ? { ...found, accept } : [];
@@ -68,8 +81,9 @@ export function neighborDecisions(
   const entries = config.downstream?.clusters ?? {};
   return volumeDrivers.flatMap((driver) => {
     const users = Object.entries(entries).flatMap(([cluster, { createdBy, allowSharedDisks }]) =>
-      // Any other tenant has a decision above.
-      (createdBy !== "tenant" || allowSharedDisks) &&
+      // The others have a decision above, which removes the driver.
+      (allowSharedDisks ||
+        (createdBy !== "tenant" && !(driver === proxmoxCsi && inseparableFrom(plan, cluster).length > 0))) &&
       downstream?.stackSecrets.some((use) => use.cluster === cluster && use.addon === driver)
         ? cluster
         : [],
@@ -98,9 +112,13 @@ export function neighborDecisions(
     const reached = [...new Set(oneWay.flatMap(({ neighbors = [] }) => neighbors))];
     const risk = isMutual
       ? mutualRisk([...new Set([...affected, ...reaching])], `${sharedParts(all)} for`)
-      : `${driver} in the downstream cluster ${reaching.join(" and ")} shares ${sharedParts(all)} with ${reached.join(", ")}, so its admins can read and delete the disks of ${reached.length > 1 ? "those clusters" : "that cluster"}`;
+      : oneWayRisk(reaching, sharedParts(all), reached);
     return ask(risk, separation(plan, all, usedBy(clusters, plan.shared)));
   });
+}
+
+function oneWayRisk(reaching: readonly string[], shared: string, reached: readonly string[]): string {
+  return `${proxmoxCsi} in the downstream cluster ${reaching.join(" and ")} shares ${shared} with ${reached.join(", ")}, so its admins can read and delete the disks of ${reached.length > 1 ? "those clusters" : "that cluster"}`;
 }
 
 /** The resources that the driver of a cluster shares with a neighbor. */
@@ -123,6 +141,28 @@ function driverOf({ downstream }: ClusterPlan, cluster: string): AddonPlan | und
 function coversPoolOf(plan: ClusterPlan, cluster: string, other: string): boolean {
   const pool = machinePoolOf(plan, cluster);
   return !pool || `${machinePoolOf(plan, other) ?? ""}/`.startsWith(`${pool}/`);
+}
+
+/** Returns the other clusters on Proxmox VE. A TenantCluster can take any free ID, without a run that could ask. */
+function neighborsOf({ config, downstream }: ClusterPlan, cluster: string): string[] {
+  const { clusters = {}, proxmox } = config.downstream ?? {};
+  const listed = Object.keys(clusters).filter(
+    (name) => name !== cluster && clusters[name]?.infrastructure === "proxmox",
+  );
+  const isOpen = proxmox && downstream?.interfaces.length && unusedAddresses(downstream.settings).length > 0;
+  return isOpen ? [...listed, unlisted] : listed;
+}
+
+function canLeavePool(plan: ClusterPlan, cluster: string): boolean {
+  return canHaveOwnPool(plan.config.downstream, cluster) && machinePoolOf(plan, cluster) !== ownNames(cluster).pool;
+}
+
+/** Returns the neighbors that no `resourcePool` removes from a token's reach. Without a pool, that is all of them. */
+function inseparableFrom(plan: ClusterPlan, cluster: string): string[] {
+  if (canLeavePool(plan, cluster)) return [];
+  return neighborsOf(plan, cluster)
+    .filter((other) => coversPoolOf(plan, cluster, other))
+    .filter((other) => !machinePoolOf(plan, cluster) || !canHaveOwnPool(plan.config.downstream, other));
 }
 
 function overlapsOf(plan: ClusterPlan, users: readonly string[]): Overlap[] {
@@ -151,20 +191,13 @@ function reachOf(
   users: readonly string[],
   clusters: Record<string, ClusterConfig>,
 ): Overlap[] {
-  const { downstream } = plan.config;
-  const entries = downstream?.clusters ?? {};
-  const others = Object.keys(entries).filter(
-    (name) => entries[name]?.infrastructure === "proxmox" && !users.includes(name),
-  );
+  const entries = plan.config.downstream?.clusters ?? {};
+  const others = neighborsOf(plan, cluster).filter((name) => !users.includes(name));
   const addon = others.length > 0 && !entries[cluster]?.allowSharedDisks && driverOf(plan, cluster);
   if (!addon) return [];
 
   const inPool = others.filter((other) => coversPoolOf(plan, cluster, other));
-  const pool = machinePoolOf(plan, cluster);
-  const canLeave = canHaveOwnPool(downstream, cluster) && pool !== ownNames(cluster).pool;
-  const pools = canLeave && inPool.length > 0 ? [cluster] : inPool;
-  // No setting separates two TenantClusters, or one whose token has a role on all VMs.
-  if (!canLeave && !(pool && pools.every((name) => canHaveOwnPool(downstream, name)))) return [];
+  const pools = inPool.length > 0 && canLeavePool(plan, cluster) ? [cluster] : inPool;
 
   // A storage of the clusters with their own stacks has its own decision, which moves the same volumes.
   const storages = storagesOf(addon)
@@ -185,6 +218,9 @@ function diskStorages(plan: ClusterPlan, cluster: string): string[] {
 /** Returns the storages that have the disks of a cluster's machines. */
 function systemStorages({ downstream, shared }: ClusterPlan, cluster: string): string[] {
   const entry = downstream?.settings.clusters[cluster];
+  // A tenant can choose each storage that any cluster has its machines on.
+  if (downstream && (cluster === unlisted || entry?.createdBy === "tenant"))
+    return machineStorages(downstream.settings, shared);
   return entry ? machineStorages({ ...downstream.settings, clusters: { [cluster]: entry } }, shared) : [];
 }
 

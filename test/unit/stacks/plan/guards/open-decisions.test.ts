@@ -443,7 +443,7 @@ describe("open decisions", () => {
           write(
             management(
               {},
-              { ...engines, clusters: { demo: { id: 3, ...demo }, second: { id: 4, ...second } } },
+              { ...engines, tenantIds: [], clusters: { demo: { id: 3, ...demo }, second: { id: 4, ...second } } },
               engines,
             ),
           );
@@ -493,13 +493,116 @@ describe("open decisions", () => {
           assert.deepEqual(grants().slice(1), ["/pool/orrery-downstream-demo", "/storage/downstream-volumes"]);
         });
 
-        it("moves the neighbor of a TenantCluster, unless that is one too", () => {
-          const written = { writeAs: "tenant-cluster" };
-          withTenants({ ...on("tank"), ...written }, {});
+        it("moves the neighbor of a TenantCluster", () => {
+          withTenants({ ...on("tank"), writeAs: "tenant-cluster" }, {});
           assert.deepEqual(answer("fix"), [pool("second")]);
-          withTenants({ ...on("tank"), ...written }, written);
-          assert.deepEqual(risks(), []);
         });
+      });
+
+      describe("that is a TenantCluster", () => {
+        const written = { writeAs: "tenant-cluster" };
+        const withDriver = { ...on("tank"), ...written };
+        const [closed, open] = [{ crossplane: true, tenantIds: [] }, { crossplane: true }];
+        const removal = (name: string) => `downstream.clusters.${name}.addons.proxmox-csi: false`;
+        const withTank = {
+          proxmox: { ...site.proxmox, storages: { ...site.proxmox.storages, tank: { content: ["images"] } } },
+        };
+        const define = (downstream: object, demo: object, second?: object, addons = {}) => {
+          const clusters = { demo: { id: 3, ...demo }, ...(second && { second: { id: 4, ...second } }) };
+          write(management({}, { ...downstream, clusters }, { crossplane: true, ...addons }));
+        };
+        const machines = () => {
+          const { clusters, interfaces } = plan().downstream;
+          const templates = clusters.flatMap(({ steps }) => steps.flat());
+          const specs = clusters.map(({ tenant }) => tenant && { ...tenant.spec, labels: undefined });
+          return [templates, specs, interfaces.filter(({ kind }) => kind === "Composition")];
+        };
+
+        for (const [title, downstream, second, neighbor] of [
+          ["another one", closed, written, "second"],
+          ["that of a tenant", closed, { createdBy: "tenant" }, "second"],
+          ["any neighbor if the token has no pool", { ...closed, proxmox: { url, pool: false } }, {}, "second"],
+          ["those without an entry", {}, undefined, "any cluster that a tenant creates without an entry"],
+        ]) {
+          it(`asks before a TenantCluster reaches ${title}, and changes no machine`, () => {
+            for (const [choice, line] of [
+              ["fix", removal("demo")],
+              ["accept", "acceptRisks.downstream-proxmox-csi: true"],
+            ]) {
+              define(downstream, withDriver, second);
+              assert.deepEqual(risks(), [
+                `proxmox-csi in the downstream cluster demo shares a resource pool with ${neighbor}, so its admins can read and delete the disks of that cluster`,
+              ]);
+              const before = machines();
+              assert.deepEqual(answer(choice), [line]);
+              assert.deepEqual(machines(), before);
+              assert.equal(grants().length > 0, choice === "accept");
+            }
+          });
+        }
+
+        it("needs one round of answers if the neighbor or the management cluster has the driver too", () => {
+          define(closed, withDriver, withDriver);
+          assert.deepEqual(answer("fix"), [removal("demo"), removal("second")]);
+          define(open, withDriver, { ...apart("b"), resourcePool: undefined });
+          assert.deepEqual(answer("fix"), [
+            removal("demo"),
+            "downstream.clusters.second.resourcePool: orrery-downstream-second",
+          ]);
+          define(closed, { ...withLabel, ...written }, written, own);
+          assert.deepEqual(answer("fix"), [removal("demo")]);
+        });
+
+        it("still asks about the nodes' disks after the risk for the neighbors is accepted", () => {
+          define(closed, { ...withLabel, ...written }, written, own);
+          answerDecisions(folder, decisionsProblem("x", plan()), "accept");
+          assert.match(risks().join(), /^proxmox-csi .* with your own clusters/);
+        });
+
+        it("separates a cluster that is written directly from those without an entry", () => {
+          define(open, on("tank"));
+          assert.deepEqual(answer("fix"), ["downstream.clusters.demo.resourcePool: orrery-downstream-demo"]);
+        });
+
+        it("keeps them out of the pool of the first cluster", () => {
+          define(open, apart("a"));
+          const composition = plan().downstream.interfaces.find(({ kind }) => kind === "Composition");
+          const pools = [...JSON.stringify(composition).matchAll(/ pool: ([\w-]+)/g)].map(([, name]) => name);
+          assert.deepEqual([...new Set(pools)], ["orrery-downstream"]);
+        });
+
+        it("moves volumes off a storage that a tenant can choose", () => {
+          const demo = { id: 3, ...apart("tank"), workers: { wk: { count: 1, storage: "tank" } } };
+          for (const [downstream, more] of [
+            [open, {}],
+            [closed, { second: { id: 4, createdBy: "tenant" } }],
+          ]) {
+            write(management({}, { ...downstream, clusters: { demo, ...more } }, { crossplane: true }), withTank);
+            assert.match(risks().join(), /demo shares a storage with/);
+            answer("fix");
+            assert.deepEqual(pathsOf("tank@pve!csi"), ["/pool/tank", "/storage/demo-volumes"]);
+          }
+        });
+
+        for (const [title, downstream, demo, second] of [
+          ["the only cluster", closed, withDriver],
+          ["a neighbor in its own pool", closed, withDriver, { resourcePool: "b" }],
+          ["a cluster that is written directly, in its own pool", open, apart("a"), written],
+          ["a site without the TenantCluster API", {}, on("tank")],
+          ["free IDs that an entry has taken", { ...open, tenantIds: [3] }, on("tank")],
+          ["clusters without the driver", open, written, written],
+          [
+            "a cluster with existingSecrets",
+            open,
+            { ...written, addons: { "proxmox-csi": { existingSecrets: true } } },
+          ],
+          ["a cluster with allowSharedDisks", open, { ...withDriver, allowSharedDisks: true }, written],
+        ]) {
+          it(`asks nothing of ${title}`, () => {
+            define(downstream, demo, second);
+            assert.deepEqual(risks(), []);
+          });
+        }
       });
 
       it("refuses the pool of the nodes, and a pool for a TenantCluster", () => {
