@@ -55,8 +55,9 @@ in renovate.json.`,
     const options = { ...typed, talosconfig };
     if (options.machines.join() === "none") {
       const { bootImageLines } = await import("../init/machines/boot-image.ts");
+      const { givenSecureBoot } = await import("../init/permanent-choices.ts");
       const next = "Then run init again, with their addresses in --machines.";
-      process.stdout.write(`${[...bootImageLines(options["secure-boot"]), next].join("\n")}\n`);
+      process.stdout.write(`${[...bootImageLines(await givenSecureBoot(options)), next].join("\n")}\n`);
       return exitCodes.ok;
     }
     // The shell keeps the tilde of a path in quotes, such as "~/my clusters". A folder named ~ is dangerous to delete.

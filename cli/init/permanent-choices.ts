@@ -44,6 +44,15 @@ export async function chooseSecureBoot(given: PermanentChoices, machines: Machin
   return answers["secure-boot"] ?? "no";
 }
 
+/**
+ * Returns the answer that follows from the options; undefined if they leave it open.
+ * @throws UsageError for a wrong value
+ */
+export async function givenSecureBoot(given: PermanentChoices): Promise<string | undefined> {
+  if (given["secure-boot"] === undefined && given["disk-encryption"] !== "tpm") return undefined;
+  return chooseSecureBoot(given, [], { tell() {} });
+}
+
 /** Returns the lines of the summary, which are all that a script's user sees of the choices. */
 export function permanentSummary({ "secure-boot": secureBoot, "disk-encryption": key }: PermanentChoices): string[] {
   const disks = {
@@ -118,7 +127,8 @@ function secureBootQuestion(given: PermanentChoices, machines: Machines): Questi
       if (answer !== "yes" && answer !== "no") return "yes or no";
       if (answer === "no" && needsIt) return "yes, because --disk-encryption tpm needs Secure Boot";
       if (answer === "no" && enforcing) return `yes, unless you turn Secure Boot off on ${enforcing}`;
-      return answer === "yes" && others ? `no, unless you enroll the keys and turn it on for ${others}` : undefined;
+      if (answer === "no" || !others) return undefined;
+      return `no${needsIt ? ", without --disk-encryption tpm" : ""}, unless you enroll the keys and turn it on for ${others}`;
     },
   };
 }

@@ -10,7 +10,7 @@ import { type Answers, completeAnswers } from "../answers.ts";
 import type { IsAnswering } from "../free-addresses.ts";
 import type { NewSite } from "../interview.ts";
 import { plannedSite } from "../new-site.ts";
-import { choosePermanently, chooseSecureBoot } from "../permanent-choices.ts";
+import { choosePermanently, chooseSecureBoot, givenSecureBoot } from "../permanent-choices.ts";
 import { firstRelease } from "../templates.ts";
 import { bootImageLines } from "./boot-image.ts";
 import { withMachines } from "./connect.ts";
@@ -36,11 +36,12 @@ export async function interviewMachines(
     throw new UsageError(`--machines must be none, or ${allowed}, got "${named.join()}"`);
   }
   // Machines that are booted already report whether they use Secure Boot.
-  const given = addresses ? options : { ...options, "secure-boot": await chooseSecureBoot(options, [], dialog) };
-  for (const line of bootImageLines(given["secure-boot"])) tell(line);
+  const secureBoot = await (addresses ? givenSecureBoot(options) : chooseSecureBoot(options, [], dialog));
+  const given = { ...options, "secure-boot": secureBoot };
+  for (const line of bootImageLines(secureBoot)) tell(line);
   if (lab) tell("In the lab, an empty machine has booted it at each address that you name.");
   addresses ??= await askForAddresses(ask as Ask);
-  const place = { lab, addresses, secureBoot: given["secure-boot"] === "yes" };
+  const place = { lab, addresses, secureBoot: secureBoot === "yes" };
   return withMachines(place, async (isAnswering) =>
     siteForMachines(await readMachines(place.addresses), given, dialog, isAnswering),
   );

@@ -55,6 +55,25 @@ describe("init with empty machines", function () {
     assert.match(again.stderr, /the machine at 192\.168\.1\.11 already has a configuration; omit it, or import/);
   });
 
+  it("names the signed image if the TPM encrypts the disks, and no image for a wrong answer", async () => {
+    const wrong = await runInLab(folder, ["init", "--machines", "none", "--secure-boot", "true"]);
+    assert.deepEqual([wrong.code, wrong.stdout], [2, ""]);
+    assert.match(wrong.stderr, /--secure-boot must be yes or no, got "true"/);
+    for (const machines of ["none", "192.168.1.101"]) {
+      const output = await succeed(["init", "--machines", machines, "--disk-encryption", "tpm"]);
+      assert.match(output, /\/metal-amd64-secureboot\.iso$/m);
+    }
+  });
+
+  it("doesn't propose a disk with a file system that Talos doesn't know", async () => {
+    const machine = emptyMachine("192.168.1.101", firstRelease.talos);
+    machine.disks[0].contents = { format: "ntfs" };
+    await (await openLab({ folder: join(folder, ".orrery/lab"), site: siteWith([machine]) })).close();
+    const output = await succeed(["init", "--machines", "192.168.1.101"]);
+    assert.match(output, /disk {2}\/dev\/nvme0n1 .*contains an unknown file system/);
+    assert.match(output, /^ {2}lunacp01 .* on \/dev\/sda /m);
+  });
+
   it("reports every machine that can't become a node, and writes nothing", async () => {
     const silent = { ...emptyMachine("192.168.1.101", firstRelease.talos), bootImage: undefined };
     const metal = [silent, emptyMachine("192.168.1.102", "v1.11.5")];

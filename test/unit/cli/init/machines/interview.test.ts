@@ -285,6 +285,13 @@ describe("cli/init/machines", () => {
     );
   });
 
+  it("names the option that needs Secure Boot if the firmware doesn't enforce it", async () => {
+    await assert.rejects(init([machine(101)], { "disk-encryption": "tpm" }), {
+      message:
+        '--secure-boot must be no, without --disk-encryption tpm, unless you enroll the keys and turn it on for 192.168.1.101, got "yes"',
+    });
+  });
+
   it("follows the firmware", async () => {
     const { shared, cluster, summary } = await init([machine(101, { enforcesSecureBoot: true, uuid: "" })]);
     assert.deepEqual(shared.releases.stable.image, { source: "factory", secureBoot: true });
