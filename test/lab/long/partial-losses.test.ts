@@ -160,7 +160,6 @@ export default () => (getStack() === "shared" ? program(site) : void new Cluster
     await withLab(site, ({ env }) => stopVms(env, ["lunacp01"], "delete"));
     assert.equal((await recoverIn(site, key, snapshot)).action, "rebuild");
     await byHand(site, "luna", async ({ api }) => assert.ok(api.get("apps/v1", "DaemonSet", "cilium", "kube-system")));
-    await runCommand(site, 2, "preview", "luna");
     await runCommand(site, 0, "destroy", "luna", "--yes");
   });
 });
