@@ -70,10 +70,15 @@ describe("a mount over a folder of Talos", () => {
 
   it("cannot move the data of etcd to an empty disk, but can name its disk differently", async () => {
     const talosctl = {
-      disks: async () => [{ dev_path: "/dev/sdb", symlinks: ["/dev/disk/by-id/fast"] }, { dev_path: "/dev/sdc" }],
+      disks: async () => [
+        { dev_path: "/dev/sdb", symlinks: ["/dev/disk/by-id/fast"] },
+        { dev_path: "/dev/sdc" },
+        { dev_path: "/dev/sdd", symlinks: ["/dev/disk/by-label/Photos"] },
+      ],
       volumes: async () => [
         { disk: "/dev/sdb", format: "xfs", index: 1 },
         { disk: "/dev/sdc", format: "" },
+        { disk: "/dev/sdd", format: "" },
       ],
       partitionedDisks: async () => ["/dev/sdb"],
     } as unknown as Talosctl;
@@ -81,6 +86,7 @@ describe("a mount over a folder of Talos", () => {
     const node = { name: "a", role: "controlplane", address: "" } as const;
     const moveTo = (device: string) => etcdDiskProblem(node, text, text.replace("/dev/sdb", device), talosctl);
     assert.match((await moveTo("/dev/sdc")) ?? "", /^etcd would start without its data, which is on \/dev\/sdb/);
+    assert.match((await moveTo("/dev/sdd")) ?? "", /because \/dev\/sdd contains an unknown file system;/);
     assert.equal(await moveTo("/dev/disk/by-id/fast"), undefined);
   });
 
