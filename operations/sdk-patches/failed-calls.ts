@@ -8,12 +8,14 @@
 import { RunError, runtime } from "@pulumi/pulumi";
 import { withSourcePositions } from "../../machines/tools/source-positions.ts";
 import { messageOf } from "../../model/message.ts";
+import { hideStatusCode, isOfConnection } from "./lost-engine.ts";
 
 /** Turns an error into one that Pulumi reports as a message. Programming errors keep their stack trace. */
 export function withoutStackTrace(reason: unknown, message = causeOf(reason)): unknown {
   if (!(reason instanceof Error) || [TypeError, ReferenceError, RangeError].some((type) => reason instanceof type)) {
     return withSourcePositions(reason);
   }
+  if (!isOfConnection(reason)) hideStatusCode(reason);
   // Pulumi reports each error object once, and has already got this one if it was an unhandled rejection.
   return Object.assign(reason, new RunError(message), { message });
 }

@@ -5,7 +5,7 @@
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import { hasConnectionCode } from "./lost-engine.ts";
+import { hideStatusCode } from "./lost-engine.ts";
 import { inlineRun, type RunStore } from "./run-store.ts";
 
 type Settings = NonNullable<RunStore["settings"]>;
@@ -71,14 +71,6 @@ export function holdProgram(): Hold {
   };
   holds.set(store, hold);
   return hold;
-}
-
-/**
- * The SDK reports success, and the engine deletes, if a program fails with the `code` of a lost connection. A command
- * that exits with 1 has that code too. The error is changed in place, because it can also reject the program's outputs.
- */
-function hideStatusCode(reason: unknown): void {
-  if (hasConnectionCode(reason)) Reflect.defineProperty(reason as object, "code", { value: undefined });
 }
 
 /** Adds a call that the SDK waits for, and returns the function that ends it. */

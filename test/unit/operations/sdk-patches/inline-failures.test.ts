@@ -15,7 +15,7 @@ const script = `
   import * as pulumi from "@pulumi/pulumi";
   import { LanguageServer } from "@pulumi/pulumi/automation/server.js";
   import language from "@pulumi/pulumi/proto/language_pb.js";
-  import { reportOnce } from "../../../../operations/sdk-patches/failed-calls.ts";
+  import { reportOnce, withoutStackTrace } from "../../../../operations/sdk-patches/failed-calls.ts";
   import { holdProgram } from "../../../../operations/sdk-patches/held-program.ts";
   import { guardRegistrations } from "../../../../operations/sdk-patches/registrations.ts";
   import { registerAllResources } from "../../../../operations/sdk-patches/whole-program.ts";
@@ -57,6 +57,7 @@ const script = `
     async exitCodeAfter() { await orrery(); return { value: sleep(50).then(() => Promise.reject(exitError())) }; },
     async exitCodeInInput() { cluster(); thing("own", sleep(50).then(() => Promise.reject(exitError()))); },
     async exitCodeInLaterInput() { await orrery(); thing("own", sleep(50).then(() => Promise.reject(exitError()))); },
+    async exitCodeAwaited() { await sleep(50); reportOnce(); throw withoutStackTrace(exitError()); },
     async next() { await orrery(); },
   };
   process.on("unhandledRejection", () => {});
@@ -119,6 +120,7 @@ describe("an inline program", () => {
     ["fails if its own output has such an error", "exitCodeAfter", /git has failed/, false],
     ["deletes nothing if an input beside a cluster has it", "exitCodeInInput", /git has failed/, false],
     ["deletes nothing if an input after Orrery's resources has it", "exitCodeInLaterInput", /git has failed/, false],
+    ["fails if it waits for Orrery, which fails with it", "exitCodeAwaited", /git has failed/, false],
     ["runs after that in the same process", "next", /^succeeded$/, true],
   ]) {
     it(title, () => {
