@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { parseDocument } from "yaml";
 import { withPrivateFolder } from "../machines/tools/private-folder.ts";
 import { talosctlPath } from "../machines/tools/required-tools.ts";
 import { writeAtomically } from "../machines/tools/write-atomically.ts";
@@ -51,7 +52,10 @@ export async function startExampleCluster(
         talosctlPath(talos),
         `gen config home https://${first}:6443 --talos-version v1.13 --kubernetes-version ${kubernetes} --install-image ghcr.io/siderolabs/installer:${talos} ${patches.join(" ")}`,
       );
-      await run(talosctlPath(talos), `--talosconfig talosconfig config endpoint ${first}`);
+      // A talosctl that was built for the lab lacks `config endpoint`.
+      const generated = parseDocument(readFileSync(join(cwd, "talosconfig"), "utf8"));
+      generated.setIn(["contexts", "home", "endpoints"], [first]);
+      writeAtomically(join(cwd, "talosconfig"), generated.toString());
       await lab.world.clock.sleep(60_000);
       for (const { address, role } of machines)
         await talosctl(`apply-config --insecure -n ${address} --file ${role}.yaml`);
