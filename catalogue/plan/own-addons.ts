@@ -127,10 +127,12 @@ function needsOf(name: string, config: OwnConfig, catalogue: readonly Addon[], n
 function dependenciesOf(name: string, config: OwnConfig, catalogue: readonly Addon[]): string[] {
   const definition = detailsOf(config, name);
   const isOwn = !catalogue.some((addon) => addon.name === name);
+  // An add-on and its fork define the same kinds.
+  const chosen = catalogue.filter((addon) => isChosen(addon, config));
   const definers = objectsOf(name, definition)
     .filter(({ apiVersion }) => !config.provided.includes(`crd:${groupOf(apiVersion)}`))
     .flatMap((object) => {
-      const usual = definerOf(object, catalogue);
+      const usual = definerOf(object, chosen) ?? definerOf(object, catalogue);
       // Among own add-ons, `after` orders the kinds that the catalogue does not have.
       if (isOwn && (!usual || isChosen(usual, config))) return usual?.name ?? [];
       return ownDefinerOf(object, config) ?? usual?.name ?? [];

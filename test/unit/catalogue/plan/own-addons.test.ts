@@ -44,6 +44,15 @@ describe("own add-ons", () => {
     );
   });
 
+  for (const definer of ["volsync", "volsync-kopia"]) {
+    it(`follow ${definer}, the enabled one of two add-ons that define a kind`, () => {
+      const manifests = [object("volsync.backube/v1alpha1", "ReplicationSource")];
+      const { addons, problems } = plan({ "snapshot-controller": true, [definer]: true, own: { manifests } });
+      assert.deepEqual(problems, []);
+      assert.deepEqual(addons.find(({ name }) => name === "own").after, [definer]);
+    });
+  }
+
   for (const [addons, message] of [
     [
       { own: { manifests: [object("cert-manager.io/v1", "Issuer")] } },
