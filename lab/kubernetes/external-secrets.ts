@@ -54,17 +54,25 @@ function makeSecret(api: ClusterApi, { kind, metadata: own, spec }: KubernetesOb
   const { secretStoreRef, target = {}, data = [], dataFrom = [] } = spec;
   const namespace = String(own.namespace);
   const values: Record<string, string> = {};
-  for (const { sourceRef, rewrite } of dataFrom) {
+  const remoteValue = (remoteRef: Yaml): string => {
+    const { provider } = storeOf(api, secretStoreRef, namespace).spec;
+    if (provider.infisical) return infisicalValue(api, provider.infisical, remoteRef.key);
+    if (provider.vault) return readSecret(api, provider.vault, remoteRef.key);
+    return localValue(api, provider.kubernetes, remoteRef, namespace);
+  };
+  for (const { sourceRef, rewrite, extract } of dataFrom) {
+    if (!sourceRef?.generatorRef) {
+      // The lab does not know the properties of a remote secret, or the secrets that `find` would match.
+      const { kubernetes } = storeOf(api, secretStoreRef, namespace).spec.provider;
+      if (extract && kubernetes) Object.assign(values, localValues(api, kubernetes, extract.key, namespace));
+      else if (extract) values.value = remoteValue(extract);
+      continue;
+    }
     const { apiVersion: version, kind: generator, name } = sourceRef.generatorRef;
     if (!api.get(version, generator, name, namespace)) throw new Error(`${generator} "${name}" not found`);
     values[rewrite?.[0].regexp.target ?? "password"] = `password of ${own.uid}`;
   }
-  for (const { secretKey, remoteRef } of data) {
-    const { provider } = storeOf(api, secretStoreRef, namespace).spec;
-    if (provider.infisical) values[secretKey] = infisicalValue(api, provider.infisical, remoteRef.key);
-    else if (provider.vault) values[secretKey] = readSecret(api, provider.vault, remoteRef.key);
-    else values[secretKey] = localValue(api, provider.kubernetes, remoteRef, namespace);
-  }
+  for (const { secretKey, remoteRef } of data) values[secretKey] = remoteValue(remoteRef);
   const { metadata = {}, data: templates } = target.template ?? {};
   const ownerReferences = [{ apiVersion, kind, name: own.name, uid: own.uid, controller: true }];
   const name = target.name ?? own.name;
@@ -125,6 +133,13 @@ function localValue(api: ClusterApi, store: Yaml, { key, property }: Yaml, own: 
   if (value !== undefined) return String(value);
   if (property === "ca.crt" && isIssued(api, key, store.remoteNamespace)) return `authority of ${key}`;
   throw new Error(`error retrieving secret at .data[0], key: ${key}, err: Secret does not exist`);
+}
+
+function localValues(api: ClusterApi, store: Yaml, key: string, own: string): unknown {
+  assertAllowed(api, store, own, "get", key);
+  const secret = api.get("v1", "Secret", key, store.remoteNamespace);
+  if (!secret) throw new Error(`error retrieving secret at .dataFrom[0], key: ${key}, err: Secret does not exist`);
+  return secret.data;
 }
 
 /** Returns whether cert-manager would create a Secret. The lab does not store certificates. */
