@@ -101,7 +101,9 @@ export function neighborDecisions(
     if (isMutual && !(overlaps && names.every((name) => canHaveOwnPool(config.downstream, name)))) {
       return ask(
         mutualRisk(affected, overlaps ? `${sharedParts(overlaps)} for` : "the credentials of"),
-        `keep ${driver} in one of them. In the others, set its existingSecrets to true and create its Secret yourself, or copy any volumes to another storage, such as openebs, and disable it. Then replace the credentials`,
+        driver === proxmoxCsi
+          ? `keep ${driver} in one of them. In the others, set its existingSecrets to true and create its Secret yourself, or copy any volumes to another storage, such as openebs, and disable it. Then replace the credentials`
+          : localVolumes(driver, affected),
       );
     }
     if (driver !== proxmoxCsi) return [];
@@ -115,6 +117,18 @@ export function neighborDecisions(
       : oneWayRisk(reaching, sharedParts(all), reached);
     return ask(risk, separation(plan, all, usedBy(clusters, plan.shared)));
   });
+}
+
+/** Keeps the driver in the first cluster. Other credentials would not help, because all VMs share one Harvester namespace. */
+function localVolumes(driver: string, [first, ...others]: readonly string[]): Answer {
+  const settings = others.flatMap((cluster): [string, unknown][] => [
+    [`downstream.clusters.${cluster}.addons.${driver}`, false],
+    [`downstream.clusters.${cluster}.addons.openebs.settings.defaultClass`, true],
+  ]);
+  return {
+    set: Object.fromEntries(settings),
+    note: `only ${first} keeps the driver, and the others store volumes on their nodes, where they are lost with the machine; if a cluster already runs the driver, first copy its volumes to another storage, and afterwards replace the credentials`,
+  };
 }
 
 function oneWayRisk(reaching: readonly string[], shared: string, reached: readonly string[]): string {

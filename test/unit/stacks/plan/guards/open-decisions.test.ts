@@ -332,6 +332,27 @@ describe("open decisions", () => {
       }
     });
 
+    it("prints lines that leave harvester-csi in one cluster, and give the others a default storage class", () => {
+      const images = { stable: "default/talos" };
+      const harvester = { server: "https://h.example.net", network: "default/vlan40", images, sshKeyPair: "default/x" };
+      const entry = (id: number) => ({ id, workers: 1, infrastructure: "harvester" });
+      const clusters = {
+        media: { ...entry(3), labels: { "harvester-csi": "true" } },
+        dev: { ...entry(4), labels: { "harvester-csi": "true" } },
+        games: { ...entry(5), addons: { "harvester-csi": true } },
+      };
+      write({
+        addons: { ...engines, "cluster-api-operator": { settings: { infrastructure: ["harvester"] } } },
+        downstream: { harvester, clusters, addons: { "kube-prometheus-stack": true } },
+      });
+      assert.match(risks().join(), /media, dev, games share the credentials of harvester-csi/);
+      answer("fix");
+      const storageOf = (cluster: string) =>
+        plan().downstream.addons[cluster].flatMap(({ name }) => (/^(openebs|harvester-csi)$/.test(name) ? name : []));
+      assert.deepEqual(Object.keys(clusters).map(storageOf), [["harvester-csi"], ["openebs"], ["openebs"]]);
+      assert.deepEqual(overrides(), []);
+    });
+
     describe("and of its neighbor", () => {
       const both = (demo: object, second: object, addons = {}) =>
         write(management({}, { clusters: { demo: { id: 3, ...demo }, second: { id: 4, ...second } } }, addons));
