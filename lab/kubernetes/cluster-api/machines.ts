@@ -9,6 +9,7 @@ import { hasMachineLoop } from "../downstream/services.ts";
 import type { MachineState } from "../state.ts";
 import { networkRuns } from "../workloads.ts";
 import type { Context, MachineGroup } from "./context.ts";
+import { bundleOf } from "./credentials.ts";
 import { auditEtcd, misnamesMembers } from "./etcd.ts";
 import { clusterKeyOf, clusterNameOf, reports, startTalos, userDataOf } from "./talos-machines.ts";
 
@@ -165,6 +166,8 @@ function createVm(context: Context, name: string, machine: MachineState, group: 
   let userData: string | undefined;
   try {
     if (guests && hypervisor.connect) userData = userDataOf(context, guests, name, group, infrastructure);
+    // The bootstrap provider generates the keys on every infrastructure, also where the lab runs no Talos.
+    else if (guests && !machine.vm) bundleOf(api, api.state.objects[group.cluster] as KubernetesObject, guests);
   } catch (error) {
     note(messageOf(error));
     return;

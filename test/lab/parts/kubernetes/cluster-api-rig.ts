@@ -9,6 +9,7 @@ import { Clusters } from "../../../../lab/kubernetes/clusters.ts";
 import { applyChart } from "../../../../lab/kubernetes/helm.ts";
 import { serverSideApplied } from "../../../../lab/kubernetes/server-side-apply.ts";
 import { conditionOf } from "../../../../lab/kubernetes/wait-for.ts";
+import type { Guests } from "../../../../lab/talos/guests.ts";
 import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
 import type { WorldRecord } from "../../../../lab/world/state.ts";
 import { emptyWorld } from "../../../../lab/world/store.ts";
@@ -53,8 +54,9 @@ export class ClusterApiRig {
   private readonly id: string;
 
   /** @param id cluster ID of Talos */
-  constructor(id = "sol") {
+  constructor(id = "sol", guests?: Guests) {
     this.id = id;
+    this.clusters.guests = guests;
     this.clusters.hypervisors = [this.hypervisor("Proxmox"), this.hypervisor("Harvester")];
     this.api = this.clusters.api(id);
     this.api.define(Object.fromEntries(namespaced.map((key) => [key, true])));

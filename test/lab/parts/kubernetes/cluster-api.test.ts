@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
+import { mock } from "node:test";
 import operator from "../../../../catalogue/addons/cluster-api-operator.ts";
 import { planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
 import { awaited } from "../../../../components/downstream-clusters/readiness.ts";
 import { definitionsOf } from "../../../../lab/kubernetes/charts.ts";
 import { conditionOf } from "../../../../lab/kubernetes/wait-for.ts";
+import type { Guests } from "../../../../lab/talos/guests.ts";
 import { planned } from "../../../unit/catalogue/addons/planned.ts";
 import { exampleCluster } from "../../../unit/components/downstream-clusters/example.ts";
 import { ClusterApiRig } from "./cluster-api-rig.ts";
@@ -301,6 +303,16 @@ describe("Cluster API in the lab", () => {
       const provider = rig.get("infrastructureproviders", "harvester", "cluster-api-system");
       assert.equal(conditionOf("condition=Ready")(provider), isReady);
     }
+  });
+
+  it("generates the keys of a cluster once, also if its VMs run no Talos", async () => {
+    const bundle = JSON.stringify({ certs: { k8s: { crt: btoa("certificate"), key: btoa("key") } } });
+    const newBundle = mock.fn(() => bundle);
+    rig = new ClusterApiRig("sol", { newBundle } as unknown as Guests);
+    rig.write(exampleCluster("media"));
+    await rig.pass(600);
+    assert.deepEqual(rig.get("secrets", "media-talos").data, { bundle: btoa(bundle) });
+    assert.equal(newBundle.mock.callCount(), 1);
   });
 
   it("deletes a cluster after its last machine", async () => {
