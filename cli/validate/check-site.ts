@@ -10,6 +10,7 @@ import { ConfigError, locate, type Problem } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { stackContent } from "../../config/stack-yaml.ts";
 import { skippedPatchCheck } from "../../machines/config/checks/index.ts";
+import { describeFix } from "../../model/decisions.ts";
 import { keptDefaults, needsState, siteDefaults } from "../../stacks/charts/kept-defaults.ts";
 import { chartKey, plannedCharts } from "../../stacks/charts/planned-charts.ts";
 import { clusterWarnings, versionWarnings } from "../../stacks/cluster/warnings.ts";
@@ -142,10 +143,10 @@ function checkPlan(
   if (usesEsc(text)) found.skipped.push({ check: "secrets", stack, reason: "secrets, which Pulumi ESC can provide" });
   // A preview on real hosts needs credentials, even if no add-on has a secret.
   const preview = orrery(`preview ${stack}`, hasSecrets(texts) || usesEsc(text) ? {} : { lab: true });
-  const risks = (plan.decisions ?? []).map(({ risk }) => ({
+  const risks = (plan.decisions ?? []).map(({ risk, fix }) => ({
     path: "",
     message: risk,
-    hint: `\`${preview}\` prints the lines to fix or accept this`,
+    hint: `to fix it, ${describeFix(fix)}; \`${preview}\` prints the lines to ${typeof fix === "string" ? "" : "fix or "}accept this`,
   }));
   // Only the state shows whether `up` refuses these, or asks for a decision.
   const hazards = unacceptedHazards(plan);

@@ -112,6 +112,11 @@ describe("validate", () => {
       assert.match(warnings(), /`npx orrery preview luna --lab --folder .* prints the lines/);
     });
 
+    it("about a decision, with its fix", () => {
+      writeCluster("luna", { addons: { spegel: { settings: { login: false } } } });
+      assert.match(warnings(), /to fix it, set `[^`]+` under `addons[^`]*`.* prints the lines to fix or accept this/);
+    });
+
     it("about unreleased defaults", () => {
       release({ defaults: "next" });
       assert.match(warnings(), /the defaults next change with each update of Orrery/);
