@@ -166,7 +166,7 @@ function createVm(context: Context, name: string, machine: MachineState, group: 
   let userData: string | undefined;
   try {
     if (guests && hypervisor.connect) userData = userDataOf(context, guests, name, group, infrastructure);
-    // The bootstrap provider generates the keys on every infrastructure, also where the lab runs no Talos.
+    // The bootstrap provider generates the keys on every infrastructure, even when the lab runs no Talos.
     else if (guests && !machine.vm) bundleOf(api, api.state.objects[group.cluster] as KubernetesObject, guests);
   } catch (error) {
     note(messageOf(error));

@@ -305,7 +305,7 @@ describe("Cluster API in the lab", () => {
     }
   });
 
-  it("generates the keys of a cluster once, also if its VMs run no Talos", async () => {
+  it("generates the keys of a cluster once, even when its VMs run no Talos", async () => {
     const bundle = JSON.stringify({ certs: { k8s: { crt: btoa("certificate"), key: btoa("key") } } });
     const newBundle = mock.fn(() => bundle);
     rig = new ClusterApiRig("sol", { newBundle } as unknown as Guests);
