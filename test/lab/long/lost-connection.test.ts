@@ -33,7 +33,7 @@ async function losing(
     if ((request.getName?.() ?? request.getUrn?.()) !== name || lost >= times || !when())
       return call.call(this, request, answer);
     lost++;
-    setImmediate(answer, Object.assign(new Error("14 UNAVAILABLE: connection dropped"), { code: 14 }));
+    setImmediate(answer, Object.assign(new Error("14 UNAVAILABLE: connection dropped"), { code: 14, metadata: {} }));
     return undefined;
   };
   try {
