@@ -196,7 +196,7 @@ const downstreamCluster = z.strictObject({
   resourcePool: z.string().regex(poolName, "the name of a resource pool").optional(),
   /**
    * Allows its `proxmox-csi` or `harvester-csi` to have credentials that reach the disks of a cluster with its own
-   * stack, or those of other downstream clusters if a tenant runs it. @default false
+   * stack, or those of other downstream clusters. @default false
    */
   allowSharedDisks: z.boolean().optional(),
   /**

@@ -1028,7 +1028,7 @@ export interface ClusterSettings<Addons, DownstreamAddons> {
       addons?: DownstreamAddons | undefined;
       /** Resource pool of Proxmox VE for its machines, which keeps the `proxmox-csi` tokens of other clusters from its disks (docs/downstream-clusters.md#volumes-in-several-clusters). A change replaces the machines. Default: `downstream.proxmox.pool`. */
       resourcePool?: string | undefined;
-      /** Allows its `proxmox-csi` or `harvester-csi` to have credentials that reach the disks of a cluster with its own stack, or those of other downstream clusters if a tenant runs it. Default: false. */
+      /** Allows its `proxmox-csi` or `harvester-csi` to have credentials that reach the disks of a cluster with its own stack, or those of other downstream clusters. Default: false. */
       allowSharedDisks?: boolean | undefined;
       /** Secret keys of the stack that its add-ons get unchanged (docs/downstream-clusters.md#secrets-of-add-ons), such as `downstreamCloudflareToken`. Adding one replaces a password or token in the cluster. An encryption key only changes when the cluster is recreated, so its backups must be created with that one. Default: none. */
       sharedSecrets?: Array<string> | undefined;

@@ -98,6 +98,9 @@ config:
           workers: 2
           # `monitoring` only selects Prometheus together with `fluxcd`.
           labels: { harvester-csi: "true", monitoring: "true", fluxcd: "true" }
+          # Through harvester-csi, the admins of media can read and delete the disks of every cluster on Harvester.
+          # Unless the platform's team runs media, remove this line and that label.
+          allowSharedDisks: true
         dev:
           id: 2
           bootTimeoutSeconds: 120

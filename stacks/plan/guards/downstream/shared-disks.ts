@@ -57,7 +57,7 @@ export function volumeDecisions(
         if (addon.name !== proxmoxCsi) return [];
         const neighbors = inseparableFrom(plan, cluster);
         if (neighbors.length > 0) {
-          const risk = oneWayRisk([cluster], "a resource pool", neighbors);
+          const risk = oneWayRisk(proxmoxCsi, [cluster], "a resource pool", neighbors);
           const note = `${copyFirst}, and then revoke its token; to keep the driver instead, see docs/downstream-clusters.md#volumes-in-a-tenantcluster`;
           const [open] = unlessAccepted(plan.config, `downstream-${proxmoxCsi}`, risk, { set: removal, note });
           // Without the driver, the cluster needs no other storage or token.
@@ -106,7 +106,14 @@ export function neighborDecisions(
           : localVolumes(driver, affected),
       );
     }
-    if (driver !== proxmoxCsi) return [];
+    if (driver !== proxmoxCsi) {
+      const reaching = users.filter((name) => !entries[name]?.allowSharedDisks);
+      const reached = Object.keys(entries).filter(
+        (name) => entries[name]?.infrastructure === "harvester" && !users.includes(name),
+      );
+      if (reaching.length === 0 || reached.length === 0) return [];
+      return ask(oneWayRisk(driver, reaching, "a namespace", reached), localVolumes(driver, reaching));
+    }
     const oneWay = users.flatMap((cluster) => reachOf(plan, cluster, users, clusters));
     const all = [...(isMutual ? (overlaps ?? []) : []), ...oneWay];
     if (all.length === 0) return [];
@@ -114,25 +121,25 @@ export function neighborDecisions(
     const reached = [...new Set(oneWay.flatMap(({ neighbors = [] }) => neighbors))];
     const risk = isMutual
       ? mutualRisk([...new Set([...affected, ...reaching])], `${sharedParts(all)} for`)
-      : oneWayRisk(reaching, sharedParts(all), reached);
+      : oneWayRisk(driver, reaching, sharedParts(all), reached);
     return ask(risk, separation(plan, all, usedBy(clusters, plan.shared)));
   });
 }
 
-/** Keeps the driver in the first cluster. Other credentials would not help, because all VMs share one Harvester namespace. */
-function localVolumes(driver: string, [first, ...others]: readonly string[]): Answer {
-  const settings = others.flatMap((cluster): [string, unknown][] => [
+/** Other credentials would not help, because the disks of all VMs are in one Harvester namespace. */
+function localVolumes(driver: string, clusters: readonly string[]): Answer {
+  const settings = clusters.flatMap((cluster): [string, unknown][] => [
     [`downstream.clusters.${cluster}.addons.${driver}`, false],
     [`downstream.clusters.${cluster}.addons.openebs.settings.defaultClass`, true],
   ]);
   return {
     set: Object.fromEntries(settings),
-    note: `only ${first} keeps the driver, and the others store volumes on their nodes, where they are lost with the machine; if a cluster already runs the driver, first copy its volumes to another storage, and afterwards replace the credentials`,
+    note: "volumes are then stored on the nodes, where they are lost with the machine; if a cluster already runs the driver, first copy its volumes to another storage, and afterwards replace the credentials",
   };
 }
 
-function oneWayRisk(reaching: readonly string[], shared: string, reached: readonly string[]): string {
-  return `${proxmoxCsi} in the downstream cluster ${reaching.join(" and ")} shares ${shared} with ${reached.join(", ")}, so its admins can read and delete the disks of ${reached.length > 1 ? "those clusters" : "that cluster"}`;
+function oneWayRisk(driver: string, reaching: readonly string[], shared: string, reached: readonly string[]): string {
+  return `${driver} in the downstream cluster ${reaching.join(" and ")} shares ${shared} with ${reached.join(", ")}, so its admins can read and delete the disks of ${reached.length > 1 ? "those clusters" : "that cluster"}`;
 }
 
 /** The resources that the driver of a cluster shares with a neighbor. */

@@ -332,25 +332,45 @@ describe("open decisions", () => {
       }
     });
 
-    it("prints lines that leave harvester-csi in one cluster, and give the others a default storage class", () => {
+    describe("on Harvester", () => {
       const images = { stable: "default/talos" };
       const harvester = { server: "https://h.example.net", network: "default/vlan40", images, sshKeyPair: "default/x" };
       const entry = (id: number) => ({ id, workers: 1, infrastructure: "harvester" });
-      const clusters = {
-        media: { ...entry(3), labels: { "harvester-csi": "true" } },
-        dev: { ...entry(4), labels: { "harvester-csi": "true" } },
-        games: { ...entry(5), addons: { "harvester-csi": true } },
-      };
-      write({
-        addons: { ...engines, "cluster-api-operator": { settings: { infrastructure: ["harvester"] } } },
-        downstream: { harvester, clusters, addons: { "kube-prometheus-stack": true } },
-      });
-      assert.match(risks().join(), /media, dev, games share the credentials of harvester-csi/);
-      answer("fix");
+      const media = { ...entry(3), labels: { "harvester-csi": "true" } };
+      const writeClusters = (clusters: object, addons = {}) =>
+        write({
+          addons: { ...engines, "cluster-api-operator": { settings: { infrastructure: ["harvester"] } } },
+          downstream: { harvester, clusters, addons },
+        });
       const storageOf = (cluster: string) =>
         plan().downstream.addons[cluster].flatMap(({ name }) => (/^(openebs|harvester-csi)$/.test(name) ? name : []));
-      assert.deepEqual(Object.keys(clusters).map(storageOf), [["harvester-csi"], ["openebs"], ["openebs"]]);
-      assert.deepEqual(overrides(), []);
+
+      it("prints lines that replace a shared harvester-csi with another default storage class", () => {
+        const clusters = {
+          media,
+          dev: { ...entry(4), labels: { "harvester-csi": "true" } },
+          games: { ...entry(5), addons: { "harvester-csi": true } },
+        };
+        writeClusters(clusters, { "kube-prometheus-stack": true });
+        assert.match(risks().join(), /media, dev, games share the credentials of harvester-csi/);
+        answer("fix");
+        assert.deepEqual(Object.keys(clusters).map(storageOf), [["openebs"], ["openebs"], ["openebs"]]);
+        assert.deepEqual([overrides(), risks()], [[], []]);
+      });
+
+      it("asks about a neighbor without the driver, whose machines have their disks in the same namespace", () => {
+        writeClusters({ media, dev: entry(4) });
+        assert.match(risks().join(), /harvester-csi in the downstream cluster media shares a namespace with dev/);
+        answer("fix");
+        assert.deepEqual([storageOf("media"), risks()], [["openebs"], []]);
+      });
+
+      it("lets the only cluster keep the driver, and one that allows shared disks", () => {
+        for (const clusters of [{ media }, { media: { ...media, allowSharedDisks: true }, dev: entry(4) }]) {
+          writeClusters(clusters);
+          assert.deepEqual([storageOf("media"), risks()], [["harvester-csi"], []]);
+        }
+      });
     });
 
     describe("and of its neighbor", () => {
