@@ -9,7 +9,7 @@ runtime:
     nodeargs: --max-semi-space-size=4 --import=./tools/compile-cache.js
 main: index.ts
 
-# Configuration in stack files. Both objects have strict schemas in config/: errors contain the path, the value and the
+# Configuration in stack files. Both objects have strict schemas in src/config: errors contain the path, the value and the
 # allowed values. Objects cannot contain secrets, because Pulumi returns them in plain text. Secrets have their own
 # keys, which error messages contain if they are missing: pulumi config set --secret <key> -s <stack>
 config:

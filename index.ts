@@ -3,7 +3,7 @@ import { PlatformAddons } from "./components/platform-addons.ts";
 import type { StackPlan } from "./components/stack-plan.ts";
 import { TalosCluster } from "./components/talos-cluster.ts";
 import { TalosImage } from "./components/talos-image.ts";
-import { program } from "./stacks/site-program.ts";
+import { program } from "./src/program/site-program.ts";
 
 /**
  * Builds one cluster. Orrery has checked its plan against what runs, and the plan has two sources:

@@ -1,16 +1,21 @@
 import { GroupLegacy } from "@muhlba91/pulumi-proxmoxve/cluster/firewall/security/groupLegacy.js";
 import * as pulumi from "@pulumi/pulumi";
-import { providerOnly } from "../machines/proxmox/firewall/rule-keeper.ts";
-import { clientOf } from "../machines/proxmox/group-access.ts";
-import type { GroupProvider } from "../machines/proxmox/group-providers.ts";
-import { types } from "../model/resource-types.ts";
-import { refusalHook } from "../operations/hooks/guard-hooks.ts";
-import { whenKnown, whenRegistered } from "../operations/hooks/hooks.ts";
+import {
+  type RouterConfiguration,
+  type RouterFacts,
+  routerConfiguration,
+  routerSteps,
+} from "../src/features/router/resources/router.ts";
+import { configureRouter } from "../src/features/router/resources/router-command.ts";
+import { types } from "../src/model/resource-types.ts";
+import { refusalHook } from "../src/operations/hooks/guard-hooks.ts";
+import { whenKnown, whenRegistered } from "../src/operations/hooks/hooks.ts";
+import { providerOnly } from "../src/proxmox/firewall/rule-keeper.ts";
+import { clientOf } from "../src/proxmox/group-access.ts";
+import type { GroupProvider } from "../src/proxmox/group-providers.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import type { NetworkArgs } from "./network/args.ts";
 import { foreignGroup, groupResourceName, groupsWithNodes, securityGroup } from "./network/firewall.ts";
-import { type RouterConfiguration, type RouterFacts, routerConfiguration, routerSteps } from "./network/router.ts";
-import { configureRouter } from "./network/router-command.ts";
 import { planSdn } from "./network/sdn.ts";
 import { SdnResources } from "./network/sdn-resources.ts";
 import type { ComposedArgs } from "./stack-plan.ts";

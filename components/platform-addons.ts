@@ -1,8 +1,8 @@
 import { Release } from "@pulumi/kubernetes/helm/v3/release.js";
 import * as pulumi from "@pulumi/pulumi";
-import { withShortTraces } from "../machines/tools/short-traces.ts";
-import { types } from "../model/resource-types.ts";
-import { knownValue } from "../operations/hooks/after-up.ts";
+import { types } from "../src/model/resource-types.ts";
+import { knownValue } from "../src/operations/hooks/after-up.ts";
+import { withShortTraces } from "../src/util/short-traces.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import { AddonResources } from "./platform-addons/addon-resources.ts";
 import { setFinalCheck } from "./platform-addons/final-check.ts";

@@ -1,8 +1,8 @@
 /** The plan of a cluster, which a user's program passes to the four components. */
 import type * as pulumi from "@pulumi/pulumi";
-import type { AddonPlan } from "../catalogue/addon.ts";
-import type { ClusterConfig } from "../config/index.ts";
-import type { ClusterFacts } from "../model/facts.ts";
+import type { AddonPlan } from "../src/addons/addon.ts";
+import type { ClusterConfig } from "../src/config/index.ts";
+import type { ClusterFacts } from "../src/model/facts.ts";
 import type { NodeSummary } from "./talos-cluster/node-summary.ts";
 
 /** The versions that a cluster gets from its release. */

@@ -1,7 +1,7 @@
 import { existsSync, globSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { writeAtomically } from "../machines/tools/write-atomically.ts";
+import { writeAtomically } from "../src/util/write-atomically.ts";
 
 const header = "// Written by Orrery: a command in the Pulumi state runs this file.\n";
 

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { types } from "../model/resource-types.ts";
+import { types } from "../src/model/resource-types.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import type { Network } from "./network.ts";
 import { type ClusterVersions, type ComposedArgs, versionsOf } from "./stack-plan.ts";

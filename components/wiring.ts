@@ -1,6 +1,6 @@
 /** How a component gets its complete arguments and options from the `plan` that a program passes to it. */
 import * as pulumi from "@pulumi/pulumi";
-import { isObject } from "../config/is-object.ts";
+import { isObject } from "../src/config/is-object.ts";
 import type { ComposedOptions } from "./composed-options.ts";
 import type { NetworkArgs } from "./network/args.ts";
 import type { PlatformAddonsArgs } from "./platform-addons/args.ts";
@@ -26,7 +26,7 @@ export interface Wired<Args, Component = pulumi.Resource> {
 
 /**
  * Completes the arguments of the four components from the checked plan. Each method throws `pulumi.RunError` if the call
- * does not fit that plan. The implementation is `ComponentWiring` in `stacks/cluster/component-wiring.ts`.
+ * does not fit that plan. The implementation is `ComponentWiring` in `src/program/cluster/component-wiring.ts`.
  */
 export interface Wiring {
   image(name: string, opts?: GivenOptions): Wired<TalosImageArgs>;

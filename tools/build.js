@@ -5,7 +5,7 @@
  */
 import { existsSync, rmSync } from "node:fs";
 import path from "node:path";
-import { projectFolder } from "../setup/places.js";
+import { projectFolder } from "../src/setup/places.js";
 
 const { npm_command: command = "", npm_config_local_prefix: installedFolder } = process.env;
 const [target] = process.argv.slice(2);

@@ -2,8 +2,8 @@
 /** `npm run check`: runs type check, linter and unit tests in parallel, and prints the output of each separately. */
 import { spawn } from "node:child_process";
 import path from "node:path";
-import { projectFolder } from "../setup/places.js";
-import { duration } from "../setup/progress.js";
+import { projectFolder } from "../src/setup/places.js";
+import { duration } from "../src/setup/progress.js";
 
 const mocha = ["mocha/bin/mocha.js", "--reporter", "dot", "--timeout", "20000", "test/unit/**/*.test.ts"];
 const steps = {

@@ -2,10 +2,10 @@
  * Enables the compile cache of Node.js, which reduces the start-up time by 20 %. Must be loaded first.
  * Plain `pulumi` loads this file with the user's Node.js, so it also reports one that cannot run the program.
  */
-import "../setup/compile-cache.js";
-import { exemptLoopback } from "../setup/network/loopback.js";
-import { nodeProblem } from "../setup/node-features.js";
-import { compileCacheFolder } from "../setup/places.js";
+import "../src/setup/compile-cache.js";
+import { exemptLoopback } from "../src/setup/network/loopback.js";
+import { nodeProblem } from "../src/setup/node-features.js";
+import { compileCacheFolder } from "../src/setup/places.js";
 
 const problem = nodeProblem();
 if (problem) {

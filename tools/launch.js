@@ -3,16 +3,16 @@ import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import path from "node:path";
 import { isatty } from "node:tty";
-import { setUpNode, setUpTools } from "../setup/index.js";
-import { exemptLoopback } from "../setup/network/loopback.js";
-import { isCompiled, projectFolder } from "../setup/places.js";
-import { SetupError } from "../setup/run-quietly.js";
+import { setUpNode, setUpTools } from "../src/setup/index.js";
+import { exemptLoopback } from "../src/setup/network/loopback.js";
+import { isCompiled, projectFolder } from "../src/setup/places.js";
+import { SetupError } from "../src/setup/run-quietly.js";
 import { nodeFlags } from "./node-flags.js";
 
 const firstParent = process.ppid;
 
 /** The file of the command `orrery`, relative to Orrery's folder. */
-export const cliEntry = isCompiled ? "cli/main.js" : "cli/main.ts";
+export const cliEntry = isCompiled ? "src/cli/main.js" : "src/cli/main.ts";
 
 /**
  * Runs a file of Orrery with the supported Node.js, which is installed first if it is missing.

@@ -13,7 +13,7 @@ const root = path.resolve(fileURLToPath(import.meta.url), "../..");
 process.env.ORRERY_COMMAND ||=
   process.env.npm_command === undefined && !process.env._?.includes("node_modules") ? "orrery" : "npx orrery";
 
-const isInDist = existsSync(path.join(root, "cli", "main.js"));
+const isInDist = existsSync(path.join(root, "src", "cli", "main.js"));
 const launcher = path.join(root, isInDist || isUsedInClone() ? "" : "dist", "tools", "launch.js");
 if (!existsSync(launcher)) {
   console.error(`error: ${root} is not built; run \`npm run prepare\` there, or use \`npx orrery\` inside that folder`);
@@ -27,5 +27,5 @@ await launch(cliEntry, process.argv.slice(2));
 function isUsedInClone() {
   const project = process.env.npm_config_local_prefix;
   const isInside = project ? project === root : `${process.cwd()}${path.sep}`.startsWith(`${root}${path.sep}`);
-  return isInside && existsSync(path.join(root, "cli", "main.ts"));
+  return isInside && existsSync(path.join(root, "src", "cli", "main.ts"));
 }

@@ -1,12 +1,12 @@
 #!/usr/bin/env node
 /**
- * `npm run pin -- talosctl v1.13.9`, `npm run pin -- pulumi 3.279.0`: creates a Go module in setup/pinned that pins a
+ * `npm run pin -- talosctl v1.13.9`, `npm run pin -- pulumi 3.279.0`: creates a Go module in src/setup/pinned that pins a
  * tool with all its dependencies. Further arguments raise dependencies whose version the Go module proxy does not have:
  * `github.com/siderolabs/go-kubernetes@v0.2.39`. `<module>=<module>@<version>` replaces one, also with an older version.
  */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, rmSync } from "node:fs";
-import { toolModule } from "../setup/places.js";
+import { toolModule } from "../src/setup/places.js";
 
 const modules = new Map([
   ["talosctl", "github.com/siderolabs/talos"],

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-import { inTests } from "../setup/in-tests.js";
-import { exampleFolder, projectFolder } from "../setup/places.js";
+import { inTests } from "../src/setup/in-tests.js";
+import { exampleFolder, projectFolder } from "../src/setup/places.js";
 /**
  * `node tools/run.js <file> [arguments]`: installs missing tools, then runs a file of this project with the supported
  * Node.js. Without a file, it only installs. `mocha` stands for the file of Mocha.

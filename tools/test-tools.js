@@ -8,9 +8,9 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
-import { refuseInTests } from "../setup/in-tests.js";
-import { frrFolder, projectFolder, toolsFolder } from "../setup/places.js";
-import { requiredVersions } from "../setup/talosctl.js";
+import { refuseInTests } from "../src/setup/in-tests.js";
+import { frrFolder, projectFolder, toolsFolder } from "../src/setup/places.js";
+import { requiredVersions } from "../src/setup/talosctl.js";
 import { installChromium } from "./chromium.js";
 import { unpackDebianPackages } from "./debian-packages.js";
 

@@ -28,7 +28,7 @@ jobs:
       # The runner's image has Helm.
       - run: npm run charts -- --published
 
-  # Sites can install every later version 3 of the SDK, and operations/sdk-patches uses its private parts.
+  # Sites can install every later version 3 of the SDK, and src/operations/sdk-patches uses its private parts.
   newest-sdk:
     runs-on: ubuntu-24.04
     timeout-minutes: 45

@@ -24,14 +24,14 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.27"
-          cache-dependency-path: setup/pinned/*/go.sum
+          cache-dependency-path: src/setup/pinned/*/go.sum
       # Keeps the tools that set-up builds, until a pinned version changes. Each part needs other tools.
       - uses: actions/cache@v5
         with:
           path: |
             ~/.orrery/tools
             ~/.pulumi/versions
-          key: tools-${{ inputs.part }}-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('setup/pinned/**', 'lab/kubernetes/crossplane/functions/**', '.nvmrc', 'package.json', 'tools/test-tools.js', 'test/real/programs/**') }}
+          key: tools-${{ inputs.part }}-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('src/setup/pinned/**', 'src/lab/kubernetes/crossplane/functions/**', '.nvmrc', 'package.json', 'tools/test-tools.js', 'test/real/programs/**') }}
       # For the tools of the long tests and of those with real servers. The part `short` runs `npm start` and `npm test` without micromamba and the cached tools.
       - uses: mamba-org/setup-micromamba@v3
       # Ubuntu restricts user namespaces, in which tests create their own networks.

@@ -24,13 +24,13 @@ jobs:
         with:
           node-version-file: .nvmrc
           cache: npm
-          cache-dependency-path: website/package-lock.json
-      - run: node website/build.ts
+          cache-dependency-path: tools/website/package-lock.json
+      - run: node tools/website/build.ts
         env:
           WEBSITE_URL: ${{ vars.WEBSITE_URL }}
       - uses: actions/upload-pages-artifact@v5
         with:
-          path: website/dist
+          path: tools/website/dist
 
   publish:
     if: github.event_name == 'push' && vars.WEBSITE_URL != ''

@@ -4,18 +4,18 @@
  */
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
-import { isObject } from "../../config/is-object.ts";
-import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { settingsIn } from "../../model/api-settings.ts";
-import type { PlannedChange } from "../../model/effects.ts";
-import { decided } from "../../model/guards.ts";
-import { types } from "../../model/resource-types.ts";
-import { fullTypeOf, nameOf } from "../../model/urn.ts";
-import { allowed, enforce, refused, refusedIf, unknown } from "../../model/verdict.ts";
-import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
-import { verdictLog, withPreflight } from "../../operations/hooks/guard-hooks.ts";
-import { changeLog, deletionLog, hookLog, resourceHook } from "../../operations/hooks/hooks.ts";
-import { observe } from "../../operations/observed/observation.ts";
+import { isObject } from "../../src/config/is-object.ts";
+import { settingsIn } from "../../src/model/api-settings.ts";
+import type { PlannedChange } from "../../src/model/effects.ts";
+import { decided } from "../../src/model/guards.ts";
+import { types } from "../../src/model/resource-types.ts";
+import { fullTypeOf, nameOf } from "../../src/model/urn.ts";
+import { allowed, enforce, refused, refusedIf, unknown } from "../../src/model/verdict.ts";
+import type { DeployedStack } from "../../src/operations/guards/deployed-stack.ts";
+import { verdictLog, withPreflight } from "../../src/operations/hooks/guard-hooks.ts";
+import { changeLog, deletionLog, hookLog, resourceHook } from "../../src/operations/hooks/hooks.ts";
+import { observe } from "../../src/operations/observed/observation.ts";
+import type { ProxmoxApi } from "../../src/proxmox/api.ts";
 
 export interface ApiContext {
   api: ProxmoxApi;

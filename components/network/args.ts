@@ -1,9 +1,9 @@
-import type { WithGroups } from "../../machines/proxmox/group-providers.ts";
-import type { AddressPlan, NodePlan, SharedFacts } from "../../model/facts.ts";
+import type { RouterFacts } from "../../src/features/router/resources/router.ts";
+import type { RouterAccess } from "../../src/features/router/resources/router-command.ts";
+import type { VyosPlan } from "../../src/features/router/resources/router-vyos.ts";
+import type { AddressPlan, NodePlan, SharedFacts } from "../../src/model/facts.ts";
+import type { WithGroups } from "../../src/proxmox/group-providers.ts";
 import type { ApiContext } from "./api-resources.ts";
-import type { RouterFacts } from "./router.ts";
-import type { RouterAccess } from "./router-command.ts";
-import type { VyosPlan } from "./router-vyos.ts";
 import type { RuleLists } from "./rule-lists.ts";
 
 /** The complete arguments of `Network`. */

@@ -1,11 +1,11 @@
 /** Firewall rules for the nodes of a cluster, as one Proxmox security group per cluster. */
 
-import { upWithRefresh } from "../../config/command-name.ts";
-import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { hasRule, isSameRule, type Rule } from "../../machines/proxmox/firewall/rules.ts";
-import { nodeRanges } from "../../model/addressing.ts";
-import type { AddressPlan, Family, NodePlan } from "../../model/facts.ts";
-import { familyOf } from "../../model/ranges.ts";
+import { upWithRefresh } from "../../src/config/command-name.ts";
+import { nodeRanges } from "../../src/model/addressing.ts";
+import type { AddressPlan, Family, NodePlan } from "../../src/model/facts.ts";
+import { familyOf } from "../../src/model/ranges.ts";
+import type { ProxmoxApi } from "../../src/proxmox/api.ts";
+import { hasRule, isSameRule, type Rule } from "../../src/proxmox/firewall/rules.ts";
 
 /** A rule of Proxmox. `source` and `dest` can only contain one address family. */
 export interface FirewallRule {

@@ -1,6 +1,6 @@
-import type { SharedConfig } from "../../config/index.ts";
-import type { AddressPlan } from "../../model/facts.ts";
-import { familyOf } from "../../model/ranges.ts";
+import type { SharedConfig } from "../../src/config/index.ts";
+import type { AddressPlan } from "../../src/model/facts.ts";
+import { familyOf } from "../../src/model/ranges.ts";
 
 /**
  * Returns the commands that route a cluster in mode `sdn` through an exit node. BGP alone is not enough: a controller of

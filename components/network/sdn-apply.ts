@@ -4,8 +4,8 @@
  * Source: github.com/proxmox/pve-network, 1.3.0: src/PVE/API2/Network/SDN.pm (`reload`), src/PVE/Network/SDN/Zones.pm
  * (`generate_etc_network_config`, `status`).
  */
-import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { waitUntil } from "../../machines/wait.ts";
+import type { ProxmoxApi } from "../../src/proxmox/api.ts";
+import { waitUntil } from "../../src/util/wait.ts";
 import type { ChangePlan } from "./api-resources.ts";
 import { foreignChanges, onlineHosts } from "./sdn-pending.ts";
 

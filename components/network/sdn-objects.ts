@@ -2,7 +2,7 @@
  * Creates, changes and deletes a zone or a VNet through the REST API. Only the values in the settings are written.
  * Source: github.com/proxmox/pve-network, 1.3.0: src/PVE/API2/Network/SDN (Zones.pm, Vnets.pm).
  */
-import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import type { ProxmoxApi } from "../../src/proxmox/api.ts";
 import type { Change, ChangePlan } from "./api-resources.ts";
 
 export interface SdnObject {

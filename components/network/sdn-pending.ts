@@ -7,9 +7,9 @@
  * 9.2.11: PVE/API2/Network.pm (`index`, `reload_network_config`) and www/manager6/sdn/RouteMapPanel.js.
  */
 
-import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { isSilence } from "../../machines/proxmox/connection.ts";
-import { hasStatus } from "../../model/request-error.ts";
+import { hasStatus } from "../../src/model/request-error.ts";
+import type { ProxmoxApi } from "../../src/proxmox/api.ts";
+import { isSilence } from "../../src/proxmox/connection.ts";
 
 type Api = Pick<ProxmoxApi, "call" | "reply">;
 

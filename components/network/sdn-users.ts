@@ -3,11 +3,12 @@
  * the parent of another object, but only after Orrery has deleted everything else.
  * Source: github.com/proxmox/pve-network, src/PVE/Network/SDN (`on_delete_hook` of each plugin).
  */
-import type { Client } from "../../machines/proxmox/group-access.ts";
-import { blindSpot, bridgesIn, readReferences, usersOf } from "../../machines/proxmox/guest-references.ts";
-import type { ListedGuest } from "../../machines/proxmox/vms/vm-inventory.ts";
-import { messageOf } from "../../model/message.ts";
-import { isOfFamily } from "../../model/resource-types.ts";
+
+import { messageOf } from "../../src/model/message.ts";
+import { isOfFamily } from "../../src/model/resource-types.ts";
+import type { Client } from "../../src/proxmox/group-access.ts";
+import { blindSpot, bridgesIn, readReferences, usersOf } from "../../src/proxmox/guest-references.ts";
+import type { ListedGuest } from "../../src/proxmox/vms/vm-inventory.ts";
 import type { ApiContext } from "./api-resources.ts";
 import { existingObjects, listSubnets, type SdnObject } from "./sdn-objects.ts";
 import { onlineHosts } from "./sdn-pending.ts";

@@ -1,8 +1,8 @@
 /** Objects of a cluster in the shared SDN zone. */
 
-import { sha256 } from "../../machines/tools/checksums.ts";
-import type { AddressPlan, Family } from "../../model/facts.ts";
-import { familyOf, nthAddress, parseRange } from "../../model/ranges.ts";
+import type { AddressPlan, Family } from "../../src/model/facts.ts";
+import { familyOf, nthAddress, parseRange } from "../../src/model/ranges.ts";
+import { sha256 } from "../../src/util/checksums.ts";
 
 /** Last group of the gateway's address in a /64, as in the node subnets: `fffe`. */
 const gatewayNumber = 0xfffe;

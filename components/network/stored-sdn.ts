@@ -1,7 +1,7 @@
 /** Reads the SDN objects of a stack from its state, whether the REST API or the provider has created them. */
-import { settingsIn } from "../../model/api-settings.ts";
-import { types } from "../../model/resource-types.ts";
-import { nameOf } from "../../model/urn.ts";
+import { settingsIn } from "../../src/model/api-settings.ts";
+import { types } from "../../src/model/resource-types.ts";
+import { nameOf } from "../../src/model/urn.ts";
 import type { ApiContext } from "./api-resources.ts";
 import type { SdnObject } from "./sdn-objects.ts";
 

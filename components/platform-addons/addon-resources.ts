@@ -2,32 +2,32 @@ import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
 import { Secret } from "@pulumi/kubernetes/core/v1/secret.js";
 import { Release } from "@pulumi/kubernetes/helm/v3/release.js";
 import * as pulumi from "@pulumi/pulumi";
-import type { AddonPlan, Chart, ExpectedSecret, KubernetesObject } from "../../catalogue/addon.ts";
-import { backupAddon } from "../../catalogue/addons/talos-backup/backup-store.ts";
-import { archivePath } from "../../catalogue/charts/archive.ts";
-import { type DeliveryHooks, deliveryHooks } from "../../catalogue/delivery/delivery-hooks.ts";
-import { type EngineObjects, engineObjectsOf } from "../../catalogue/delivery/engine-objects.ts";
-import { leftDrivers } from "../../catalogue/delivery/left-drivers.ts";
-import { formerApiVersion, movedObjects } from "../../catalogue/delivery/moved-objects.ts";
-import { inputsOfObject } from "../../catalogue/delivery/new-definitions.ts";
+import type { AddonPlan, Chart, ExpectedSecret, KubernetesObject } from "../../src/addons/addon.ts";
+import { archivePath } from "../../src/addons/charts/archive.ts";
+import { type DeliveryHooks, deliveryHooks } from "../../src/addons/delivery/delivery-hooks.ts";
+import { type EngineObjects, engineObjectsOf } from "../../src/addons/delivery/engine-objects.ts";
+import { leftDrivers } from "../../src/addons/delivery/left-drivers.ts";
+import { formerApiVersion, movedObjects } from "../../src/addons/delivery/moved-objects.ts";
+import { inputsOfObject } from "../../src/addons/delivery/new-definitions.ts";
 import {
   keptNamespaceResource,
   objectResourceName,
   secretResourceName,
-} from "../../catalogue/delivery/object-names.ts";
-import { updatedProvider } from "../../catalogue/delivery/provider-updates.ts";
-import { withResetProfiles } from "../../catalogue/delivery/release-options.ts";
-import { isKeptNamespace, namespacesOf } from "../../catalogue/plan/namespaces.ts";
-import { entryOf } from "../../catalogue/versions/upgrade-rules.ts";
-import { valueAt } from "../../config/schema-tree.ts";
-import { annotated } from "../../model/annotated.ts";
-import { groupOf } from "../../model/facts.ts";
-import { sendReport, whenRegistered } from "../../operations/hooks/hooks.ts";
-import { KubernetesResource } from "../downstream-clusters/kubernetes-object.ts";
+} from "../../src/addons/delivery/object-names.ts";
+import { updatedProvider } from "../../src/addons/delivery/provider-updates.ts";
+import { withResetProfiles } from "../../src/addons/delivery/release-options.ts";
+import { isKeptNamespace, namespacesOf } from "../../src/addons/plan/namespaces.ts";
+import { entryOf } from "../../src/addons/versions/upgrade-rules.ts";
+import { backupAddon } from "../../src/catalogue/talos-backup/backup-store.ts";
+import { valueAt } from "../../src/config/schema-tree.ts";
+import { BackupSteps, type BackupStepsArgs } from "../../src/features/backups/resources/backup-steps.ts";
+import { annotated } from "../../src/model/annotated.ts";
+import { groupOf } from "../../src/model/facts.ts";
+import { sendReport, whenRegistered } from "../../src/operations/hooks/hooks.ts";
 import { resolveValues, secretInputs } from "../secrets/secret-references.ts";
 import { type Options, withWaits } from "./addon-wait.ts";
 import type { PlatformAddonsArgs } from "./args.ts";
-import { BackupSteps, type BackupStepsArgs } from "./backup-steps.ts";
+import { KubernetesResource } from "./kubernetes-object.ts";
 
 type Dependency = pulumi.Input<pulumi.Resource>;
 

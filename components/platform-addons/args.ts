@@ -1,12 +1,12 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { KubernetesObject } from "../../catalogue/addon.ts";
-import type { DeliveryHooksArgs } from "../../catalogue/delivery/delivery-hooks.ts";
-import type { ReleaseOptions } from "../../catalogue/delivery/release-options.ts";
-import type { RecordOutputs } from "../../model/addon-records.ts";
-import type { ClusterRelease } from "../../model/facts.ts";
+import type { KubernetesObject } from "../../src/addons/addon.ts";
+import type { DeliveryHooksArgs } from "../../src/addons/delivery/delivery-hooks.ts";
+import type { ReleaseOptions } from "../../src/addons/delivery/release-options.ts";
+import type { BackupStepsArgs } from "../../src/features/backups/resources/backup-steps.ts";
+import type { RecordOutputs } from "../../src/model/addon-records.ts";
+import type { ClusterRelease } from "../../src/model/facts.ts";
 import type { SecretKeys } from "../secrets/secret-references.ts";
 import type { AddonWait } from "./addon-wait.ts";
-import type { BackupStepsArgs } from "./backup-steps.ts";
 
 /** The complete arguments, from the plan and the cluster. */
 export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "movedFrom"> {

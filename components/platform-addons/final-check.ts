@@ -3,10 +3,10 @@
  * which the add-on may need in order to start.
  */
 import * as pulumi from "@pulumi/pulumi";
-import type { CauseHooks } from "../../catalogue/delivery/cause-hooks.ts";
-import { whenRegistered } from "../../operations/hooks/hooks.ts";
-import { statusLog } from "../../operations/hooks/status-log.ts";
-import { failAfterPlan } from "../../operations/sdk-patches/late-failure.ts";
+import type { CauseHooks } from "../../src/addons/delivery/cause-hooks.ts";
+import { whenRegistered } from "../../src/operations/hooks/hooks.ts";
+import { statusLog } from "../../src/operations/hooks/status-log.ts";
+import { failAfterPlan } from "../../src/operations/sdk-patches/late-failure.ts";
 
 interface FinalCheck extends Pick<CauseHooks, "failures"> {
   resources: pulumi.Resource[];

@@ -1,9 +1,9 @@
 /** Inserts secrets: `${secret:<name>}` in settings, and values in the Secrets of add-ons. */
 import * as pulumi from "@pulumi/pulumi";
 import { parse } from "yaml";
-import { talosYaml } from "../../config/go-yaml.ts";
-import { keysIn, replaceIn, secretReference } from "../../config/secret-text.ts";
-import { type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../model/facts.ts";
+import { talosYaml } from "../../src/config/go-yaml.ts";
+import { keysIn, replaceIn, secretReference } from "../../src/config/secret-text.ts";
+import { type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../src/model/facts.ts";
 
 /** Values of the stack's secret keys, by name. */
 export type SecretKeys = Record<string, pulumi.Output<string>>;

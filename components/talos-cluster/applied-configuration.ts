@@ -1,9 +1,9 @@
 /** Keeps the form of an unchanged node's configuration, so that an update of Orrery shows no changes. */
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
-import { sha256 } from "../../machines/tools/checksums.ts";
-import type { DeployedNode, FormRecord, RecordedForm } from "../../model/facts.ts";
-import { knownValue } from "../../operations/hooks/after-up.ts";
+import type { DeployedNode, FormRecord, RecordedForm } from "../../src/model/facts.ts";
+import { knownValue } from "../../src/operations/hooks/after-up.ts";
+import { sha256 } from "../../src/util/checksums.ts";
 
 /** Generates the configuration of a node in one form. */
 type Text = () => pulumi.Output<string>;

@@ -1,10 +1,10 @@
 /** What the steps of `TalosCluster` are built from. */
 import type * as pulumi from "@pulumi/pulumi";
-import type { NodePlan } from "../../model/facts.ts";
-import { hasResource } from "../../model/offline.ts";
-import type { StoreAccess } from "../../operations/backup/store.ts";
-import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
-import type { PlannedSystems } from "../../operations/upgrade/catch-up.ts";
+import type { NodePlan } from "../../src/model/facts.ts";
+import { hasResource } from "../../src/model/offline.ts";
+import type { DeployedStack } from "../../src/operations/guards/deployed-stack.ts";
+import type { StoreAccess } from "../../src/operations/snapshots/store.ts";
+import type { PlannedSystems } from "../../src/operations/upgrade/catch-up.ts";
 import type { ConfigurationArgs } from "./configurations.ts";
 
 /** The complete arguments, from the plan, the image and the network. */

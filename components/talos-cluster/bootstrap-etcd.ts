@@ -1,14 +1,14 @@
 import { Command } from "@pulumi/command/local/command.js";
 import type * as pulumi from "@pulumi/pulumi";
-import { types } from "../../model/resource-types.ts";
-import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
+import { types } from "../../src/model/resource-types.ts";
+import { controlPlanesOf } from "../../src/operations/clients/cluster-nodes.ts";
 import {
   type BootstrapRequest,
   bootstrapProgram,
   joinProgram,
   revertsKey,
-} from "../../operations/nodes/bootstrap-request.ts";
-import type { NodeHooks } from "../../operations/nodes/node-hooks.ts";
+} from "../../src/operations/nodes/bootstrap-request.ts";
+import type { NodeHooks } from "../../src/operations/nodes/node-hooks.ts";
 import { addressOf, type ClusterContext, nodesWith, withoutNetbooted } from "./args.ts";
 
 interface Inputs {

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { partitionsToEncrypt } from "../../machines/config/partition-encryption.ts";
-import { unfinished } from "../../model/canaries.ts";
-import { afterUp } from "../../operations/hooks/after-up.ts";
+import { unfinished } from "../../src/model/canaries.ts";
+import { afterUp } from "../../src/operations/hooks/after-up.ts";
+import { partitionsToEncrypt } from "../../src/talos/config/partition-encryption.ts";
 import type { AppliedConfiguration } from "./applied-configuration.ts";
 import type { ClusterContext } from "./args.ts";
 import type { NodeLifecycle } from "./node-lifecycle.ts";

@@ -4,10 +4,10 @@ import * as pulumi from "@pulumi/pulumi";
 import { getConfigurationOutput as getClientConfiguration } from "@pulumiverse/talos/client/getConfiguration.js";
 import { Kubeconfig } from "@pulumiverse/talos/cluster/kubeconfig.js";
 import type { Secrets } from "@pulumiverse/talos/machine/secrets.js";
-import { withEndpoint } from "../../model/endpoint.ts";
-import { onlineNodes } from "../../model/offline.ts";
-import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
-import { isExpired } from "../../operations/rotation/valid-credentials.ts";
+import { withEndpoint } from "../../src/model/endpoint.ts";
+import { onlineNodes } from "../../src/model/offline.ts";
+import { isExpired } from "../../src/operations/certificates/valid-credentials.ts";
+import { controlPlanesOf } from "../../src/operations/clients/cluster-nodes.ts";
 import { addressOf, type ClusterContext } from "./args.ts";
 
 export function renderTalosconfig({ parent, facts }: ClusterContext, secrets: Secrets): pulumi.Output<string> {

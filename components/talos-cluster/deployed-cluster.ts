@@ -1,11 +1,11 @@
 /** Reads what the state of a stack says about the resources of `TalosCluster`. */
-import { withoutUndefined } from "../../catalogue/merge.ts";
-import { haSettings } from "../../machines/proxmox/ha/state.ts";
-import { hasEmptyEntry, isEmptied, isPodVolume } from "../../machines/proxmox/vms/vm-changes.ts";
-import type { DeployedNode } from "../../model/facts.ts";
-import { types } from "../../model/resource-types.ts";
-import { chainOf, nameOf } from "../../model/urn.ts";
-import type { State } from "../../operations/hooks/read-state.ts";
+import { withoutUndefined } from "../../src/addons/merge.ts";
+import type { DeployedNode } from "../../src/model/facts.ts";
+import { types } from "../../src/model/resource-types.ts";
+import { chainOf, nameOf } from "../../src/model/urn.ts";
+import type { State } from "../../src/operations/hooks/read-state.ts";
+import { haSettings } from "../../src/proxmox/ha/state.ts";
+import { hasEmptyEntry, isEmptied, isPodVolume } from "../../src/proxmox/vms/vm-changes.ts";
 
 export type StoredResource = State[string] & { urn: string; name: string };
 

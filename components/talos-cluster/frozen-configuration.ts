@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { NodePlan } from "../../model/facts.ts";
-import { frozenIfOffline } from "../../model/offline.ts";
+import type { NodePlan } from "../../src/model/facts.ts";
+import { frozenIfOffline } from "../../src/model/offline.ts";
 
 interface Frozen {
   inputs: { machineConfigurationInputWo?: string };

@@ -1,15 +1,15 @@
 /**
  * Lists the forms of patches that an old node can have.
  * Up to Orrery 1.5, the record of a node did not name the form of its patches. The search for it ends with the node's
- * next change. Never add a form here: a new one belongs in `machines/config/patches/patch-forms.ts`.
+ * next change. Never add a form here: a new one belongs in `src/talos/config/patches/patch-forms.ts`.
  */
 
-import { earlierForms, fixedVolumesForm } from "../../machines/config/earlier-forms.compat.ts";
-import { hasDocuments } from "../../machines/config/forms/versions.ts";
-import { patchForms } from "../../machines/config/patches/patch-forms.ts";
-import type { PatchForm } from "../../machines/config/types.ts";
-import { hasLimitedVolume } from "../../machines/config/volume-growth.compat.ts";
-import type { ClusterFacts, NodePlan } from "../../model/facts.ts";
+import type { ClusterFacts, NodePlan } from "../../src/model/facts.ts";
+import { earlierForms, fixedVolumesForm } from "../../src/talos/config/earlier-forms.compat.ts";
+import { hasDocuments } from "../../src/talos/config/forms/versions.ts";
+import { patchForms } from "../../src/talos/config/patches/patch-forms.ts";
+import type { PatchForm } from "../../src/talos/config/types.ts";
+import { hasLimitedVolume } from "../../src/talos/config/volume-growth.compat.ts";
 
 interface Guess {
   form: PatchForm;

@@ -1,10 +1,10 @@
 /** The VMs of a cluster on Proxmox VE. Bare-metal machines exist already. */
 import type * as pulumi from "@pulumi/pulumi";
-import { parkVms, protectVms } from "../../machines/proxmox/proxmox.ts";
-import { createVm } from "../../machines/proxmox/vms/vm.ts";
-import { withShortTraces } from "../../machines/tools/short-traces.ts";
-import { types } from "../../model/resource-types.ts";
-import { resourceHook } from "../../operations/hooks/hooks.ts";
+import { types } from "../../src/model/resource-types.ts";
+import { resourceHook } from "../../src/operations/hooks/hooks.ts";
+import { parkVms, protectVms } from "../../src/proxmox/proxmox.ts";
+import { createVm } from "../../src/proxmox/vms/vm.ts";
+import { withShortTraces } from "../../src/util/short-traces.ts";
 import { type ClusterContext, nodesWith } from "./args.ts";
 import type { NodeLifecycle } from "./node-lifecycle.ts";
 

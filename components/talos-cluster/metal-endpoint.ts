@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { sha256 } from "../../machines/tools/checksums.ts";
-import type { NodePlan } from "../../model/facts.ts";
-import type { MaybeObserved } from "../../model/observed.ts";
+import type { NodePlan } from "../../src/model/facts.ts";
+import type { MaybeObserved } from "../../src/model/observed.ts";
+import { sha256 } from "../../src/util/checksums.ts";
 
 /**
  * Returns the address to which the provider sends the configuration of a bare-metal node. It would erase any machine at

@@ -4,12 +4,12 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import type { Secrets } from "@pulumiverse/talos/machine/secrets.js";
-import { messageOf } from "../../model/message.ts";
-import { rejectUnlessDestroyed } from "../../operations/guards/rejection.ts";
-import { machineGuard } from "../../operations/guards/replacement-hooks.ts";
-import { whenKnown } from "../../operations/hooks/hooks.ts";
-import { NodeHooks } from "../../operations/nodes/node-hooks.ts";
-import { NoUpdate } from "../../operations/nodes/repairs.ts";
+import { messageOf } from "../../src/model/message.ts";
+import { rejectUnlessDestroyed } from "../../src/operations/guards/rejection.ts";
+import { machineGuard } from "../../src/operations/guards/replacement-hooks.ts";
+import { whenKnown } from "../../src/operations/hooks/hooks.ts";
+import { NodeHooks } from "../../src/operations/nodes/node-hooks.ts";
+import { NoUpdate } from "../../src/operations/nodes/repairs.ts";
 import { type ClusterContext, withoutNetbooted } from "./args.ts";
 import { knownCredentials } from "./credentials.ts";
 import { PublicRecords } from "./public-records.ts";

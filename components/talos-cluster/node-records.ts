@@ -1,7 +1,7 @@
-import { keepsTimeServer } from "../../machines/config/time-servers.ts";
-import { mustGrowVolumes } from "../../machines/config/volume-growth.compat.ts";
-import type { ClusterFacts, Deployed, DeployedNode, NodePlan } from "../../model/facts.ts";
-import { splitOffline } from "../../model/offline.ts";
+import type { ClusterFacts, Deployed, DeployedNode, NodePlan } from "../../src/model/facts.ts";
+import { splitOffline } from "../../src/model/offline.ts";
+import { keepsTimeServer } from "../../src/talos/config/time-servers.ts";
+import { mustGrowVolumes } from "../../src/talos/config/volume-growth.compat.ts";
 import type { AppliedConfiguration } from "./applied-configuration.ts";
 
 type NodeRecord = Pick<

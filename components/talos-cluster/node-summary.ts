@@ -1,4 +1,4 @@
-import type { NodePlan } from "../../model/facts.ts";
+import type { NodePlan } from "../../src/model/facts.ts";
 
 /** A node of a cluster. */
 export interface NodeSummary {

@@ -1,13 +1,13 @@
-import { generationOf } from "../../machines/config/checks/index.ts";
-import { parseDocuments } from "../../machines/config/configuration-diff.ts";
-import { fixedVolumesForm } from "../../machines/config/earlier-forms.compat.ts";
-import { finalPatches, placedClusterPatches } from "../../machines/config/patches/patches.ts";
-import type { Plain } from "../../machines/config/patches/stack-patches.ts";
-import { generate, inForm } from "../../machines/config/talosctl-generate.ts";
-import type { PatchContext } from "../../machines/config/types.ts";
-import type { Deployed, NodePlan } from "../../model/facts.ts";
-import { type PublicValues, publicRecord } from "../../operations/configuration/public-values.ts";
-import { sendReport } from "../../operations/hooks/hooks.ts";
+import type { Deployed, NodePlan } from "../../src/model/facts.ts";
+import { type PublicValues, publicRecord } from "../../src/operations/configuration/public-values.ts";
+import { sendReport } from "../../src/operations/hooks/hooks.ts";
+import { generationOf } from "../../src/talos/config/checks/index.ts";
+import { parseDocuments } from "../../src/talos/config/configuration-diff.ts";
+import { fixedVolumesForm } from "../../src/talos/config/earlier-forms.compat.ts";
+import { finalPatches, placedClusterPatches } from "../../src/talos/config/patches/patches.ts";
+import type { Plain } from "../../src/talos/config/patches/stack-patches.ts";
+import { generate, inForm } from "../../src/talos/config/talosctl-generate.ts";
+import type { PatchContext } from "../../src/talos/config/types.ts";
 
 type Context = PatchContext & { deployed: Deployed };
 

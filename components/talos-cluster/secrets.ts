@@ -1,12 +1,12 @@
 /** The PKI and the tokens of a cluster. They are created once, and never replaced. */
 import * as pulumi from "@pulumi/pulumi";
 import { Secrets } from "@pulumiverse/talos/machine/secrets.js";
-import { formOfNew } from "../../machines/config/forms/versions.ts";
-import { onlineNodes } from "../../model/offline.ts";
-import { revealed } from "../../model/secret-marks.ts";
-import { type IdentitySecrets, passwordOf } from "../../operations/backup/identity.ts";
-import { keepSecrets } from "../../operations/guards/replacement-hooks.ts";
-import { resourceHook } from "../../operations/hooks/hooks.ts";
+import { onlineNodes } from "../../src/model/offline.ts";
+import { revealed } from "../../src/model/secret-marks.ts";
+import { keepSecrets } from "../../src/operations/guards/replacement-hooks.ts";
+import { resourceHook } from "../../src/operations/hooks/hooks.ts";
+import { type IdentitySecrets, passwordOf } from "../../src/operations/snapshots/identity.ts";
+import { formOfNew } from "../../src/talos/config/forms/versions.ts";
 import type { ClusterContext } from "./args.ts";
 
 /** @param resetUnrecorded runs before a destroy deletes the only credentials for machines that the state does not have */

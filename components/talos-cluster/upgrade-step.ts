@@ -1,7 +1,7 @@
 import { Command } from "@pulumi/command/local/command.js";
 import type * as pulumi from "@pulumi/pulumi";
-import { upgradeName } from "../../model/upgrade-inputs.ts";
-import type { UpgradeHooks } from "../../operations/nodes/upgrade-hooks.ts";
+import { upgradeName } from "../../src/model/upgrade-inputs.ts";
+import type { UpgradeHooks } from "../../src/operations/nodes/upgrade-hooks.ts";
 import type { ClusterContext } from "./args.ts";
 
 interface Inputs {

@@ -1,8 +1,8 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { Release, SharedConfig } from "../../config/index.ts";
-import { isObject } from "../../config/is-object.ts";
-import type { WithGroups } from "../../machines/proxmox/group-providers.ts";
-import type { PublishedImage } from "../../model/facts.ts";
+import type { Release, SharedConfig } from "../../src/config/index.ts";
+import { isObject } from "../../src/config/is-object.ts";
+import type { PublishedImage } from "../../src/model/facts.ts";
+import type { WithGroups } from "../../src/proxmox/group-providers.ts";
 import type { ImageRecords } from "./image-checksums.ts";
 import type { ImageFiles } from "./image-files.ts";
 import type { MetalMachine } from "./image-plan.ts";

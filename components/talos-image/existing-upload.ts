@@ -5,7 +5,7 @@
 import { statSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
+import type { ProxmoxApi } from "../../src/proxmox/api.ts";
 
 /** Creates the hook that runs before each upload. @param folder that relative paths start from */
 export function uploadGuard(api: Pick<ProxmoxApi, "call">, folder: string): pulumi.ResourceHook {

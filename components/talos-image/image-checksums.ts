@@ -1,13 +1,13 @@
 /** Hashes of boot images and installers, recorded when they are published for the first time. */
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import type { Release } from "../../config/index.ts";
-import { imagePrefix, imagesFolder, readChecksums, recordChecksum } from "../../machines/tools/checksums.ts";
-import { hashOf, type Route, Unavailable } from "../../machines/tools/download.ts";
-import { digestOf } from "../../machines/tools/registry.ts";
-import { reasonOf, run, ToolError } from "../../machines/tools/run-tool.ts";
-import { nameOf } from "../../model/urn.ts";
-import { savesPlan } from "../../operations/hooks/after-up.ts";
+import type { Release } from "../../src/config/index.ts";
+import { nameOf } from "../../src/model/urn.ts";
+import { savesPlan } from "../../src/operations/hooks/after-up.ts";
+import { imagePrefix, imagesFolder, readChecksums, recordChecksum } from "../../src/util/checksums.ts";
+import { hashOf, type Route, Unavailable } from "../../src/util/download.ts";
+import { digestOf } from "../../src/util/registry.ts";
+import { reasonOf, run, ToolError } from "../../src/util/run-tool.ts";
 import { imagerImage, publishedInstaller, withoutDigest } from "./image-names.ts";
 
 /**

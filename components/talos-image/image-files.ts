@@ -5,18 +5,18 @@
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: fwprovider/nodes/resource_download_file.go (`Delete`).
  */
 import * as pulumi from "@pulumi/pulumi";
-import { orrery } from "../../config/command-name.ts";
-import type { SharedConfig } from "../../config/index.ts";
-import type { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { type Client, clientOf } from "../../machines/proxmox/group-access.ts";
-import { blindSpot, mediaIn, readReferences, usersOf } from "../../machines/proxmox/guest-references.ts";
-import { types } from "../../model/resource-types.ts";
-import { isPartOf, nameOf } from "../../model/urn.ts";
-import { allowed, refusedIf } from "../../model/verdict.ts";
-import { afterUp } from "../../operations/hooks/after-up.ts";
-import { type Guard, guardHook, type Step } from "../../operations/hooks/guard-hooks.ts";
-import { hookLog, resourceHook, sendReport } from "../../operations/hooks/hooks.ts";
-import { observe } from "../../operations/observed/observation.ts";
+import { orrery } from "../../src/config/command-name.ts";
+import type { SharedConfig } from "../../src/config/index.ts";
+import { types } from "../../src/model/resource-types.ts";
+import { isPartOf, nameOf } from "../../src/model/urn.ts";
+import { allowed, refusedIf } from "../../src/model/verdict.ts";
+import { afterUp } from "../../src/operations/hooks/after-up.ts";
+import { type Guard, guardHook, type Step } from "../../src/operations/hooks/guard-hooks.ts";
+import { hookLog, resourceHook, sendReport } from "../../src/operations/hooks/hooks.ts";
+import { observe } from "../../src/operations/observed/observation.ts";
+import type { ProxmoxApi } from "../../src/proxmox/api.ts";
+import { type Client, clientOf } from "../../src/proxmox/group-access.ts";
+import { blindSpot, mediaIn, readReferences, usersOf } from "../../src/proxmox/guest-references.ts";
 import type { ApiContext } from "../network/api-resources.ts";
 
 type Site = Pick<SharedConfig, "retiredImages"> & { proxmox: Pick<SharedConfig["proxmox"], "storages"> };

@@ -1,5 +1,5 @@
 /** Names of image files, references and URLs. All contain version and schematic. */
-import type { Release } from "../../config/index.ts";
+import type { Release } from "../../src/config/index.ts";
 
 /** Length of a shortened schematic ID. 48 bits are enough to distinguish the images of a project. */
 const shortIdLength = 12;

@@ -1,7 +1,7 @@
-import { deployCommand } from "../../config/command-name.ts";
-import type { Release, SharedConfig } from "../../config/index.ts";
-import { ownExtensions, releaseExtensions } from "../../machines/nodes/node-extensions.ts";
-import type { ClusterFacts, NodePlan, PublishedImage } from "../../model/facts.ts";
+import { deployCommand } from "../../src/config/command-name.ts";
+import type { Release, SharedConfig } from "../../src/config/index.ts";
+import type { ClusterFacts, NodePlan, PublishedImage } from "../../src/model/facts.ts";
+import { ownExtensions, releaseExtensions } from "../../src/talos/nodes/node-extensions.ts";
 import { imageFileName, imageName, installerReference, withoutDigest } from "./image-names.ts";
 import { type ImageLocation, imageLocations } from "./locations.ts";
 import { type MachineExtensions, type Schematic, schematicId, schematicOf } from "./schematic.ts";

@@ -1,4 +1,4 @@
-import type { Release } from "../../config/index.ts";
+import type { Release } from "../../src/config/index.ts";
 import type { Schematic } from "./schematic.ts";
 
 /** Smaller files are not bootable. They are incomplete because the disk was full, or come from the lab. */

@@ -3,8 +3,8 @@
  * The name of an image from the imager is derived from the references of its extensions. A digest that is added later
  * would give another name to an image that already runs, which reboots all nodes and replaces all downstream machines.
  */
-import type { Release, SharedConfig } from "../../config/index.ts";
-import { readChecksums, recordChecksum } from "../../machines/tools/checksums.ts";
+import type { Release, SharedConfig } from "../../src/config/index.ts";
+import { readChecksums, recordChecksum } from "../../src/util/checksums.ts";
 import { imageName, withoutDigest } from "./image-names.ts";
 import { schematicId, schematicOf } from "./schematic.ts";
 

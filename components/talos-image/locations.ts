@@ -1,6 +1,6 @@
-import type { SharedConfig } from "../../config/index.ts";
-import { imageStorageOf } from "../../config/shared.ts";
-import type { GroupProvider } from "../../machines/proxmox/group-providers.ts";
+import type { SharedConfig } from "../../src/config/index.ts";
+import { imageStorageOf } from "../../src/config/shared.ts";
+import type { GroupProvider } from "../../src/proxmox/group-providers.ts";
 
 /** A location that stores an image: a host's own storage, or a storage that several hosts share. */
 export interface ImageLocation {

@@ -1,7 +1,7 @@
 /** Names of the resources that create an image: a schematic in an Image Factory, or a build. */
-import type { Release } from "../../config/index.ts";
-import type { ClusterFacts } from "../../model/facts.ts";
-import { types } from "../../model/resource-types.ts";
+import type { Release } from "../../src/config/index.ts";
+import type { ClusterFacts } from "../../src/model/facts.ts";
+import { types } from "../../src/model/resource-types.ts";
 import { machinesIn, planInstallers } from "./image-plan.ts";
 
 const publicFactory = "https://factory.talos.dev";

@@ -1,8 +1,8 @@
 /** Content of a boot image in addition to plain Talos, and the ID that identifies it. */
-import { isOtherTypeInGo } from "../../config/go-yaml.ts";
-import type { Release } from "../../config/index.ts";
-import { sha256 } from "../../machines/tools/checksums.ts";
-import type { Overlay } from "../../model/node-image.ts";
+import { isOtherTypeInGo } from "../../src/config/go-yaml.ts";
+import type { Release } from "../../src/config/index.ts";
+import type { Overlay } from "../../src/model/node-image.ts";
+import { sha256 } from "../../src/util/checksums.ts";
 
 export interface Schematic {
   extraKernelArguments: string[];

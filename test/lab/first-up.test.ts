@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { referenceTo } from "../../config/secret-text.ts";
+import { referenceTo } from "../../src/config/secret-text.ts";
 import { withPulumi } from "./support/automation.ts";
 import { argumentsSeen, holds, secretsOf } from "./support/secrets.ts";
 import { TestSite } from "./support/site.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { ConfigError } from "../../config/problems.ts";
+import { ConfigError } from "../../src/config/problems.ts";
 import { TestSite } from "./support/site.ts";
 
 type Addons = Record<string, unknown>;

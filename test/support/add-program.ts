@@ -1,4 +1,4 @@
-import { copyFileSync, rmSync, symlinkSync } from "node:fs";
+import { copyFileSync, existsSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 
 const project = join(import.meta.dirname, "../..");
@@ -10,8 +10,9 @@ const project = join(import.meta.dirname, "../..");
 export function addProgram(folder: string, checkout = project): void {
   // A copy, because it reads the stack files in its own folder.
   copyFileSync(join(checkout, "index.ts"), join(folder, "index.ts"));
-  for (const name of ["components", "node_modules", "package.json", "stacks", "tools"]) {
+  // Version 2.0 has `stacks` instead of `src`.
+  for (const name of ["components", "node_modules", "package.json", "src", "stacks", "tools"]) {
     rmSync(join(folder, name), { force: true });
-    symlinkSync(join(checkout, name), join(folder, name));
+    if (existsSync(join(checkout, name))) symlinkSync(join(checkout, name), join(folder, name));
   }
 }

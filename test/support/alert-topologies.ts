@@ -1,15 +1,15 @@
 /** The clusters of the examples with Prometheus, and where the rules for each of them are evaluated. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import type { AddonPlan, Values } from "../../catalogue/addon.ts";
-import { mergeValues } from "../../catalogue/merge.ts";
-import type { Defaults } from "../../config/defaults.ts";
-import { readStackFiles, type StackFiles } from "../../config/index.ts";
-import { valueAt } from "../../config/schema-tree.ts";
-import { listAt } from "../../machines/config/patches/stack-patches.ts";
-import type { BackupItem } from "../../operations/backup/data/types.ts";
-import { projectFolder } from "../../setup/places.js";
-import { planCluster } from "../../stacks/plan/plan.ts";
+import type { AddonPlan, Values } from "../../src/addons/addon.ts";
+import { mergeValues } from "../../src/addons/merge.ts";
+import type { Defaults } from "../../src/config/defaults.ts";
+import { readStackFiles, type StackFiles } from "../../src/config/index.ts";
+import { valueAt } from "../../src/config/schema-tree.ts";
+import type { BackupItem } from "../../src/features/backups/operations/data/types.ts";
+import { planCluster } from "../../src/program/plan/plan.ts";
+import { projectFolder } from "../../src/setup/places.js";
+import { listAt } from "../../src/talos/config/patches/stack-patches.ts";
 
 export interface Rule {
   alert?: string;

@@ -1,6 +1,6 @@
 /** Applies the lines of an open decision to the value of a stack file, as a user who pastes them. */
 import assert from "node:assert/strict";
-import type { Decision } from "../../model/decisions.ts";
+import type { Decision } from "../../src/model/decisions.ts";
 
 export function withAnswer<T extends object>(cluster: T, answer: Decision["fix"]): T {
   if (typeof answer === "string") assert.fail(`no lines to paste: ${answer}`);

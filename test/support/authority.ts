@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { AsnConvert } from "@peculiar/asn1-schema";
 import { AttributeTypeAndValue, AttributeValue, Certificate } from "@peculiar/asn1-x509";
-import { createAuthority, extendCertificate } from "../../operations/rotation/client-certificate.ts";
-import type { Authority } from "../../operations/rotation/record.ts";
+import { createAuthority, extendCertificate } from "../../src/operations/certificates/client-certificate.ts";
+import type { Authority } from "../../src/operations/certificates/rotation-record.ts";
 
 /** Returns a self-signed CA with a common name, such as a chart generates. */
 export function authorityNamed(utf8String: string, days: number): Authority {

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, realpathSync, renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { projectFolder } from "../../setup/places.js";
+import { projectFolder } from "../../src/setup/places.js";
 import { runFolder } from "./run-folder.ts";
 
 const installed = "node_modules/orrery";
@@ -10,7 +10,7 @@ const installed = "node_modules/orrery";
 /** Whether this run tests the package's bundle instead of the sources. */
 export const testsBundle = Boolean(process.env.ORRERY_TEST_BUNDLE);
 
-/** Returns the file of a program or a public module, such as `cli/main.ts`, for use in another process. */
+/** Returns the file of a program or a public module, such as `src/cli/main.ts`, for use in another process. */
 export function testedFile(source: string): string {
   return testsBundle ? join(builtPackage(), "dist", source.replace(/\.ts$/, ".js")) : join(projectFolder, source);
 }

@@ -1,9 +1,9 @@
 /** A release of a chart with these files, for the checks of charts. */
 import { join } from "node:path";
-import { archivePath, packChart } from "../../catalogue/charts/archive.ts";
-import { sha256 } from "../../machines/tools/checksums.ts";
-import { writeAtomically } from "../../machines/tools/write-atomically.ts";
-import type { ChangedRelease } from "../../stacks/charts/changed-releases.ts";
+import { archivePath, packChart } from "../../src/addons/charts/archive.ts";
+import type { ChangedRelease } from "../../src/program/charts/changed-releases.ts";
+import { sha256 } from "../../src/util/checksums.ts";
+import { writeAtomically } from "../../src/util/write-atomically.ts";
 
 export function releaseWith(
   folder: string,

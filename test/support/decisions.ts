@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { isMap, isScalar, type Node, parse, parseDocument, type YAMLMap } from "yaml";
-import { describeAnswer } from "../../model/answers.ts";
+import { describeAnswer } from "../../src/model/answers.ts";
 
 type Choice = "fix" | "accept";
 

@@ -2,12 +2,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { readStackFiles } from "../../config/load.ts";
-import { defaultsOf } from "../../model/defaults/defaults.ts";
-import type { Deployed } from "../../model/facts.ts";
-import { defaultsOutput } from "../../stacks/charts/kept-defaults.ts";
-import { type Existing, planCluster } from "../../stacks/plan/plan.ts";
-import { deployedIn } from "../../stacks/read/deployed.ts";
+import { readStackFiles } from "../../src/config/load.ts";
+import { defaultsOf } from "../../src/model/defaults/defaults.ts";
+import type { Deployed } from "../../src/model/facts.ts";
+import { defaultsOutput } from "../../src/program/charts/kept-defaults.ts";
+import { type Existing, planCluster } from "../../src/program/plan/plan.ts";
+import { deployedIn } from "../../src/program/read/deployed.ts";
 import { sharedValue } from "./site.ts";
 
 /** Stack files for each test of the current suite, and states that only have the outputs about versions. */

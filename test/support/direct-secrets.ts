@@ -7,11 +7,11 @@ import { readFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { StateFolder } from "../../cli/backend/state-folder.ts";
-import { decryptedState } from "../../cli/recovery-file/saved-secrets.ts";
-import { type ExportedState, resourcesOf } from "../../cli/state/format.ts";
-import { types } from "../../model/resource-types.ts";
-import { revealed } from "../../model/secret-marks.ts";
+import { StateFolder } from "../../src/cli/backend/state-folder.ts";
+import { type ExportedState, resourcesOf } from "../../src/cli/state/format.ts";
+import { decryptedState } from "../../src/features/backups/cli/recovery-file/saved-secrets.ts";
+import { types } from "../../src/model/resource-types.ts";
+import { revealed } from "../../src/model/secret-marks.ts";
 
 interface Options {
   cwd: string;

@@ -6,7 +6,7 @@ import childProcess, { type ChildProcess, type SpawnOptions } from "node:child_p
 import { EventEmitter } from "node:events";
 import { connect } from "node:net";
 import { PassThrough } from "node:stream";
-import { isOffline } from "../../lab/tools/offline.js";
+import { isOffline } from "../../src/lab/tools/offline.js";
 import { replaceTools } from "./processes.ts";
 import { generateOrRepeat } from "./repeated-generations.ts";
 
@@ -24,7 +24,7 @@ replaceTools((program, args, options) => {
   return callLab({ host, port: Number(port) }, [key, program, process.cwd()], args, options);
 }, /(^|\/)talosctl$|^kubectl$/);
 
-/** Sends one command, like `lab/tools/client.sh`. */
+/** Sends one command, like `src/lab/tools/client.sh`. */
 function callLab(
   address: { host: string; port: number },
   caller: string[],

@@ -1,5 +1,5 @@
 /** Reads the findings of a guard of the plan. */
-import { type Finding, textsOf } from "../../model/findings.ts";
+import { type Finding, textsOf } from "../../src/model/findings.ts";
 
 /** Returns the refusals and unknowns; undefined if there are none. */
 export function problemIn(findings: readonly Finding[]): string | undefined {

@@ -1,11 +1,11 @@
 /** Documents of `status --json`, created from plans without an engine. */
 
-import { clusterDetails } from "../../cli/summary/cluster-details.ts";
-import type { DataCenter } from "../../cli/summary/data-center.ts";
-import { emptyOutcome, type StackOutcome } from "../../cli/summary/outcome.ts";
-import { type ClusterSummary, clusterSummary } from "../../cli/summary/stack-summary.ts";
-import { readStackFiles, type StackFiles } from "../../config/load.ts";
-import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
+import { clusterDetails } from "../../src/cli/summary/cluster-details.ts";
+import type { DataCenter } from "../../src/cli/summary/data-center.ts";
+import { emptyOutcome, type StackOutcome } from "../../src/cli/summary/outcome.ts";
+import { type ClusterSummary, clusterSummary } from "../../src/cli/summary/stack-summary.ts";
+import { readStackFiles, type StackFiles } from "../../src/config/load.ts";
+import { type ClusterPlan, planCluster } from "../../src/program/plan/plan.ts";
 import { fleet } from "./fleet.ts";
 import { testCluster } from "./site.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { editedYaml } from "../../cli/outdated/edit-yaml.ts";
+import { editedYaml } from "../../src/cli/outdated/edit-yaml.ts";
 
 /** Applies the first edit of the shared stack file that a hint names: `set releases.stable.defaults to v1.5`. */
 export function followEdit(folder: string, hint: string): void {

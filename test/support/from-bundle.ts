@@ -5,8 +5,8 @@
 import { createRequire, registerHooks } from "node:module";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { bundleName } from "../../setup/bundle.js";
-import { projectFolder } from "../../setup/places.js";
+import { bundleName } from "../../src/setup/bundle.js";
+import { projectFolder } from "../../src/setup/places.js";
 import { builtPackage, testsBundle } from "./built-package.ts";
 import { mochaGlobalSetup as createRunFolder } from "./run-folder.ts";
 

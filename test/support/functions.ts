@@ -1,4 +1,4 @@
-import { buildFunctions, hasFunctions } from "../../lab/kubernetes/crossplane/functions.ts";
+import { buildFunctions, hasFunctions } from "../../src/lab/kubernetes/crossplane/functions.ts";
 import { needsOf } from "../../tools/test-tools.js";
 
 /**

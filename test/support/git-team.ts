@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { writeAtomically } from "../../machines/tools/write-atomically.ts";
-import type { Checkout } from "../../model/checkout.ts";
-import { compareCheckout } from "../../stacks/guards/checkout/older-checkout.ts";
+import type { Checkout } from "../../src/model/checkout.ts";
+import { compareCheckout } from "../../src/program/guards/checkout/older-checkout.ts";
+import { writeAtomically } from "../../src/util/write-atomically.ts";
 import { git } from "./dated-git.ts";
 
 /** Each pool has its own lines, so that Git merges the changes of different pools. */

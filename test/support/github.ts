@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { runInNewContext } from "node:vm";
 import { parse } from "yaml";
-import { githubWorkflows } from "../../cli/init/workflows.ts";
+import { githubWorkflows } from "../../src/cli/init/workflows.ts";
 
 export const installedCommand = "node_modules/.bin/orrery";
 

@@ -6,9 +6,9 @@ import { getCallSites } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 // biome-ignore lint/correctness/noUnresolvedImports: missing from the type declarations
 import { setStackResource } from "@pulumi/pulumi/runtime/state.js";
-import { decisions, type GuardName } from "../../model/guards.ts";
-import { messageOf } from "../../model/message.ts";
-import type { Verdict } from "../../model/verdict.ts";
+import { decisions, type GuardName } from "../../src/model/guards.ts";
+import { messageOf } from "../../src/model/message.ts";
+import type { Verdict } from "../../src/model/verdict.ts";
 import { runMocked } from "./mocks.ts";
 import { processOf, replaceTools } from "./processes.ts";
 
@@ -78,10 +78,10 @@ async function verdictsIn<T>(name: GuardName, work: () => Promise<T>): Promise<[
 /** Returns whether the nearest caller of `decided` outside of `model` is a test. */
 function isCalledByTest(): boolean {
   const files = getCallSites(30).map(({ scriptName }) => scriptName.replace(/^file:.*/, (url) => fileURLToPath(url)));
-  const folders = files
+  const callers = files
     .filter((file) => file !== import.meta.filename && isAbsolute(file))
-    .map((file) => relative(root, file).split(sep)[0]);
-  return folders.find((folder) => folder !== "model") === "test";
+    .map((file) => relative(root, file));
+  return callers.find((file) => !file.startsWith(`src${sep}model${sep}`))?.split(sep)[0] === "test";
 }
 
 async function whileListening<T>(listener: (decision) => void, work: () => Promise<T>): Promise<T> {
@@ -138,7 +138,7 @@ export function toolReplies(): Map<RegExp, unknown> {
     replies.clear();
     // Operations check that both tools are installed. These files are never started.
     path = process.env.PATH;
-    process.env.PATH = [resolve(root, "lab/bin"), path].join(delimiter);
+    process.env.PATH = [resolve(root, "src/lab/bin"), path].join(delimiter);
     restore = replaceTools((program, args) => {
       const line = args.join(" ");
       const nothing = /--ignore-not-found|--output name/.test(line) ? "" : [];

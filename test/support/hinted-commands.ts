@@ -23,8 +23,8 @@ export interface SourceCall extends Place {
 export type Samples = Record<string, string[]>;
 
 export function sourcesWithHints(): ts.SourceFile[] {
-  return globSync("{catalogue,components,config,model,cli,machines,operations,stacks}/**/*.ts", { cwd: root })
-    .filter((file) => file !== "config/command-name.ts")
+  return globSync("{components,src/!(lab|setup)}/**/*.ts", { cwd: root })
+    .filter((file) => file !== "src/config/command-name.ts")
     .map((file) => ts.createSourceFile(file, readFileSync(join(root, file), "utf8"), ts.ScriptTarget.Latest, true));
 }
 

@@ -1,5 +1,5 @@
 import type Mocha from "mocha";
-import { type Invocation, setInvocation } from "../../config/hint-context.ts";
+import { type Invocation, setInvocation } from "../../src/config/hint-context.ts";
 
 /** A command that runs in a test sets its command line for the whole worker, which then runs other files. */
 export const mochaHooks = {

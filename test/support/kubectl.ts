@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import type { ToolResult } from "../../machines/tools/run-tool.ts";
+import type { ToolResult } from "../../src/util/run-tool.ts";
 import { processOf, replaceTools } from "./processes.ts";
 
 /** Simulated `kubectl` of a suite, which runs in this process. */

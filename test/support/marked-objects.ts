@@ -1,5 +1,5 @@
 /** Live Kubernetes objects, with the marks that Helm, Argo CD, Flux, Sveltos and controllers leave on them. */
-import { groupOf } from "../../model/facts.ts";
+import { groupOf } from "../../src/model/facts.ts";
 
 /** @param title `<apiVersion>/<kind> [<namespace>/]<name>` @param marks functions below, or fields of the object */
 export function marked(title: string, ...marks) {

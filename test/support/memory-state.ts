@@ -1,5 +1,5 @@
-import type { ExportedState } from "../../cli/state/format.ts";
-import { StackState, type StateStore } from "../../cli/state/stack-state.ts";
+import type { ExportedState } from "../../src/cli/state/format.ts";
+import { StackState, type StateStore } from "../../src/cli/state/stack-state.ts";
 
 /** A stack whose state is in memory. Like the CLI, it discards pending operations when it imports a state. */
 export class MemoryStack implements StateStore {

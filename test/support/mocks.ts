@@ -1,7 +1,7 @@
 /** Runs programs with Pulumi's mocks and returns all registered resources with their options. */
 import { createRequire } from "node:module";
 import * as pulumi from "@pulumi/pulumi";
-import { acceptHooksInMocks } from "../../operations/sdk-patches/mock-monitor.ts";
+import { acceptHooksInMocks } from "../../src/operations/sdk-patches/mock-monitor.ts";
 
 const settings = createRequire(import.meta.url)("@pulumi/pulumi/runtime/settings.js");
 

@@ -1,5 +1,5 @@
 /** Stack files with machines that boot from the network. */
-import { checkCluster } from "../../stacks/plan/plan.ts";
+import { checkCluster } from "../../src/program/plan/plan.ts";
 import { externalNetwork, testCluster, testShared } from "./site.ts";
 
 export const stable = { talos: "v1.12.0", kubernetes: "1.32.10", cilium: "1.18.4", image: { source: "factory" } };

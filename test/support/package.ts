@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { projectFolder } from "../../setup/places.js";
+import { projectFolder } from "../../src/setup/places.js";
 
 /** The environment of a user's shell, without the variables of `npm test`, and without the developer's hosts and backend. */
 export const userShell: NodeJS.ProcessEnv = Object.fromEntries(

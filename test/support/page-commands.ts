@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectFolder } from "../../setup/places.js";
+import { projectFolder } from "../../src/setup/places.js";
 import { omittedCommands } from "./omitted-commands.ts";
 
 /** Returns the lines of shell blocks, the prompts of other blocks and the commands in the text, in their order. */

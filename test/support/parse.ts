@@ -1,5 +1,5 @@
-import { type Checked, checkCluster, checkShared } from "../../config/check-value.ts";
-import { type ClusterConfig, ConfigError, type SharedConfig } from "../../config/index.ts";
+import { type Checked, checkCluster, checkShared } from "../../src/config/check-value.ts";
+import { type ClusterConfig, ConfigError, type SharedConfig } from "../../src/config/index.ts";
 
 /** Parses the value of `orrery:shared`. @throws ConfigError with all problems */
 export function parseShared(value: unknown, file: string): SharedConfig {

@@ -6,10 +6,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import path from "node:path";
 import { loadOptions } from "mocha/lib/cli/options.cjs";
-import { inTests } from "../../setup/in-tests.js";
-import { isSupportedNode } from "../../setup/node-features.js";
-import { npmCommand } from "../../setup/npm.js";
-import { projectFolder } from "../../setup/places.js";
+import { inTests } from "../../src/setup/in-tests.js";
+import { isSupportedNode } from "../../src/setup/node-features.js";
+import { npmCommand } from "../../src/setup/npm.js";
+import { projectFolder } from "../../src/setup/places.js";
 
 const [, program = "", ...args] = process.argv;
 

@@ -1,5 +1,5 @@
-import { withoutLock } from "../../operations/clients/cluster-tools.ts";
-import { gateOnly } from "../../operations/gate/node-changes.ts";
+import { withoutLock } from "../../src/operations/clients/cluster-tools.ts";
+import { gateOnly } from "../../src/operations/gate/node-changes.ts";
 
 const nothing = async () => {};
 

@@ -4,12 +4,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { archivePath, packChart } from "../../catalogue/charts/archive.ts";
-import { writeAtomically } from "../../machines/tools/write-atomically.ts";
-import { OwnVms } from "../../operations/nodes/vms/own-vms.ts";
-import { DeploymentRecord } from "../../stacks/cluster/deployment-record.ts";
-import { checkPlan } from "../../stacks/guards/cluster-guards.ts";
-import { ConditionGuard } from "../../stacks/guards/condition-guard.ts";
+import { archivePath, packChart } from "../../src/addons/charts/archive.ts";
+import { OwnVms } from "../../src/operations/nodes/vms/own-vms.ts";
+import { DeploymentRecord } from "../../src/program/cluster/deployment-record.ts";
+import { checkPlan } from "../../src/program/guards/cluster-guards.ts";
+import { ConditionGuard } from "../../src/program/guards/condition-guard.ts";
+import { writeAtomically } from "../../src/util/write-atomically.ts";
 import { apiWith } from "./guards.ts";
 
 /**

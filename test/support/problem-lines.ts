@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ConfigError } from "../../config/problems.ts";
+import { ConfigError } from "../../src/config/problems.ts";
 
 /** Returns the problems of a configuration as lines; empty if it is valid. */
 export function problemLines(run: () => unknown): string[] {

@@ -3,7 +3,7 @@ import childProcess, { type ChildProcess, type SpawnOptions } from "node:child_p
 import { EventEmitter, once } from "node:events";
 import { syncBuiltinESMExports } from "node:module";
 import { Readable } from "node:stream";
-import type { ToolResult } from "../../machines/tools/run-tool.ts";
+import type { ToolResult } from "../../src/util/run-tool.ts";
 
 type Start = (program: string, args: readonly string[], options: SpawnOptions) => ChildProcess;
 

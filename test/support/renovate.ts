@@ -1,5 +1,5 @@
 /** Evaluates custom managers. Source: renovatebot/renovate 44, lib/modules/manager/custom. */
-import type { Chart } from "../../catalogue/addon.ts";
+import type { Chart } from "../../src/addons/addon.ts";
 
 export interface Manager {
   customType: string;

@@ -1,7 +1,7 @@
 /** Every preview and every `up` generates the same machine configurations again, and `talosctl` is slow to start. */
 import type { ChildProcess } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { sha256 } from "../../machines/tools/checksums.ts";
+import { sha256 } from "../../src/util/checksums.ts";
 import { processOf } from "./processes.ts";
 
 const results = new Map<string, { stdout: string; isConfirmed: boolean }>();

@@ -1,7 +1,7 @@
 import { relative } from "node:path";
 import Mocha from "mocha";
-import { projectFolder } from "../../setup/places.js";
-import { statusLine } from "../../setup/progress.js";
+import { projectFolder } from "../../src/setup/places.js";
+import { statusLine } from "../../src/setup/progress.js";
 import { engineRuns } from "./engine-runs.ts";
 
 const { Base } = Mocha.reporters;

@@ -1,20 +1,20 @@
 /** Router steps as a state has them, and a simulated router without the engine. */
 import { readFileSync } from "node:fs";
 import { delimiter, resolve } from "node:path";
-import { planIn, type StoredRouter } from "../../components/network/router-record.ts";
-import { applyCommand, removeCommand, routerScript } from "../../components/network/router-script.ts";
-import type { VyosPlan } from "../../components/network/router-vyos.ts";
-import type { RouterConfig } from "../../config/index.ts";
-import { openCommand } from "../../lab/command/index.ts";
-import type { ResourceType } from "../../lab/protocol/provider.ts";
-import { openTools } from "../../lab/tools/server.ts";
-import { commit, factoryRouter, showCommands } from "../../lab/vyos/router.ts";
-import { routersOf, vyosTool } from "../../lab/vyos/tool.ts";
-import { emptyWorld } from "../../lab/world/store.ts";
-import { World } from "../../lab/world/world.ts";
-import { types } from "../../model/resource-types.ts";
-import { urnOf } from "../../model/urn.ts";
-import type { State } from "../../operations/hooks/read-state.ts";
+import type { RouterConfig } from "../../src/config/index.ts";
+import { planIn, type StoredRouter } from "../../src/features/router/resources/router-record.ts";
+import { applyCommand, removeCommand, routerScript } from "../../src/features/router/resources/router-script.ts";
+import type { VyosPlan } from "../../src/features/router/resources/router-vyos.ts";
+import { openCommand } from "../../src/lab/command/index.ts";
+import type { ResourceType } from "../../src/lab/protocol/provider.ts";
+import { openTools } from "../../src/lab/tools/server.ts";
+import { commit, factoryRouter, showCommands } from "../../src/lab/vyos/router.ts";
+import { routersOf, vyosTool } from "../../src/lab/vyos/tool.ts";
+import { emptyWorld } from "../../src/lab/world/store.ts";
+import { World } from "../../src/lab/world/world.ts";
+import { types } from "../../src/model/resource-types.ts";
+import { urnOf } from "../../src/model/urn.ts";
+import type { State } from "../../src/operations/hooks/read-state.ts";
 
 const access = { host: "10.0.0.1", port: 22, user: "vyos", hostKey: "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHk" };
 const connection = { ...access, privateKey: "key" };
@@ -60,7 +60,7 @@ export function simulatedRouter() {
     const { PATH, ORRERY_LAB } = process.env;
     const tools = openTools(world, { vyos: vyosTool(world) });
     process.env.ORRERY_LAB = await tools.listen();
-    process.env.PATH = [resolve(import.meta.dirname, "../../lab/bin"), PATH].join(delimiter);
+    process.env.PATH = [resolve(import.meta.dirname, "../../src/lab/bin"), PATH].join(delimiter);
     const lab = openCommand(world, process.env);
     command = lab.provider.resources[types.remoteCommand] as ResourceType;
     close = () => {

@@ -1,10 +1,10 @@
-import type { RunRequest, Verb } from "../../cli/command-line/arguments.ts";
-import destroy from "../../cli/commands/destroy.ts";
-import preview from "../../cli/commands/preview.ts";
-import status from "../../cli/commands/status.ts";
-import up from "../../cli/commands/up.ts";
-import { parseCall } from "../../cli/dispatch/parser.ts";
-import { stackRequest } from "../../cli/run/stack-options.ts";
+import type { RunRequest, Verb } from "../../src/cli/command-line/arguments.ts";
+import destroy from "../../src/cli/commands/destroy.ts";
+import preview from "../../src/cli/commands/preview.ts";
+import status from "../../src/cli/commands/status.ts";
+import up from "../../src/cli/commands/up.ts";
+import { parseCall } from "../../src/cli/dispatch/parser.ts";
+import { stackRequest } from "../../src/cli/run/stack-options.ts";
 
 /** Returns the request of a command line that begins with `up`, `preview`, `destroy` or `status`. */
 export function requestOf([name, ...words]: string[]): RunRequest {

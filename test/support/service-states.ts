@@ -1,5 +1,5 @@
 /** The states of a `PlatformService`. The lab must match them, because the real programs did. */
-import type { Yaml } from "../../lab/talos/interface.ts";
+import type { Yaml } from "../../src/lab/talos/interface.ts";
 
 export interface ServiceState {
   /** The conditions `Synced` and `Ready` of the service. */

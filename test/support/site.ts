@@ -1,5 +1,5 @@
 /** A small site for tests: a minimal shared stack file, and clusters. */
-import { type ClusterConfig, type SharedConfig, stackFileName } from "../../config/index.ts";
+import { type ClusterConfig, type SharedConfig, stackFileName } from "../../src/config/index.ts";
 import { parseCluster, parseShared } from "./parse.ts";
 
 /**

@@ -5,7 +5,7 @@ import { join } from "node:path";
 const words = process.argv.slice(2).filter((word) => word !== "--folder" && word !== ".");
 const command = words[1] === "health" ? "health" : words[0];
 if (command === "ci")
-  process.exitCode = await (await import("../../cli/dispatch/dispatch.ts")).dispatch(process.argv.slice(2));
+  process.exitCode = await (await import("../../src/cli/dispatch/dispatch.ts")).dispatch(process.argv.slice(2));
 else {
   const failing = process.env.ORRERY_FAIL_ON_REFUSAL;
   appendFileSync(join(process.env.HOME, "calls"), `${words.join(" ")}${failing ? ` (${failing})` : ""}\n`);

@@ -4,8 +4,8 @@ import { cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writ
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import ts from "typescript";
-import { typeScriptText } from "../../cli/init/templates.ts";
-import { projectFolder } from "../../setup/places.js";
+import { typeScriptText } from "../../src/cli/init/templates.ts";
+import { projectFolder } from "../../src/setup/places.js";
 import { writeDeclarations } from "../../tools/package/declarations.js";
 
 export class TypedSite {

@@ -1,4 +1,4 @@
-import type { VmGates } from "../../operations/nodes/vms/update-hooks.ts";
+import type { VmGates } from "../../src/operations/nodes/vms/update-hooks.ts";
 import { apiWith } from "./guards.ts";
 
 /** Returns the arguments of `vmHooks` for a VM that no guard has a reason to stop. */

@@ -1,5 +1,5 @@
 /** Situations in which the machine of the node `a` is deleted. The guard, the loop and the lab are all tested with them. */
-import type { KubernetesObject } from "../../model/facts.ts";
+import type { KubernetesObject } from "../../src/model/facts.ts";
 
 export interface Situation {
   title: string;

@@ -3,9 +3,9 @@ import { Network } from "../../components/network.ts";
 import { PlatformAddons } from "../../components/platform-addons.ts";
 import { TalosCluster } from "../../components/talos-cluster.ts";
 import { WiredPlan } from "../../components/wiring.ts";
-import { ProxmoxApi } from "../../machines/proxmox/api.ts";
-import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
-import { deployedIn } from "../../stacks/read/deployed.ts";
+import { DeployedStack } from "../../src/operations/guards/deployed-stack.ts";
+import { deployedIn } from "../../src/program/read/deployed.ts";
+import { ProxmoxApi } from "../../src/proxmox/api.ts";
 
 function withPlan(args) {
   const wired = () => ({ args, opts: {}, created: () => {} });

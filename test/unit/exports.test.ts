@@ -3,7 +3,6 @@ import { globSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 
 const root = resolve(import.meta.dirname, "../..");
-const sources = "stacks,components,catalogue,operations,machines,model,config,cli,lab";
 
 const declaration = /^export (?:async |abstract )?\w+\*? (\w+)/gm;
 const namedImport = /\{([^{}]*)\}\s+from\s+"(\.[^"]+)"/g;
@@ -39,9 +38,12 @@ describe("exports", () => {
   });
 
   it("are all imported by another file", () => {
-    const files = globSync(["index.ts", `{${sources},setup,tools,test}/**/*.{ts,js}`], { cwd: root });
+    const files = globSync(["index.ts", "{components,src,tools,test}/**/*.{ts,js}"], {
+      cwd: root,
+      exclude: ["**/node_modules"],
+    });
     const texts = new Map(files.map((file) => [file, readFileSync(join(root, file), "utf8")]));
-    const isSource = (file: string) => file.endsWith(".ts") && sources.split(",").includes(file.split("/")[0]);
+    const isSource = (file: string) => /^(components|src)\/.*\.ts$/.test(file);
     assert.deepEqual(unusedExports(texts, isSource), []);
   });
 });

@@ -4,31 +4,41 @@ import { globSync, readFileSync } from "node:fs";
 import { dirname, join, resolve, sep } from "node:path";
 import { nodeFlags } from "../../tools/node-flags.js";
 
-/** A folder can only import from later ones. */
-const folders = ["stacks", "components", "catalogue", "operations", "machines", "model", "config", "setup"];
+/** The layers of the core. A folder can only import from its own layer and from later ones. */
+const layers = [
+  ["src/program"],
+  ["components"],
+  ["src/catalogue", "src/addons"],
+  ["src/operations"],
+  ["src/talos", "src/proxmox"],
+  ["src/util"],
+  ["src/model"],
+  ["src/config"],
+  ["src/setup"],
+];
 const root = resolve(import.meta.dirname, "../..");
 
 describe("imports", () => {
-  for (const [position, folder] of folders.entries()) {
+  for (const folder of layers.flat()) {
     it(`of ${folder} only point in one direction`, () => {
-      const allowed = folders.slice(position);
-      const wrong = globSync(`${folder}/**/*.{ts,js}`, { cwd: root }).flatMap((file) => {
-        const others = importsOf(file)
-          .map((path) => path.split(sep)[0] ?? "")
-          .filter(isTopLevel);
-        return others.filter((name) => !allowed.includes(name)).map((name) => `${file} imports from ${name}`);
-      });
+      const position = layers.findIndex((layer) => layer.includes(folder));
+      const forbidden = [...layers.slice(0, position).flat(), "src/cli", "src/lab", "tools", "test"];
+      const wrong = globSync(`${folder}/**/*.{ts,js}`, { cwd: root }).flatMap((file) =>
+        importsOf(file)
+          .filter((other) => forbidden.some((name) => other.startsWith(name + sep)))
+          .map((other) => `${file} imports ${other}`),
+      );
       assert.deepEqual(wrong, []);
     });
   }
 
-  for (const folder of ["operations", "cli"]) {
+  for (const folder of ["src/operations", "src/cli"]) {
     it(`inside ${folder} follow the order in contributing.md`, () => {
       const page = readFileSync(resolve(root, "docs/contributing.md"), "utf8");
       const rows = page.matchAll(new RegExp(`^\\| \`${folder}\` \\| (\`[^|]+) \\|`, "gm"));
       const order = [...rows].flatMap(([, names]) => names.replaceAll("`", "").split(", "));
       const files = globSync(`${folder}/*/**/*.ts`, { cwd: root });
-      const subfolderOf = (file) => file.split(sep)[1];
+      const subfolderOf = (file) => file.split(sep)[2];
       assert.deepEqual(order.toSorted(), [...new Set(files.map(subfolderOf))].sort());
       const wrong = files.flatMap((file) =>
         importsOf(file)
@@ -40,10 +50,10 @@ describe("imports", () => {
     });
   }
 
-  it("of stacks/guards are not in the folders that make the plan, which the guards examine", () => {
-    const wrong = globSync("stacks/{plan,read,charts,staging}/**/*.ts", { cwd: root }).flatMap((file) =>
+  it("of src/program/guards are not in the folders that make the plan, which the guards examine", () => {
+    const wrong = globSync("src/program/{plan,read,charts,staging}/**/*.ts", { cwd: root }).flatMap((file) =>
       importsOf(file)
-        .filter((other) => other.startsWith(join("stacks", "guards") + sep))
+        .filter((other) => other.startsWith(join("src", "program", "guards") + sep))
         .map((other) => `${file} imports ${other}`),
     );
     assert.deepEqual(wrong, []);
@@ -53,7 +63,10 @@ describe("imports", () => {
     const clients =
       /from "[./]+\/operations\/clients\/(kubectl|talosctl|cluster-tools|kubernetes-nodes)\.ts"|\bquickKubectl\b|(?<!\bcli|\bimageOf)\("kubectl",/;
     // Pulumi runs the files in `lifecycle` as programs. They cannot move, because states contain their paths.
-    const files = globSync("{stacks,components,catalogue,cli}/**/*.ts", { cwd: root, exclude: ["**/lifecycle/*"] });
+    const files = globSync("{components,src/{program,addons,catalogue,cli,features}}/**/*.ts", {
+      cwd: root,
+      exclude: ["**/lifecycle/*", "src/features/*/operations"],
+    });
     assert.deepEqual(
       files.filter((file) => clients.test(readFileSync(resolve(root, file), "utf8"))),
       [],
@@ -62,9 +75,9 @@ describe("imports", () => {
 
   it("do not load the Pulumi SDK until an engine starts, so that unchanged stacks are skipped immediately", () => {
     const code = `
-      await import("./cli/run/run.ts");
-      await import("./machines/proxmox/api.ts");
-      (await import("./catalogue/addons/index.ts")).catalogue();
+      await import("./src/cli/run/run.ts");
+      await import("./src/proxmox/api.ts");
+      (await import("./src/catalogue/index.ts")).catalogue();
       const { createRequire } = await import("node:module");
       console.log(Object.keys(createRequire(import.meta.url).cache).filter((file) => file.endsWith("@pulumi/pulumi/index.js")).length);`;
     const args = [...nodeFlags, "--input-type=module", "--eval", code];
@@ -77,8 +90,4 @@ describe("imports", () => {
 function importsOf(file: string): string[] {
   const imports = readFileSync(resolve(root, file), "utf8").matchAll(/(?:from |import[ (]\s*)"(\.\.\/[^"]+)"/g);
   return [...imports].map(([, path = ""]) => join(dirname(file), path));
-}
-
-function isTopLevel(name: string): boolean {
-  return [...folders, "cli", "lab", "tools", "test"].includes(name);
 }

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Generation, generationArguments } from "../../machines/config/talosctl-generate.ts";
+import { type Generation, generationArguments } from "../../src/talos/config/talosctl-generate.ts";
 import { processOf } from "../support/processes.ts";
 import { generateOrRepeat } from "../support/repeated-generations.ts";
 

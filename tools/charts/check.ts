@@ -4,11 +4,11 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { type Bag, type ChartFiles, isEnabled } from "../../catalogue/charts/chart-files.ts";
-import { unknownValues } from "../../catalogue/charts/known-values.ts";
-import { inRange } from "../../catalogue/charts/version-range.ts";
-import { mergeValues } from "../../catalogue/merge.ts";
-import { toolEnvironment } from "../../machines/tools/run-tool.ts";
+import { type Bag, type ChartFiles, isEnabled } from "../../src/addons/charts/chart-files.ts";
+import { unknownValues } from "../../src/addons/charts/known-values.ts";
+import { inRange } from "../../src/addons/charts/version-range.ts";
+import { mergeValues } from "../../src/addons/merge.ts";
+import { toolEnvironment } from "../../src/util/run-tool.ts";
 import type { ObjectSet } from "./api/check-objects.ts";
 import { readManifests } from "./api/manifests.ts";
 import { schemaProblems } from "./json-schema.ts";

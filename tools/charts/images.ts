@@ -1,5 +1,5 @@
 /** Finds container images in objects, and their addresses in registries. */
-import { isBag } from "../../catalogue/charts/chart-files.ts";
+import { isBag } from "../../src/addons/charts/chart-files.ts";
 
 const path = String.raw`[a-z0-9][\w./-]*`;
 const version = String.raw`(?::\w[\w.-]*(?:@sha256:[0-9a-f]{64})?|@sha256:[0-9a-f]{64})`;

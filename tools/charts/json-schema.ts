@@ -1,7 +1,7 @@
 /** Validates JSON Schemas of charts and Kubernetes objects. It doesn't evaluate CEL rules. */
 import type { ErrorObject, Options } from "ajv/dist/2019.js";
 import { Ajv2019 } from "ajv/dist/2019.js";
-import { type Bag, isBag } from "../../catalogue/charts/chart-files.ts";
+import { type Bag, isBag } from "../../src/addons/charts/chart-files.ts";
 import { formats, goPattern } from "./formats.ts";
 import { sentences } from "./schema-sentences.ts";
 

@@ -3,12 +3,12 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import type { Chart } from "../../catalogue/addon.ts";
-import { catalogue } from "../../catalogue/addons/index.ts";
-import type { Bag, ChartFiles } from "../../catalogue/charts/chart-files.ts";
-import { newestDefaults } from "../../config/defaults.ts";
-import { Unavailable } from "../../machines/tools/download.ts";
-import { images } from "../../model/defaults/images.ts";
+import type { Chart } from "../../src/addons/addon.ts";
+import type { Bag, ChartFiles } from "../../src/addons/charts/chart-files.ts";
+import { catalogue } from "../../src/catalogue/index.ts";
+import { newestDefaults } from "../../src/config/defaults.ts";
+import { images } from "../../src/model/defaults/images.ts";
+import { Unavailable } from "../../src/util/download.ts";
 import { fetchDefinitions, fetchOpenApi, readDefinitions, readOpenApi, readRelease } from "./api/api-sources.ts";
 import { checkObjects, type ObjectSet } from "./api/check-objects.ts";
 import { definitionUrls } from "./api/definition-sources.ts";
@@ -41,7 +41,7 @@ The check fails for values that a chart does not support, for unsupported Kubern
 API would reject, including unknown fields. It also checks the manifests that the Cluster API operator downloads.
 
 Options
-  --write           update the lists of the charts' top-level values in catalogue/charts/value-keys.json
+  --write           update the lists of the charts' top-level values in src/addons/charts/value-keys.json
   --from <folder>   use charts and API descriptions in a folder instead of downloading them
   --published       only check that every chart, every provider of Cluster API and every image can be downloaded
   --help            show this text
@@ -52,7 +52,7 @@ const root = resolve(import.meta.dirname, "../..");
 /** Relative to the project, and listed in `.gitignore`. */
 const cacheFolder = ".orrery/charts";
 const cache = join(root, cacheFolder);
-const valueKeysFile = join(root, "catalogue/charts/value-keys.json");
+const valueKeysFile = join(root, "src/addons/charts/value-keys.json");
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({

@@ -1,7 +1,7 @@
 /** Finds URLs that a chart builds from the address of a node, and that are invalid with an IPv6 address. */
 
-import type { Bag } from "../../catalogue/charts/chart-files.ts";
-import { leavesOf } from "../../config/leaf-values.ts";
+import type { Bag } from "../../src/addons/charts/chart-files.ts";
+import { leavesOf } from "../../src/config/leaf-values.ts";
 
 /** Spegel adds the brackets to its first target. Source: github.com/spegel-org/spegel, v0.7.4: main.go. */
 export function nodeUrlProblems(objects: readonly Bag[]): string[] {

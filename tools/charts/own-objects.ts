@@ -1,8 +1,8 @@
 /** Objects that the project creates itself: from catalogue entries, deliveries and downstream clusters. */
-import type { Delivery } from "../../catalogue/addon.ts";
-import type { Bag } from "../../catalogue/charts/chart-files.ts";
-import { repositoryPart } from "../../stacks/plan/git-repository.ts";
-import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import type { Delivery } from "../../src/addons/addon.ts";
+import type { Bag } from "../../src/addons/charts/chart-files.ts";
+import { repositoryPart } from "../../src/features/gitops/plan/git-repository.ts";
+import type { ClusterPlan } from "../../src/program/plan/plan.ts";
 import type { ObjectSet } from "./api/check-objects.ts";
 import { readManifests } from "./api/manifests.ts";
 import { type Case, planOf } from "./planned.ts";

@@ -1,13 +1,13 @@
 /** Plans the catalogue check: each chart with all values that clusters set. */
 
-import type { Addon, AddonPlan, Chart, Delivery, PodSecurity, Values, Workload } from "../../catalogue/addon.ts";
-import { catalogue } from "../../catalogue/addons/index.ts";
-import { isIpv6First } from "../../catalogue/addons/spegel.ts";
-import { valueKeysOf } from "../../catalogue/charts/value-keys.ts";
-import { planAddons } from "../../catalogue/plan/addon-plan.ts";
-import { autoscalerChart } from "../../components/downstream-clusters/autoscaler.ts";
-import type { Release } from "../../config/index.ts";
-import type { ClusterPlan } from "../../stacks/plan/plan.ts";
+import type { Addon, AddonPlan, Chart, Delivery, PodSecurity, Values, Workload } from "../../src/addons/addon.ts";
+import { valueKeysOf } from "../../src/addons/charts/value-keys.ts";
+import { planAddons } from "../../src/addons/plan/addon-plan.ts";
+import { catalogue } from "../../src/catalogue/index.ts";
+import { isIpv6First } from "../../src/catalogue/spegel.ts";
+import type { Release } from "../../src/config/index.ts";
+import { autoscalerChart } from "../../src/features/downstream/resources/autoscaler.ts";
+import type { ClusterPlan } from "../../src/program/plan/plan.ts";
 import { firstsOf, type NamedCluster } from "./sample-clusters.ts";
 import { variations } from "./variations.ts";
 

@@ -2,8 +2,8 @@
  * Compares the workloads of a chart with the data in its catalogue entry: names, pod security level and disruption
  * budgets. Source: https://kubernetes.io/docs/concepts/security/pod-security-standards/: rules of each level.
  */
-import type { PodSecurity, Workload } from "../../catalogue/addon.ts";
-import type { Bag } from "../../catalogue/charts/chart-files.ts";
+import type { PodSecurity, Workload } from "../../src/addons/addon.ts";
+import type { Bag } from "../../src/addons/charts/chart-files.ts";
 
 /** Data of a catalogue entry about the pods of its chart. */
 export interface PodFacts {

@@ -5,8 +5,8 @@
  * component_customizer.go, internal/patch.
  */
 
-import { type Bag, isBag } from "../../catalogue/charts/chart-files.ts";
-import { valueAt } from "../../config/schema-tree.ts";
+import { type Bag, isBag } from "../../src/addons/charts/chart-files.ts";
+import { valueAt } from "../../src/config/schema-tree.ts";
 import type { ObjectSet } from "./api/check-objects.ts";
 import { providerManifests } from "./api/definition-sources.ts";
 import type { PlannedChart } from "./planned.ts";

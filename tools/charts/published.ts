@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isBag } from "../../catalogue/charts/chart-files.ts";
-import { download, Unavailable } from "../../machines/tools/download.ts";
-import { getManifest } from "../../machines/tools/registry.ts";
+import { isBag } from "../../src/addons/charts/chart-files.ts";
+import { download, Unavailable } from "../../src/util/download.ts";
+import { getManifest } from "../../src/util/registry.ts";
 import { providerManifests } from "./api/definition-sources.ts";
 import { readManifests } from "./api/manifests.ts";
 import { render } from "./check.ts";

@@ -1,10 +1,10 @@
 /** Clusters for the catalogue check: those of the stack files, and variations with other nodes. */
 import { join } from "node:path";
-import { type Defaults, nextDefaults } from "../../config/defaults.ts";
-import type { DownstreamConfig } from "../../config/downstream.ts";
-import { type ClusterConfig, clusterSchema } from "../../config/index.ts";
-import { readStackFiles, type StackFiles } from "../../config/load.ts";
-import { type ClusterPlan, planCluster } from "../../stacks/plan/plan.ts";
+import { type Defaults, nextDefaults } from "../../src/config/defaults.ts";
+import type { DownstreamConfig } from "../../src/config/downstream.ts";
+import { type ClusterConfig, clusterSchema } from "../../src/config/index.ts";
+import { readStackFiles, type StackFiles } from "../../src/config/load.ts";
+import { type ClusterPlan, planCluster } from "../../src/program/plan/plan.ts";
 
 /** A cluster with a title for messages. */
 export interface NamedCluster {

@@ -1,8 +1,8 @@
 /** Converts schema errors to sentences. */
 import type { ErrorObject } from "ajv";
-import { isBag } from "../../catalogue/charts/chart-files.ts";
-import { pathOf } from "../../config/problems.ts";
-import { suggestion } from "../../config/suggest.ts";
+import { isBag } from "../../src/addons/charts/chart-files.ts";
+import { pathOf } from "../../src/config/problems.ts";
+import { suggestion } from "../../src/config/suggest.ts";
 
 /** Returns sentences with paths, without duplicates, in the order of the errors. */
 export function sentences(errors: readonly ErrorObject[], value: unknown): string[] {

@@ -8,11 +8,11 @@
  */
 import { existsSync, readdirSync, renameSync } from "node:fs";
 import { basename, join } from "node:path";
-import { type Chart, chartsFolder } from "../../catalogue/charts/archive.ts";
-import { type ChartFiles, readChart } from "../../catalogue/charts/chart-files.ts";
-import { ChartStore } from "../../catalogue/charts/chart-store.ts";
-import { withUnpacked } from "../../catalogue/charts/unpack.ts";
-import { Unavailable } from "../../machines/tools/download.ts";
+import { type Chart, chartsFolder } from "../../src/addons/charts/archive.ts";
+import { type ChartFiles, readChart } from "../../src/addons/charts/chart-files.ts";
+import { ChartStore } from "../../src/addons/charts/chart-store.ts";
+import { withUnpacked } from "../../src/addons/charts/unpack.ts";
+import { Unavailable } from "../../src/util/download.ts";
 
 /**
  * Finds charts below a folder, unpacked or as archives. The folder name `<chart>-<version>` takes precedence over the

@@ -5,11 +5,11 @@
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { compareVersions } from "../../config/compatibility.ts";
-import { newestDefaults, nextDefaults } from "../../config/defaults.ts";
-import { type DefaultChange, defaultChanges } from "../../model/defaults/changes.ts";
-import { releasedVersions } from "../../model/defaults/defaults.ts";
-import { messageOf } from "../../model/message.ts";
+import { compareVersions } from "../../src/config/compatibility.ts";
+import { newestDefaults, nextDefaults } from "../../src/config/defaults.ts";
+import { type DefaultChange, defaultChanges } from "../../src/model/defaults/changes.ts";
+import { releasedVersions } from "../../src/model/defaults/defaults.ts";
+import { messageOf } from "../../src/model/message.ts";
 import { type ReleasedFile, sourceVersions, withNewNames } from "./released-file.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -35,12 +35,15 @@ function main([name, ...others]: string[]): void {
   const hasChanges = Object.values<DefaultChange>(defaultChanges).some(({ since }) => since === nextDefaults);
   if (name && !hasChanges && isDeepStrictEqual(file[newestDefaults], source))
     throw new Error(`nothing has changed since the defaults ${newestDefaults}, so this release needs no new ones`);
-  edit("model/defaults/released.json", () => `${JSON.stringify(name ? { ...file, [name]: source } : file, null, 2)}\n`);
+  edit(
+    "src/model/defaults/released.json",
+    () => `${JSON.stringify(name ? { ...file, [name]: source } : file, null, 2)}\n`,
+  );
   if (!name) return;
-  replace("config/defaults.ts", `"${newestDefaults}"]`, `"${newestDefaults}", "${name}"]`);
-  replace("model/defaults/changes.ts", `since: "${nextDefaults}"`, `since: "${name}"`);
-  replace("catalogue/addons/**/*.ts", `preventedSince: "${nextDefaults}"`, `preventedSince: "${name}"`);
-  replace("test/unit/catalogue/addons/golden/*.yaml", ` with ${nextDefaults}:`, ` with ${name}:`);
+  replace("src/config/defaults.ts", `"${newestDefaults}"]`, `"${newestDefaults}", "${name}"]`);
+  replace("src/model/defaults/changes.ts", `since: "${nextDefaults}"`, `since: "${name}"`);
+  replace("src/catalogue/**/*.ts", `preventedSince: "${nextDefaults}"`, `preventedSince: "${name}"`);
+  replace("test/unit/catalogue/golden/*.yaml", ` with ${nextDefaults}:`, ` with ${name}:`);
   replace("{examples/*/Pulumi.shared.yaml,docs/*.md}", `  defaults: ${newestDefaults}\n`, `  defaults: ${name}\n`);
 }
 

@@ -1,15 +1,15 @@
-/** Computes `model/defaults/released.json` from the source code. Pure functions. */
+/** Computes `src/model/defaults/released.json` from the source code. Pure functions. */
 
-import type { Versioned } from "../../catalogue/addon.ts";
-import { gatewayApiRule } from "../../catalogue/addons/gateway-api/version.ts";
-import { catalogue } from "../../catalogue/addons/index.ts";
-import { releaseKeys } from "../../catalogue/versions/named-version.ts";
-import { providerEntry, providers } from "../../catalogue/versions/providers.ts";
-import { autoscalerChart, autoscalerTags } from "../../components/downstream-clusters/autoscaler.ts";
-import { imageNames, nextDefaults } from "../../config/defaults.ts";
-import type { ReleasedVersions } from "../../model/defaults/defaults.ts";
-import { imageParts } from "../../model/defaults/images.ts";
-import type { VersionRule } from "../../model/defaults/version-rule.ts";
+import type { Versioned } from "../../src/addons/addon.ts";
+import { releaseKeys } from "../../src/addons/versions/named-version.ts";
+import { providerEntry, providers } from "../../src/addons/versions/providers.ts";
+import { gatewayApiRule } from "../../src/catalogue/gateway-api/version.ts";
+import { catalogue } from "../../src/catalogue/index.ts";
+import { imageNames, nextDefaults } from "../../src/config/defaults.ts";
+import { autoscalerChart, autoscalerTags } from "../../src/features/downstream/resources/autoscaler.ts";
+import type { ReleasedVersions } from "../../src/model/defaults/defaults.ts";
+import { imageParts } from "../../src/model/defaults/images.ts";
+import type { VersionRule } from "../../src/model/defaults/version-rule.ts";
 
 export type ReleasedFile = Readonly<Record<string, ReleasedVersions>>;
 

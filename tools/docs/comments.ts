@@ -5,7 +5,7 @@
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
-import { builtInFiles } from "../../catalogue/addons/index.ts";
+import { builtInFiles } from "../../src/catalogue/index.ts";
 
 /** Comments in the source of a schema, and the sources of its child schemas. */
 export interface Commented {
@@ -68,7 +68,7 @@ let loaded: ts.Program | undefined;
 
 function program(): ts.Program {
   loaded ??= ts.createProgram(
-    [...globSync(join(import.meta.dirname, "../../config/*.ts")), ...builtInFiles().values()],
+    [...globSync(join(import.meta.dirname, "../../src/config/*.ts")), ...builtInFiles().values()],
     {
       module: ts.ModuleKind.NodeNext,
       lib: ["lib.es2025.d.ts"],

@@ -1,4 +1,4 @@
-import { type Action, type Cell, type Column, columns, rowsOf, table } from "../../operations/conditions/table.ts";
+import { type Action, type Cell, type Column, columns, rowsOf, table } from "../../src/operations/conditions/table.ts";
 import { markdownTable } from "./markdown.ts";
 
 const conditions: Record<Column, [name: string, meaning: string, wayOut: string]> = {

@@ -1,4 +1,4 @@
-import type { GuardName } from "../../model/guards.ts";
+import type { GuardName } from "../../src/model/guards.ts";
 
 const keepData = "revert the edit, or list it in `allowDataLoss`";
 const findState = "log in to the backend that has the state, or run `import`";

@@ -17,7 +17,7 @@ const entry = /^ {2}"?([\w-]+)"?:(.*\n(?: {3}.*\n)*)/gm;
  * whose functions it calls. Otherwise, they are the files that publish its verdict.
  */
 export function guardSources(): Map<string, string[]> {
-  const files = globSync("{stacks,components,catalogue,operations,cli}/**/*.ts", { cwd: root });
+  const files = globSync("{components,src/{program,addons,catalogue,operations,cli,features}}/**/*.ts", { cwd: root });
   const found = files.flatMap((path) => {
     const file = path.replaceAll(sep, "/");
     const text = readFileSync(resolve(root, file), "utf8");
@@ -51,7 +51,9 @@ function guardFilesIn(code: string, file: string, text: string): string[] {
   return [...text.matchAll(/^import \{([^}]+)\} from "(\.[^"]+)"/gm)].flatMap(([, names = "", path = ""]) => {
     const source = posix.join(posix.dirname(file), path);
     const isUsed = wordsIn(names.replace(/\btype \w+/g, "")).some((name) => used.has(name));
-    return isUsed && /^stacks\/(plan\/)?guards\//.test(source) && !source.endsWith("/settings-verdict.ts")
+    return isUsed &&
+      /^src\/(program(\/plan)?|features\/\w+)\/guards\//.test(source) &&
+      !source.endsWith("/settings-verdict.ts")
       ? source
       : [];
   });

@@ -1,5 +1,5 @@
-import { type GuardEntry, type GuardName, guardGroups, pushNeedsAnswer } from "../../model/guards.ts";
-import { riskKinds } from "../../stacks/plan/guards/risk-keys.ts";
+import { type GuardEntry, type GuardName, guardGroups, pushNeedsAnswer } from "../../src/model/guards.ts";
+import { riskKinds } from "../../src/program/plan/guards/risk-keys.ts";
 import { conditionsSections } from "./conditions-sections.ts";
 import { remedies } from "./guard-remedies.ts";
 import { guardSources } from "./guard-sources.ts";

@@ -1,7 +1,7 @@
 /** Writes the generated pages, the JSON schema of stack files and the types of their settings: `npm run docs`. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { catalogue } from "../../catalogue/addons/index.ts";
+import { catalogue } from "../../src/catalogue/index.ts";
 import { addonsPage } from "./addons-page.ts";
 import { alertsPage } from "./alerts-page.ts";
 import { apiPage } from "./api-page.ts";

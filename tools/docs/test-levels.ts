@@ -1,4 +1,4 @@
-import type { Addon } from "../../catalogue/addon.ts";
+import type { Addon } from "../../src/addons/addon.ts";
 
 interface TestLevel {
   label: string;

@@ -1,4 +1,4 @@
-import { patchTimings, settingTimings, type TimedSetting, type Timing, timings } from "../../config/timings.ts";
+import { patchTimings, settingTimings, type TimedSetting, type Timing, timings } from "../../src/config/timings.ts";
 
 /** Returns the section of `docs/configuration.md` that says when a change takes effect. */
 export function timingsSection(): string {

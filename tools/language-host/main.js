@@ -4,16 +4,16 @@
  * user's Node.js.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/plugin/langruntime_plugin.go and plugin.go.
  */
-import "../../setup/compile-cache.js";
+import "../../src/setup/compile-cache.js";
 import { promisify } from "node:util";
 // biome-ignore lint/correctness/noUnresolvedImports: a CommonJS module
 import grpc from "@grpc/grpc-js";
-import { LanguageRuntimeService, messages, PluginInfo } from "../../operations/sdk-patches/language-protocol.js";
-import { exemptLoopback } from "../../setup/network/loopback.js";
+import { LanguageRuntimeService, messages, PluginInfo } from "../../src/operations/sdk-patches/language-protocol.js";
+import { exemptLoopback } from "../../src/setup/network/loopback.js";
 import { runProgram } from "./run-program.js";
 
 /** @import { sendUnaryData, ServerUnaryCall, ServerWritableStream } from "@grpc/grpc-js" */
-/** @import { RunRequest, RunResponse } from "../../operations/sdk-patches/language-protocol.js" */
+/** @import { RunRequest, RunResponse } from "../../src/operations/sdk-patches/language-protocol.js" */
 
 // For programs that do not load `orrery/compile-cache`.
 exemptLoopback();

@@ -6,10 +6,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createRequire } from "node:module";
 import path from "node:path";
-import { runner } from "../../operations/sdk-patches/language-protocol.js";
+import { runner } from "../../src/operations/sdk-patches/language-protocol.js";
 import { runtimeOptions, runtimeProblems } from "./runtime-options.js";
 
-/** @import { ProgramInfo, RunRequest } from "../../operations/sdk-patches/language-protocol.js" */
+/** @import { ProgramInfo, RunRequest } from "../../src/operations/sdk-patches/language-protocol.js" */
 
 /** Exit code of a program that has already sent its error to the engine. */
 const errorWasReported = 32;

@@ -51,7 +51,7 @@ function unquote(text) {
 }
 
 /**
- * The user's Node.js may be too old for `config/positions.ts`. The parser is loaded on demand, because every run starts this host.
+ * The user's Node.js may be too old for `src/config/positions.ts`. The parser is loaded on demand, because every run starts this host.
  * @param {string} key
  * @param {string} folder
  */

@@ -7,8 +7,8 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { build } from "esbuild";
 import ts from "typescript";
-import { bundleName } from "../../setup/bundle.js";
-import { projectFolder } from "../../setup/places.js";
+import { bundleName } from "../../src/setup/bundle.js";
+import { projectFolder } from "../../src/setup/places.js";
 import { readSource } from "./sources.js";
 
 /** @import { Plugin } from "esbuild" */
@@ -64,7 +64,7 @@ function entryText(modules, libraries) {
     ...modules.map((name) => row(name, "./")),
     ...libraries.map((name) => row(name, "library:")),
     "exports.modules = modules;",
-    'process.on("uncaughtExceptionMonitor", require("./machines/tools/source-positions.ts").withSourcePositions);',
+    'process.on("uncaughtExceptionMonitor", require("./src/util/source-positions.ts").withSourcePositions);',
   ].join("\n");
 }
 

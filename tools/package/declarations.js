@@ -1,6 +1,6 @@
 import path from "node:path";
 import ts from "typescript";
-import { projectFolder } from "../../setup/places.js";
+import { projectFolder } from "../../src/setup/places.js";
 import { publicModules, readSource } from "./sources.js";
 
 /**

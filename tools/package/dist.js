@@ -1,6 +1,6 @@
 import { cpSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { projectFolder } from "../../setup/places.js";
+import { projectFolder } from "../../src/setup/places.js";
 import { writeBundle } from "./bundle.js";
 import { licenseText } from "./licenses.js";
 import { writeScripts } from "./scripts.js";

@@ -2,8 +2,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { build, transform } from "esbuild";
-import { bundleName } from "../../setup/bundle.js";
-import { projectFolder } from "../../setup/places.js";
+import { bundleName } from "../../src/setup/bundle.js";
+import { projectFolder } from "../../src/setup/places.js";
 import { publicModules, readSource } from "./sources.js";
 
 /** An import of a TypeScript module, but not that of a type in a comment. */
@@ -26,7 +26,7 @@ export async function writeScripts(dist, scripts) {
     if (!entryPoint || !imported.has(entryPoint)) continue;
     const root = path.posix.relative(path.posix.dirname(entryPoint), ".");
     // The cache only applies to files that are loaded later.
-    const cache = `import "${root}/setup/compile-cache.js";\n`;
+    const cache = `import "${root}/src/setup/compile-cache.js";\n`;
     write(dist, entryPoint, cache + reexports(`${root}/${bundleName}`, entryPoint, exports));
   }
 }

@@ -1,13 +1,14 @@
 /** Sorts the files of the repository by what the package does with them. All paths are relative to the repository. */
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import path from "node:path";
-import { projectFolder } from "../../setup/places.js";
+import { projectFolder } from "../../src/setup/places.js";
 
 /** The sources of `exports` in `package.json`. */
-export const publicModules = ["stacks/public.ts", "catalogue/public.ts", "cli/automation/public.ts"];
+export const publicModules = ["src/program/public.ts", "src/addons/public.ts", "src/cli/automation/public.ts"];
 
 /** TypeScript files that Node.js or Pulumi start by their path. Only these can use `await` outside of a function. */
-const isProgram = /^(cli\/(main|save-recovery-file)|stacks\/default-entry|components\/[^/]+\/lifecycle\/[^/]+)\.ts$/;
+const isProgram =
+  /^(src\/(cli\/main|program\/default-entry|features\/backups\/cli\/save-recovery-file)|components\/[^/]+\/lifecycle\/[^/]+)\.ts$/;
 
 /** @param {string} name */
 export function readSource(name) {

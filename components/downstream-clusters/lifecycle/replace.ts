@@ -3,11 +3,11 @@
  * cluster contains this path: do not move the file, because that would change the resource.
  */
 
-import { messageOf } from "../../../model/message.ts";
-import { withKubectl } from "../../../operations/clients/kubectl.ts";
-import { replaceMachines } from "../../../operations/downstream/replace-machines.ts";
-import type { ReplaceRequest } from "../../../operations/downstream/replace-request.ts";
-import { endWithParent } from "../../../operations/hooks/end-with-parent.ts";
+import { replaceMachines } from "../../../src/features/downstream/operations/replace-machines.ts";
+import type { ReplaceRequest } from "../../../src/features/downstream/operations/replace-request.ts";
+import { messageOf } from "../../../src/model/message.ts";
+import { withKubectl } from "../../../src/operations/clients/kubectl.ts";
+import { endWithParent } from "../../../src/operations/hooks/end-with-parent.ts";
 
 // Secrets are in the environment, because other users can read the arguments of a process.
 const request = JSON.parse(process.env.ORRERY_REPLACE ?? "{}") as ReplaceRequest;

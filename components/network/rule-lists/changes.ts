@@ -2,12 +2,12 @@
  * Plans changes of the rules of a security group or a VM through the REST API. Only Orrery's own rules change.
  * Source: github.com/proxmox/pve-firewall, src/PVE/API2/Firewall: Groups.pm and Rules.pm.
  */
-import { upWithRefresh } from "../../../config/command-name.ts";
-import { findGroupUsers } from "../../../machines/proxmox/firewall/group-users.ts";
-import { groupsPath, guestRulesPath, RuleRequests } from "../../../machines/proxmox/firewall/rule-requests.ts";
-import { describeRule, type Rule, without } from "../../../machines/proxmox/firewall/rules.ts";
-import { enableVmFirewall } from "../../../machines/proxmox/firewall/vm-filter.ts";
-import type { Client } from "../../../machines/proxmox/group-access.ts";
+import { upWithRefresh } from "../../../src/config/command-name.ts";
+import { findGroupUsers } from "../../../src/proxmox/firewall/group-users.ts";
+import { groupsPath, guestRulesPath, RuleRequests } from "../../../src/proxmox/firewall/rule-requests.ts";
+import { describeRule, type Rule, without } from "../../../src/proxmox/firewall/rules.ts";
+import { enableVmFirewall } from "../../../src/proxmox/firewall/vm-filter.ts";
+import type { Client } from "../../../src/proxmox/group-access.ts";
 import type { Change, ChangePlan } from "../api-resources.ts";
 import { foreignGroupText } from "../firewall.ts";
 import { type FoundList, foreignRules, isForeignGroup, type KnownList, ownRules, ruleChanges } from "./ownership.ts";

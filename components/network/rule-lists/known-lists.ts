@@ -1,9 +1,10 @@
 /** Collects what the plan and the state say about the rules of a cluster's security groups and VMs. */
-import { distinct, providerRules, type Rule } from "../../../machines/proxmox/firewall/rules.ts";
-import { nodeRule } from "../../../machines/proxmox/firewall/vm-filter.ts";
-import { type Client, clientOf } from "../../../machines/proxmox/group-access.ts";
-import { settingsIn } from "../../../model/api-settings.ts";
-import { types } from "../../../model/resource-types.ts";
+
+import { settingsIn } from "../../../src/model/api-settings.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { distinct, providerRules, type Rule } from "../../../src/proxmox/firewall/rules.ts";
+import { nodeRule } from "../../../src/proxmox/firewall/vm-filter.ts";
+import { type Client, clientOf } from "../../../src/proxmox/group-access.ts";
 import { type ApiContext, outputsOf } from "../api-resources.ts";
 import { groupResourceName, type SecurityGroup } from "../firewall.ts";
 import type { RuleList } from "./changes.ts";

@@ -1,5 +1,5 @@
 /** Decides which rules of a list are Orrery's, and who can change them without touching the others. Pure functions. */
-import { distinct, type FoundRule, hasRule, type Rule, without } from "../../../machines/proxmox/firewall/rules.ts";
+import { distinct, type FoundRule, hasRule, type Rule, without } from "../../../src/proxmox/firewall/rules.ts";
 import { hasOwnKind, isFormerRule } from "../firewall.ts";
 
 /** The rules that the last run has written into a list. They are outputs of a component, which a refresh does not change. */

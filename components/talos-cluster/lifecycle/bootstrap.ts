@@ -3,11 +3,11 @@
  * cluster contains this path: do not move the file, because that would change the resource.
  */
 
-import { messageOf } from "../../../model/message.ts";
-import { encodeProgress } from "../../../model/reports.ts";
-import { endWithParent } from "../../../operations/hooks/end-with-parent.ts";
-import { bootstrap } from "../../../operations/nodes/bootstrap.ts";
-import type { BootstrapRequest } from "../../../operations/nodes/bootstrap-request.ts";
+import { messageOf } from "../../../src/model/message.ts";
+import { encodeProgress } from "../../../src/model/reports.ts";
+import { endWithParent } from "../../../src/operations/hooks/end-with-parent.ts";
+import { bootstrap } from "../../../src/operations/nodes/bootstrap.ts";
+import type { BootstrapRequest } from "../../../src/operations/nodes/bootstrap-request.ts";
 
 // Secrets are in the environment, because other users can read the arguments of a process.
 const request = JSON.parse(process.env.ORRERY_BOOTSTRAP ?? "{}") as BootstrapRequest;

@@ -1,12 +1,12 @@
 /** `orrery backup` and `orrery restore` in random days. */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { backUp, openSnapshot, restore } from "../../../cli/backup/commands.ts";
-import { withStoredCluster } from "../../../cli/context/with-cluster.ts";
-import type { WorldState } from "../../../lab/world/state.ts";
-import { withPrivateFolder } from "../../../machines/tools/private-folder.ts";
-import { messageOf } from "../../../model/message.ts";
-import { hasPublicPassword } from "../../../operations/backup/snapshot-file.ts";
+import { withStoredCluster } from "../../../src/cli/context/with-cluster.ts";
+import { backUp, openSnapshot, restore } from "../../../src/features/backups/cli/commands.ts";
+import type { WorldState } from "../../../src/lab/world/state.ts";
+import { messageOf } from "../../../src/model/message.ts";
+import { hasPublicPassword } from "../../../src/operations/snapshots/snapshot-file.ts";
+import { withPrivateFolder } from "../../../src/util/private-folder.ts";
 import { type Mishaps, neverStopped, silent, type TestSite } from "../support/site.ts";
 import { boundClaims } from "./invariants.ts";
 

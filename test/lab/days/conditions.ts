@@ -1,9 +1,9 @@
 /** The commands that enter and end conditions in random days, and the advice of their refusals. */
-import { findDrift } from "../../../cli/drift/find-drift.ts";
-import { abandonMaintenance } from "../../../cli/hosts/abandon-maintenance.ts";
-import { maintainHost, resumeHost } from "../../../cli/hosts/maintenance.ts";
-import { powerOn, shutDown } from "../../../cli/hosts/power.ts";
-import { updateHosts } from "../../../cli/hosts/update-hosts.ts";
+import { findDrift } from "../../../src/cli/drift/find-drift.ts";
+import { abandonMaintenance } from "../../../src/features/hosts/cli/abandon-maintenance.ts";
+import { maintainHost, resumeHost } from "../../../src/features/hosts/cli/maintenance.ts";
+import { powerOn, shutDown } from "../../../src/features/hosts/cli/power.ts";
+import { updateHosts } from "../../../src/features/hosts/cli/update-hosts.ts";
 import { type Mishaps, neverStopped, silent, type TestSite } from "../support/site.ts";
 import type { Command } from "./steps.ts";
 

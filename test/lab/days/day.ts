@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
-import type { WorldState } from "../../../lab/world/state.ts";
-import { stopsRun } from "../../../model/verdict.ts";
+import type { WorldState } from "../../../src/lab/world/state.ts";
+import { stopsRun } from "../../../src/model/verdict.ts";
 import { byHand } from "../support/by-hand.ts";
 import { differencesFromNew, unnamed } from "../support/new-nodes.ts";
 import { hasLostEtcd, type Snapshot, snapshotProblems } from "./backups.ts";

@@ -5,10 +5,10 @@
 import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as fc from "fast-check";
-import { ConfigError } from "../../../config/problems.ts";
-import { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { parseClusterKey } from "../../../lab/kubernetes/cluster-keys.ts";
-import type { WorldState } from "../../../lab/world/state.ts";
+import { ConfigError } from "../../../src/config/problems.ts";
+import { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { parseClusterKey } from "../../../src/lab/kubernetes/cluster-keys.ts";
+import type { WorldState } from "../../../src/lab/world/state.ts";
 import { realCopies } from "../support/by-hand.ts";
 import { startVms, stopVms, withLab } from "../support/outside-pulumi.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";

@@ -1,9 +1,9 @@
 /** Judges a run with Pulumi's flags. It must do exactly what Pulumi's table shows, or be refused before its first change. */
-import type { DeploymentResource } from "../../../cli/state/format.ts";
-import type { WorldRecord } from "../../../lab/world/state.ts";
-import { isOfFamily, types } from "../../../model/resource-types.ts";
-import { matchesAny } from "../../../model/selection.ts";
-import { chainOf, fullTypeOf, isRepairStep, isUpgradeStep, nameOf, resourceOf } from "../../../model/urn.ts";
+import type { DeploymentResource } from "../../../src/cli/state/format.ts";
+import type { WorldRecord } from "../../../src/lab/world/state.ts";
+import { isOfFamily, types } from "../../../src/model/resource-types.ts";
+import { matchesAny } from "../../../src/model/selection.ts";
+import { chainOf, fullTypeOf, isRepairStep, isUpgradeStep, nameOf, resourceOf } from "../../../src/model/urn.ts";
 
 export interface Change {
   op: "create" | "update" | "replace" | "delete";

@@ -1,8 +1,8 @@
 /** Generates and plays runs with Pulumi's flags. flag-checks.ts judges them. */
 import type { automation } from "@pulumi/pulumi";
 import * as fc from "fast-check";
-import type { DeploymentResource } from "../../../cli/state/format.ts";
-import { strictVariable } from "../../../model/preview-variables.ts";
+import type { DeploymentResource } from "../../../src/cli/state/format.ts";
+import { strictVariable } from "../../../src/model/preview-variables.ts";
 import { type Operation, withPulumi } from "../support/automation.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
 import type { TestSite } from "../support/site.ts";

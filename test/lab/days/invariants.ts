@@ -1,7 +1,7 @@
 /** Invariants that must always hold, regardless of what users do. */
 
-import { minorNumber } from "../../../config/compatibility.ts";
-import type { WorldRecord, WorldState } from "../../../lab/world/state.ts";
+import { minorNumber } from "../../../src/config/compatibility.ts";
+import type { WorldRecord, WorldState } from "../../../src/lab/world/state.ts";
 import { harmToOthers } from "./others.ts";
 
 /** State of the lab before and after a command. */

@@ -1,7 +1,7 @@
 /** Events in the middle of a step: outages, and a second command. */
-import { outage } from "../../../lab/talos/outages.ts";
-import type { FaultRule } from "../../../lab/world/faults.ts";
-import type { WorldState } from "../../../lab/world/state.ts";
+import { outage } from "../../../src/lab/talos/outages.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
+import type { WorldState } from "../../../src/lab/world/state.ts";
 import { rebootMeanwhile } from "../support/second-command.ts";
 import type { TestSite } from "../support/site.ts";
 

@@ -1,9 +1,9 @@
 /** What users and other tools do to a cluster between two commands, and what Orrery must keep of it. */
 import { isDeepStrictEqual } from "node:util";
-import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { readRecord, recordType } from "../../../lab/kubernetes/helm-record.ts";
-import type { Machine } from "../../../lab/talos/state.ts";
-import type { WorldState } from "../../../lab/world/state.ts";
+import type { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { readRecord, recordType } from "../../../src/lab/kubernetes/helm-record.ts";
+import type { Machine } from "../../../src/lab/talos/state.ts";
+import type { WorldState } from "../../../src/lab/world/state.ts";
 import { type Hands, realCopies } from "../support/by-hand.ts";
 import { installByHand, unplannedAddon } from "../support/other-tools.ts";
 

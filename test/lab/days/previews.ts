@@ -1,7 +1,7 @@
-import type { StackOutcome } from "../../../cli/summary/outcome.ts";
-import type { WorldState } from "../../../lab/world/state.ts";
-import type { EffectKind } from "../../../model/effects.ts";
-import { stopsRun } from "../../../model/verdict.ts";
+import type { StackOutcome } from "../../../src/cli/summary/outcome.ts";
+import type { WorldState } from "../../../src/lab/world/state.ts";
+import type { EffectKind } from "../../../src/model/effects.ts";
+import { stopsRun } from "../../../src/model/verdict.ts";
 import { boundClaims } from "./invariants.ts";
 
 /** @param isComplete whether `up` has succeeded, so that it must also have done all that was announced */

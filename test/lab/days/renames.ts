@@ -6,7 +6,7 @@ import { ConfigMap } from "@pulumi/kubernetes/core/v1/configMap.js";
 import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
 import { Secret } from "@pulumi/kubernetes/core/v1/secret.js";
 import * as fc from "fast-check";
-import { Cluster } from "../../../stacks/public.ts";
+import { Cluster } from "../../../src/program/public.ts";
 import { byHand } from "../support/by-hand.ts";
 import { ProgramSite } from "../support/program-site.ts";
 import type { Day } from "./day.ts";

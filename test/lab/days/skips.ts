@@ -3,8 +3,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { parse, stringify } from "yaml";
-import type { Display } from "../../../cli/progress/display.ts";
-import { stackEncrypter } from "../../../lab/vault/transit.ts";
+import type { Display } from "../../../src/cli/progress/display.ts";
+import { stackEncrypter } from "../../../src/lab/vault/transit.ts";
 import { silent, type TestSite } from "../support/site.ts";
 import type { DaysCluster } from "./cluster.ts";
 

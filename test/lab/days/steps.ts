@@ -1,8 +1,8 @@
 /** Steps of random days: edits, commands, and faults. */
 
 import * as fc from "fast-check";
-import type { FaultRule } from "../../../lab/world/faults.ts";
-import type { Column } from "../../../operations/conditions/table.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
+import type { Column } from "../../../src/operations/conditions/table.ts";
 import { argsOf, type Flagged, flagged, wholeDestroys } from "./flags.ts";
 import { type Meanwhile, moments, textOfEvent } from "./meanwhile.ts";
 import { type Deed, deeds } from "./others.ts";

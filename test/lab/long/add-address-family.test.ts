@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../../../machines/tools/run-tool.ts";
-import { caseFolder } from "../../unit/stacks/plan/cases.ts";
+import { run } from "../../../src/util/run-tool.ts";
+import { caseFolder } from "../../unit/program/plan/cases.ts";
 import { silent, TestSite } from "../support/site.ts";
 
 describe("IPv6 for a running cluster in the lab", () => {

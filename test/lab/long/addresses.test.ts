@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { Talosctl } from "../../../operations/clients/talosctl.ts";
+import { Talosctl } from "../../../src/operations/clients/talosctl.ts";
 import { runCommand } from "../support/command-line.ts";
 import { assumedDefaults, importOf } from "../support/import.ts";
 import { changed, fewestApiServers, fewestMembers, rebootOrder } from "../support/judge.ts";

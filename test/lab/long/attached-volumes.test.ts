@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { callInFolder } from "../../../lab/tools/folder.ts";
-import type { FaultRule } from "../../../lab/world/faults.ts";
-import type { WorldRecord } from "../../../lab/world/state.ts";
+import { callInFolder } from "../../../src/lab/tools/folder.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
+import type { WorldRecord } from "../../../src/lab/world/state.ts";
 import { withPulumi } from "../support/automation.ts";
 import { changed } from "../support/judge.ts";
 import { TestSite } from "../support/site.ts";

@@ -5,8 +5,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync,
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { backendFolder } from "../../../cli/backend/cli.ts";
-import { isStale } from "../../../cli/state-repair/locks.ts";
+import { backendFolder } from "../../../src/cli/backend/cli.ts";
+import { isStale } from "../../../src/cli/state-repair/locks.ts";
 import { withPlainStack } from "../support/plain-stack.ts";
 import { silent, TestSite } from "../support/site.ts";
 import { checkOutput } from "../support/unexpected-output.ts";
@@ -73,7 +73,7 @@ describe("a backend, through the Pulumi CLI", () => {
       PULUMI_ACCESS_TOKEN: "",
       ORRERY_TOOLS: join(site.folder, "no-tools"),
     };
-    const args = ["tools/run.js", "cli/main.ts", "import", "luna", "--folder", site.folder];
+    const args = ["tools/run.js", "src/cli/main.ts", "import", "luna", "--folder", site.folder];
     const { status, stderr } = spawnSync(process.execPath, args, {
       cwd: join(import.meta.dirname, "../../.."),
       env,

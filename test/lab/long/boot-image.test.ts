@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { WorldState } from "../../../lab/world/state.ts";
+import type { WorldState } from "../../../src/lab/world/state.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("the boot image of VMs, on a local storage", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { TalosPart } from "../../../lab/talos/state.ts";
+import type { TalosPart } from "../../../src/lab/talos/state.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { startVms, stopVms, withLab } from "../support/outside-pulumi.ts";

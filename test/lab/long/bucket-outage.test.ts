@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { driftText } from "../../../cli/drift/drift-text.ts";
-import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
+import { driftText } from "../../../src/cli/drift/drift-text.ts";
+import type { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";

@@ -4,11 +4,11 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { type handleServerStreamingCall, type handleUnaryCall, Server, ServerCredentials } from "@grpc/grpc-js";
-import { talosconfigOf } from "../../../lab/talos/generate.ts";
-import { runTalosctl } from "../../../lab/talos/real-talosctl.ts";
-import { privateKeyOf } from "../../../operations/rotation/client-certificate.ts";
-import { exampleFolder, frrFolder, toolModule, toolsFolder } from "../../../setup/places.js";
-import { planTalosctl, requiredVersions } from "../../../setup/talosctl.js";
+import { talosconfigOf } from "../../../src/lab/talos/generate.ts";
+import { runTalosctl } from "../../../src/lab/talos/real-talosctl.ts";
+import { privateKeyOf } from "../../../src/operations/certificates/client-certificate.ts";
+import { exampleFolder, frrFolder, toolModule, toolsFolder } from "../../../src/setup/places.js";
+import { planTalosctl, requiredVersions } from "../../../src/setup/talosctl.js";
 import { openTestLab, testSecrets } from "../parts/talos/helpers.ts";
 
 /** A resource of Talos' COSI API. */

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { builtInFiles } from "../../../catalogue/addons/index.ts";
-import * as addonExports from "../../../catalogue/public.ts";
-import { entryText, projectText } from "../../../cli/init/templates.ts";
-import { exampleFolder, oldestPulumi, pinnedPulumi, projectFolder } from "../../../setup/places.js";
-import * as mainExports from "../../../stacks/public.ts";
+import * as addonExports from "../../../src/addons/public.ts";
+import { builtInFiles } from "../../../src/catalogue/index.ts";
+import { entryText, projectText } from "../../../src/cli/init/templates.ts";
+import * as mainExports from "../../../src/program/public.ts";
+import { exampleFolder, oldestPulumi, pinnedPulumi, projectFolder } from "../../../src/setup/places.js";
 import { builtPackage } from "../../support/built-package.ts";
 import { userShell } from "../../support/package.ts";
 import { runFolder } from "../../support/run-folder.ts";
@@ -68,7 +68,7 @@ describe("the package's bundle", () => {
   });
 
   it("can run each module, and finds all add-ons", () => {
-    const addons = 'modules["catalogue/addons/index.ts"]().catalogue().map(({ name }) => name)';
+    const addons = 'modules["src/catalogue/index.ts"]().catalogue().map(({ name }) => name)';
     assert.deepEqual(
       evaluate(`Object.values(modules).map((load) => load()) && ${addons}`),
       [...builtInFiles().keys()].sort(),
@@ -76,17 +76,17 @@ describe("the package's bundle", () => {
   });
 
   it("loads no other package for a command that needs no engine", () => {
-    const load = 'modules["cli/run/run.ts"]() && modules["catalogue/addons/index.ts"]().catalogue()';
+    const load = 'modules["src/cli/run/run.ts"]() && modules["src/catalogue/index.ts"]().catalogue()';
     assert.deepEqual(evaluate(`${load} && Object.keys(require.cache)`), [dist("bundle.cjs")]);
   });
 
   it("has the Pulumi versions that init and set-up read", () => {
-    const versions = `(({ pinnedPulumi, oldestPulumi }) => [pinnedPulumi(), oldestPulumi()])(require(${JSON.stringify(dist("setup/places.js"))}))`;
+    const versions = `(({ pinnedPulumi, oldestPulumi }) => [pinnedPulumi(), oldestPulumi()])(require(${JSON.stringify(dist("src/setup/places.js"))}))`;
     assert.deepEqual(evaluate(versions), [pinnedPulumi(), oldestPulumi()]);
   });
 
   it("keeps import.meta in the text for a site", () => {
-    assert.equal(evaluate('modules["cli/init/templates.ts"]().entryText'), entryText);
+    assert.equal(evaluate('modules["src/cli/init/templates.ts"]().entryText'), entryText);
   });
 
   it("checks the settings of an add-on that imports Zod itself", () => {
@@ -103,19 +103,19 @@ describe("the package's bundle", () => {
   });
 
   it("reports an uncaught error with the source position", () => {
-    const plan = `require(${JSON.stringify(dist("bundle.cjs"))}).modules["stacks/plan/plan.ts"]()`;
+    const plan = `require(${JSON.stringify(dist("bundle.cjs"))}).modules["src/program/plan/plan.ts"]()`;
     const { stderr } = node("--eval", `require("orrery"); ${plan}.readSite("a", "addons")`);
     assert.match(firstSource(stderr), /^new ConfigError/);
   });
 
   it("reports a crash in the plan of a cluster with the source position", () => {
-    const [{ hint }] = evaluate('modules["stacks/plan/plan.ts"]().checkCluster("a", {}).problems');
+    const [{ hint }] = evaluate('modules["src/program/plan/plan.ts"]().checkCluster("a", {}).problems');
     assert.match(hint, /the program failed at orrery\/stacks\/plan\/plan\.ts:\d+/);
   });
 
   it("reports a crash of a command with the source position", () => {
     writeFileSync(join(site, "break.js"), "process.stdout.write = undefined;");
-    const { stderr } = node("--import=./break.js", dist("cli/main.js"), "--version");
+    const { stderr } = node("--import=./break.js", dist("src/cli/main.js"), "--version");
     assert.match(firstSource(stderr), /^write\(/);
   });
 

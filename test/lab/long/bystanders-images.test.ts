@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ProxmoxState } from "../../../lab/proxmox/state.ts";
+import type { ProxmoxState } from "../../../src/lab/proxmox/state.ts";
 import { withPulumi } from "../support/automation.ts";
 import { setTalos } from "../support/common-sites.ts";
 import { asAdministrator } from "../support/other-guests.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ProxmoxState, SdnObject } from "../../../lab/proxmox/state.ts";
+import type { ProxmoxState, SdnObject } from "../../../src/lab/proxmox/state.ts";
 import { withPulumi } from "../support/automation.ts";
 import { oneNodeSite } from "../support/common-sites.ts";
 import { runInLab } from "../support/lab-command.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { callInFolder } from "../../../lab/tools/folder.ts";
+import { callInFolder } from "../../../src/lab/tools/folder.ts";
 import { withPulumi } from "../support/automation.ts";
 import { rebootOrder } from "../support/judge.ts";
 import { TestSite } from "../support/site.ts";

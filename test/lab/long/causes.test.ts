@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { viewOf } from "../../../cli/report/fleet-view.ts";
-import { healthProblems } from "../../../cli/run/status/wait-for-health.ts";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
-import type { ClusterState } from "../../../lab/kubernetes/state.ts";
+import { viewOf } from "../../../src/cli/report/fleet-view.ts";
+import { healthProblems } from "../../../src/cli/run/status/wait-for-health.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
+import type { ClusterState } from "../../../src/lab/kubernetes/state.ts";
 import { runCommand } from "../support/command-line.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";
 import { TestSite } from "../support/site.ts";

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { existsSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import { type Recovery, resultLines } from "../../../cli/recover/outcome.ts";
-import type { RecoverRequest } from "../../../cli/recover/session.ts";
-import { timestamp } from "../../../lab/world/clock.ts";
+import { type Recovery, resultLines } from "../../../src/features/backups/cli/recover/outcome.ts";
+import type { RecoverRequest } from "../../../src/features/backups/cli/recover/session.ts";
+import { timestamp } from "../../../src/lab/world/clock.ts";
 import { byHand } from "../support/by-hand.ts";
 import { recover } from "../support/checked-runs.ts";
 import { runCommand } from "../support/command-line.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { World } from "../../../lab/world/world.ts";
-import { caseFolder } from "../../unit/stacks/plan/cases.ts";
+import { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { World } from "../../../src/lab/world/world.ts";
+import { caseFolder } from "../../unit/program/plan/cases.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isMarkedSecret } from "../../../cli/state/secrets.ts";
-import { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { newestRevision } from "../../../lab/kubernetes/helm.ts";
-import { recordOf } from "../../../lab/kubernetes/helm-record.ts";
-import { World } from "../../../lab/world/world.ts";
+import { isMarkedSecret } from "../../../src/cli/state/secrets.ts";
+import { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { newestRevision } from "../../../src/lab/kubernetes/helm.ts";
+import { recordOf } from "../../../src/lab/kubernetes/helm-record.ts";
+import { World } from "../../../src/lab/world/world.ts";
 import { runCommand as runAsText } from "../support/certificates.ts";
 import { runCommand } from "../support/command-line.ts";
 import { oneNodeSite } from "../support/common-sites.ts";

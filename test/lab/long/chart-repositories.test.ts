@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { FaultRule } from "../../../lab/world/faults.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
 import { changed } from "../support/judge.ts";
 import { TestSite } from "../support/site.ts";
 

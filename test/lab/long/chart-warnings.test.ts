@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { appendFileSync, cpSync } from "node:fs";
 import { join } from "node:path";
-import { caseFolder } from "../../unit/stacks/plan/cases.ts";
+import { caseFolder } from "../../unit/program/plan/cases.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("the preview of a change that Kubernetes accepts", () => {

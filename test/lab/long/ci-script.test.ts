@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { chmodSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { projectFolder } from "../../../src/setup/places.js";
+import { writeAtomically } from "../../../src/util/write-atomically.ts";
 
 describe(".ci/run", () => {
   const files = [..."abcdefghijk", "parts/h"].map((name) => `test/lab/long/${name}.test.ts`);

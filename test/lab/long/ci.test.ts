@@ -4,11 +4,11 @@ import { existsSync, globSync, mkdtempSync, readFileSync, renameSync, rmSync } f
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { githubWorkflows } from "../../../cli/init/workflows.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
-import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { githubWorkflows } from "../../../src/cli/init/workflows.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { type Lab, openLab, siteOf } from "../../../src/lab/lab.ts";
+import { projectFolder } from "../../../src/setup/places.js";
+import { writeAtomically } from "../../../src/util/write-atomically.ts";
 import { testTool } from "../../../tools/test-tools.js";
 import { eventOf, runWorkflow, startGitHub, workflowOf } from "../../support/github.ts";
 import { startS3 } from "../../support/s3.ts";

@@ -5,10 +5,10 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { Engine, EngineStack } from "../../../cli/engine/engine.ts";
-import { copyStackFiles } from "../../../cli/engine/work-copy.ts";
-import { foldersOf } from "../../../cli/project/folders.ts";
-import { breakStaleLocks } from "../../../cli/state-repair/locks.ts";
+import { Engine, EngineStack } from "../../../src/cli/engine/engine.ts";
+import { copyStackFiles } from "../../../src/cli/engine/work-copy.ts";
+import { foldersOf } from "../../../src/cli/project/folders.ts";
+import { breakStaleLocks } from "../../../src/cli/state-repair/locks.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("a lock in Pulumi Cloud, through the Pulumi CLI and a stand-in for the API", () => {

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { useInHints } from "../../../cli/context/invocation.ts";
-import { maintainHost } from "../../../cli/hosts/maintenance.ts";
-import { rebootNodes } from "../../../cli/hosts/reboot.ts";
-import { setInvocation } from "../../../config/hint-context.ts";
-import { Cluster, type ClusterArgs } from "../../../stacks/public.ts";
+import { useInHints } from "../../../src/cli/context/invocation.ts";
+import { setInvocation } from "../../../src/config/hint-context.ts";
+import { maintainHost } from "../../../src/features/hosts/cli/maintenance.ts";
+import { rebootNodes } from "../../../src/features/hosts/cli/reboot.ts";
+import { Cluster, type ClusterArgs } from "../../../src/program/public.ts";
 import { runCommand as runAsText } from "../support/certificates.ts";
 import { runCommand } from "../support/command-line.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";

@@ -5,8 +5,8 @@ import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
 import { Provider } from "@pulumi/kubernetes/provider.js";
 import { output } from "@pulumi/pulumi";
 import { stringify } from "yaml";
-import { foldersOf } from "../../../cli/project/folders.ts";
-import { Cluster } from "../../../stacks/public.ts";
+import { foldersOf } from "../../../src/cli/project/folders.ts";
+import { Cluster } from "../../../src/program/public.ts";
 import { withPulumi } from "../support/automation.ts";
 import { fewestMembers, rebootOrder } from "../support/judge.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
@@ -16,7 +16,7 @@ const root = join(import.meta.dirname, "../../..");
 const example = readFileSync(join(root, "examples/own-program/index.ts"), "utf8");
 const runnable = (text) =>
   text
-    .replace('"orrery"', JSON.stringify(join(root, "stacks/public.ts")))
+    .replace('"orrery"', JSON.stringify(join(root, "src/program/public.ts")))
     .replace('"@pulumi/pulumi"', JSON.stringify(import.meta.resolve("@pulumi/pulumi")));
 
 describe("Cluster in a user's own program", () => {

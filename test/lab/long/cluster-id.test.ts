@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { talosctlPath } from "../../../machines/tools/required-tools.ts";
-import { exampleFolder } from "../../../setup/places.js";
-import { requiredVersions } from "../../../setup/talosctl.js";
+import { exampleFolder } from "../../../src/setup/places.js";
+import { requiredVersions } from "../../../src/setup/talosctl.js";
+import { talosctlPath } from "../../../src/util/required-tools.ts";
 import { awkwardId } from "../../support/chance.ts";
 import { TestSite } from "../support/site.ts";
 

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../../../machines/tools/run-tool.ts";
+import { run } from "../../../src/util/run-tool.ts";
 import { runCommand } from "../support/command-line.ts";
 import { ProgramSite } from "../support/program-site.ts";
 
 const root = join(import.meta.dirname, "../../..");
 
 const program = `import { Config, getStack, StackReference } from "@pulumi/pulumi";
-import { Cluster, program } from ${JSON.stringify(join(root, "stacks/public.ts"))};
+import { Cluster, program } from ${JSON.stringify(join(root, "src/program/public.ts"))};
 
 export default async () => {
   const site = { folder: import.meta.dirname };
@@ -43,7 +43,7 @@ describe("the commands that run the program, for a cluster defined in code", () 
   });
 
   it("deploy it in a job of CI, and then find no drift", async () => {
-    const args = [join(root, "cli/main.ts"), "ci", "deploy", "luna", "--lab", "--folder", site.folder];
+    const args = [join(root, "src/cli/main.ts"), "ci", "deploy", "luna", "--lab", "--folder", site.folder];
     const { code, stdout, stderr } = await run(process.execPath, args, { timeoutSeconds: 600 });
     assert.equal(code, 0, stdout + stderr);
     assert.equal(site.vmCount(), 1);

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { Command } from "@pulumi/command/local/command.js";
 import { ComponentResource } from "@pulumi/pulumi";
 import { Provider } from "@pulumiverse/talos/provider.js";
-import { types } from "../../../model/resource-types.ts";
-import { chainOf, nameOf, withoutCluster } from "../../../model/urn.ts";
-import { Cluster, type ClusterArgs, type ClusterOptions } from "../../../stacks/public.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { chainOf, nameOf, withoutCluster } from "../../../src/model/urn.ts";
+import { Cluster, type ClusterArgs, type ClusterOptions } from "../../../src/program/public.ts";
 import { ProgramSite } from "../support/program-site.ts";
 
 describe("the resource options of Cluster", () => {
@@ -122,7 +122,7 @@ describe("a Cluster without arguments", () => {
     const nodes = { controlPlanes: { count: 1 }, workers: { wk: { count: 1 } } };
     site.setConfig({ "orrery:cluster": { id: 102, release: "stable", network: { mode: "vlan" }, ...nodes } });
     await site.succeed("up luna");
-    const from = JSON.stringify(import.meta.resolve("../../../stacks/public.ts"));
+    const from = JSON.stringify(import.meta.resolve("../../../src/program/public.ts"));
     const entry = `import { Cluster } from ${from};\nexport default () => new Cluster("luna").outputs;`;
     writeFileSync(join(site.folder, "index.ts"), entry);
     await assert.rejects(site.replace("luna", "lunawk01"), /while the cluster moves to another parent/);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { Cluster } from "../../../stacks/public.ts";
+import { Cluster } from "../../../src/program/public.ts";
 import { runCommand } from "../support/command-line.ts";
 import { ProgramSite } from "../support/program-site.ts";
 

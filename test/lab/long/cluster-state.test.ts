@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { Tracker } from "../../../cli/progress/tracker.ts";
-import { renderPage } from "../../../cli/report/page.ts";
-import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
-import { VmControl } from "../../../machines/proxmox/vms/vm-control.ts";
-import { noImage, VmDrives } from "../../../machines/proxmox/vms/vm-drive.ts";
+import { Tracker } from "../../../src/cli/progress/tracker.ts";
+import { renderPage } from "../../../src/cli/report/page.ts";
+import { ProxmoxApi } from "../../../src/proxmox/api.ts";
+import { VmControl } from "../../../src/proxmox/vms/vm-control.ts";
+import { noImage, VmDrives } from "../../../src/proxmox/vms/vm-drive.ts";
 import { runCommand as runAsText } from "../support/certificates.ts";
 import { runCommand } from "../support/command-line.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";

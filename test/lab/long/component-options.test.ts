@@ -5,12 +5,12 @@ import { Command } from "@pulumi/command/local/command.js";
 import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
 import { output, StackReference, secret } from "@pulumi/pulumi";
 import { parse } from "yaml";
-import { finding } from "../../../model/findings.ts";
-import { types } from "../../../model/resource-types.ts";
-import { nameOf } from "../../../model/urn.ts";
-import { projectFolder } from "../../../setup/places.js";
-import { commandRun } from "../../../stacks/command-run.ts";
-import { Cluster, Network, PlatformAddons, program, TalosCluster, TalosImage } from "../../../stacks/public.ts";
+import { finding } from "../../../src/model/findings.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { nameOf } from "../../../src/model/urn.ts";
+import { commandRun } from "../../../src/program/command-run.ts";
+import { Cluster, Network, PlatformAddons, program, TalosCluster, TalosImage } from "../../../src/program/public.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { withPulumi } from "../support/automation.ts";
 import { ProgramSite } from "../support/program-site.ts";
 

@@ -3,9 +3,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
 import { parse } from "yaml";
-import { foldersOf } from "../../../cli/project/folders.ts";
-import { projectFolder } from "../../../setup/places.js";
-import { Network, PlatformAddons, program, TalosCluster, TalosImage } from "../../../stacks/public.ts";
+import { foldersOf } from "../../../src/cli/project/folders.ts";
+import { Network, PlatformAddons, program, TalosCluster, TalosImage } from "../../../src/program/public.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -48,7 +48,7 @@ describe("the four components in a user's program", () => {
     const example = readFileSync(join(projectFolder, "examples/components/index.ts"), "utf8");
     writeFileSync(
       join(site.folder, "index.ts"),
-      example.replace('"orrery"', JSON.stringify(join(projectFolder, "stacks/public.ts"))),
+      example.replace('"orrery"', JSON.stringify(join(projectFolder, "src/program/public.ts"))),
     );
     await site.succeed("up luna --only");
     assertMachineSettings(site);

@@ -1,22 +1,22 @@
 import assert from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
-import { planDownstreamCluster } from "../../../components/downstream-clusters/cluster-plan.ts";
-import { tenantClusterComposition } from "../../../components/downstream-clusters/crossplane/composition.ts";
-import { platformServiceComposition } from "../../../components/downstream-clusters/crossplane/platform-service.ts";
+import { downstreamSchema } from "../../../src/config/downstream.ts";
+import { placedGroups } from "../../../src/features/downstream/infrastructure/cluster-api-hosts.ts";
+import { planDownstreamAddresses } from "../../../src/features/downstream/plan/network/downstream.ts";
+import { planDownstreamCluster } from "../../../src/features/downstream/resources/cluster-plan.ts";
+import { tenantClusterComposition } from "../../../src/features/downstream/resources/crossplane/composition.ts";
+import { platformServiceComposition } from "../../../src/features/downstream/resources/crossplane/platform-service.ts";
 import {
   settledMark,
   tenantCluster,
   tenantClusterDefinition,
-} from "../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
-import { downstreamSchema } from "../../../config/downstream.ts";
-import { execute, hasFunctions, holds } from "../../../lab/kubernetes/crossplane/functions.ts";
-import { placedGroups } from "../../../machines/proxmox/cluster-api-hosts.ts";
-import { sha256 } from "../../../machines/tools/checksums.ts";
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
-import { planDownstreamAddresses } from "../../../stacks/plan/network/downstream.ts";
-import { downstreamSettings, exampleCluster } from "../../unit/components/downstream-clusters/example.ts";
-import { plan as planTenants } from "../../unit/stacks/plan/downstream/tenant-plan.ts";
+} from "../../../src/features/downstream/resources/crossplane/tenant-cluster.ts";
+import { execute, hasFunctions, holds } from "../../../src/lab/kubernetes/crossplane/functions.ts";
+import type { DownstreamCluster } from "../../../src/model/downstream-cluster.ts";
+import type { KubernetesObject } from "../../../src/model/facts.ts";
+import { sha256 } from "../../../src/util/checksums.ts";
+import { plan as planTenants } from "../../unit/features/downstream/plan/tenant-plan.ts";
+import { downstreamSettings, exampleCluster } from "../../unit/features/downstream/resources/example.ts";
 
 const resourceName = "gotemplating.fn.crossplane.io/composition-resource-name";
 const readyMark = "gotemplating.fn.crossplane.io/ready";

@@ -1,10 +1,10 @@
 /** Runs each row of the table of conditions in each of its columns. */
 import assert from "node:assert/strict";
-import { abandonMaintenance } from "../../../cli/hosts/abandon-maintenance.ts";
-import { viewOf } from "../../../cli/report/fleet-view.ts";
-import { findingsOf } from "../../../cli/report/overview.ts";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
-import { type Action, type Column, columns, table } from "../../../operations/conditions/table.ts";
+import { viewOf } from "../../../src/cli/report/fleet-view.ts";
+import { findingsOf } from "../../../src/cli/report/overview.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
+import { abandonMaintenance } from "../../../src/features/hosts/cli/abandon-maintenance.ts";
+import { type Action, type Column, columns, table } from "../../../src/operations/conditions/table.ts";
 import { DaysCluster, type Result } from "../days/cluster.ts";
 import { adviceIn, driftOf } from "../days/conditions.ts";
 import { type Command, entrances, type Step, textOf } from "../days/steps.ts";

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { settledMark } from "../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
-import { hasFunctions } from "../../../lab/kubernetes/crossplane/functions.ts";
-import type { KubernetesObject } from "../../../lab/talos/interface.ts";
+import { settledMark } from "../../../src/features/downstream/resources/crossplane/tenant-cluster.ts";
+import { hasFunctions } from "../../../src/lab/kubernetes/crossplane/functions.ts";
+import type { KubernetesObject } from "../../../src/lab/talos/interface.ts";
 import { planned, TenantRig } from "../parts/kubernetes/tenant-rig.ts";
 
 const tenants = "tenantclusters.platform.orrery";

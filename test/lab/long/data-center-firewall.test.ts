@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { extractSync } from "tar";
-import type { Properties } from "../../../lab/protocol/properties.ts";
-import type { FirewallScope } from "../../../lab/proxmox/state.ts";
+import type { Properties } from "../../../src/lab/protocol/properties.ts";
+import type { FirewallScope } from "../../../src/lab/proxmox/state.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 

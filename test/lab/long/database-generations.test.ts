@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { runCommand } from "../support/command-line.ts";
 import { silent, TestSite } from "../support/site.ts";

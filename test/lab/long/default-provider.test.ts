@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
-import { Cluster, Network, PlatformAddons, program, TalosCluster, TalosImage } from "../../../stacks/public.ts";
+import { Cluster, Network, PlatformAddons, program, TalosCluster, TalosImage } from "../../../src/program/public.ts";
 import { withPulumi } from "../support/automation.ts";
 import { ProgramSite } from "../support/program-site.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { renderStack } from "../../../cli/render/render-stack.ts";
-import type { RunOutcome, StackOutcome } from "../../../cli/summary/outcome.ts";
-import type { KubernetesObject } from "../../../lab/talos/interface.ts";
+import type { RunOutcome, StackOutcome } from "../../../src/cli/summary/outcome.ts";
+import { renderStack } from "../../../src/features/gitops/cli/render/render-stack.ts";
+import type { KubernetesObject } from "../../../src/lab/talos/interface.ts";
 import { changed } from "../support/judge.ts";
 import { TestRepository } from "../support/repository.ts";
 import { type EngineMessage, TestSite } from "../support/site.ts";

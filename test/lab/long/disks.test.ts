@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { Machine } from "../../../lab/talos/state.ts";
+import type { Machine } from "../../../src/lab/talos/state.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { silent, TestSite } from "../support/site.ts";
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { cpSync, globSync, mkdirSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { foldersOf } from "../../../cli/project/folders.ts";
-import type { Recovery } from "../../../cli/recover/outcome.ts";
-import { writeRecord } from "../../../cli/recovery-file/records.ts";
-import { renderStack } from "../../../cli/render/render-stack.ts";
-import { newestDefaults } from "../../../config/defaults.ts";
-import { sha256 } from "../../../machines/tools/checksums.ts";
+import { foldersOf } from "../../../src/cli/project/folders.ts";
+import { newestDefaults } from "../../../src/config/defaults.ts";
+import type { Recovery } from "../../../src/features/backups/cli/recover/outcome.ts";
+import { writeRecord } from "../../../src/features/backups/cli/recovery-file/records.ts";
+import { renderStack } from "../../../src/features/gitops/cli/render/render-stack.ts";
+import { sha256 } from "../../../src/util/checksums.ts";
 import { runCommand } from "../support/command-line.ts";
 import { addBucket, loseEverything } from "../support/recovery-site.ts";
 import { TestRepository } from "../support/repository.ts";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { previewMarkdown } from "../../../cli/review/markdown.ts";
-import { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { newestRevision, writeRevision } from "../../../lab/kubernetes/helm.ts";
-import { World } from "../../../lab/world/world.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { previewMarkdown } from "../../../src/cli/review/markdown.ts";
+import { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { newestRevision, writeRevision } from "../../../src/lab/kubernetes/helm.ts";
+import { World } from "../../../src/lab/world/world.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { TestSite } from "../support/site.ts";
 import { checkOutput } from "../support/unexpected-output.ts";
 
@@ -54,7 +54,7 @@ describe("a downstream cluster with a local volume", () => {
   }
 
   it("is found by status and exec", () => {
-    const main = [join(projectFolder, "cli/main.ts"), "--lab", "--folder", site.folder];
+    const main = [join(projectFolder, "src/cli/main.ts"), "--lab", "--folder", site.folder];
     const orrery = (line: string): string => {
       const output = execFileSync(process.execPath, [...main, ...line.split(" ")], { encoding: "utf8" });
       checkOutput(output);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { maintainHost, resumeHost } from "../../../cli/hosts/maintenance.ts";
-import { powerOn, shutDown } from "../../../cli/hosts/power.ts";
+import { maintainHost, resumeHost } from "../../../src/features/hosts/cli/maintenance.ts";
+import { powerOn, shutDown } from "../../../src/features/hosts/cli/power.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 describe("the machines of downstream clusters in the commands for hosts", () => {

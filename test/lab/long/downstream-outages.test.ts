@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { maintainHost, resumeHost } from "../../../cli/hosts/maintenance.ts";
-import { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { World } from "../../../lab/world/world.ts";
+import { maintainHost, resumeHost } from "../../../src/features/hosts/cli/maintenance.ts";
+import { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { World } from "../../../src/lab/world/world.ts";
 import { driftOf } from "../days/conditions.ts";
 import { startVms, stopVms, withLab } from "../support/outside-pulumi.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
-import { copyStackFiles } from "../../../cli/engine/work-copy.ts";
-import type { Display } from "../../../cli/progress/display.ts";
-import { foldersOf } from "../../../cli/project/folders.ts";
+import { copyStackFiles } from "../../../src/cli/engine/work-copy.ts";
+import type { Display } from "../../../src/cli/progress/display.ts";
+import { foldersOf } from "../../../src/cli/project/folders.ts";
 import { silent, TestSite } from "../support/site.ts";
 
 describe("stack files that are edited during a run in the lab", () => {

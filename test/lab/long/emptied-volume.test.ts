@@ -1,6 +1,6 @@
 /** Nothing but the backups shows that a user has wiped a disk. */
 import assert from "node:assert/strict";
-import { retentionInDoubt } from "../../../operations/backup/data/doubt.ts";
+import { retentionInDoubt } from "../../../src/features/backups/operations/data/doubt.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";
 import { runInLab } from "../support/lab-command.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { viewOf } from "../../../cli/report/fleet-view.ts";
-import type { EtcdCluster } from "../../../lab/talos/state.ts";
+import { viewOf } from "../../../src/cli/report/fleet-view.ts";
+import type { EtcdCluster } from "../../../src/lab/talos/state.ts";
 import { runCommand } from "../support/command-line.ts";
 import { TestSite } from "../support/site.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { run } from "../../../machines/tools/run-tool.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { projectFolder } from "../../../src/setup/places.js";
+import { run } from "../../../src/util/run-tool.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("a member that stays an etcd learner", () => {
@@ -33,7 +33,7 @@ describe("a member that stays an etcd learner", () => {
   }
 
   async function exec(line: string): Promise<void> {
-    const words = ["cli/main.ts", "exec", "--lab", "--folder", site.folder, ...line.split(" ")];
+    const words = ["src/cli/main.ts", "exec", "--lab", "--folder", site.folder, ...line.split(" ")];
     const { code, stderr } = await run(process.execPath, words, { cwd: projectFolder });
     assert.equal(code, 0, stderr);
   }

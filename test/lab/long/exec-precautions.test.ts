@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { types } from "../../../model/resource-types.ts";
+import { types } from "../../../src/model/resource-types.ts";
 import { ageCertificates, runCommand } from "../support/certificates.ts";
 import { TestSite } from "../support/site.ts";
 

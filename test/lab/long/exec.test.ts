@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { withToolAccess } from "../../../cli/access/exec-variables.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { withToolAccess } from "../../../src/cli/access/exec-variables.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { checkOutput } from "../support/unexpected-output.ts";
 
 describe("exec in a site that has deployed nothing", function () {
@@ -28,7 +28,7 @@ describe("exec in a site that has deployed nothing", function () {
       ...own,
       ...variables,
     };
-    const args = [join(projectFolder, "cli/main.ts"), "--folder", site, ...line.split(" "), ...words];
+    const args = [join(projectFolder, "src/cli/main.ts"), "--folder", site, ...line.split(" "), ...words];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
     checkOutput(stdout + stderr);
     return `${status} ${stdout}${stderr}`;

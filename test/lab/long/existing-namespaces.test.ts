@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { levelLabel } from "../../../catalogue/plan/namespaces.ts";
-import { recordOf } from "../../../lab/kubernetes/helm-record.ts";
+import { levelLabel } from "../../../src/addons/plan/namespaces.ts";
+import { recordOf } from "../../../src/lab/kubernetes/helm-record.ts";
 import { byHand } from "../support/by-hand.ts";
 import { importOf } from "../support/import.ts";
 import { TestSite } from "../support/site.ts";

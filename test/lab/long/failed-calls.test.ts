@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Display } from "../../../cli/progress/display.ts";
-import type { FaultRule } from "../../../lab/world/faults.ts";
+import type { Display } from "../../../src/cli/progress/display.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
 import { type Mishaps, silent, TestSite } from "../support/site.ts";
 

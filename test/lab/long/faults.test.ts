@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { FaultRule } from "../../../lab/world/faults.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
 import { keepCheckpoints } from "../support/kill-engine.ts";
 import { TestSite } from "../support/site.ts";
 

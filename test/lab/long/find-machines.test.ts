@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { addressesOf } from "../../../lab/talos/machines.ts";
+import { addressesOf } from "../../../src/lab/talos/machines.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 

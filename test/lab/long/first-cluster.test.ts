@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { projectFolder } from "../../../setup/places.js";
+import { projectFolder } from "../../../src/setup/places.js";
 import { followPage } from "../support/follow-page.ts";
 
 const page = "docs/first-cluster.md";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { examine } from "../../../cli/doctor/examine.ts";
+import { examine } from "../../../src/cli/doctor/examine.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
 import { TestSite } from "../support/site.ts";
 

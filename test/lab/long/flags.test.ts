@@ -1,4 +1,4 @@
-/** Pulumi's own flags, with one resource of each kind. test/unit/stacks/guards/flags has the tables of the decisions. */
+/** Pulumi's own flags, with one resource of each kind. test/unit/program/guards/flags has the tables of the decisions. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

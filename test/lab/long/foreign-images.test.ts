@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import type { FileState } from "../../../lab/proxmox/state.ts";
+import type { FileState } from "../../../src/lab/proxmox/state.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("files with the names of boot images in the lab", () => {

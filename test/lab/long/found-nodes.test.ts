@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { cpSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { maintainHost, resumeHost } from "../../../cli/hosts/maintenance.ts";
-import { powerOn, shutDown } from "../../../cli/hosts/power.ts";
-import type { VmState } from "../../../lab/proxmox/state.ts";
+import { maintainHost, resumeHost } from "../../../src/features/hosts/cli/maintenance.ts";
+import { powerOn, shutDown } from "../../../src/features/hosts/cli/power.ts";
+import type { VmState } from "../../../src/lab/proxmox/state.ts";
 import { runCommand } from "../support/command-line.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 

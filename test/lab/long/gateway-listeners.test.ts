@@ -1,6 +1,6 @@
 /** Edits the gateway of a site that version 1.7 has stored, whose state only has the listeners themselves. */
 import assert from "node:assert/strict";
-import type { Listener } from "../../../catalogue/gateway-listeners.ts";
+import type { Listener } from "../../../src/addons/gateway-listeners.ts";
 import { byHand } from "../support/by-hand.ts";
 import { silent } from "../support/site.ts";
 import { storedSite } from "../support/stored-site.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { parse, parseAllDocuments, stringify } from "yaml";
-import { connection } from "../../../components/downstream-clusters/registration.ts";
-import { execute, hasFunctions } from "../../../lab/kubernetes/crossplane/functions.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
-import { plan, specOf } from "../../unit/stacks/plan/downstream/tenant-plan.ts";
+import { connection } from "../../../src/features/downstream/resources/registration.ts";
+import { execute, hasFunctions } from "../../../src/lab/kubernetes/crossplane/functions.ts";
+import type { KubernetesObject } from "../../../src/model/facts.ts";
+import { plan, specOf } from "../../unit/features/downstream/plan/tenant-plan.ts";
 
 function requireGo(this: Mocha.Context): void {
   if (!hasFunctions()) this.skip();

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
-import { exampleKey } from "../../../catalogue/addons/talos-backup/backup-store.ts";
-import { backUp } from "../../../cli/backup/commands.ts";
-import { ConfigError } from "../../../config/problems.ts";
+import { exampleKey } from "../../../src/catalogue/talos-backup/backup-store.ts";
+import { ConfigError } from "../../../src/config/problems.ts";
+import { backUp } from "../../../src/features/backups/cli/commands.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
-import { caseFolder } from "../../unit/stacks/plan/cases.ts";
+import { caseFolder } from "../../unit/program/plan/cases.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 describe("a setting that only deployed clusters can have", () => {

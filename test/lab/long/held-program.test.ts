@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ComponentResource } from "@pulumi/pulumi";
-import { foldersOf } from "../../../cli/project/folders.ts";
-import { Cluster, type ClusterArgs } from "../../../stacks/public.ts";
+import { foldersOf } from "../../../src/cli/project/folders.ts";
+import { Cluster, type ClusterArgs } from "../../../src/program/public.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { powerOn, shutDown } from "../../../cli/hosts/power.ts";
+import { powerOn, shutDown } from "../../../src/features/hosts/cli/power.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 describe("a cluster with high availability in the lab", () => {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../../../machines/tools/run-tool.ts";
-import { credentialsIn, withCredentials } from "../../../operations/rotation/certificates.ts";
-import { issueCertificate } from "../../../operations/rotation/client-certificate.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { credentialsIn, withCredentials } from "../../../src/operations/certificates/certificates.ts";
+import { issueCertificate } from "../../../src/operations/certificates/client-certificate.ts";
+import { projectFolder } from "../../../src/setup/places.js";
+import { run } from "../../../src/util/run-tool.ts";
 import { TestSite } from "../support/site.ts";
 import { checkOutput } from "../support/unexpected-output.ts";
 
@@ -13,7 +13,7 @@ describe("hints in the lab", () => {
   after(() => site.remove());
 
   async function orrery(line: string, ...words: string[]): Promise<string> {
-    const args = ["cli/main.ts", "--lab", "--folder", site.folder, ...line.split(" "), ...words];
+    const args = ["src/cli/main.ts", "--lab", "--folder", site.folder, ...line.split(" "), ...words];
     const { code, stdout, stderr } = await run(process.execPath, args, { cwd: projectFolder, timeoutSeconds: 300 });
     checkOutput(stdout + stderr);
     return `${code} ${stdout}${stderr}`;
@@ -48,7 +48,7 @@ describe("hints in the lab", () => {
   it("quote a folder with a space once", async () => {
     const folder = `${site.folder} link`;
     symlinkSync(site.folder, folder);
-    const args = ["cli/main.ts", "credentials", "luna", "bo", "--lab", "--folder", folder];
+    const args = ["src/cli/main.ts", "credentials", "luna", "bo", "--lab", "--folder", folder];
     const { stdout, stderr } = await run(process.execPath, args, { cwd: projectFolder, timeoutSeconds: 300 });
     unlinkSync(folder);
     assert.ok(`${stdout}${stderr}`.includes(`exec --stack luna --lab --folder '${folder}' kubectl`), stdout + stderr);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { maintainHost, resumeHost } from "../../../cli/hosts/maintenance.ts";
-import { powerOn, shutDown } from "../../../cli/hosts/power.ts";
-import { rebootNodes } from "../../../cli/hosts/reboot.ts";
+import { maintainHost, resumeHost } from "../../../src/features/hosts/cli/maintenance.ts";
+import { powerOn, shutDown } from "../../../src/features/hosts/cli/power.ts";
+import { rebootNodes } from "../../../src/features/hosts/cli/reboot.ts";
 import { silent, TestSite } from "../support/site.ts";
 
 describe("hosts that fail, are maintained or lose power in the lab", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { volumeIdOf } from "../../../lab/proxmox/volumes.ts";
+import { volumeIdOf } from "../../../src/lab/proxmox/volumes.ts";
 import { asAdministrator } from "../support/other-guests.ts";
 import { TestSite } from "../support/site.ts";
 

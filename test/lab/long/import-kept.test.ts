@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { findDrift } from "../../../cli/drift/find-drift.ts";
+import { findDrift } from "../../../src/cli/drift/find-drift.ts";
 import { startForeignMetal } from "../support/foreign-metal.ts";
 import { changesOf, events, importOf } from "../support/import.ts";
 import { previewedUp } from "../support/previewed-up.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { exampleKey } from "../../../catalogue/addons/talos-backup/backup-store.ts";
-import { readRecord, recordOf, recordType } from "../../../lab/kubernetes/helm-record.ts";
+import { exampleKey } from "../../../src/catalogue/talos-backup/backup-store.ts";
+import { readRecord, recordOf, recordType } from "../../../src/lab/kubernetes/helm-record.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { answerDecisions } from "../../support/decisions.ts";
 import { events, importOf } from "../support/import.ts";

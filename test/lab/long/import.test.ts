@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
-import { withoutNotes } from "../../../lab/protocol/properties.ts";
+import { withoutNotes } from "../../../src/lab/protocol/properties.ts";
 import { driftOf } from "../days/conditions.ts";
 import { foreign, startForeignCluster } from "../support/foreign-cluster.ts";
 import { changesOf, events, importOf } from "../support/import.ts";

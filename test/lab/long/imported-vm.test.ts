@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import type { VmState } from "../../../lab/proxmox/state.ts";
+import type { VmState } from "../../../src/lab/proxmox/state.ts";
 import { foreign, startForeignCluster } from "../support/foreign-cluster.ts";
 import { changesOf, importOf } from "../support/import.ts";
 import { TestSite } from "../support/site.ts";

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { firstRelease } from "../../../cli/init/templates.ts";
-import { emptyMachine, siteWith } from "../../../lab/empty-machines.ts";
-import { openLab } from "../../../lab/lab.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { firstRelease } from "../../../src/cli/init/templates.ts";
+import { emptyMachine, siteWith } from "../../../src/lab/empty-machines.ts";
+import { openLab } from "../../../src/lab/lab.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { runInLab } from "../support/lab-command.ts";
 
 const page = readFileSync(join(projectFolder, "docs/bare-metal.md"), "utf8");
@@ -24,7 +24,10 @@ describe("init with empty machines", function () {
     const installed = join(folder, "node_modules/orrery");
     mkdirSync(installed, { recursive: true });
     writeFileSync(join(installed, "package.json"), '{ "type": "module", "exports": "./index.js" }');
-    writeFileSync(join(installed, "index.js"), `export * from "${import.meta.resolve("../../../stacks/public.ts")}";`);
+    writeFileSync(
+      join(installed, "index.js"),
+      `export * from "${import.meta.resolve("../../../src/program/public.ts")}";`,
+    );
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 

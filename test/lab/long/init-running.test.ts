@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync,
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { interviewCluster } from "../../../cli/init/running/interview.ts";
-import { enterLab } from "../../../cli/lab/enter-lab.ts";
-import { foldersOf } from "../../../cli/project/folders.ts";
-import { readStackFiles } from "../../../config/load.ts";
+import { enterLab } from "../../../src/cli/lab/enter-lab.ts";
+import { foldersOf } from "../../../src/cli/project/folders.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { interviewCluster } from "../../../src/features/import/cli/init/interview.ts";
 import { fakeHost, fingerprint, token } from "../../unit/cli/init/fake-host.ts";
 import { linkOrrery, typeCommands } from "../support/follow-page.ts";
 import { foreign, startForeignCluster } from "../support/foreign-cluster.ts";

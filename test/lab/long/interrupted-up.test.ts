@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { FaultRule } from "../../../lab/world/faults.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
 import { withPulumi } from "../support/automation.ts";
 import { changed } from "../support/judge.ts";
 import { hooksEnded, keepCheckpoints, killAt } from "../support/kill-engine.ts";

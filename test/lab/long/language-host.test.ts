@@ -7,7 +7,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { projectFolder } from "../../../setup/places.js";
+import { projectFolder } from "../../../src/setup/places.js";
 
 describe("the language host, with the Pulumi CLI", () => {
   let folder: string;
@@ -60,7 +60,7 @@ password.apply((value) => console.log([...facts, value.toUpperCase(), pulumi.run
   }
 
   it("deletes nothing if a resource of Orrery's program waits forever", async () => {
-    const patch = JSON.stringify(join(projectFolder, "operations/sdk-patches/whole-program.ts"));
+    const patch = JSON.stringify(join(projectFolder, "src/operations/sdk-patches/whole-program.ts"));
     const waitFor = (dependsOn: string) =>
       writeProgram(`module.exports = () => require(${patch}).registerAllResources(async () => {
   new pulumi.ComponentResource("test:index:Own", "kept", {}, { dependsOn: ${dependsOn} });

@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { types } from "../../../model/resource-types.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { types } from "../../../src/model/resource-types.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { runInLab } from "../support/lab-command.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
 import { storedSite } from "../support/stored-site.ts";
 
-const program = `import { Network, PlatformAddons, program, TalosCluster, TalosImage } from ${JSON.stringify(join(projectFolder, "stacks/public.ts"))};
+const program = `import { Network, PlatformAddons, program, TalosCluster, TalosImage } from ${JSON.stringify(join(projectFolder, "src/program/public.ts"))};
 function compose(plan) {
   const image = new TalosImage(plan.name, { plan });
   const network = new Network(plan.name, { plan });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { callInFolder } from "../../../lab/tools/folder.ts";
-import type { FaultRule } from "../../../lab/world/faults.ts";
+import { callInFolder } from "../../../src/lab/tools/folder.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
 import { setTalos, siteBeforeUpgrade } from "../support/common-sites.ts";
 import { silent } from "../support/site.ts";
 import { expecting } from "../support/unexpected-output.ts";

@@ -13,9 +13,9 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { passphraseHint } from "../../../cli/backend/local-backend.ts";
-import { saveToken } from "../../../cli/project/saved-access.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { passphraseHint } from "../../../src/cli/backend/local-backend.ts";
+import { saveToken } from "../../../src/cli/project/saved-access.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { checkOutput } from "../support/unexpected-output.ts";
 
 describe("a site with the local backend", function () {
@@ -37,7 +37,7 @@ describe("a site with the local backend", function () {
       PULUMI_HOME: join(home, ".pulumi"),
       ...more,
     };
-    const args = [join(projectFolder, "cli/main.ts"), "--folder", folder, ...line.split(" ")];
+    const args = [join(projectFolder, "src/cli/main.ts"), "--folder", folder, ...line.split(" ")];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
     checkOutput(stdout + stderr);
     return `${status} ${stdout}${stderr}`;

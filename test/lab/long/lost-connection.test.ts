@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
-import type { Display } from "../../../cli/progress/display.ts";
+import type { Display } from "../../../src/cli/progress/display.ts";
 import { keepCheckpoints } from "../support/kill-engine.ts";
 import { silent, TestSite } from "../support/site.ts";
 

@@ -14,15 +14,15 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { Decrypter, generateX25519Identity, identityToRecipient } from "age-encryption";
-import { fitsSalt } from "../../../cli/backend/any-salt.ts";
-import { savedTokens, saveToken } from "../../../cli/project/saved-access.ts";
-import { type RecoveryFile, seal, unseal } from "../../../cli/recovery-file/archive.ts";
-import { saltOf } from "../../../cli/state/passphrase.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
-import { LabBucket } from "../../../lab/s3/buckets.ts";
-import { run } from "../../../machines/tools/run-tool.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { fitsSalt } from "../../../src/cli/backend/any-salt.ts";
+import { savedTokens, saveToken } from "../../../src/cli/project/saved-access.ts";
+import { saltOf } from "../../../src/cli/state/passphrase.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { type RecoveryFile, seal, unseal } from "../../../src/features/backups/cli/recovery-file/archive.ts";
+import { type Lab, openLab, siteOf } from "../../../src/lab/lab.ts";
+import { LabBucket } from "../../../src/lab/s3/buckets.ts";
+import { projectFolder } from "../../../src/setup/places.js";
+import { run } from "../../../src/util/run-tool.ts";
 import { TestSite } from "../support/site.ts";
 import { checkOutput } from "../support/unexpected-output.ts";
 
@@ -52,7 +52,13 @@ describe("a site whose laptop is lost", function () {
       HOME: home,
       ...more,
     }).map(([name, value = ""]) => `${name}=${value}`);
-    const args = [process.execPath, join(projectFolder, "cli/main.ts"), "--folder", site.folder, ...line.split(" ")];
+    const args = [
+      process.execPath,
+      join(projectFolder, "src/cli/main.ts"),
+      "--folder",
+      site.folder,
+      ...line.split(" "),
+    ];
     const answer = await run("sh", ["-c", 'echo "$0" | env -i "$@"', typed, ...variables, ...args], {
       timeoutSeconds: 500,
     });

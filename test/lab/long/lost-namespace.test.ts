@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { withKubectl } from "../../../operations/clients/kubectl.ts";
+import { withKubectl } from "../../../src/operations/clients/kubectl.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { newestDefaults } from "../../../config/defaults.ts";
-import type { FaultRule } from "../../../lab/world/faults.ts";
+import { newestDefaults } from "../../../src/config/defaults.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { assumedDefaults, changesOf, events, importOf } from "../support/import.ts";
 import { hooksEnded, keepCheckpoints } from "../support/kill-engine.ts";

@@ -1,6 +1,6 @@
 /** The guides for a lost VM and for another subnet bring the volumes back that were only on the deleted disks. */
 import assert from "node:assert/strict";
-import type { Cause } from "../../../operations/observed/platform/types.ts";
+import type { Cause } from "../../../src/operations/observed/platform/types.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";

@@ -4,8 +4,8 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, wr
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parseDocument } from "yaml";
-import { types } from "../../../model/resource-types.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { types } from "../../../src/model/resource-types.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { linkOrrery, typeCommands } from "../support/follow-page.ts";
 
 /** Returns the TypeScript blocks of a page, each with the page and heading above it. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import type { Machine } from "../../../lab/talos/state.ts";
+import type { Machine } from "../../../src/lab/talos/state.ts";
 import { withLab } from "../support/outside-pulumi.ts";
 import { TestSite } from "../support/site.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { commandTable } from "../../../cli/dispatch/command-table.ts";
+import { commandTable } from "../../../src/cli/dispatch/command-table.ts";
 import { twoNodeSite } from "../support/common-sites.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { addBucket, loseEverything } from "../support/recovery-site.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
-import { foldersOf } from "../../../cli/project/folders.ts";
-import { rejectUnlessDestroyed } from "../../../operations/guards/rejection.ts";
-import { program } from "../../../stacks/public.ts";
+import { foldersOf } from "../../../src/cli/project/folders.ts";
+import { rejectUnlessDestroyed } from "../../../src/operations/guards/rejection.ts";
+import { program } from "../../../src/program/public.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 

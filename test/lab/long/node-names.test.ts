@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
-import { caseFolder } from "../../unit/stacks/plan/cases.ts";
+import { caseFolder } from "../../unit/program/plan/cases.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("nodes whose names have a domain in the lab", () => {

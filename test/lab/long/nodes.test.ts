@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { callInFolder } from "../../../lab/tools/folder.ts";
-import type { WorldRecord } from "../../../lab/world/state.ts";
+import { callInFolder } from "../../../src/lab/tools/folder.ts";
+import type { WorldRecord } from "../../../src/lab/world/state.ts";
 import { changed, fewestMembers } from "../support/judge.ts";
 import { silent, TestSite } from "../support/site.ts";
 

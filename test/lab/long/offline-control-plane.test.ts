@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { ProxmoxApi } from "../../../src/proxmox/api.ts";
 import type { Open } from "../../support/foreign.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { versionsIn } from "../../../operations/observed/configured-versions.ts";
+import { versionsIn } from "../../../src/operations/observed/configured-versions.ts";
 import type { Open } from "../../support/foreign.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/command-line.ts";

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runTalosctl } from "../../../lab/talos/real-talosctl.ts";
-import { type NodePatches, patchesOf } from "../../unit/machines/config/node-patches.ts";
-import { document, findings } from "../../unit/machines/config/planned.ts";
+import { runTalosctl } from "../../../src/lab/talos/real-talosctl.ts";
+import { type NodePatches, patchesOf } from "../../unit/talos/config/node-patches.ts";
+import { document, findings } from "../../unit/talos/config/planned.ts";
 import {
   address,
   configuration,

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { driftText } from "../../../cli/drift/drift-text.ts";
-import { rebootNodes } from "../../../cli/hosts/reboot.ts";
-import { viewOf } from "../../../cli/report/fleet-view.ts";
-import type { StackOutcome } from "../../../cli/summary/outcome.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { planCluster } from "../../../stacks/plan/plan.ts";
+import { driftText } from "../../../src/cli/drift/drift-text.ts";
+import { viewOf } from "../../../src/cli/report/fleet-view.ts";
+import type { StackOutcome } from "../../../src/cli/summary/outcome.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { rebootNodes } from "../../../src/features/hosts/cli/reboot.ts";
+import { planCluster } from "../../../src/program/plan/plan.ts";
 import { driftOf } from "../days/conditions.ts";
 import { byHand } from "../support/by-hand.ts";
 import { twoNodeSite } from "../support/common-sites.ts";

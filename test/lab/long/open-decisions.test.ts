@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
 import { answerDecisions } from "../../support/decisions.ts";
 import { TestSite } from "../support/site.ts";
 

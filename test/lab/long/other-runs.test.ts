@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { rebootNodes } from "../../../cli/hosts/reboot.ts";
-import { outage } from "../../../lab/talos/outages.ts";
-import type { FaultRule } from "../../../lab/world/faults.ts";
+import { rebootNodes } from "../../../src/features/hosts/cli/reboot.ts";
+import { outage } from "../../../src/lab/talos/outages.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
 import { withPulumi } from "../support/automation.ts";
 import { changed, fewestMembers, rebootOrder } from "../support/judge.ts";
 import { rotateLuna } from "../support/rotation.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ExportedState } from "../../../cli/state/format.ts";
+import type { ExportedState } from "../../../src/cli/state/format.ts";
 import { oneNodeSite } from "../support/common-sites.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";
 

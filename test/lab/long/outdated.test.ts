@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Outdated } from "../../../cli/outdated/outdated.ts";
-import { latestPatch } from "../../../config/compatibility.ts";
+import type { Outdated } from "../../../src/cli/outdated/outdated.ts";
+import { latestPatch } from "../../../src/config/compatibility.ts";
 import { runCommand } from "../support/command-line.ts";
 import { TestSite } from "../support/site.ts";
 

@@ -6,10 +6,10 @@ import "@pulumi/kubernetes/core/v1/index.js";
 import { Release } from "@pulumi/kubernetes/helm/v3/release.js";
 import { ConfigGroup } from "@pulumi/kubernetes/yaml/v2/configGroup.js";
 import { secret } from "@pulumi/pulumi";
-import { packChart } from "../../../catalogue/charts/archive.ts";
-import { chartSources } from "../../../lab/kubernetes/charts.ts";
-import { types } from "../../../model/resource-types.ts";
-import { Cluster, Network, PlatformAddons, TalosCluster, TalosImage } from "../../../stacks/public.ts";
+import { packChart } from "../../../src/addons/charts/archive.ts";
+import { chartSources } from "../../../src/lab/kubernetes/charts.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { Cluster, Network, PlatformAddons, TalosCluster, TalosImage } from "../../../src/program/public.ts";
 import { byHand } from "../support/by-hand.ts";
 import { ProgramSite } from "../support/program-site.ts";
 

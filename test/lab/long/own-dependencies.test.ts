@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { globSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectFolder } from "../../../setup/places.js";
+import { projectFolder } from "../../../src/setup/places.js";
 import { runCommand } from "../support/command-line.ts";
 import { importOf } from "../support/import.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";
@@ -11,7 +11,7 @@ import { TestSite } from "../support/site.ts";
 /** Schematics stand for any resource outside of Kubernetes. Each contact in the stack file adds one. */
 const entry = `import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
 import { Schematic } from "@pulumiverse/talos/imagefactory/schematic.js";
-import { Network, PlatformAddons, program, TalosCluster, TalosImage } from ${JSON.stringify(join(projectFolder, "stacks/public.ts"))};
+import { Network, PlatformAddons, program, TalosCluster, TalosImage } from ${JSON.stringify(join(projectFolder, "src/program/public.ts"))};
 const own = (name, dependsOn) => new Schematic(name, { schematic: "customization: {}" }, { dependsOn });
 function compose(plan) {
   const dependsOn = plan.settings.contacts.map((name) => own(name));

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { appendFileSync, cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { referenceTo } from "../../../config/secret-text.ts";
-import { caseFolder } from "../../unit/stacks/plan/cases.ts";
+import { referenceTo } from "../../../src/config/secret-text.ts";
+import { caseFolder } from "../../unit/program/plan/cases.ts";
 import { silent, TestSite } from "../support/site.ts";
 
 describe("charts and manifests from the site's folder in the lab", () => {

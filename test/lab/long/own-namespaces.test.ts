@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
 import { PersistentVolumeClaim } from "@pulumi/kubernetes/core/v1/persistentVolumeClaim.js";
-import { Cluster } from "../../../stacks/public.ts";
+import { Cluster } from "../../../src/program/public.ts";
 import { byHand } from "../support/by-hand.ts";
 import { ProgramSite } from "../support/program-site.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { caseFolder } from "../../unit/stacks/plan/cases.ts";
+import { caseFolder } from "../../unit/program/plan/cases.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 

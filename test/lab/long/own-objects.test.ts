@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { CustomResource } from "@pulumi/kubernetes/apiextensions/customResource.js";
 import { CustomResourceDefinition } from "@pulumi/kubernetes/apiextensions/v1/customResourceDefinition.js";
 import { Secret } from "@pulumi/kubernetes/core/v1/secret.js";
-import { types } from "../../../model/resource-types.ts";
-import { Cluster } from "../../../stacks/public.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { Cluster } from "../../../src/program/public.ts";
 import { byHand } from "../support/by-hand.ts";
 import { ProgramSite } from "../support/program-site.ts";
 

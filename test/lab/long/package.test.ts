@@ -14,10 +14,10 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { localBackendOf } from "../../../cli/backend/local-backend.ts";
-import { entryText, projectText } from "../../../cli/init/templates.ts";
-import { shellWord } from "../../../model/shell-word.ts";
-import { pinnedPulumi, projectFolder } from "../../../setup/places.js";
+import { localBackendOf } from "../../../src/cli/backend/local-backend.ts";
+import { entryText, projectText } from "../../../src/cli/init/templates.ts";
+import { shellWord } from "../../../src/model/shell-word.ts";
+import { pinnedPulumi, projectFolder } from "../../../src/setup/places.js";
 import { copyToRepository, userShell as env, installArguments, npmLine } from "../../support/package.ts";
 import { TestSite } from "../support/site.ts";
 import { checkOutput } from "../support/unexpected-output.ts";
@@ -126,7 +126,7 @@ describe("the installed package", function () {
     });
 
     it("contains the scripts for pods", () => {
-      const scripts = (cwd: string) => globSync("{catalogue,components}/**/*.sh", { cwd }).sort();
+      const scripts = (cwd: string) => globSync("src/{catalogue,features}/**/*.sh", { cwd }).sort();
       assert.deepEqual(scripts(join(folder, "node_modules/orrery/dist")), scripts(projectFolder));
     });
 
@@ -137,7 +137,7 @@ describe("the installed package", function () {
       writeFileSync(file, `${readFileSync(file, "utf8")}      podinfo: { settings: { message: hello } }\n`);
 
       assert.match(orrery(folder, "start"), /npx orrery preview home --lab/);
-      const kubectl = "node_modules/orrery/dist/lab/bin/kubectl --kubeconfig .orrery/lab/home/kubeconfig";
+      const kubectl = "node_modules/orrery/dist/src/lab/bin/kubectl --kubeconfig .orrery/lab/home/kubeconfig";
       assert.equal(run(folder, `${kubectl} get nodes`).match(/ Ready /g)?.length, 3);
       assert.match(run(folder, `${kubectl} get pods -n podinfo`), /podinfo.* Running/);
       const state = readFileSync(join(folder, ".orrery/lab/state/.pulumi/stacks/clusters/home.json"), "utf8");

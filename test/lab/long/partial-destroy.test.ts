@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { automation } from "@pulumi/pulumi";
-import type { FaultRule } from "../../../lab/world/faults.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { globSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { drillRecoveryFile } from "../../../cli/backup/recovery-file.ts";
-import { checkRecoveryFile } from "../../../cli/doctor/recovery-file.ts";
-import type { Recovery } from "../../../cli/recover/outcome.ts";
-import { projectFolder } from "../../../setup/places.js";
-import { Cluster } from "../../../stacks/public.ts";
+import { checkRecoveryFile } from "../../../src/cli/doctor/recovery-file.ts";
+import type { Recovery } from "../../../src/features/backups/cli/recover/outcome.ts";
+import { drillRecoveryFile } from "../../../src/features/backups/cli/recovery-file.ts";
+import { Cluster } from "../../../src/program/public.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { byHand } from "../support/by-hand.ts";
 import { recover } from "../support/checked-runs.ts";
 import { runCommand } from "../support/command-line.ts";
@@ -149,7 +149,7 @@ describe("recover, for a cluster in a user's own program", function () {
     writeFileSync(
       join(site.folder, "index.ts"),
       `import { getStack } from "@pulumi/pulumi";
-import { Cluster, program } from ${JSON.stringify(join(projectFolder, "stacks/public.ts"))};
+import { Cluster, program } from ${JSON.stringify(join(projectFolder, "src/program/public.ts"))};
 const site = { folder: import.meta.dirname };
 export default () => (getStack() === "shared" ? program(site) : void new Cluster("luna", ${JSON.stringify(args)}, site));`,
     );

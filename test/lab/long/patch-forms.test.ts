@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { isObject } from "../../../config/is-object.ts";
-import { openContents } from "../../../lab/talos/contents.ts";
-import { parseDocuments } from "../../../machines/config/configuration-diff.ts";
-import { types } from "../../../model/resource-types.ts";
+import { isObject } from "../../../src/config/is-object.ts";
+import { openContents } from "../../../src/lab/talos/contents.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { parseDocuments } from "../../../src/talos/config/configuration-diff.ts";
 import { runCommand } from "../support/command-line.ts";
 import { twoNodeSite } from "../support/common-sites.ts";
 import type { TestSite } from "../support/site.ts";

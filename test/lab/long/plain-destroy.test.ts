@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { ConfigError } from "../../../config/problems.ts";
-import type { FaultRule } from "../../../lab/world/faults.ts";
+import { ConfigError } from "../../../src/config/problems.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 

@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
-import { unseal } from "../../../cli/recovery-file/archive.ts";
-import { deployedOf } from "../../../cli/state/deployed.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
-import { LabBucket } from "../../../lab/s3/buckets.ts";
-import { run } from "../../../machines/tools/run-tool.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { deployedOf } from "../../../src/cli/state/deployed.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { unseal } from "../../../src/features/backups/cli/recovery-file/archive.ts";
+import { type Lab, openLab, siteOf } from "../../../src/lab/lab.ts";
+import { LabBucket } from "../../../src/lab/s3/buckets.ts";
+import { projectFolder } from "../../../src/setup/places.js";
+import { run } from "../../../src/util/run-tool.ts";
 import { addProgram } from "../../support/add-program.ts";
 import { TestSite } from "../support/site.ts";
 import { checkOutput } from "../support/unexpected-output.ts";
@@ -39,7 +39,12 @@ describe("backups that plain `pulumi up` sets up", function () {
   const pulumi = (code: number, line: string, more = {}) =>
     call(code, "pulumi", [...line.split(" "), "--non-interactive", "--color", "never"], { ...passphrase, ...more });
   const orrery = (line: string, more: NodeJS.ProcessEnv) =>
-    call(0, process.execPath, [join(projectFolder, "cli/main.ts"), "--folder", site.folder, ...line.split(" ")], more);
+    call(
+      0,
+      process.execPath,
+      [join(projectFolder, "src/cli/main.ts"), "--folder", site.folder, ...line.split(" ")],
+      more,
+    );
   const up = "up --yes --skip-preview --stack";
 
   before(async () => {

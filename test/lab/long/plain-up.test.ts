@@ -5,8 +5,8 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { readStackFiles } from "../../../config/load.ts";
-import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { type Lab, openLab, siteOf } from "../../../src/lab/lab.ts";
 import { addProgram } from "../../support/add-program.ts";
 import { TestSite } from "../support/site.ts";
 

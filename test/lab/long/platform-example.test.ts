@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import type { Recovery } from "../../../cli/recover/outcome.ts";
-import type { WorldState } from "../../../lab/world/state.ts";
+import type { Recovery } from "../../../src/features/backups/cli/recover/outcome.ts";
+import type { WorldState } from "../../../src/lab/world/state.ts";
 import { runCommand } from "../support/command-line.ts";
 import { addBucket, loseEverything } from "../support/recovery-site.ts";
 import { TestSite } from "../support/site.ts";
@@ -39,12 +39,12 @@ describe("examples/platform in the lab", () => {
     const lab = join(site.folder, ".orrery/lab");
     const env = { ...process.env, ORRERY_LAB_FOLDER: lab };
     const args = ["--kubeconfig", join(lab, "kubeconfig"), "--context", context, ...line.split(" ")];
-    const { stdout, stderr } = spawnSync(join(root, "lab/bin/kubectl"), args, { env, encoding: "utf8" });
+    const { stdout, stderr } = spawnSync(join(root, "src/lab/bin/kubectl"), args, { env, encoding: "utf8" });
     return (stdout + stderr).trim();
   };
 
   it("has a context for each cluster and for its login", () => {
-    const command = ["tools/run.js", "cli/main.ts", "kubeconfig", "--lab", "--json", "--folder", site.folder];
+    const command = ["tools/run.js", "src/cli/main.ts", "kubeconfig", "--lab", "--json", "--folder", site.folder];
     const { stdout, stderr } = spawnSync(process.execPath, command, { cwd: root, encoding: "utf8" });
     checkOutput(stderr);
     const { files, problems } = JSON.parse(stdout);

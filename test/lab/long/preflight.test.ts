@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ComponentResource } from "@pulumi/pulumi";
-import { types } from "../../../model/resource-types.ts";
-import { Cluster, type ClusterArgs, type ClusterOptions, type Transform } from "../../../stacks/public.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { Cluster, type ClusterArgs, type ClusterOptions, type Transform } from "../../../src/program/public.ts";
 import { ProgramSite } from "../support/program-site.ts";
 
 describe("the preflight of plain Pulumi", () => {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
-import { previewMarkdown } from "../../../cli/review/markdown.ts";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
-import { referenceTo } from "../../../config/secret-text.ts";
-import { caseFolder } from "../../unit/stacks/plan/cases.ts";
+import { previewMarkdown } from "../../../src/cli/review/markdown.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
+import { referenceTo } from "../../../src/config/secret-text.ts";
+import { caseFolder } from "../../unit/program/plan/cases.ts";
 import { withPulumi } from "../support/automation.ts";
 import { previewedUp } from "../support/previewed-up.ts";
 import { TestSite } from "../support/site.ts";

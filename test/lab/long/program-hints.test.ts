@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { existsSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../../../machines/tools/run-tool.ts";
-import { shellWord } from "../../../model/shell-word.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { shellWord } from "../../../src/model/shell-word.ts";
+import { projectFolder } from "../../../src/setup/places.js";
+import { run } from "../../../src/util/run-tool.ts";
 import { ProgramSite } from "../support/program-site.ts";
 
 describe("hints in the lab for a Cluster with arguments", () => {
@@ -31,7 +31,7 @@ describe("hints in the lab for a Cluster with arguments", () => {
     };
     writeFileSync(
       join(site.folder, "index.ts"),
-      `import { Cluster } from ${JSON.stringify(join(projectFolder, "stacks/public.ts"))};
+      `import { Cluster } from ${JSON.stringify(join(projectFolder, "src/program/public.ts"))};
 new Cluster("luna", ${JSON.stringify(args)}, { folder: import.meta.dirname });`,
     );
   });

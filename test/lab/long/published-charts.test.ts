@@ -6,12 +6,12 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { text } from "node:stream/consumers";
-import { catalogue } from "../../../catalogue/addons/index.ts";
-import { autoscalerChart } from "../../../components/downstream-clusters/autoscaler.ts";
-import { openChartRepositories } from "../../../lab/charts/chart-repositories.ts";
-import { type LoopbackServer, serveHttp } from "../../../lab/loopback.ts";
-import { emptyWorld } from "../../../lab/world/store.ts";
-import { World } from "../../../lab/world/world.ts";
+import { catalogue } from "../../../src/catalogue/index.ts";
+import { autoscalerChart } from "../../../src/features/downstream/resources/autoscaler.ts";
+import { openChartRepositories } from "../../../src/lab/charts/chart-repositories.ts";
+import { type LoopbackServer, serveHttp } from "../../../src/lab/loopback.ts";
+import { emptyWorld } from "../../../src/lab/world/store.ts";
+import { World } from "../../../src/lab/world/world.ts";
 import { olderReleases, plannedClusters } from "../../../tools/charts/sample-clusters.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -89,9 +89,10 @@ describe("the check for published charts and images, for the whole project", fun
   });
 
   it("requests every image that the sources name", () => {
-    const images = globSync("{catalogue,components,model/defaults}/**/*.ts", { cwd: root }).flatMap(
-      (file) => readFileSync(join(root, file), "utf8").match(/(?<=")[\w.]+\.io\/[\w./-]+:[\w.-]+(?=")/g) ?? [],
-    );
+    const images = globSync(
+      "{components,src/{addons,catalogue,model/defaults,features/*/{delivery,resources}}}/**/*.ts",
+      { cwd: root },
+    ).flatMap((file) => readFileSync(join(root, file), "utf8").match(/(?<=")[\w.]+\.io\/[\w./-]+:[\w.-]+(?=")/g) ?? []);
     assert.ok(images.length > 10);
     assert.deepEqual(unchecked(images), []);
   });

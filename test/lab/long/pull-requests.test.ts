@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { previewMarkdown } from "../../../cli/review/markdown.ts";
-import { problemMarkdown } from "../../../cli/review/problems.ts";
+import { previewMarkdown } from "../../../src/cli/review/markdown.ts";
+import { problemMarkdown } from "../../../src/cli/review/problems.ts";
 import { TestSite } from "../support/site.ts";
 
 const claim = {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { findDrift } from "../../../cli/drift/find-drift.ts";
-import { renderCommand } from "../../../cli/run/gitops/render-command.ts";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
+import { findDrift } from "../../../src/cli/drift/find-drift.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
+import { renderCommand } from "../../../src/features/gitops/cli/render-command.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 describe("a cluster whose add-ons only Git manages", function () {

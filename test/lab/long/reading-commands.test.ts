@@ -5,7 +5,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { mock } from "node:test";
-import { commandTable } from "../../../cli/dispatch/command-table.ts";
+import { commandTable } from "../../../src/cli/dispatch/command-table.ts";
 import { oneNodeSite } from "../support/common-sites.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { addBucket } from "../support/recovery-site.ts";

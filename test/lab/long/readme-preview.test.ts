@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
-import { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { World } from "../../../lab/world/world.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
+import { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { World } from "../../../src/lab/world/world.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("the preview in the README, in the lab", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectFolder } from "../../../setup/places.js";
+import { projectFolder } from "../../../src/setup/places.js";
 import { copyToRepository } from "../../support/package.ts";
 import { labCommandsOf } from "../../support/page-commands.ts";
 import { typeCommands } from "../support/follow-page.ts";

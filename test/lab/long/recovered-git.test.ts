@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import type { Recovery } from "../../../cli/recover/outcome.ts";
+import type { Recovery } from "../../../src/features/backups/cli/recover/outcome.ts";
 import { runCommand } from "../support/command-line.ts";
 import { addBucket, loseEverything } from "../support/recovery-site.ts";
 import { TestRepository } from "../support/repository.ts";

@@ -1,9 +1,9 @@
 /** A refresh does not change what Orrery knows to have deployed. */
 import assert from "node:assert/strict";
-import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { newestRevision } from "../../../lab/kubernetes/helm.ts";
-import { recordOf, recordType } from "../../../lab/kubernetes/helm-record.ts";
-import { types } from "../../../model/resource-types.ts";
+import type { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { newestRevision } from "../../../src/lab/kubernetes/helm.ts";
+import { recordOf, recordType } from "../../../src/lab/kubernetes/helm-record.ts";
+import { types } from "../../../src/model/resource-types.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand } from "../support/certificates.ts";
 import { oneNodeSite } from "../support/common-sites.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ConfigMap } from "@pulumi/kubernetes/core/v1/configMap.js";
 import { Namespace } from "@pulumi/kubernetes/core/v1/namespace.js";
-import { Cluster } from "../../../stacks/public.ts";
+import { Cluster } from "../../../src/program/public.ts";
 import { withPulumi } from "../support/automation.ts";
 import { ProgramSite } from "../support/program-site.ts";
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { parse, stringify } from "yaml";
-import { mergeValues } from "../../../catalogue/merge.ts";
+import { mergeValues } from "../../../src/addons/merge.ts";
 import { commandsIn, labCommandsOf, sectionOf, stepsIn } from "../../support/page-commands.ts";
 import { linkOrrery, typeCommands } from "../support/follow-page.ts";
 

@@ -3,9 +3,9 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { asSecret } from "../../../cli/state/secrets.ts";
-import { types } from "../../../model/resource-types.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { asSecret } from "../../../src/cli/state/secrets.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { TestSite } from "../support/site.ts";
 import { checkOutput } from "../support/unexpected-output.ts";
 
@@ -40,7 +40,7 @@ describe("a backend in a relative folder", () => {
   }
 
   function status(): { code: number | null; stderr: string; state?: string } {
-    const args = [join(projectFolder, "cli/main.ts"), "status", "--json", "--folder", project];
+    const args = [join(projectFolder, "src/cli/main.ts"), "status", "--json", "--folder", project];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
     checkOutput(stderr);
     return { code: status, stderr, state: JSON.parse(stdout || "{}").state };
@@ -79,7 +79,15 @@ describe("a backend in a relative folder", () => {
     pulumi(["import"], JSON.stringify(state));
     for (const stack of ["shared", "luna"]) appendFileSync(join(project, `Pulumi.${stack}.yaml`), "typo: [\n");
 
-    const args = [join(projectFolder, "cli/main.ts"), "drill", "luna", "--from", "Pulumi.yaml", "--folder", project];
+    const args = [
+      join(projectFolder, "src/cli/main.ts"),
+      "drill",
+      "luna",
+      "--from",
+      "Pulumi.yaml",
+      "--folder",
+      project,
+    ];
     const { stdout, stderr } = spawnSync(process.execPath, args, options);
     checkOutput(stderr);
     assert.equal(stdout, "luna: failed: the state of stack luna has no cluster secret\n", stderr);

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { copyFileSync, globSync, mkdirSync } from "node:fs";
 import { type ModuleHooks, registerHooks } from "node:module";
 import { join } from "node:path";
-import { useAddonsOf } from "../../../catalogue/plan/addon-folder.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { planCluster } from "../../../stacks/plan/plan.ts";
+import { useAddonsOf } from "../../../src/addons/plan/addon-folder.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { planCluster } from "../../../src/program/plan/plan.ts";
 import { withPulumi } from "../support/automation.ts";
 import { TestSite } from "../support/site.ts";
 
@@ -38,8 +38,8 @@ describe("programs of the last release", () => {
 
   before(async () => {
     const exported = {
-      orrery: import.meta.resolve("../../../stacks/public.ts"),
-      "orrery/addon": import.meta.resolve("../../../catalogue/public.ts"),
+      orrery: import.meta.resolve("../../../src/program/public.ts"),
+      "orrery/addon": import.meta.resolve("../../../src/addons/public.ts"),
     };
     hooks = registerHooks({ resolve: (name, context, next) => next(exported[name] ?? name, context) });
     for (const file of filesOf("Pulumi.*.yaml")) copyFileSync(join(releases, file), join(site.folder, file));

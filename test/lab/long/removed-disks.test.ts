@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { volumeIdOf } from "../../../lab/proxmox/volumes.ts";
+import { volumeIdOf } from "../../../src/lab/proxmox/volumes.ts";
 import { withPulumi } from "../support/automation.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { TestSite } from "../support/site.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Browser, chromium, type Page } from "playwright-core";
-import { renderPage } from "../../../cli/report/page.ts";
+import { renderPage } from "../../../src/cli/report/page.ts";
 import { chromiumPath } from "../../../tools/chromium.js";
 import { clusterIn, now, statusOf } from "../../support/fleet-status.ts";
 import { TestSite } from "../support/site.ts";
@@ -141,7 +141,14 @@ describe("the report in Chromium", () => {
       site.addStack("terra");
       site.edit("luna", (config) => Object.assign(config, { workers: { wk: { count: 4 } } }));
       const root = join(import.meta.dirname, "../../..");
-      const args = [join(root, "tools/run.js"), join(root, "cli/main.ts"), "report", "--lab", "--folder", site.folder];
+      const args = [
+        join(root, "tools/run.js"),
+        join(root, "src/cli/main.ts"),
+        "report",
+        "--lab",
+        "--folder",
+        site.folder,
+      ];
       const to = join(folder, "new", "site");
       const { status, stdout, stderr } = spawnSync(process.execPath, [...args, "--to", to], { encoding: "utf8" });
       checkOutput(stdout + stderr);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { abandonMaintenance } from "../../../cli/hosts/abandon-maintenance.ts";
-import { forgetHosts } from "../../../cli/hosts/forget-hosts.ts";
+import { abandonMaintenance } from "../../../src/features/hosts/cli/abandon-maintenance.ts";
+import { forgetHosts } from "../../../src/features/hosts/cli/forget-hosts.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 describe("a standalone host that returns after forget-host in the lab", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { FaultRule } from "../../../lab/world/faults.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
 import { silent, TestSite } from "../support/site.ts";
 
 const older = { talos: "v1.12.0", kubernetes: "1.34.1", cilium: "1.19.2" };

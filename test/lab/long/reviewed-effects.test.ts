@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { copyFileSync, cpSync } from "node:fs";
 import { join } from "node:path";
-import { previewMarkdown } from "../../../cli/review/markdown.ts";
-import { encodeReport } from "../../../model/reports.ts";
+import { previewMarkdown } from "../../../src/cli/review/markdown.ts";
+import { encodeReport } from "../../../src/model/reports.ts";
 import { previewErrors } from "../days/previews.ts";
 import { withPulumi } from "../support/automation.ts";
 import { byHand } from "../support/by-hand.ts";

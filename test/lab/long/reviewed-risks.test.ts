@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { previewMarkdown } from "../../../cli/review/markdown.ts";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
+import { previewMarkdown } from "../../../src/cli/review/markdown.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
 import { silent, TestSite } from "../support/site.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
 import { TestSite } from "../support/site.ts";

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runCli } from "../../../cli/backend/cli.ts";
-import { copyStackFiles, withChangedStackFiles } from "../../../cli/engine/work-copy.ts";
-import { stackText } from "../../../cli/import/stack-text.ts";
-import { foldersOf } from "../../../cli/project/folders.ts";
-import { readYaml } from "../../../config/yaml-text.ts";
-import { ignoredSettings } from "../../../stacks/guards/settings/ignored-settings.ts";
-import { writtenConfig } from "../../../stacks/read/stack-config.ts";
+import { runCli } from "../../../src/cli/backend/cli.ts";
+import { copyStackFiles, withChangedStackFiles } from "../../../src/cli/engine/work-copy.ts";
+import { foldersOf } from "../../../src/cli/project/folders.ts";
+import { readYaml } from "../../../src/config/yaml-text.ts";
+import { stackText } from "../../../src/features/import/cli/stack-text.ts";
+import { ignoredSettings } from "../../../src/program/guards/settings/ignored-settings.ts";
+import { writtenConfig } from "../../../src/program/read/stack-config.ts";
 
 const quoted = `config:
   orrery:cluster:

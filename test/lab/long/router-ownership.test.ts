@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { planIn } from "../../../components/network/router-record.ts";
-import { deletePath, setPath } from "../../../lab/vyos/config-tree.ts";
-import { showCommands } from "../../../lab/vyos/router.ts";
-import { schemaOf } from "../../../lab/vyos/schema.ts";
-import { types } from "../../../model/resource-types.ts";
+import { planIn } from "../../../src/features/router/resources/router-record.ts";
+import { deletePath, setPath } from "../../../src/lab/vyos/config-tree.ts";
+import { showCommands } from "../../../src/lab/vyos/router.ts";
+import { schemaOf } from "../../../src/lab/vyos/schema.ts";
+import { types } from "../../../src/model/resource-types.ts";
 import { earlierScript, routerConfig } from "../../support/routers.ts";
 import { changed } from "../support/judge.ts";
 import { TestSite } from "../support/site.ts";

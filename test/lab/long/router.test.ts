@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { showCommands } from "../../../lab/vyos/router.ts";
+import { showCommands } from "../../../src/lab/vyos/router.ts";
 import { changed } from "../support/judge.ts";
 import { TestSite } from "../support/site.ts";
 

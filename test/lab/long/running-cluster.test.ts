@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { rebootNodes } from "../../../cli/hosts/reboot.ts";
+import { rebootNodes } from "../../../src/features/hosts/cli/reboot.ts";
 import { changed, fewestApiServers, fewestMembers, rebootOrder } from "../support/judge.ts";
 import { silent, TestSite } from "../support/site.ts";
 

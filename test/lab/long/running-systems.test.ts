@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { findDrift } from "../../../cli/drift/find-drift.ts";
-import { callInFolder } from "../../../lab/tools/folder.ts";
+import { findDrift } from "../../../src/cli/drift/find-drift.ts";
+import { callInFolder } from "../../../src/lab/tools/folder.ts";
 import { withPulumi } from "../support/automation.ts";
 import { byHand } from "../support/by-hand.ts";
 import { importOf } from "../support/import.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { rebootNodes } from "../../../cli/hosts/reboot.ts";
+import { rebootNodes } from "../../../src/features/hosts/cli/reboot.ts";
 import { withPulumi } from "../support/automation.ts";
 import { changed } from "../support/judge.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";

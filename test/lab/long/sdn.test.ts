@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import type { ProxmoxState, SdnObject } from "../../../lab/proxmox/state.ts";
+import type { ProxmoxState, SdnObject } from "../../../src/lab/proxmox/state.ts";
 import { withPulumi } from "../support/automation.ts";
 import { changesOf, importOf } from "../support/import.ts";
 import { TestSite } from "../support/site.ts";

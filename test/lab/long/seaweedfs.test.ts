@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { AwsClient } from "aws4fetch";
-import { bucketScript, serverCommand } from "../../../catalogue/addons/seaweedfs/server.ts";
+import { bucketScript, serverCommand } from "../../../src/catalogue/seaweedfs/server.ts";
 import { startWeed } from "../../support/s3.ts";
 
 describe("the server of the add-on seaweedfs", () => {

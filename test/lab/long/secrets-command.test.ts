@@ -4,8 +4,8 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { SecretResult } from "../../../cli/secrets/complete.ts";
-import { asSecret } from "../../../cli/state/secrets.ts";
+import type { SecretResult } from "../../../src/cli/secrets/complete.ts";
+import { asSecret } from "../../../src/cli/state/secrets.ts";
 import { checkOutput } from "../support/unexpected-output.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -33,7 +33,7 @@ describe("orrery secrets", () => {
       PATH: `${cwd}:${process.env.PATH}`,
       // Installs only the tools of the lab.
       ORRERY_LAB: "",
-      ORRERY_COMMAND: `${process.execPath} ${join(root, "cli/main.ts")}`,
+      ORRERY_COMMAND: `${process.execPath} ${join(root, "src/cli/main.ts")}`,
       PULUMI_HOME: join(cwd, "home"),
       PULUMI_BACKEND_URL: `file://${cwd}`,
       PULUMI_CONFIG_PASSPHRASE: "test",
@@ -42,7 +42,7 @@ describe("orrery secrets", () => {
     const options = { cwd, env, encoding: "utf8" } as const;
     const sh = (line: string, input = "") => execFileSync("sh", ["-c", line], { ...options, input }).trim();
     const run = () => {
-      const args = [join(root, "cli/main.ts"), "secrets", "--json", "--folder", cwd];
+      const args = [join(root, "src/cli/main.ts"), "secrets", "--json", "--folder", cwd];
       const result = spawnSync(process.execPath, args, options);
       checkOutput(result.stderr);
       return result;

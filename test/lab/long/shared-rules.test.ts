@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Properties } from "../../../lab/protocol/properties.ts";
+import type { Properties } from "../../../src/lab/protocol/properties.ts";
 import { withPulumi } from "../support/automation.ts";
 import { twoNodeSite } from "../support/common-sites.ts";
 import { changesOf, importOf } from "../support/import.ts";

@@ -3,12 +3,12 @@ import { spawnSync } from "node:child_process";
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { shellScript } from "../../../catalogue/shell-script.ts";
+import { shellScript } from "../../../src/addons/shell-script.ts";
 import { testTool } from "../../../tools/test-tools.js";
 
 describe("shell scripts", () => {
   const cwd = join(import.meta.dirname, "../../..");
-  const inPods = globSync("{catalogue,components,operations/backup}/**/*.sh", { cwd });
+  const inPods = globSync("src/{catalogue,features}/**/*.sh", { cwd });
 
   function shellcheck(args: string[], input = ""): void {
     const { status, stdout, stderr } = spawnSync(testTool("shellcheck"), args, { cwd, input, encoding: "utf8" });
@@ -18,9 +18,9 @@ describe("shell scripts", () => {
   it("pass ShellCheck", () => {
     shellcheck([
       ".ci/run",
-      "lab/script-bin/pulumi",
+      "src/lab/script-bin/pulumi",
       ...inPods,
-      ...globSync("{cli,lab,operations,stacks,test,tools}/**/*.sh", { cwd }),
+      ...globSync("{src/{cli,lab,operations,program},test,tools}/**/*.sh", { cwd }),
     ]);
   });
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { shutDown } from "../../../cli/hosts/power.ts";
-import { serveHttp } from "../../../lab/loopback.ts";
+import { shutDown } from "../../../src/features/hosts/cli/power.ts";
+import { serveHttp } from "../../../src/lab/loopback.ts";
 import { silentBackend } from "../support/silent-backend.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
@@ -15,7 +15,7 @@ describe("`shutdown` with a backend that does not answer", () => {
     ]);
     const [variables, lines] = [process.env, [] as string[]];
     // The command checks that the tools for nodes exist, which set-up does not install for these tests.
-    const PATH = [variables.PATH, join(import.meta.dirname, "../../../lab/bin")].join(delimiter);
+    const PATH = [variables.PATH, join(import.meta.dirname, "../../../src/lab/bin")].join(delimiter);
     const credentials = { PROXMOX_VE_ENDPOINT: proxmox.url, PROXMOX_VE_API_TOKEN: "a@pve!b=c" };
     process.env = { ...variables, ...backend.env, ...credentials, PATH };
     try {

@@ -1,8 +1,8 @@
 /** Each next step that `status` prints for a silent node is run as printed. */
 import assert from "node:assert/strict";
-import { run } from "../../../machines/tools/run-tool.ts";
-import type { Cause } from "../../../operations/observed/platform/types.ts";
-import { projectFolder } from "../../../setup/places.js";
+import type { Cause } from "../../../src/operations/observed/platform/types.ts";
+import { projectFolder } from "../../../src/setup/places.js";
+import { run } from "../../../src/util/run-tool.ts";
 import { runCommand } from "../support/command-line.ts";
 import { stopVms, withLab } from "../support/outside-pulumi.ts";
 import { deployShop, readShop, writeShop } from "../support/shop-site.ts";
@@ -90,7 +90,7 @@ describe("status without two of three control plane nodes", function () {
   it("installs a node that is in maintenance mode", async () => {
     const reset = "talosctl -n 10.102.0.13 reset --graceful=false --reboot --wait=false".split(" ");
     const wipe = ["--system-labels-to-wipe", "STATE,EPHEMERAL"];
-    const exec = ["cli/main.ts", "exec", "--lab", "--folder", site.folder, "--stack", "luna"];
+    const exec = ["src/cli/main.ts", "exec", "--lab", "--folder", site.folder, "--stack", "luna"];
     const { code, stderr } = await run(process.execPath, [...exec, ...reset, ...wipe], { cwd: projectFolder });
     assert.equal(code, 0, stderr);
     await site.pass(180);

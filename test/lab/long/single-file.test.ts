@@ -5,9 +5,9 @@
 import assert from "node:assert/strict";
 import { globSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { withoutSecrets } from "../../../lab/kubernetes/api.ts";
-import { sha256 } from "../../../machines/tools/checksums.ts";
-import { run } from "../../../machines/tools/run-tool.ts";
+import { withoutSecrets } from "../../../src/lab/kubernetes/api.ts";
+import { sha256 } from "../../../src/util/checksums.ts";
+import { run } from "../../../src/util/run-tool.ts";
 import { testTool } from "../../../tools/test-tools.js";
 import { commandsIn, sectionOf, stepsIn } from "../../support/page-commands.ts";
 import { startS3 } from "../../support/s3.ts";

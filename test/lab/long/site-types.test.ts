@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
-import { catalogue } from "../../../catalogue/addons/index.ts";
-import { clusterSchema } from "../../../config/index.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { catalogue } from "../../../src/catalogue/index.ts";
+import { clusterSchema } from "../../../src/config/index.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { stackSchemaFile } from "../../../tools/docs/stack-schema.ts";
 import { TypedSite } from "../../support/typed-site.ts";
 
@@ -175,7 +175,7 @@ describe("the types of a cluster that is defined in code", function () {
     const lines = [
       'import type { z } from "orrery/addon";',
       'import type { ClusterArgs } from "orrery";',
-      'import type { clusterSchema } from "./node_modules/orrery/dist/types/config/cluster.ts";',
+      'import type { clusterSchema } from "./node_modules/orrery/dist/types/src/config/cluster.ts";',
       "type WithoutAddons<T> = T extends unknown[] ? T : T extends object ? { [Key in keyof T as Exclude<Key, 'addons'>]: WithoutAddons<T[Key]> } : T;",
       "declare const input: WithoutAddons<z.input<typeof clusterSchema>>;",
       "input satisfies ClusterArgs;",

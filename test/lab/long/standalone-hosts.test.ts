@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { examine } from "../../../cli/doctor/examine.ts";
-import { forgetHosts } from "../../../cli/hosts/forget-hosts.ts";
-import { powerOn, shutDown } from "../../../cli/hosts/power.ts";
-import { updateHosts } from "../../../cli/hosts/update-hosts.ts";
+import { examine } from "../../../src/cli/doctor/examine.ts";
+import { forgetHosts } from "../../../src/features/hosts/cli/forget-hosts.ts";
+import { powerOn, shutDown } from "../../../src/features/hosts/cli/power.ts";
+import { updateHosts } from "../../../src/features/hosts/cli/update-hosts.ts";
 import type { Open } from "../../support/foreign.ts";
 import { assumedDefaults, importOf } from "../support/import.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";

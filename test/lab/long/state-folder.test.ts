@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runCli } from "../../../cli/backend/cli.ts";
-import { type HistoryEntry, StateFolder } from "../../../cli/backend/state-folder.ts";
+import { runCli } from "../../../src/cli/backend/cli.ts";
+import { type HistoryEntry, StateFolder } from "../../../src/cli/backend/state-folder.ts";
 import { silent, TestSite } from "../support/site.ts";
 import { startsDuring } from "../support/starts.ts";
 

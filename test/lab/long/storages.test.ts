@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ProxmoxState, VmState } from "../../../lab/proxmox/state.ts";
-import type { FaultRule } from "../../../lab/world/faults.ts";
+import type { ProxmoxState, VmState } from "../../../src/lab/proxmox/state.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
 import { withPulumi } from "../support/automation.ts";
 import { withPlainStack } from "../support/plain-stack.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";

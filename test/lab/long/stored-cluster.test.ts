@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { backUp } from "../../../cli/backup/commands.ts";
-import { types } from "../../../model/resource-types.ts";
-import { chainOf, withoutCluster } from "../../../model/urn.ts";
-import { Cluster, type ClusterArgs } from "../../../stacks/public.ts";
+import { backUp } from "../../../src/features/backups/cli/commands.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { chainOf, withoutCluster } from "../../../src/model/urn.ts";
+import { Cluster, type ClusterArgs } from "../../../src/program/public.ts";
 import { ProgramSite } from "../support/program-site.ts";
 import { setClock } from "../support/set-clock.ts";
 import { neverStopped, silent } from "../support/site.ts";

@@ -1,6 +1,6 @@
 /** The move to `program` from the constructors of version 1.8 that took complete arguments instead of `{ plan }`. */
 import assert from "node:assert/strict";
-import { types } from "../../../model/resource-types.ts";
+import { types } from "../../../src/model/resource-types.ts";
 import { storedSite } from "../support/stored-site.ts";
 
 describe("the stack that the components of 1.8 have stored without a plan", () => {

@@ -1,9 +1,9 @@
 /** The stored sites get the newest defaults with the commands that their warnings name. */
 import assert from "node:assert/strict";
-import type { Outdated } from "../../../cli/outdated/outdated.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { plannedCharts } from "../../../stacks/charts/planned-charts.ts";
-import { planCluster } from "../../../stacks/plan/plan.ts";
+import type { Outdated } from "../../../src/cli/outdated/outdated.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { plannedCharts } from "../../../src/program/charts/planned-charts.ts";
+import { planCluster } from "../../../src/program/plan/plan.ts";
 import { runCommand } from "../support/command-line.ts";
 import { storedSite } from "../support/stored-site.ts";
 

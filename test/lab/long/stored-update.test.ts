@@ -1,13 +1,13 @@
 /** The update from version 1.2. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { backUp, restore } from "../../../cli/backup/commands.ts";
-import { restoreData } from "../../../cli/backup/restore-data.ts";
-import type { StackOutcome } from "../../../cli/summary/outcome.ts";
-import { dataOf } from "../../../lab/kubernetes/databases.ts";
-import { volumeFiles } from "../../../lab/kubernetes/volsync.ts";
-import { parseCertificate } from "../../../operations/rotation/certificates.ts";
-import { issueCertificate, validFor } from "../../../operations/rotation/client-certificate.ts";
+import type { StackOutcome } from "../../../src/cli/summary/outcome.ts";
+import { backUp, restore } from "../../../src/features/backups/cli/commands.ts";
+import { restoreData } from "../../../src/features/backups/cli/restore-data.ts";
+import { dataOf } from "../../../src/lab/kubernetes/databases.ts";
+import { volumeFiles } from "../../../src/lab/kubernetes/volsync.ts";
+import { parseCertificate } from "../../../src/operations/certificates/certificates.ts";
+import { issueCertificate, validFor } from "../../../src/operations/certificates/client-certificate.ts";
 import { authorityNamed } from "../../support/authority.ts";
 import { driftOf } from "../days/conditions.ts";
 import { byHand } from "../support/by-hand.ts";

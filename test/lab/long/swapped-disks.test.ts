@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { swapNames } from "../../../lab/talos/disks.ts";
+import { swapNames } from "../../../src/lab/talos/disks.ts";
 import { TestSite } from "../support/site.ts";
 
 describe("two disks of bare metal that swap their names", () => {

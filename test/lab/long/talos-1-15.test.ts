@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { credentialsIn } from "../../../operations/rotation/certificates.ts";
+import { credentialsIn } from "../../../src/operations/certificates/certificates.ts";
 import { setTalos, twoNodeSite } from "../support/common-sites.ts";
 import { credentialsOf, errorsOf, rotateLuna } from "../support/rotation.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { plainDisplay } from "../../../cli/progress/display.ts";
-import { resourcesOf } from "../../../cli/state/format.ts";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
-import { storedCheckout } from "../../../model/checkout.ts";
+import { plainDisplay } from "../../../src/cli/progress/display.ts";
+import { resourcesOf } from "../../../src/cli/state/format.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
+import { storedCheckout } from "../../../src/model/checkout.ts";
 import { git } from "../../support/dated-git.ts";
 import { userSettings } from "../../support/user-settings.ts";
 import { withPulumi } from "../support/automation.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { parseClusterKey } from "../../../lab/kubernetes/cluster-keys.ts";
-import { World } from "../../../lab/world/world.ts";
+import { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { parseClusterKey } from "../../../src/lab/kubernetes/cluster-keys.ts";
+import { World } from "../../../src/lab/world/world.ts";
 import { platformAddons, platformConfig } from "../../support/platform.ts";
 import { TestSite } from "../support/site.ts";
 import { expecting } from "../support/unexpected-output.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { LineResult } from "../../../cli/progress/display.ts";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
+import type { LineResult } from "../../../src/cli/progress/display.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
 import { pulumiCli } from "../support/pulumi-cli.ts";
 import { silent, TestSite } from "../support/site.ts";
 

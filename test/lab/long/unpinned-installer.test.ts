@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { renderStack } from "../../../cli/render/render-stack.ts";
+import { renderStack } from "../../../src/features/gitops/cli/render/render-stack.ts";
 import { byHand } from "../support/by-hand.ts";
 import { TestRepository } from "../support/repository.ts";
 import { TestSite } from "../support/site.ts";

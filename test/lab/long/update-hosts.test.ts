@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { maintainHost, resumeHost } from "../../../cli/hosts/maintenance.ts";
-import { powerOn, shutDown } from "../../../cli/hosts/power.ts";
-import { type UpdateRequest, updateHosts } from "../../../cli/hosts/update-hosts.ts";
+import { maintainHost, resumeHost } from "../../../src/features/hosts/cli/maintenance.ts";
+import { powerOn, shutDown } from "../../../src/features/hosts/cli/power.ts";
+import { type UpdateRequest, updateHosts } from "../../../src/features/hosts/cli/update-hosts.ts";
 import { runCommand } from "../support/command-line.ts";
 import { silent, TestSite } from "../support/site.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { minorNumber } from "../../../config/compatibility.ts";
-import { newestDefaults } from "../../../config/defaults.ts";
-import { imageVersion } from "../../../model/defaults/images.ts";
-import { decodeRecord } from "../../../operations/clients/helm-storage.ts";
+import { minorNumber } from "../../../src/config/compatibility.ts";
+import { newestDefaults } from "../../../src/config/defaults.ts";
+import { imageVersion } from "../../../src/model/defaults/images.ts";
+import { decodeRecord } from "../../../src/operations/clients/helm-storage.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";

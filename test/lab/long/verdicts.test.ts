@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { previewMarkdown } from "../../../cli/review/markdown.ts";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
+import { previewMarkdown } from "../../../src/cli/review/markdown.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
 import { withPulumi } from "../support/automation.ts";
 import { runInLab } from "../support/lab-command.ts";
 import { runPulumi } from "../support/plain-pulumi.ts";

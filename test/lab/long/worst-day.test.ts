@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { Recovery } from "../../../cli/recover/outcome.ts";
-import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { dataOf } from "../../../lab/kubernetes/databases.ts";
-import { LabBucket } from "../../../lab/s3/buckets.ts";
-import { openbaoData } from "../../../lab/vault/snapshots.ts";
+import type { Recovery } from "../../../src/features/backups/cli/recover/outcome.ts";
+import type { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { dataOf } from "../../../src/lab/kubernetes/databases.ts";
+import { LabBucket } from "../../../src/lab/s3/buckets.ts";
+import { openbaoData } from "../../../src/lab/vault/snapshots.ts";
 import { byHand } from "../support/by-hand.ts";
 import { runCommand, runUntil } from "../support/command-line.ts";
 import { addBucket, loseEverything } from "../support/recovery-site.ts";

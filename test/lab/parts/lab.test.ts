@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type ClusterConfig, clusterSchema, type SharedConfig, sharedSchema } from "../../../config/index.ts";
-import { openLab, type Site, siteOf } from "../../../lab/lab.ts";
+import { type ClusterConfig, clusterSchema, type SharedConfig, sharedSchema } from "../../../src/config/index.ts";
+import { openLab, type Site, siteOf } from "../../../src/lab/lab.ts";
 
 const shared: SharedConfig = sharedSchema.parse({
   proxmox: {

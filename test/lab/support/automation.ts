@@ -1,5 +1,5 @@
 import type { automation } from "@pulumi/pulumi";
-import type { FaultRule } from "../../../lab/world/faults.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
 import { withPlainStack } from "./plain-stack.ts";
 import type { TestSite } from "./site.ts";
 import { checkOutput } from "./unexpected-output.ts";

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { readStackFiles } from "../../../config/load.ts";
-import { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { openLab, siteOf } from "../../../lab/lab.ts";
-import type { WorldState } from "../../../lab/world/state.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { openLab, siteOf } from "../../../src/lab/lab.ts";
+import type { WorldState } from "../../../src/lab/world/state.ts";
 
 export interface Hands {
   /** API of the site's first cluster. */

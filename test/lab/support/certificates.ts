@@ -1,7 +1,7 @@
-import { runCli } from "../../../cli/backend/cli.ts";
-import type { DeploymentResource } from "../../../cli/state/format.ts";
-import { authorityIn, withClient } from "../../../cli/state/key-edits.ts";
-import { issueCertificate } from "../../../operations/rotation/client-certificate.ts";
+import { runCli } from "../../../src/cli/backend/cli.ts";
+import type { DeploymentResource } from "../../../src/cli/state/format.ts";
+import { authorityIn, withClient } from "../../../src/cli/state/key-edits.ts";
+import { issueCertificate } from "../../../src/operations/certificates/client-certificate.ts";
 import { runInLab } from "./lab-command.ts";
 import type { TestSite } from "./site.ts";
 

@@ -1,11 +1,12 @@
 /** The functions behind the commands, for tests that call them directly. They fail on unexpected output. */
-import { resultLines } from "../../../cli/recover/outcome.ts";
-import * as recovery from "../../../cli/recover/recover.ts";
-import * as images from "../../../cli/run/images/images.ts";
-import * as replace from "../../../cli/run/replace.ts";
-import * as stacks from "../../../cli/run/run.ts";
-import * as upgrade from "../../../cli/run/upgrade/upgrade.ts";
-import type { RunOutcome } from "../../../cli/summary/outcome.ts";
+
+import * as images from "../../../src/cli/run/images/images.ts";
+import * as replace from "../../../src/cli/run/replace.ts";
+import * as stacks from "../../../src/cli/run/run.ts";
+import * as upgrade from "../../../src/cli/run/upgrade/upgrade.ts";
+import type { RunOutcome } from "../../../src/cli/summary/outcome.ts";
+import { resultLines } from "../../../src/features/backups/cli/recover/outcome.ts";
+import * as recovery from "../../../src/features/backups/cli/recover/recover.ts";
 import { checkOutcome, checkOutput } from "./unexpected-output.ts";
 
 function checked<Run extends (...args: never[]) => Promise<RunOutcome | undefined>>(run: Run): Run {

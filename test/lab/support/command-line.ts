@@ -18,7 +18,7 @@ export async function runCommand({ folder }: TestSite, expected: number, ...word
  * @returns its exit code; null if it was killed
  */
 export async function runUntil({ folder }: TestSite, words: string[], isReached: (output: string) => boolean) {
-  const args = [testedFile("cli/main.ts"), ...words, "--lab", "--folder", folder];
+  const args = [testedFile("src/cli/main.ts"), ...words, "--lab", "--folder", folder];
   // Other tests save time without checkpoints, but users have them.
   const env = { ...process.env, PULUMI_SKIP_CHECKPOINTS: "false" };
   const child = spawn(process.execPath, args, { detached: true, env });

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync, lstatSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
-import { copyStackFiles } from "../../../cli/engine/work-copy.ts";
-import { foldersOf } from "../../../cli/project/folders.ts";
-import { readStackFiles, stackFileName } from "../../../config/load.ts";
-import { siteOf } from "../../../lab/lab.ts";
-import { sha256 } from "../../../machines/tools/checksums.ts";
+import { copyStackFiles } from "../../../src/cli/engine/work-copy.ts";
+import { foldersOf } from "../../../src/cli/project/folders.ts";
+import { readStackFiles, stackFileName } from "../../../src/config/load.ts";
+import { siteOf } from "../../../src/lab/lab.ts";
+import { sha256 } from "../../../src/util/checksums.ts";
 import { runFolder } from "../../support/run-folder.ts";
 
 interface Site {

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { projectFolder, toolsFolder } from "../../../setup/places.js";
+import { projectFolder, toolsFolder } from "../../../src/setup/places.js";
 import { nodeFlags } from "../../../tools/node-flags.js";
 import { builtPackage, testsBundle } from "../../support/built-package.ts";
 import { userShell } from "../../support/package.ts";
@@ -46,19 +46,19 @@ function linkPackage(site: string): void {
 function linkSources(site: string): void {
   const [installed, bin] = [join(site, "node_modules/orrery"), join(site, "node_modules/.bin")];
   for (const folder of [installed, bin]) mkdirSync(folder, { recursive: true });
-  for (const name of ["catalogue", "cli", "docs", "examples", "stacks", "tools"]) {
+  for (const name of ["docs", "examples", "src", "tools"]) {
     symlinkSync(join(projectFolder, name), join(installed, name));
   }
   const exports = {
-    ".": "./stacks/public.ts",
-    "./addon": "./catalogue/public.ts",
-    "./automation": "./cli/automation/public.ts",
+    ".": "./src/program/public.ts",
+    "./addon": "./src/addons/public.ts",
+    "./automation": "./src/cli/automation/public.ts",
     "./compile-cache": "./tools/compile-cache.js",
   };
   writeFileSync(join(installed, "package.json"), JSON.stringify({ name: "orrery", type: "module", exports }));
   writeFileSync(join(site, "package.json"), "{}");
   // Without --folder, the sources use the stack files of their repository.
-  const program = [process.execPath, ...nodeFlags, join(projectFolder, "cli/main.ts"), "--folder", site]
+  const program = [process.execPath, ...nodeFlags, join(projectFolder, "src/cli/main.ts"), "--folder", site]
     .map(quoted)
     .join(" ");
   writeFileSync(join(bin, "orrery"), `#!/bin/sh\nORRERY_COMMAND='npx orrery' exec ${program} "$@"\n`, { mode: 0o755 });

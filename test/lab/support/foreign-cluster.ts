@@ -4,9 +4,9 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { stringify } from "yaml";
-import { readStackFiles } from "../../../config/load.ts";
-import { openLab, siteOf } from "../../../lab/lab.ts";
-import { talosctlPath } from "../../../machines/tools/required-tools.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { openLab, siteOf } from "../../../src/lab/lab.ts";
+import { talosctlPath } from "../../../src/util/required-tools.ts";
 import type { TestSite } from "./site.ts";
 
 export const foreign = {

@@ -4,12 +4,12 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { stringify } from "yaml";
-import { compareVersions } from "../../../config/compatibility.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { openLab, siteOf } from "../../../lab/lab.ts";
-import { sha256 } from "../../../machines/tools/checksums.ts";
-import { talosctlPath } from "../../../machines/tools/required-tools.ts";
-import { emptySchematic } from "../../../operations/observed/configured-versions.ts";
+import { compareVersions } from "../../../src/config/compatibility.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { openLab, siteOf } from "../../../src/lab/lab.ts";
+import { emptySchematic } from "../../../src/operations/observed/configured-versions.ts";
+import { sha256 } from "../../../src/util/checksums.ts";
+import { talosctlPath } from "../../../src/util/required-tools.ts";
 import type { TestSite } from "./site.ts";
 
 export interface ForeignMachine {

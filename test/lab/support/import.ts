@@ -1,9 +1,9 @@
-import type { ImportRequest } from "../../../cli/import/new-stack.ts";
-import { runImport } from "../../../cli/import/run-import.ts";
-import type { StackOutcome } from "../../../cli/summary/outcome.ts";
-import { defaultsVersions } from "../../../config/defaults.ts";
-import type { FaultRule } from "../../../lab/world/faults.ts";
-import { resourceOf } from "../../../model/urn.ts";
+import type { StackOutcome } from "../../../src/cli/summary/outcome.ts";
+import { defaultsVersions } from "../../../src/config/defaults.ts";
+import type { ImportRequest } from "../../../src/features/import/cli/new-stack.ts";
+import { runImport } from "../../../src/features/import/cli/run-import.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
+import { resourceOf } from "../../../src/model/urn.ts";
 import { neverStopped, type TestSite } from "./site.ts";
 import { checkOutput } from "./unexpected-output.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { Change } from "../../../cli/progress/tracker.ts";
-import type { StackOutcome } from "../../../cli/summary/outcome.ts";
-import type { WorldRecord } from "../../../lab/world/state.ts";
+import type { Change } from "../../../src/cli/progress/tracker.ts";
+import type { StackOutcome } from "../../../src/cli/summary/outcome.ts";
+import type { WorldRecord } from "../../../src/lab/world/state.ts";
 
 /** Returns the resources with one type of change: `VmLegacy lunawk04`, sorted. */
 export function changed(outcome: StackOutcome | undefined, operation: Change["operation"]): string[] {

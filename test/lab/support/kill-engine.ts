@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
-import type { Display } from "../../../cli/progress/display.ts";
-import type { ProgressView } from "../../../cli/progress/tracker.ts";
-import { childrenOf, killEngines } from "../../../lab/world/kill-engines.ts";
+import type { Display } from "../../../src/cli/progress/display.ts";
+import type { ProgressView } from "../../../src/cli/progress/tracker.ts";
+import { childrenOf, killEngines } from "../../../src/lab/world/kill-engines.ts";
 
 /** Kills the engine of this process when a stack has reached a certain progress, like a power failure. */
 export function killAt(

@@ -1,9 +1,9 @@
 /** Runs command lines in the process of the tests. A new process needs several seconds to load and compile the program. */
 import { AsyncLocalStorage } from "node:async_hooks";
-import { dispatch } from "../../../cli/dispatch/dispatch.ts";
-import { setInvocation } from "../../../config/hint-context.ts";
-import { run, type ToolResult } from "../../../machines/tools/run-tool.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { dispatch } from "../../../src/cli/dispatch/dispatch.ts";
+import { setInvocation } from "../../../src/config/hint-context.ts";
+import { projectFolder } from "../../../src/setup/places.js";
+import { run, type ToolResult } from "../../../src/util/run-tool.ts";
 import { testedFile } from "../../support/built-package.ts";
 import { checkJson, checkOutput } from "./unexpected-output.ts";
 
@@ -38,7 +38,7 @@ function start(folder: string, words: string[]): Promise<ToolResult> {
   const args = ["--lab", "--folder", folder, ...words];
   const hasTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
   if (!hasTerminal && !needOwnProcess.includes(words[0] ?? "")) return runHere(args);
-  return run(process.execPath, [testedFile("cli/main.ts"), ...args], { cwd: projectFolder, timeoutSeconds: 600 });
+  return run(process.execPath, [testedFile("src/cli/main.ts"), ...args], { cwd: projectFolder, timeoutSeconds: 600 });
 }
 
 async function runHere(args: string[]): Promise<ToolResult> {

@@ -1,10 +1,10 @@
 /** Compares the lab's nodes with those that their settings would create. It uses none of the program's observations. */
 import { isDeepStrictEqual } from "node:util";
-import type { Machine } from "../../../lab/talos/state.ts";
-import { provision } from "../../../lab/talos/user-volumes.ts";
-import type { WorldState } from "../../../lab/world/state.ts";
-import type { NodePlan } from "../../../model/facts.ts";
-import type { Remaining } from "../../../operations/pending-settings/finding.ts";
+import type { Machine } from "../../../src/lab/talos/state.ts";
+import { provision } from "../../../src/lab/talos/user-volumes.ts";
+import type { WorldState } from "../../../src/lab/world/state.ts";
+import type { NodePlan } from "../../../src/model/facts.ts";
+import type { Remaining } from "../../../src/operations/pending-settings/finding.ts";
 
 export interface NodeDifference {
   node: string;

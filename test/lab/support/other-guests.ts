@@ -1,15 +1,15 @@
 /** Does in the lab what an administrator does with guests in Proxmox VE between two commands. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { readStackFiles } from "../../../config/load.ts";
-import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
-import type { Properties } from "../../../lab/protocol/properties.ts";
-import { Administration } from "../../../lab/proxmox/administration.ts";
-import { haOf } from "../../../lab/proxmox/ha.ts";
-import type { VmState } from "../../../lab/proxmox/state.ts";
-import { copiedIdentity, identityOf } from "../../../lab/proxmox/vm-identity.ts";
-import { commit, save } from "../../../lab/vyos/router.ts";
-import { types } from "../../../model/resource-types.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { type Lab, openLab, siteOf } from "../../../src/lab/lab.ts";
+import type { Properties } from "../../../src/lab/protocol/properties.ts";
+import { Administration } from "../../../src/lab/proxmox/administration.ts";
+import { haOf } from "../../../src/lab/proxmox/ha.ts";
+import type { VmState } from "../../../src/lab/proxmox/state.ts";
+import { copiedIdentity, identityOf } from "../../../src/lab/proxmox/vm-identity.ts";
+import { commit, save } from "../../../src/lab/vyos/router.ts";
+import { types } from "../../../src/model/resource-types.ts";
 
 export async function asAdministrator<T>(site: { folder: string }, work: (admin: Administrator) => T): Promise<T> {
   const lab = await openLab({ folder: join(site.folder, ".orrery/lab"), site: siteOf(readStackFiles(site.folder)) });

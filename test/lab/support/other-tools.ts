@@ -1,10 +1,10 @@
 /** What users and their tools install without Orrery. */
 import assert from "node:assert/strict";
-import type { AddonPlan, KubernetesObject } from "../../../catalogue/addon.ts";
-import type { Release } from "../../../config/index.ts";
-import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { chartSources, defaultVersions, findChart } from "../../../lab/kubernetes/charts.ts";
-import { applyChart, writeRevision } from "../../../lab/kubernetes/helm.ts";
+import type { AddonPlan, KubernetesObject } from "../../../src/addons/addon.ts";
+import type { Release } from "../../../src/config/index.ts";
+import type { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { chartSources, defaultVersions, findChart } from "../../../src/lab/kubernetes/charts.ts";
+import { applyChart, writeRevision } from "../../../src/lab/kubernetes/helm.ts";
 
 interface Installation {
   /** Name of the Helm release. @default none: plain manifests */

@@ -1,9 +1,9 @@
 /** Changes of VMs that Pulumi does not know about. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { readStackFiles } from "../../../config/load.ts";
-import { type Lab, openLab, siteOf } from "../../../lab/lab.ts";
-import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { type Lab, openLab, siteOf } from "../../../src/lab/lab.ts";
+import { ProxmoxApi } from "../../../src/proxmox/api.ts";
 import type { TestSite } from "./site.ts";
 
 /** Opens the lab between two runs. */

@@ -1,6 +1,6 @@
-import type { EngineStack, OperationOptions } from "../../../cli/engine/engine.ts";
-import { type Change, Tracker } from "../../../cli/progress/tracker.ts";
-import { failureOf } from "../../../cli/summary/failure.ts";
+import type { EngineStack, OperationOptions } from "../../../src/cli/engine/engine.ts";
+import { type Change, Tracker } from "../../../src/cli/progress/tracker.ts";
+import { failureOf } from "../../../src/cli/summary/failure.ts";
 import { withPlainStack } from "./plain-stack.ts";
 import type { Mishaps } from "./site.ts";
 import { checkOutput } from "./unexpected-output.ts";

@@ -1,7 +1,7 @@
-import { withEngine } from "../../../cli/context/with-engine.ts";
-import type { EngineStack } from "../../../cli/engine/engine.ts";
-import type { LabSettings } from "../../../cli/lab/enter-lab.ts";
-import { readStackFiles } from "../../../config/load.ts";
+import { withEngine } from "../../../src/cli/context/with-engine.ts";
+import type { EngineStack } from "../../../src/cli/engine/engine.ts";
+import type { LabSettings } from "../../../src/cli/lab/enter-lab.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
 
 /**
  * Opens a stack in the lab like the Pulumi CLI: without the Orrery CLI's checks and repairs, and with the protection of

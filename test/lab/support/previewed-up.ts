@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { StackOutcome } from "../../../cli/summary/outcome.ts";
+import type { StackOutcome } from "../../../src/cli/summary/outcome.ts";
 import { previewErrors } from "../days/previews.ts";
 import type { TestSite } from "./site.ts";
 

@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { automation } from "@pulumi/pulumi";
-import { foldersOf } from "../../../cli/project/folders.ts";
-import type { DeploymentResource } from "../../../cli/state/format.ts";
-import type { FaultRule } from "../../../lab/world/faults.ts";
+import { foldersOf } from "../../../src/cli/project/folders.ts";
+import type { DeploymentResource } from "../../../src/cli/state/format.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
 import { withPulumi } from "./automation.ts";
 import { TestSite } from "./site.ts";
 

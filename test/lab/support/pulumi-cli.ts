@@ -3,11 +3,11 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { withEngine } from "../../../cli/context/with-engine.ts";
-import type { Engine } from "../../../cli/engine/engine.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import type { FaultRule } from "../../../lab/world/faults.ts";
-import { findOnPath } from "../../../setup/programs.js";
+import { withEngine } from "../../../src/cli/context/with-engine.ts";
+import type { Engine } from "../../../src/cli/engine/engine.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
+import { findOnPath } from "../../../src/setup/programs.js";
 import { testedFile } from "../../support/built-package.ts";
 import type { TestSite } from "./site.ts";
 import { checkOutput } from "./unexpected-output.ts";
@@ -46,7 +46,7 @@ async function run(engine: Engine, args: string[], { prepare = [], env, interrup
   writeFileSync(
     join(work, "cli.js"),
     entry ??
-      `import { program } from ${JSON.stringify(testedFile("stacks/public.ts"))};
+      `import { program } from ${JSON.stringify(testedFile("src/program/public.ts"))};
 export default () => program({ folder: import.meta.dirname });`,
   );
   const variables = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "1", ...env?.(await engine.connect()) };

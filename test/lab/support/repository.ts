@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
-import { Repositories } from "../../../lab/git/repositories.ts";
+import { Repositories } from "../../../src/lab/git/repositories.ts";
 
 /** A Git repository of the lab that tests can push to. */
 export class TestRepository {

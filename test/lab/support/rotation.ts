@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type RotateRequest, rotate } from "../../../cli/rotation/rotate.ts";
-import type { FaultRule } from "../../../lab/world/faults.ts";
-import { run } from "../../../machines/tools/run-tool.ts";
-import { credentialsIn, withCredentials } from "../../../operations/rotation/certificates.ts";
+import { type RotateRequest, rotate } from "../../../src/features/rotation/cli/rotate.ts";
+import type { FaultRule } from "../../../src/lab/world/faults.ts";
+import { credentialsIn, withCredentials } from "../../../src/operations/certificates/certificates.ts";
+import { run } from "../../../src/util/run-tool.ts";
 import { neverStopped, silent, type TestSite } from "./site.ts";
 
 /** Rotates authorities of `luna` in this process. */

@@ -4,13 +4,13 @@ import { once } from "node:events";
 import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { inTests } from "../../../setup/in-tests.js";
-import { projectFolder, toolsFolder } from "../../../setup/places.js";
+import { inTests } from "../../../src/setup/in-tests.js";
+import { projectFolder, toolsFolder } from "../../../src/setup/places.js";
 import { testedFile } from "../../support/built-package.ts";
 import { holds, installedCommand, interpolate } from "../../support/github.ts";
 import { checkOutput } from "./unexpected-output.ts";
 
-export const orreryCommand = `node '${testedFile("cli/main.ts")}' --folder .`;
+export const orreryCommand = `node '${testedFile("src/cli/main.ts")}' --folder .`;
 
 function git(cwd: string, ...args: string[]): string {
   return execFileSync("git", args, { cwd, encoding: "utf8", stdio: "pipe" }).trim();

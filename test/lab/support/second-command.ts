@@ -1,7 +1,7 @@
-import { readStackFiles } from "../../../config/load.ts";
-import { messageOf } from "../../../model/message.ts";
-import { Reboot } from "../../../operations/gate/reboot.ts";
-import { planCluster } from "../../../stacks/plan/plan.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { messageOf } from "../../../src/model/message.ts";
+import { Reboot } from "../../../src/operations/gate/reboot.ts";
+import { planCluster } from "../../../src/program/plan/plan.ts";
 import type { TestSite } from "./site.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { parseAllDocuments } from "yaml";
-import type { Display } from "../../../cli/progress/display.ts";
+import type { Display } from "../../../src/cli/progress/display.ts";
 
 /** Collects the arguments of all new processes while a stack is processed. Without `/proc`, it only sees its own children. */
 export function argumentsSeen(): Display & { lines: Set<string> } {

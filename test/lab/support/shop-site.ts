@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { dataOf } from "../../../lab/kubernetes/databases.ts";
+import type { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { dataOf } from "../../../src/lab/kubernetes/databases.ts";
 import { byHand } from "./by-hand.ts";
 import { addBucket } from "./recovery-site.ts";
 import { TestSite } from "./site.ts";

@@ -1,4 +1,4 @@
-import { serveHttp } from "../../../lab/loopback.ts";
+import { serveHttp } from "../../../src/lab/loopback.ts";
 
 /** Serves a bucket that accepts connections and never answers. Its variables make it the backend of Pulumi. */
 export async function silentBackend(): Promise<{ env: Record<string, string>; close: () => void }> {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
-import { dataOf } from "../../../lab/kubernetes/databases.ts";
-import { volumeFiles } from "../../../lab/kubernetes/volsync.ts";
-import { openbaoData } from "../../../lab/vault/snapshots.ts";
+import type { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
+import { dataOf } from "../../../src/lab/kubernetes/databases.ts";
+import { volumeFiles } from "../../../src/lab/kubernetes/volsync.ts";
+import { openbaoData } from "../../../src/lab/vault/snapshots.ts";
 import { byHand } from "./by-hand.ts";
 import type { TestSite } from "./site.ts";
 

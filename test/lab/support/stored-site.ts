@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { extractSync } from "tar";
-import { messageOf } from "../../../model/message.ts";
+import { messageOf } from "../../../src/model/message.ts";
 import { answerDecisions } from "../../support/decisions.ts";
 import { startVms, stopVms, withLab } from "./outside-pulumi.ts";
 import { setClock } from "./set-clock.ts";

@@ -1,5 +1,5 @@
 /** The kubeconfig with which Sveltos reaches its own cluster. */
-import type { WorldState } from "../../../lab/world/state.ts";
+import type { WorldState } from "../../../src/lab/world/state.ts";
 
 const [namespace, name] = ["mgmt", "mgmt-sveltos-kubeconfig"];
 const key = `Secret./${namespace}/${name}`;

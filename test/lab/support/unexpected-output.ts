@@ -1,9 +1,9 @@
 /** Reads the output of a command as its user does. An exit code of 0 can come with errors that no test asks for. */
 import assert from "node:assert/strict";
 import { stripVTControlCharacters } from "node:util";
-import type { RunOutcome } from "../../../cli/summary/outcome.ts";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
-import { leavesOf } from "../../../config/leaf-values.ts";
+import type { RunOutcome } from "../../../src/cli/summary/outcome.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
+import { leavesOf } from "../../../src/config/leaf-values.ts";
 
 /** Failed observations, and the stack traces of Node.js and Go. */
 const suspicious = /\bunknown: |^\s+at .*:\d+:\d+\)?( \{)?$|^\s*goroutine \d+ \[/;

@@ -1,4 +1,4 @@
-import { catalogue } from "../../../catalogue/addons/index.ts";
+import { catalogue } from "../../../src/catalogue/index.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import type { TestSite } from "./site.ts";
 

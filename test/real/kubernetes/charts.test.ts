@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { ReleaseChanges } from "../../../model/chart-changes.ts";
+import type { ReleaseChanges } from "../../../src/model/chart-changes.ts";
 import { RealApiSite, useSite } from "./support/real-api-site.ts";
 import { changesBetween, driftOf, imagesOf, keyOf, liveObjects, type Objects, revisions } from "./support/releases.ts";
 import { setLogin, setShop } from "./support/shop.ts";

@@ -12,7 +12,7 @@ import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, delimiter, join } from "node:path";
 import { parseArgs } from "node:util";
-import { projectFolder } from "../../../setup/places.js";
+import { projectFolder } from "../../../src/setup/places.js";
 import { installServers, installTestTools, testTool } from "../../../tools/test-tools.js";
 import { kubernetesProvider } from "../programs/kubernetes-provider.ts";
 

@@ -1,6 +1,6 @@
 /** The guards of a user's resources, with the real provider, Helm and garbage collector. */
 import assert from "node:assert/strict";
-import { packChart } from "../../../catalogue/charts/archive.ts";
+import { packChart } from "../../../src/addons/charts/archive.ts";
 import { definitionOf } from "./support/definitions.ts";
 import { RealApiSite, useSite } from "./support/real-api-site.ts";
 

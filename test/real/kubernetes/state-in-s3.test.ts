@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { childrenOf } from "../../../lab/world/kill-engines.ts";
+import { childrenOf } from "../../../src/lab/world/kill-engines.ts";
 import { startS3 } from "../../support/s3.ts";
 import { RealApiSite, useSite } from "./support/real-api-site.ts";
 import { revisions } from "./support/releases.ts";

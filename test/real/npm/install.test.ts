@@ -13,9 +13,9 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
-import { listenOnLoopback } from "../../../lab/loopback.ts";
-import { inTests } from "../../../setup/in-tests.js";
-import { pinnedPulumi, projectFolder, toolsFolder } from "../../../setup/places.js";
+import { listenOnLoopback } from "../../../src/lab/loopback.ts";
+import { inTests } from "../../../src/setup/in-tests.js";
+import { pinnedPulumi, projectFolder, toolsFolder } from "../../../src/setup/places.js";
 import { copyToRepository, installArguments, npmLine, userShell } from "../../support/package.ts";
 
 describe("a new site passes init, npm ci and start", () => {

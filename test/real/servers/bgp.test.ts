@@ -7,8 +7,8 @@
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
-import { routerConfiguration, vyosPlan } from "../../../components/network/router.ts";
-import { bgpDocument } from "../../../machines/config/network/bgp.ts";
+import { routerConfiguration, vyosPlan } from "../../../src/features/router/resources/router.ts";
+import { bgpDocument } from "../../../src/talos/config/network/bgp.ts";
 import { named, sol } from "./example.ts";
 import { eventually, type Servers } from "./servers.ts";
 import { frrOfVyos, learnedRoutes, neighborAsns, startFrr } from "./support/frr.ts";

@@ -6,15 +6,15 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { realProbes } from "../../../cli/doctor/probes.ts";
-import { compareVersions } from "../../../config/compatibility.ts";
-import { Bucket, type BucketAccess } from "../../../operations/backup/bucket.ts";
-import { loadObjects, saveObjects } from "../../../operations/backup/data/folders.ts";
-import { methodOf } from "../../../operations/backup/data/methods.ts";
-import { dataOwner, dataPassword } from "../../../operations/backup/data/record.ts";
-import type { BackupItem, DataContext } from "../../../operations/backup/data/types.ts";
-import { repositorySecret, snapshotsIn } from "../../../operations/backup/data/volsync/repository.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { realProbes } from "../../../src/cli/doctor/probes.ts";
+import { compareVersions } from "../../../src/config/compatibility.ts";
+import { loadObjects, saveObjects } from "../../../src/features/backups/operations/data/folders.ts";
+import { methodOf } from "../../../src/features/backups/operations/data/methods.ts";
+import { dataOwner, dataPassword } from "../../../src/features/backups/operations/data/record.ts";
+import type { BackupItem, DataContext } from "../../../src/features/backups/operations/data/types.ts";
+import { repositorySecret, snapshotsIn } from "../../../src/features/backups/operations/data/volsync/repository.ts";
+import { Bucket, type BucketAccess } from "../../../src/operations/snapshots/bucket.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { startWeed } from "../../support/s3.ts";
 import { folder as example } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";
@@ -52,7 +52,7 @@ describe("access keys of downstream clusters, with a real SeaweedFS and Restic",
   }
 
   function policyOf(site: string, cluster: string): string {
-    const main = join(projectFolder, "cli/main.ts");
+    const main = join(projectFolder, "src/cli/main.ts");
     const policy = servers.run([process.execPath, main, "backup", cluster, "--policy", "--folder", site]);
     return servers.file(`${cluster}.json`, policy);
   }

@@ -6,9 +6,9 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { AwsClient } from "aws4fetch";
-import { serverCommand } from "../../../catalogue/addons/seaweedfs/server.ts";
-import { bucketKeys, bucketObjects } from "../../../components/downstream-clusters/services/bucket.ts";
-import { newestDefaults } from "../../../config/defaults.ts";
+import { serverCommand } from "../../../src/catalogue/seaweedfs/server.ts";
+import { newestDefaults } from "../../../src/config/defaults.ts";
+import { bucketKeys, bucketObjects } from "../../../src/features/downstream/resources/services/bucket.ts";
 import { startWeed } from "../../support/s3.ts";
 import { containerOf, eventually, Servers } from "./servers.ts";
 

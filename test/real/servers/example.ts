@@ -1,13 +1,13 @@
 /** The objects of examples/platform, for servers on loopback. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import type { AddonPlan, Values } from "../../../catalogue/addon.ts";
-import { mergeValues } from "../../../catalogue/merge.ts";
-import { repositoryObjects } from "../../../components/downstream-clusters/cluster-plan.ts";
-import type { ClusterConfig } from "../../../config/index.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
-import { planCluster } from "../../../stacks/plan/plan.ts";
+import type { AddonPlan, Values } from "../../../src/addons/addon.ts";
+import { mergeValues } from "../../../src/addons/merge.ts";
+import type { ClusterConfig } from "../../../src/config/index.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { repositoryObjects } from "../../../src/features/downstream/resources/cluster-plan.ts";
+import type { KubernetesObject } from "../../../src/model/facts.ts";
+import { planCluster } from "../../../src/program/plan/plan.ts";
 import type { Servers } from "./servers.ts";
 
 const root = join(import.meta.dirname, "../../..");

@@ -5,10 +5,10 @@
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { clusterWideKinds } from "../../../catalogue/plan/own-addons.ts";
-import { restrictedLabels } from "../../../machines/nodes/node-labels.ts";
-import { isBuiltInGroup } from "../../../model/api-groups.ts";
-import { groupOf } from "../../../model/facts.ts";
+import { clusterWideKinds } from "../../../src/addons/plan/own-addons.ts";
+import { isBuiltInGroup } from "../../../src/model/api-groups.ts";
+import { groupOf } from "../../../src/model/facts.ts";
+import { restrictedLabels } from "../../../src/talos/nodes/node-labels.ts";
 import { Servers } from "./servers.ts";
 
 describe("Orrery's lists, on a Kubernetes API", () => {

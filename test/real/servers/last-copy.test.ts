@@ -7,11 +7,11 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { machineLoop } from "../../../components/downstream-clusters/services/machines.ts";
-import { clusterLabel } from "../../../model/downstream-names.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
-import { releaseKeptMachines } from "../../../operations/downstream/kept-machines.ts";
-import { lastCopyHook, machinesOf } from "../../../operations/downstream/machines.ts";
+import { releaseKeptMachines } from "../../../src/features/downstream/operations/kept-machines.ts";
+import { machineLoop } from "../../../src/features/downstream/resources/services/machines.ts";
+import { clusterLabel } from "../../../src/model/downstream-names.ts";
+import type { KubernetesObject } from "../../../src/model/facts.ts";
+import { lastCopyHook, machinesOf } from "../../../src/operations/managed/machines.ts";
 import { debianRoot } from "../../../tools/test-tools.js";
 import { situations, typeOf } from "../../support/volume-table.ts";
 import { containerOf, Servers } from "./servers.ts";

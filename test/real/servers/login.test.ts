@@ -12,7 +12,7 @@ import { createServer, type Server } from "node:https";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { runInNewContext } from "node:vm";
-import { oidcArguments } from "../../../machines/config/control-plane.ts";
+import { oidcArguments } from "../../../src/talos/config/control-plane.ts";
 import { freePort } from "../../support/ports.ts";
 import { downstream, named, sol } from "./example.ts";
 import { Servers } from "./servers.ts";

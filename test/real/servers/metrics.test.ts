@@ -12,7 +12,7 @@ import { readFileSync } from "node:fs";
 import { createServer, type RequestListener, request, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
-import { secretPlaceholder, type Values } from "../../../catalogue/addon.ts";
+import { secretPlaceholder, type Values } from "../../../src/addons/addon.ts";
 import { freePort } from "../../support/ports.ts";
 import { downstream, managementObjects, named, objectOf, sol } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";

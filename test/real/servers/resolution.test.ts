@@ -4,9 +4,9 @@
  */
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
-import { realProbes } from "../../../cli/doctor/probes.ts";
-import { dnsCommands } from "../../../components/network/router-dns.ts";
-import { forwardingOf } from "../../../stacks/plan/dns/forwarding.ts";
+import { realProbes } from "../../../src/cli/doctor/probes.ts";
+import { dnsCommands } from "../../../src/features/router/resources/router-dns.ts";
+import { forwardingOf } from "../../../src/program/plan/dns/forwarding.ts";
 import { freePort } from "../../support/ports.ts";
 import { named, objectOf, sol } from "./example.ts";
 import { Servers } from "./servers.ts";

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
-import { syncRules } from "../../../catalogue/addons/kube-prometheus-stack/sync-alerts.ts";
+import { syncRules } from "../../../src/catalogue/kube-prometheus-stack/sync-alerts.ts";
 import { Servers } from "./servers.ts";
 
 /** Each series has a sample every five minutes, and the alerts are read after three hours. */

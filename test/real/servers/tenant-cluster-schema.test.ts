@@ -3,10 +3,10 @@
  * @needs etcd kube-apiserver kubectl
  */
 import assert from "node:assert/strict";
-import { tenantClusterDefinition } from "../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import type { KubernetesObject } from "../../../model/facts.ts";
-import { planCluster } from "../../../stacks/plan/plan.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { tenantClusterDefinition } from "../../../src/features/downstream/resources/crossplane/tenant-cluster.ts";
+import type { KubernetesObject } from "../../../src/model/facts.ts";
+import { planCluster } from "../../../src/program/plan/plan.ts";
 import type { Open } from "../../support/foreign.ts";
 import { folder, named } from "./example.ts";
 import { eventually, Servers } from "./servers.ts";

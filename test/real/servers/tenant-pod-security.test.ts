@@ -3,7 +3,7 @@
  * @needs etcd kube-apiserver kubectl
  */
 import assert from "node:assert/strict";
-import { planned } from "../../unit/catalogue/addons/planned.ts";
+import { planned } from "../../unit/catalogue/planned.ts";
 import { eventually, Servers } from "./servers.ts";
 
 describe("the Pod Security level of a tenant's namespace", () => {

@@ -3,10 +3,10 @@
  * @needs etcd kube-apiserver kubectl
  */
 import assert from "node:assert/strict";
-import { tenantPolicy } from "../../../components/downstream-clusters/crossplane/tenant-policy.ts";
-import { downstreamSchema } from "../../../config/downstream.ts";
+import { downstreamSchema } from "../../../src/config/downstream.ts";
+import { tenantPolicy } from "../../../src/features/downstream/resources/crossplane/tenant-policy.ts";
 import type { Open } from "../../support/foreign.ts";
-import { plan } from "../../unit/stacks/plan/downstream/tenant-plan.ts";
+import { plan } from "../../unit/features/downstream/plan/tenant-plan.ts";
 import { eventually, Servers } from "./servers.ts";
 
 describe("requests of tenants", () => {

@@ -3,9 +3,9 @@
  * @needs etcd kube-apiserver kubectl
  */
 import assert from "node:assert/strict";
-import { platformApiVersion } from "../../../components/downstream-clusters/crossplane/definition.ts";
-import { tenantClusterDefinition } from "../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
-import type { Yaml } from "../../../lab/talos/interface.ts";
+import { platformApiVersion } from "../../../src/features/downstream/resources/crossplane/definition.ts";
+import { tenantClusterDefinition } from "../../../src/features/downstream/resources/crossplane/tenant-cluster.ts";
+import type { Yaml } from "../../../src/lab/talos/interface.ts";
 import { eventually, Servers } from "./servers.ts";
 
 describe("a TenantCluster", () => {

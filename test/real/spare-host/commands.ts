@@ -3,8 +3,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { installedCommand } from "../../../cli/init/package/install.ts";
-import { projectFolder, pulumiHome } from "../../../setup/places.js";
+import { installedCommand } from "../../../src/cli/init/package/install.ts";
+import { projectFolder, pulumiHome } from "../../../src/setup/places.js";
 
 export interface Invocation {
   args: string[];

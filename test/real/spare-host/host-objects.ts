@@ -4,11 +4,12 @@
  * Source: github.com/proxmox/pve-manager, 9.2.11: PVE/API2/{Pool,Tasks}.pm; github.com/proxmox/pve-access-control, 9.1.1:
  * src/PVE/API2/User.pm (deleting a user also deletes its permissions).
  */
-import type { ProxmoxApi } from "../../../machines/proxmox/api.ts";
-import { clusterInDescription } from "../../../machines/proxmox/vms/vm-arguments.ts";
-import { placeholderDescription } from "../../../machines/proxmox/vms/vm-ownership.ts";
-import { waitUntil } from "../../../machines/wait.ts";
-import { messageOf } from "../../../model/message.ts";
+
+import { messageOf } from "../../../src/model/message.ts";
+import type { ProxmoxApi } from "../../../src/proxmox/api.ts";
+import { clusterInDescription } from "../../../src/proxmox/vms/vm-arguments.ts";
+import { placeholderDescription } from "../../../src/proxmox/vms/vm-ownership.ts";
+import { waitUntil } from "../../../src/util/wait.ts";
 import { namesOf, type TestRecord } from "./record.ts";
 
 const taskSeconds = 300;

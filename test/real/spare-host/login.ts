@@ -1,11 +1,11 @@
 /** The administrator's login. It stays in this process: the commands get the test's own token. */
-import { UsageError } from "../../../cli/command-line/arguments.ts";
-import type { Dialog } from "../../../cli/command-line/dialog.ts";
-import { Permissions } from "../../../cli/doctor/missing-privileges.ts";
-import { listOf } from "../../../cli/init/answers.ts";
-import { connect, endpointOf, type Session } from "../../../cli/init/connect.ts";
-import { canCreateToken } from "../../../cli/tokens/create.ts";
-import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
+import { UsageError } from "../../../src/cli/command-line/arguments.ts";
+import type { Dialog } from "../../../src/cli/command-line/dialog.ts";
+import { Permissions } from "../../../src/cli/doctor/missing-privileges.ts";
+import { listOf } from "../../../src/cli/init/answers.ts";
+import { connect, endpointOf, type Session } from "../../../src/cli/init/connect.ts";
+import { canCreateToken } from "../../../src/cli/tokens/create.ts";
+import { ProxmoxApi } from "../../../src/proxmox/api.ts";
 import { command, type Options } from "./options.ts";
 
 /** The lists of Proxmox VE omit what a login cannot read, so that leftovers would seem to be removed. */

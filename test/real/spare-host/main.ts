@@ -1,8 +1,8 @@
 /** `npm run test:host` proves the main job on a spare host. options.ts has its help text. */
-import { isBadInput } from "../../../cli/command-line/arguments.ts";
-import { exitCodes } from "../../../cli/command-line/command.ts";
-import { withDialog } from "../../../cli/command-line/dialog.ts";
-import { messageOf } from "../../../model/message.ts";
+import { isBadInput } from "../../../src/cli/command-line/arguments.ts";
+import { exitCodes } from "../../../src/cli/command-line/command.ts";
+import { withDialog } from "../../../src/cli/command-line/dialog.ts";
+import { messageOf } from "../../../src/model/message.ts";
 import { runOrrery } from "./commands.ts";
 import { help, parseOptions } from "./options.ts";
 import { testHost } from "./run.ts";

@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { UsageError } from "../../../cli/command-line/arguments.ts";
-import type { Call, Option } from "../../../cli/command-line/command.ts";
-import { initOptions } from "../../../cli/init/options.ts";
-import { messageOf } from "../../../model/message.ts";
+import { UsageError } from "../../../src/cli/command-line/arguments.ts";
+import type { Call, Option } from "../../../src/cli/command-line/command.ts";
+import { initOptions } from "../../../src/cli/init/options.ts";
+import { messageOf } from "../../../src/model/message.ts";
 
 export const command = "npm run test:host";
 

@@ -1,20 +1,20 @@
 /** Asks the questions of `init`, and says what the test will create. It changes nothing. */
 import { randomBytes } from "node:crypto";
 import { parseDocument } from "yaml";
-import { UsageError } from "../../../cli/command-line/arguments.ts";
-import type { Dialog } from "../../../cli/command-line/dialog.ts";
-import { type Planned, plannedVms } from "../../../cli/doctor/findings.ts";
-import { type Answers, completeAnswers } from "../../../cli/init/answers.ts";
-import type { Session } from "../../../cli/init/connect.ts";
-import type { IsAnswering } from "../../../cli/init/free-addresses.ts";
-import { foundLayout } from "../../../cli/init/layout.ts";
-import { plannedSite, stackFilesFor } from "../../../cli/init/new-site.ts";
-import { proposals } from "../../../cli/init/proposals.ts";
-import { type Survey, survey } from "../../../cli/init/survey.ts";
 import { planImage } from "../../../components/talos-image/image-plan.ts";
-import type { Release } from "../../../config/index.ts";
-import { type StackFiles, stackFileName } from "../../../config/load.ts";
-import { sharedStack } from "../../../stacks/names.ts";
+import { UsageError } from "../../../src/cli/command-line/arguments.ts";
+import type { Dialog } from "../../../src/cli/command-line/dialog.ts";
+import { type Planned, plannedVms } from "../../../src/cli/doctor/findings.ts";
+import { type Answers, completeAnswers } from "../../../src/cli/init/answers.ts";
+import type { Session } from "../../../src/cli/init/connect.ts";
+import type { IsAnswering } from "../../../src/cli/init/free-addresses.ts";
+import { foundLayout } from "../../../src/cli/init/layout.ts";
+import { plannedSite, stackFilesFor } from "../../../src/cli/init/new-site.ts";
+import { proposals } from "../../../src/cli/init/proposals.ts";
+import { type Survey, survey } from "../../../src/cli/init/survey.ts";
+import type { Release } from "../../../src/config/index.ts";
+import { type StackFiles, stackFileName } from "../../../src/config/load.ts";
+import { sharedStack } from "../../../src/program/names.ts";
 import { asked, type Options } from "./options.ts";
 import { folderOf, namesOf, type TestRecord } from "./record.ts";
 

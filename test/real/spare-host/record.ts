@@ -6,8 +6,8 @@ import { existsSync, globSync, mkdirSync, readFileSync, rmdirSync, rmSync } from
 import { homedir, uptime } from "node:os";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import { isRunning } from "../../../machines/tools/is-running.ts";
-import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
+import { isRunning } from "../../../src/util/is-running.ts";
+import { writeAtomically } from "../../../src/util/write-atomically.ts";
 
 const schema = z.object({
   id: z.string().regex(/^[0-9a-f]{8}$/),

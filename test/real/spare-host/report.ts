@@ -1,8 +1,8 @@
 import { release } from "node:os";
 import { stripVTControlCharacters } from "node:util";
-import { redactor } from "../../../config/redaction.ts";
-import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
 import manifest from "../../../package.json" with { type: "json" };
+import { redactor } from "../../../src/config/redaction.ts";
+import { writeAtomically } from "../../../src/util/write-atomically.ts";
 
 export interface StepResult {
   name: string;

@@ -1,16 +1,16 @@
 /** Runs the test: finishes earlier cleanups, asks, runs the steps, cleans up and reports. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { secretsInEnvironment } from "../../../cli/cluster-state/known-secrets.ts";
-import { UsageError } from "../../../cli/command-line/arguments.ts";
-import { exitCodes } from "../../../cli/command-line/command.ts";
-import { agrees, type Dialog } from "../../../cli/command-line/dialog.ts";
-import type { Session } from "../../../cli/init/connect.ts";
-import { type IsAnswering, isAnswering } from "../../../cli/init/free-addresses.ts";
-import { VersionSources } from "../../../cli/outdated/sources.ts";
-import { messageOf } from "../../../model/message.ts";
-import { shellWord } from "../../../model/shell-word.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { secretsInEnvironment } from "../../../src/cli/cluster-state/known-secrets.ts";
+import { UsageError } from "../../../src/cli/command-line/arguments.ts";
+import { exitCodes } from "../../../src/cli/command-line/command.ts";
+import { agrees, type Dialog } from "../../../src/cli/command-line/dialog.ts";
+import type { Session } from "../../../src/cli/init/connect.ts";
+import { type IsAnswering, isAnswering } from "../../../src/cli/init/free-addresses.ts";
+import { VersionSources } from "../../../src/cli/outdated/sources.ts";
+import { messageOf } from "../../../src/model/message.ts";
+import { shellWord } from "../../../src/model/shell-word.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { isolatedEnvironment, type RunOrrery } from "./commands.ts";
 import { HostObjects } from "./host-objects.ts";
 import { chooseEndpoint, freshApi, logIn } from "./login.ts";

@@ -1,9 +1,9 @@
 /** Chooses the versions before and after the upgrade. */
 // biome-ignore lint/correctness/noUnresolvedImports: a CommonJS module
 import semver from "semver";
-import type { VersionSources } from "../../../cli/outdated/sources.ts";
-import type { Release } from "../../../config/index.ts";
-import type { Versions } from "../../../model/facts.ts";
+import type { VersionSources } from "../../../src/cli/outdated/sources.ts";
+import type { Release } from "../../../src/config/index.ts";
+import type { Versions } from "../../../src/model/facts.ts";
 
 export type NodeVersions = Pick<Versions, "talos" | "kubernetes">;
 export type PublishedVersions = Pick<VersionSources, "talos" | "kubernetes">;

@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../../../machines/tools/run-tool.ts";
+import { run } from "../../../src/util/run-tool.ts";
 import { vendorLocalCharts } from "./support/local-charts.ts";
 import { nightlyCluster } from "./support/nightly-sites.ts";
 import { deployForSuite } from "./support/suite.ts";

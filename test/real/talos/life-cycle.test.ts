@@ -7,9 +7,9 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { killEngines } from "../../../lab/world/kill-engines.ts";
-import { pause } from "../../../machines/wait.ts";
-import { credentialsIn } from "../../../operations/rotation/certificates.ts";
+import { killEngines } from "../../../src/lab/world/kill-engines.ts";
+import { credentialsIn } from "../../../src/operations/certificates/certificates.ts";
+import { pause } from "../../../src/util/wait.ts";
 import { addProgram } from "../../support/add-program.ts";
 import { type OutsideBucket, startBucketOf } from "./support/bucket.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";

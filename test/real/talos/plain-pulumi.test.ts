@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";
-import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
-import { pause } from "../../../machines/wait.ts";
+import { ProxmoxApi } from "../../../src/proxmox/api.ts";
+import { pause } from "../../../src/util/wait.ts";
 import { stopVms } from "../../lab/support/outside-pulumi.ts";
 import { addProgram } from "../../support/add-program.ts";
 import { nightlyCluster } from "./support/nightly-sites.ts";

@@ -108,7 +108,7 @@ END
   genisoimage -quiet -rock -volid cidata -output "$node/cidata.iso" "$node/cidata"
 }
 
-# The hardware is that of machines/proxmox/vms/vm-arguments.ts, except for the sizes and the missing screen.
+# The hardware is that of src/proxmox/vms/vm-arguments.ts, except for the sizes and the missing screen.
 start() {
   local mac=$1 addresses=$2 gateways=$3 schematic=$4 talos=$5 extras=${6-} tap=tap${1//:/} image options=()
   if is_running "$node/qemu.pid"; then return; fi

@@ -1,7 +1,7 @@
 /** Follows docs/recovery.md. */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { pause } from "../../../machines/wait.ts";
+import { pause } from "../../../src/util/wait.ts";
 import { testTool } from "../../../tools/test-tools.js";
 import { stopVms } from "../../lab/support/outside-pulumi.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { credentialsIn, pemOf, withCredentials } from "../../../operations/rotation/certificates.ts";
+import { credentialsIn, pemOf, withCredentials } from "../../../src/operations/certificates/certificates.ts";
 import { nodeFlags } from "../../../tools/node-flags.js";
 import { ageCertificates } from "../../lab/support/certificates.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";
@@ -18,7 +18,7 @@ const listNodes = () => promisify(execFile)("kubectl", ["--kubeconfig", pathOf("
 
 /** Runs `rotate`, and returns its output. @param killAt text in the output after which the process is killed */
 async function rotate(flag: string, killAt?: RegExp): Promise<string> {
-  const cliMain = join(import.meta.dirname, "../../../cli/main.ts");
+  const cliMain = join(import.meta.dirname, "../../../src/cli/main.ts");
   const args = [...nodeFlags, cliMain, "rotate", "luna", flag, "--folder", cluster.site.folder];
   const child = spawn(process.execPath, args, { env: { ...process.env, ...cluster.dataCenter.env } });
   let output = "";

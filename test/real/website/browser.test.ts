@@ -12,7 +12,7 @@ import { type Browser, chromium, type Page } from "playwright-core";
 import { chromiumPath } from "../../../tools/chromium.js";
 
 const root = resolve(import.meta.dirname, "../../..");
-const dist = join(root, "website/dist");
+const dist = join(root, "tools/website/dist");
 /** The test answers all requests from `dist`, so no server listens here. */
 const origin = "http://localhost";
 
@@ -44,7 +44,7 @@ describe("the website in Chromium", () => {
 
   before(async () => {
     const env = { ...process.env, WEBSITE_URL: "" };
-    execFileSync(process.execPath, [join(root, "website/build.ts")], { env, stdio: "inherit" });
+    execFileSync(process.execPath, [join(root, "tools/website/build.ts")], { env, stdio: "inherit" });
     browser = await chromium.launch({ executablePath: chromiumPath(), args: ["--disable-gpu"] });
     page = await browser.newPage({ baseURL: origin, viewport: { width: 1300, height: 900 } });
     page.setDefaultTimeout(120_000);

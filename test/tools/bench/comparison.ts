@@ -1,7 +1,7 @@
 /** Runs the same commands with this version and with a baseline. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { configOptions, gitInClone } from "../../../machines/tools/git.ts";
+import { configOptions, gitInClone } from "../../../src/util/git.ts";
 import { type CommandTime, measureRun, runCommand } from "./measured-run.ts";
 import { cpuTimeIn } from "./processes.ts";
 import { type Scenario, withChange, writeScenario } from "./scenario.ts";

@@ -7,8 +7,8 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { automation, CustomResource } from "@pulumi/pulumi";
-import type { LabProvider, ResourceType } from "../../../lab/protocol/provider.ts";
-import { serveProvider } from "../../../lab/protocol/serve.ts";
+import type { LabProvider, ResourceType } from "../../../src/lab/protocol/provider.ts";
+import { serveProvider } from "../../../src/lab/protocol/serve.ts";
 
 const [verb, folder = "", count = "0", size = "0"] = process.argv.slice(2);
 

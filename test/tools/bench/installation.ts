@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectFolder } from "../../../setup/places.js";
+import { projectFolder } from "../../../src/setup/places.js";
 
 /** Removes the variables that `npm run` has added to those of a user's shell, such as the repository's compile cache. */
 export function useShellEnvironment(): void {

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { globSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import type { RunOutcome } from "../../../cli/summary/outcome.ts";
+import type { RunOutcome } from "../../../src/cli/summary/outcome.ts";
 import { passphraseEnv, requireDefaultCosts } from "./default-site.ts";
 import { cpuTimeIn, TreeMemory } from "./processes.ts";
 import type { Scenario } from "./scenario.ts";

@@ -2,9 +2,9 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, write
 import { createRequire } from "node:module";
 import { join, resolve } from "node:path";
 import { parse, stringify } from "yaml";
-import * as ownTemplates from "../../../cli/init/templates.ts";
 import { imageLocations } from "../../../components/talos-image/locations.ts";
-import { sharedSchema } from "../../../config/index.ts";
+import * as ownTemplates from "../../../src/cli/init/templates.ts";
+import { sharedSchema } from "../../../src/config/index.ts";
 import { forUpgrades } from "../../support/fleet.ts";
 import { writeLabKey } from "./default-site.ts";
 

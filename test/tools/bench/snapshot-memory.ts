@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { createReadStream, createWriteStream, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { serveHttp } from "../../../lab/loopback.ts";
+import { serveHttp } from "../../../src/lab/loopback.ts";
 
 export interface SnapshotMemory {
   sizeMiB: number;

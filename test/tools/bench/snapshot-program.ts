@@ -1,9 +1,9 @@
 /** Takes a snapshot through the steps of `backup` and `restore`, and prints the peak memory in MiB. */
 import { appendFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
-import { keepSnapshot, uploadSnapshot } from "../../../operations/backup/snapshot.ts";
-import { decrypt, hashOf, requireFrom, requireIntact } from "../../../operations/backup/snapshot-file.ts";
-import { Store } from "../../../operations/backup/store.ts";
+import { keepSnapshot, uploadSnapshot } from "../../../src/operations/snapshots/snapshot.ts";
+import { decrypt, hashOf, requireFrom, requireIntact } from "../../../src/operations/snapshots/snapshot-file.ts";
+import { Store } from "../../../src/operations/snapshots/store.ts";
 
 const [endpoint = "", sizeMiB, steps] = process.argv.slice(2);
 const key = await generateX25519Identity();

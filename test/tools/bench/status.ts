@@ -1,5 +1,5 @@
 /** Measures `status` with few and with many pods. */
-import type { ClusterApi } from "../../../lab/kubernetes/api.ts";
+import type { ClusterApi } from "../../../src/lab/kubernetes/api.ts";
 import { byHand } from "../../lab/support/by-hand.ts";
 import { counters, type MeasuredRun, measureRun } from "./measured-run.ts";
 import { median } from "./numbers.ts";

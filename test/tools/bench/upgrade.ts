@@ -1,12 +1,12 @@
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { leaseMs } from "../../../lab/kubernetes/leader-election.ts";
-import { pullMs } from "../../../lab/talos/image-store.ts";
-import { writeMs } from "../../../lab/tools/talosctl/upgrade.ts";
-import type { WorldRecord } from "../../../lab/world/state.ts";
-import { provenSeconds } from "../../../operations/health/leader-election.ts";
-import { stablePauses } from "../../../operations/health/node-health.ts";
+import { leaseMs } from "../../../src/lab/kubernetes/leader-election.ts";
+import { pullMs } from "../../../src/lab/talos/image-store.ts";
+import { writeMs } from "../../../src/lab/tools/talosctl/upgrade.ts";
+import type { WorldRecord } from "../../../src/lab/world/state.ts";
+import { provenSeconds } from "../../../src/operations/health/leader-election.ts";
+import { stablePauses } from "../../../src/operations/health/node-health.ts";
 import { measureRun } from "./measured-run.ts";
 import type { Scenario } from "./scenario.ts";
 

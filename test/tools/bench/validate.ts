@@ -2,8 +2,8 @@
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { stackFilesIn } from "../../../config/load.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { stackFilesIn } from "../../../src/config/load.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { median } from "./numbers.ts";
 import { cpuTimeIn } from "./processes.ts";
 

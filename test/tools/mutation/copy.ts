@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { npmCommand } from "../../../setup/npm.js";
-import { projectFolder, toolsFolder } from "../../../setup/places.js";
+import { npmCommand } from "../../../src/setup/npm.js";
+import { projectFolder, toolsFolder } from "../../../src/setup/places.js";
 
 /** Installs the packages of `stryker/package-lock.json` among the tools, unless they are there. Returns their folder. */
 export function installStryker(): string {

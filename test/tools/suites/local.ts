@@ -5,8 +5,8 @@
  */
 import { delimiter } from "node:path";
 import { parseArgs } from "node:util";
-import { messageOf } from "../../../model/message.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { messageOf } from "../../../src/model/message.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { installEnvironments } from "../../../tools/test-tools.js";
 import { type RealFile, realFiles } from "./files.ts";
 import { environmentsOf } from "./needs.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { preview } from "../../../cli/automation/public.ts";
-import { encodeReport } from "../../../model/reports.ts";
+import { preview } from "../../../src/cli/automation/public.ts";
+import { encodeReport } from "../../../src/model/reports.ts";
 
 describe("the preview for a script", () => {
   const diagnostic = (severity, message) => ({ diagnosticEvent: { severity, message } });

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import { Tracker } from "../../../cli/progress/tracker.ts";
-import { previewMarkdown } from "../../../cli/review/markdown.ts";
-import { emptyOutcome } from "../../../cli/summary/outcome.ts";
-import { renderOutcome } from "../../../cli/summary/outcome-text.ts";
-import { chartLines, uncheckedTexts } from "../../../model/chart-text.ts";
-import { fieldLines } from "../../../model/field-text.ts";
-import { encodeReport } from "../../../model/reports.ts";
-import { types } from "../../../model/resource-types.ts";
-import { viewOf } from "../../../stacks/summary/comparison.ts";
-import { changeLines } from "../../../stacks/summary/plan-text.ts";
+import { Tracker } from "../../../src/cli/progress/tracker.ts";
+import { previewMarkdown } from "../../../src/cli/review/markdown.ts";
+import { emptyOutcome } from "../../../src/cli/summary/outcome.ts";
+import { renderOutcome } from "../../../src/cli/summary/outcome-text.ts";
+import { chartLines, uncheckedTexts } from "../../../src/model/chart-text.ts";
+import { fieldLines } from "../../../src/model/field-text.ts";
+import { encodeReport } from "../../../src/model/reports.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { viewOf } from "../../../src/program/summary/comparison.ts";
+import { changeLines } from "../../../src/program/summary/plan-text.ts";
 
 const object = (action: string, kind: string, more = {}) => ({
   action,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { driftText } from "../../../cli/drift/drift-text.ts";
+import { driftText } from "../../../src/cli/drift/drift-text.ts";
 
 describe("the text of drift", () => {
   it("does not call the end of support a security fault", () => {

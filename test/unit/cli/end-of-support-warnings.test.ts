@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { supportWarnings } from "../../../cli/cluster-state/end-of-support-warnings.ts";
-import { knownFaults } from "../../../cli/cluster-state/vulnerabilities.ts";
-import { defaultsRows } from "../../../cli/outdated/newer-defaults.ts";
-import type { Survey } from "../../../cli/outdated/survey.ts";
-import { kubernetesRange, supportedTalos } from "../../../config/compatibility.ts";
-import { endOfSupport } from "../../../config/end-of-support.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { supportWarnings } from "../../../src/cli/cluster-state/end-of-support-warnings.ts";
+import { knownFaults } from "../../../src/cli/cluster-state/vulnerabilities.ts";
+import { defaultsRows } from "../../../src/cli/outdated/newer-defaults.ts";
+import type { Survey } from "../../../src/cli/outdated/survey.ts";
+import { kubernetesRange, supportedTalos } from "../../../src/config/compatibility.ts";
+import { endOfSupport } from "../../../src/config/end-of-support.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { defaultsSite } from "../../support/defaults-site.ts";
 
 describe("warnings about the end of support", () => {

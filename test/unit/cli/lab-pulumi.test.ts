@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { labArguments, withSettings } from "../../../cli/access/lab-pulumi.ts";
+import { labArguments, withSettings } from "../../../src/cli/access/lab-pulumi.ts";
 
 describe("Pulumi's commands for configuration and stacks in the lab", () => {
   const source = `encryptionsalt: real

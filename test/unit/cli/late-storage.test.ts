@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { Get } from "../../../cli/doctor/findings.ts";
-import { checkStorages } from "../../../cli/doctor/hosts.ts";
-import { planCluster } from "../../../stacks/plan/plan.ts";
+import type { Get } from "../../../src/cli/doctor/findings.ts";
+import { checkStorages } from "../../../src/cli/doctor/hosts.ts";
+import { planCluster } from "../../../src/program/plan/plan.ts";
 import { testCluster, testShared } from "../../support/site.ts";
 
 describe("`doctor` with the boot image of downstream VMs on a file server", () => {

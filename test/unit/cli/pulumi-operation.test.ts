@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { dependsOnState, operationOf, runProgramVariables } from "../../../cli/access/pulumi-operation.ts";
-import { hasUnclearVerb, pulumiArguments } from "../../../model/pulumi-arguments.ts";
+import { dependsOnState, operationOf, runProgramVariables } from "../../../src/cli/access/pulumi-operation.ts";
+import { hasUnclearVerb, pulumiArguments } from "../../../src/model/pulumi-arguments.ts";
 
 describe("the stack in a command line of Pulumi", () => {
   for (const line of ["refresh -s=luna", "refresh -ys=luna", "up -sluna -turn:pulumi:sol", "-v 3 up --stack luna"])

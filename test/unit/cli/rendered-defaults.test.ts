@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { planStaged, renderStack } from "../../../cli/render/render-stack.ts";
-import { newestDefaults } from "../../../config/defaults.ts";
-import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { newestDefaults } from "../../../src/config/defaults.ts";
+import { planStaged, renderStack } from "../../../src/features/gitops/cli/render/render-stack.ts";
+import { deployedIn } from "../../../src/program/read/deployed.ts";
 import { defaultsSite } from "../../support/defaults-site.ts";
 
 describe("the defaults of rendered files", () => {

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import report from "../../../cli/commands/report.ts";
-import { expiryOf, viewOf } from "../../../cli/report/fleet-view.ts";
-import { impactsOf } from "../../../cli/report/host-failure.ts";
-import { findingsOf } from "../../../cli/report/overview.ts";
-import { renderPage } from "../../../cli/report/page.ts";
+import report from "../../../src/cli/commands/report.ts";
+import { expiryOf, viewOf } from "../../../src/cli/report/fleet-view.ts";
+import { impactsOf } from "../../../src/cli/report/host-failure.ts";
+import { findingsOf } from "../../../src/cli/report/overview.ts";
+import { renderPage } from "../../../src/cli/report/page.ts";
 import { clusterIn, daysFromNow, now, statusOf } from "../../support/fleet-status.ts";
 
 const impacts = (status, host) => impactsOf(host, viewOf(status, now));

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { parse } from "yaml";
-import { stagesOf } from "../../../cli/ci/stages.ts";
-import { newerVersions } from "../../../cli/drift/newer-versions.ts";
-import { githubWorkflows } from "../../../cli/init/workflows.ts";
-import { previewMarkdown } from "../../../cli/review/markdown.ts";
-import { codeBlock, item, sentence } from "../../../cli/review/markdown-text.ts";
-import { emptyOutcome, reported } from "../../../cli/summary/outcome.ts";
-import { viewOf } from "../../../stacks/summary/comparison.ts";
+import { stagesOf } from "../../../src/cli/ci/stages.ts";
+import { newerVersions } from "../../../src/cli/drift/newer-versions.ts";
+import { githubWorkflows } from "../../../src/cli/init/workflows.ts";
+import { previewMarkdown } from "../../../src/cli/review/markdown.ts";
+import { codeBlock, item, sentence } from "../../../src/cli/review/markdown-text.ts";
+import { emptyOutcome, reported } from "../../../src/cli/summary/outcome.ts";
+import { viewOf } from "../../../src/program/summary/comparison.ts";
 
 const nodes = ["lunacp01", "lunawk01"].map((name) => ({ name, role: "worker", host: "pve01" }));
 const view = viewOf({ nodes, release: { talos: "v1.13.9", kubernetes: "1.35.12" } });
@@ -25,7 +25,7 @@ const update = (name: string) => ({
 });
 const markdown = (...stacks: object[]) => previewMarkdown({ ok: true, stacks });
 
-describe("cli/review", () => {
+describe("src/cli/review", () => {
   for (const [text, expected] of [
     ["run `up` again (or not): a -> b", "run `up` again (or not): a → b"],
     ["ping @all, see #12 and www.example.net", "ping `@all`, see `#12` and `www.example.net`"],

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { runCli } from "../../../cli/backend/cli.ts";
-import { isLoginAccepted } from "../../../cli/backend/login.ts";
-import { pulumiJson } from "../../../cli/doctor/workstation.ts";
-import { openStack, openWorkspace } from "../../../cli/engine/workspace.ts";
-import { renderTemplate } from "../../../operations/charts/helm.ts";
-import { kubectlFor } from "../../../operations/clients/kubectl.ts";
+import { runCli } from "../../../src/cli/backend/cli.ts";
+import { isLoginAccepted } from "../../../src/cli/backend/login.ts";
+import { pulumiJson } from "../../../src/cli/doctor/workstation.ts";
+import { openStack, openWorkspace } from "../../../src/cli/engine/workspace.ts";
+import { renderTemplate } from "../../../src/operations/charts/helm.ts";
+import { kubectlFor } from "../../../src/operations/clients/kubectl.ts";
 import { runInLab } from "../../lab/support/lab-command.ts";
 import { userSettings } from "../../support/user-settings.ts";
 
@@ -52,7 +52,7 @@ describe("the user's settings of other tools", function () {
     const cwd = join(import.meta.dirname, "../../..");
     for (const file of ["Pulumi.yaml", "Pulumi.shared.yaml"]) user.write(file, readFileSync(join(cwd, file), "utf8"));
     const orrery = (...args: string[]) =>
-      spawnSync(process.execPath, ["cli/main.ts", ...args], { cwd, encoding: "utf8" });
+      spawnSync(process.execPath, ["src/cli/main.ts", ...args], { cwd, encoding: "utf8" });
     const own = orrery(
       "exec",
       "--lab",

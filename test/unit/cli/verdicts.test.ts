@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { Tracker } from "../../../cli/progress/tracker.ts";
-import { addVerdicts, stopIfRefused } from "../../../cli/run/verdicts.ts";
-import { emptyOutcome } from "../../../cli/summary/outcome.ts";
-import { meaningOf } from "../../../model/effects.ts";
-import { refused, unknown } from "../../../model/verdict.ts";
+import { Tracker } from "../../../src/cli/progress/tracker.ts";
+import { addVerdicts, stopIfRefused } from "../../../src/cli/run/verdicts.ts";
+import { emptyOutcome } from "../../../src/cli/summary/outcome.ts";
+import { meaningOf } from "../../../src/model/effects.ts";
+import { refused, unknown } from "../../../src/model/verdict.ts";
 
 function runWith(...verdicts) {
   const tracker = new Tracker();

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { checkExcess } from "../../../cli/doctor/wide-tokens.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { planCluster } from "../../../stacks/plan/plan.ts";
+import { checkExcess } from "../../../src/cli/doctor/wide-tokens.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { planCluster } from "../../../src/program/plan/plan.ts";
 
 function example() {
   const files = structuredClone(readStackFiles(join(import.meta.dirname, "../../../examples/platform")));

@@ -3,11 +3,11 @@ import * as pulumi from "@pulumi/pulumi";
 import { appliedConfiguration } from "../../../components/talos-cluster/applied-configuration.ts";
 import { guessedForms } from "../../../components/talos-cluster/guessed-forms.compat.ts";
 import { nodeRecords } from "../../../components/talos-cluster/node-records.ts";
-import { currentForm, flagsOf, patchForms } from "../../../machines/config/patches/patch-forms.ts";
-import { sha256 } from "../../../machines/tools/checksums.ts";
-import type { DeployedNode } from "../../../model/facts.ts";
+import type { DeployedNode } from "../../../src/model/facts.ts";
+import { currentForm, flagsOf, patchForms } from "../../../src/talos/config/patches/patch-forms.ts";
+import { sha256 } from "../../../src/util/checksums.ts";
 import { resolved, runMocked } from "../../support/mocks.ts";
-import { planned } from "../machines/config/planned.ts";
+import { planned } from "../talos/config/planned.ts";
 
 describe("the form of a node's patches", () => {
   const [old, next] = [{ name: "old" }, { name: "next" }];

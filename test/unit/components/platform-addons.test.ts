@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
-import { type AddonPlan, planAddons } from "../../../catalogue/plan/addon-plan.ts";
+import { type AddonPlan, planAddons } from "../../../src/addons/plan/addon-plan.ts";
 import { type Registered, runMocked } from "../../support/mocks.ts";
 import { wiredPlatform } from "../../support/wired.ts";
-import { configOf, factsOf, newPlatform } from "../catalogue/facts.ts";
+import { configOf, factsOf, newPlatform } from "../addons/facts.ts";
 
 const addons = {
   coredns: true,

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
-import type { Deployed } from "../../../model/facts.ts";
-import { deployedIn } from "../../../stacks/read/deployed.ts";
+import type { Deployed } from "../../../src/model/facts.ts";
+import { deployedIn } from "../../../src/program/read/deployed.ts";
 import { type MockedOutputs, type Registered, resolved, runMocked } from "../../support/mocks.ts";
 import { wiredCluster } from "../../support/wired.ts";
-import { clusterConfig, clusterFacts, home, shared } from "../machines/fixtures.ts";
+import { clusterConfig, clusterFacts, home, shared } from "../talos/fixtures.ts";
 
 const types = {
   cluster: "orrery:index:TalosCluster",

@@ -3,15 +3,15 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { openContents } from "../../../lab/talos/contents.ts";
-import { generateSecrets, type MachineSecrets } from "../../../lab/talos/generate.ts";
-import { mainDocumentOf } from "../../../machines/config/configuration-diff.ts";
-import { currentForm } from "../../../machines/config/patches/patch-forms.ts";
-import { sha256 } from "../../../machines/tools/checksums.ts";
-import type { Deployed } from "../../../model/facts.ts";
+import { openContents } from "../../../src/lab/talos/contents.ts";
+import { generateSecrets, type MachineSecrets } from "../../../src/lab/talos/generate.ts";
+import type { Deployed } from "../../../src/model/facts.ts";
+import { mainDocumentOf } from "../../../src/talos/config/configuration-diff.ts";
+import { currentForm } from "../../../src/talos/config/patches/patch-forms.ts";
+import { sha256 } from "../../../src/util/checksums.ts";
 import { runMocked } from "../../support/mocks.ts";
 import { wiredCluster } from "../../support/wired.ts";
-import { planned } from "../machines/config/planned.ts";
+import { planned } from "../talos/config/planned.ts";
 
 describe("the configurations of a TalosCluster with Talos 1.14", () => {
   const folder = mkdtempSync(join(tmpdir(), "orrery-test-"));

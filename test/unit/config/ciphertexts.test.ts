@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
-import { unencryptedSecrets } from "../../../config/ciphertexts.ts";
+import { unencryptedSecrets } from "../../../src/config/ciphertexts.ts";
 
 describe("a value under secure:", () => {
   const symmetric = "v1:8LtVafgD1M9mF/ae:yInBOv10Z1z/+HQioIEl5T5KGY0Zj+Y=";

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { useInHints } from "../../../cli/context/invocation.ts";
-import { commandTable } from "../../../cli/dispatch/command-table.ts";
+import { useInHints } from "../../../src/cli/context/invocation.ts";
+import { commandTable } from "../../../src/cli/dispatch/command-table.ts";
 import {
   cli,
   cliWithoutStack,
@@ -13,9 +13,9 @@ import {
   orrery,
   settingsPlace,
   stackFileCommand,
-} from "../../../config/command-name.ts";
-import { aboutStack, aboutThisStack, type Invocation, setInvocation } from "../../../config/hint-context.ts";
-import { describe as describeProblem } from "../../../config/problems.ts";
+} from "../../../src/config/command-name.ts";
+import { aboutStack, aboutThisStack, type Invocation, setInvocation } from "../../../src/config/hint-context.ts";
+import { describe as describeProblem } from "../../../src/config/problems.ts";
 import { calledWith } from "../../support/hints.ts";
 
 const program = "npx orrery";

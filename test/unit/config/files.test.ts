@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { select } from "../../../cli/cluster-state/stack-selection.ts";
-import { aboutStack } from "../../../config/hint-context.ts";
-import { checkStackFiles, readStackFiles } from "../../../config/index.ts";
-import { readSite } from "../../../stacks/plan/plan.ts";
+import { select } from "../../../src/cli/cluster-state/stack-selection.ts";
+import { aboutStack } from "../../../src/config/hint-context.ts";
+import { checkStackFiles, readStackFiles } from "../../../src/config/index.ts";
+import { readSite } from "../../../src/program/plan/plan.ts";
 import { fleet } from "../../support/fleet.ts";
 import { problemLines } from "../../support/problem-lines.ts";
 import { sharedValue } from "../../support/site.ts";

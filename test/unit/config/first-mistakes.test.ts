@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { ageKey, exampleKey } from "../../../config/backup.ts";
-import { checkCluster } from "../../../config/check-value.ts";
-import { clusterSchema } from "../../../config/cluster.ts";
-import { addressRange, cidr, globalCidr } from "../../../config/values.ts";
-import { bucketEndpointWarnings } from "../../../stacks/guards/backups/bucket-endpoint.ts";
+import { ageKey, exampleKey } from "../../../src/config/backup.ts";
+import { checkCluster } from "../../../src/config/check-value.ts";
+import { clusterSchema } from "../../../src/config/cluster.ts";
+import { addressRange, cidr, globalCidr } from "../../../src/config/values.ts";
+import { bucketEndpointWarnings } from "../../../src/features/backups/guards/bucket-endpoint.ts";
 
 describe("the message for a common first mistake", () => {
   const base = { id: 50, release: "stable" };

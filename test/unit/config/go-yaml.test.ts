@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { parse, stringify } from "yaml";
-import { yamlText } from "../../../catalogue/delivery/manifests.ts";
-import { talosYaml } from "../../../config/go-yaml.ts";
-import { patchTexts } from "../../../machines/config/patches/patches.ts";
-import { parseConfiguration } from "../../../machines/config/talos-yaml.ts";
-import { generateAsWritten } from "../../../machines/config/talosctl-generate.ts";
+import { yamlText } from "../../../src/addons/delivery/manifests.ts";
+import { talosYaml } from "../../../src/config/go-yaml.ts";
+import { patchTexts } from "../../../src/talos/config/patches/patches.ts";
+import { parseConfiguration } from "../../../src/talos/config/talos-yaml.ts";
+import { generateAsWritten } from "../../../src/talos/config/talosctl-generate.ts";
 
 const misread = [
   ...["2022-11-28", "2026-3-4", "2026-03-14T1:2:3Z", "2026-03-14t01:02:03.5+01:00", "2026-03-14 01:02:03"],

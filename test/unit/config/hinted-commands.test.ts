@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
-import { commandTable, loadCommands } from "../../../cli/dispatch/command-table.ts";
-import { parseCall, splitCommand, unknownCommand } from "../../../cli/dispatch/parser.ts";
+import { commandTable, loadCommands } from "../../../src/cli/dispatch/command-table.ts";
+import { parseCall, splitCommand, unknownCommand } from "../../../src/cli/dispatch/parser.ts";
 import {
   cli,
   cliWithoutStack,
@@ -10,9 +10,9 @@ import {
   deployCommand,
   orrery,
   stackFileCommand,
-} from "../../../config/command-name.ts";
-import { aboutStack } from "../../../config/hint-context.ts";
-import { messageOf } from "../../../model/message.ts";
+} from "../../../src/config/command-name.ts";
+import { aboutStack } from "../../../src/config/hint-context.ts";
+import { messageOf } from "../../../src/model/message.ts";
 import { readSources, type Samples, type SourceCall } from "../../support/hinted-commands.ts";
 import { calledWith } from "../../support/hints.ts";
 
@@ -41,16 +41,17 @@ const needStackFile = ["upgrade", "import"];
 
 /** Their hints for these commands only appear if the cluster is in a stack file. */
 const withStackFile =
-  /^cli\/(doctor\/|import\/|init\/|run\/upgrade\/upgrade\.ts)|^operations\/conditions\/conditions\.ts/;
+  /^src\/cli\/(doctor\/|init\/|run\/upgrade\/upgrade\.ts)|^src\/features\/import\/cli\/(?!commands)|^src\/operations\/conditions\/conditions\.ts/;
 
 /** Files that name a command in a generated text, or in the report of its failure. */
 const withoutHints = new RegExp(
   [
-    "^operations/clients/",
+    "^src/operations/clients/",
     "/lifecycle/",
-    "^catalogue/addons/.*alerts\\.ts",
-    "^cli/(import/stack-text|init/templates|report/page|review/markdown)\\.ts",
-    "^stacks/plan/git-repository\\.ts",
+    "^src/catalogue/.*alerts\\.ts",
+    "^src/features/import/cli/stack-text\\.ts",
+    "^src/cli/(init/templates|report/page|review/markdown)\\.ts",
+    "^src/features/gitops/plan/git-repository\\.ts",
   ].join("|"),
 );
 

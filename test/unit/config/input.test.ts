@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readStackFiles } from "../../../config/index.ts";
-import { printable } from "../../../config/printable.ts";
+import { readStackFiles } from "../../../src/config/index.ts";
+import { printable } from "../../../src/config/printable.ts";
 import { fleet } from "../../support/fleet.ts";
 import { problemLines } from "../../support/problem-lines.ts";
 

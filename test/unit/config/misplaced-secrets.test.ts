@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { checkCluster } from "../../../config/check-value.ts";
-import { describe as describeProblem } from "../../../config/problems.ts";
+import { checkCluster } from "../../../src/config/check-value.ts";
+import { describe as describeProblem } from "../../../src/config/problems.ts";
 
 describe("an error about a misplaced secret", () => {
   const secret = "Tr0ub4dor";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { type ClusterConfig, clusterSchema, sharedSchema } from "../../../config/index.ts";
-import { describeOverrides, guardSettingsOf, type Override, overridesIn } from "../../../config/overrides.ts";
+import { type ClusterConfig, clusterSchema, sharedSchema } from "../../../src/config/index.ts";
+import { describeOverrides, guardSettingsOf, type Override, overridesIn } from "../../../src/config/overrides.ts";
 
 const cluster = (more: object = {}): ClusterConfig => clusterSchema.parse({ id: 102, release: "stable", ...more });
 const lines = (overrides: Override[]): string[] => overrides.map(({ setting, value }) => `${setting}: ${value}`);
 
-describe("config/overrides", () => {
+describe("src/config/overrides", () => {
   it("finds none in the defaults, or in settings that keep the guards", () => {
     const addons = { reloader: { chart: { version: "1.2.3" }, values: { insecure: true } }, spegel: true };
     assert.deepEqual(overridesIn(cluster({ addons, backup: false, rollout: { workersAtOnce: 1 } })), []);

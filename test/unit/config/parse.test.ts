@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
-import { ConfigError } from "../../../config/index.ts";
+import { ConfigError } from "../../../src/config/index.ts";
 import { parseCluster, parseShared } from "../../support/parse.ts";
 import { sharedValue } from "../../support/site.ts";
 

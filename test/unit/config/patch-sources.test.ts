@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { stringify } from "yaml";
-import { select } from "../../../cli/cluster-state/stack-selection.ts";
-import { copyStackFiles, withChangedStackFiles } from "../../../cli/engine/work-copy.ts";
-import { foldersOf } from "../../../cli/project/folders.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { ConfigError, describe as text } from "../../../config/problems.ts";
+import { select } from "../../../src/cli/cluster-state/stack-selection.ts";
+import { copyStackFiles, withChangedStackFiles } from "../../../src/cli/engine/work-copy.ts";
+import { foldersOf } from "../../../src/cli/project/folders.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { ConfigError, describe as text } from "../../../src/config/problems.ts";
 import { sharedValue } from "../../support/site.ts";
 
 describe("patches in files and as text", () => {

@@ -3,13 +3,13 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { item } from "../../../cli/review/markdown-text.ts";
-import { callerOf } from "../../../config/caller.ts";
-import { aboutStack, setInvocation } from "../../../config/hint-context.ts";
-import { checkStackFiles } from "../../../config/load.ts";
-import { locatedMessages, resultJson } from "../../../config/locations.ts";
-import { positionOf } from "../../../config/positions.ts";
-import { type Problem, describe as sentence } from "../../../config/problems.ts";
+import { item } from "../../../src/cli/review/markdown-text.ts";
+import { callerOf } from "../../../src/config/caller.ts";
+import { aboutStack, setInvocation } from "../../../src/config/hint-context.ts";
+import { checkStackFiles } from "../../../src/config/load.ts";
+import { locatedMessages, resultJson } from "../../../src/config/locations.ts";
+import { positionOf } from "../../../src/config/positions.ts";
+import { type Problem, describe as sentence } from "../../../src/config/problems.ts";
 
 describe("the position of a problem", () => {
   const file = "Pulumi.luna.yaml";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { withRecentResults } from "../../../config/recent-results.ts";
+import { withRecentResults } from "../../../src/config/recent-results.ts";
 
 describe("a parser with recent results", () => {
   it("keeps the result of a text in use, and forgets the others", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { downstreamRollout, downstreamRolloutSchema, rolloutSchema } from "../../../config/rollout.ts";
+import { downstreamRollout, downstreamRolloutSchema, rolloutSchema } from "../../../src/config/rollout.ts";
 
 describe("the rollout of a downstream cluster", () => {
   const inherited = { requireReady: false, drainTimeoutSeconds: 20, overrideBudgets: ["shop/*"] };

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkFile } from "../../../config/check-file.ts";
-import { isSecretKey } from "../../../config/secret-keys.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { checkFile } from "../../../src/config/check-file.ts";
+import { isSecretKey } from "../../../src/config/secret-keys.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 
 describe("secret keys in plain text", () => {
   const folder = mkdtempSync(join(tmpdir(), "orrery-test-"));
@@ -59,7 +59,10 @@ describe("secret keys in plain text", () => {
   });
 
   it("include every key in the sources", () => {
-    const files = globSync("{catalogue,components,machines,stacks}/**/*.ts", { cwd: projectFolder });
+    const files = globSync("{components,src/{addons,catalogue,features,program,proxmox,talos,util}}/**/*.ts", {
+      cwd: projectFolder,
+      exclude: ["src/features/*/{cli,operations}"],
+    });
     const keys = files.flatMap(
       (file) => readFileSync(join(projectFolder, file), "utf8").match(/(?<=configKey: ")\w+/g) ?? [],
     );
@@ -67,7 +70,7 @@ describe("secret keys in plain text", () => {
     assert.deepEqual(
       keys.filter((key) => !isSecretKey(key)),
       [],
-      "add them to config/secret-keys.ts",
+      "add them to src/config/secret-keys.ts",
     );
   });
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { describe as text } from "../../../config/problems.ts";
-import { referenceTo } from "../../../config/secret-text.ts";
+import { describe as text } from "../../../src/config/problems.ts";
+import { referenceTo } from "../../../src/config/secret-text.ts";
 import { parseCluster, parseShared } from "../../support/parse.ts";
 import { problemLines } from "../../support/problem-lines.ts";
 import { sharedValue } from "../../support/site.ts";

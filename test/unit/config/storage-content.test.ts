@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { checkShared } from "../../../config/check-value.ts";
-import { siteOf } from "../../../lab/initial-site.ts";
+import { checkShared } from "../../../src/config/check-value.ts";
+import { siteOf } from "../../../src/lab/initial-site.ts";
 import { sharedValue } from "../../support/site.ts";
 
 describe("the content of a storage", () => {

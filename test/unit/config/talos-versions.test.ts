@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { minorOf, supportedTalos } from "../../../config/compatibility.ts";
-import { provenTalos, talosHas, talosMinors } from "../../../config/talos-versions.ts";
+import { minorOf, supportedTalos } from "../../../src/config/compatibility.ts";
+import { provenTalos, talosHas, talosMinors } from "../../../src/config/talos-versions.ts";
 
 describe("the versions of Talos", () => {
   it("have a behavior from its first version on, including pre-releases and forms", () => {

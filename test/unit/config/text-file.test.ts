@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readConfig } from "../../../cli/access/config-file.ts";
-import { readIdentities } from "../../../cli/backup/snapshot-source.ts";
-import { isBadInput } from "../../../cli/command-line/arguments.ts";
-import { readTalosconfig } from "../../../cli/import/talos-access.ts";
-import { manifestOf } from "../../../cli/init/existing-project.ts";
-import { projectSettings } from "../../../cli/project/project-settings.ts";
-import { readText } from "../../../config/text-file.ts";
+import { readConfig } from "../../../src/cli/access/config-file.ts";
+import { isBadInput } from "../../../src/cli/command-line/arguments.ts";
+import { manifestOf } from "../../../src/cli/init/existing-project.ts";
+import { projectSettings } from "../../../src/cli/project/project-settings.ts";
+import { readText } from "../../../src/config/text-file.ts";
+import { readIdentities } from "../../../src/features/backups/cli/snapshot-source.ts";
+import { readTalosconfig } from "../../../src/features/import/cli/talos-access.ts";
 
 describe("the user's text files", () => {
   let folder: string;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { clusterSchema } from "../../../config/index.ts";
-import { controlPlanes, metalNode, nodeOverride, nodeSettings, workerPool } from "../../../config/node.ts";
-import { patchKeys, settingTimings } from "../../../config/timings.ts";
+import { clusterSchema } from "../../../src/config/index.ts";
+import { controlPlanes, metalNode, nodeOverride, nodeSettings, workerPool } from "../../../src/config/node.ts";
+import { patchKeys, settingTimings } from "../../../src/config/timings.ts";
 
 describe("the times at which settings take effect", () => {
   it("are known for each key of a node, a pool and `machine`, and for no other", () => {
@@ -12,6 +12,6 @@ describe("the times at which settings take effect", () => {
       ...Object.keys(clusterSchema.shape.machine.unwrap().shape).map((key) => `machine.${key}`),
     ]);
     const answered = Object.values(settingTimings).flatMap((all) => all.map((each) => [each].flat()[0]));
-    assert.deepEqual(new Set([...answered, ...patchKeys]), keys, "add the key to config/timings.ts");
+    assert.deepEqual(new Set([...answered, ...patchKeys]), keys, "add the key to src/config/timings.ts");
   });
 });

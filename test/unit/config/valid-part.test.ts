@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { z } from "zod";
-import { validPart } from "../../../config/valid-part.ts";
+import { validPart } from "../../../src/config/valid-part.ts";
 
 const schema = z.strictObject({
   id: z.number(),

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { Lexer } from "yaml";
-import { parseStackFile, parseStackYaml, withIndentedQuotes } from "../../../config/stack-yaml.ts";
-import { parseDocuments } from "../../../config/yaml-documents.ts";
-import { readDocuments, readYaml } from "../../../config/yaml-text.ts";
+import { parseStackFile, parseStackYaml, withIndentedQuotes } from "../../../src/config/stack-yaml.ts";
+import { parseDocuments } from "../../../src/config/yaml-documents.ts";
+import { readDocuments, readYaml } from "../../../src/config/yaml-text.ts";
 
 describe("the parser for the user's YAML", () => {
   const keys = (count) => Array.from({ length: count }, (_, index) => `k${index}: 1\n`).join("");

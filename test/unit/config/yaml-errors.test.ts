@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readConfig } from "../../../cli/access/config-file.ts";
-import { checkFile } from "../../../config/check-file.ts";
-import { checkCluster } from "../../../config/check-value.ts";
-import { parseManifests } from "../../../config/manifest-files.ts";
-import { withPatchesRead } from "../../../config/patch-sources.ts";
-import { describe as sentence } from "../../../config/problems.ts";
-import { parseStackYaml } from "../../../config/stack-yaml.ts";
-import { readYaml } from "../../../config/yaml-text.ts";
-import { parseDocuments } from "../../../machines/config/configuration-diff.ts";
+import { readConfig } from "../../../src/cli/access/config-file.ts";
+import { checkFile } from "../../../src/config/check-file.ts";
+import { checkCluster } from "../../../src/config/check-value.ts";
+import { parseManifests } from "../../../src/config/manifest-files.ts";
+import { withPatchesRead } from "../../../src/config/patch-sources.ts";
+import { describe as sentence } from "../../../src/config/problems.ts";
+import { parseStackYaml } from "../../../src/config/stack-yaml.ts";
+import { readYaml } from "../../../src/config/yaml-text.ts";
+import { parseDocuments } from "../../../src/talos/config/configuration-diff.ts";
 
 describe("an unquoted password that is not valid YAML", () => {
   const starts = [..."*&!|>%@`\"'{}[],?", "!!", "!<", "| ", '"\\U', "a: "];

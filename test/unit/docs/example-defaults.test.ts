@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
-import { completeAnswers } from "../../../cli/init/answers.ts";
-import { stackFilesFor } from "../../../cli/init/new-site.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { completeAnswers } from "../../../src/cli/init/answers.ts";
+import { stackFilesFor } from "../../../src/cli/init/new-site.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 
 /** Keys in which sites differ. Every other key that `init` writes is a default, which the examples must have too. */
 const ownKeys = {

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { catalogue } from "../../../catalogue/addons/index.ts";
-import { backupAddon, exampleKey } from "../../../catalogue/addons/talos-backup/backup-store.ts";
-import { clusterSchema } from "../../../config/cluster.ts";
-import { withPatchesRead } from "../../../config/patch-sources.ts";
-import { sharedSchema } from "../../../config/shared.ts";
+import { catalogue } from "../../../src/catalogue/index.ts";
+import { backupAddon, exampleKey } from "../../../src/catalogue/talos-backup/backup-store.ts";
+import { clusterSchema } from "../../../src/config/cluster.ts";
+import { withPatchesRead } from "../../../src/config/patch-sources.ts";
+import { sharedSchema } from "../../../src/config/shared.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })];

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { guardGroups, guards } from "../../../model/guards.ts";
+import { guardGroups, guards } from "../../../src/model/guards.ts";
 import { guardSources } from "../../../tools/docs/guard-sources.ts";
 
 describe("the sources in docs/guards.md", () => {
@@ -16,18 +16,18 @@ describe("the sources in docs/guards.md", () => {
     assert.deepEqual(
       ["versions", "storage", "chart-changes", "foreign-controller", "machines"].map((name) => sources.get(name)),
       [
-        ["stacks/plan/guards/upgrades/version-changes.ts"],
-        ["stacks/guards/storage/node-requirements.ts"],
-        ["stacks/guards/charts/release-guard.ts", "stacks/guards/cluster-guards.ts"],
-        ["stacks/guards/shared/foreign-controller.ts"],
-        ["operations/guards/replacement-hooks.ts"],
+        ["src/program/plan/guards/upgrades/version-changes.ts"],
+        ["src/program/guards/storage/node-requirements.ts"],
+        ["src/program/guards/charts/release-guard.ts", "src/program/guards/cluster-guards.ts"],
+        ["src/program/guards/shared/foreign-controller.ts"],
+        ["src/operations/guards/replacement-hooks.ts"],
       ],
     );
   });
 
-  it("are in stacks/guards for each guard of the plan", () => {
+  it("are in src/program/guards for each guard of the plan", () => {
     const elsewhere = Object.keys(guardGroups.plan).filter(
-      (name) => !sources.get(name).some((file) => file.startsWith("stacks/guards/")),
+      (name) => !sources.get(name).some((file) => file.startsWith("src/program/guards/")),
     );
     assert.deepEqual(elsewhere, []);
   });

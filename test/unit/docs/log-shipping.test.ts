@@ -3,9 +3,9 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { readStackFiles } from "../../../config/load.ts";
-import { planCluster } from "../../../stacks/plan/plan.ts";
-import { caseFolder } from "../stacks/plan/cases.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { planCluster } from "../../../src/program/plan/plan.ts";
+import { caseFolder } from "../program/plan/cases.ts";
 
 const page = readFileSync(new URL("../../../docs/shared-services.md", import.meta.url), "utf8");
 const recipe = /## Ship logs to Loki.*?```yaml\n(.*?)```/s.exec(page)?.[1] ?? assert.fail("the recipe is missing");

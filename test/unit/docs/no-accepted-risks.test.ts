@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { readStackFiles } from "../../../config/load.ts";
-import { checkCluster } from "../../../stacks/plan/plan.ts";
-import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { checkCluster } from "../../../src/program/plan/plan.ts";
+import { deployedIn } from "../../../src/program/read/deployed.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 

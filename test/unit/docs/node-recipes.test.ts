@@ -3,12 +3,12 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { rootCertificates } from "node:tls";
 import { parse } from "yaml";
-import { machineRequirements } from "../../../catalogue/plan/addon-plan.ts";
 import { installerOf } from "../../../components/talos-image/image-plan.ts";
-import { printedConfiguration } from "../../../machines/config/printed-configuration.ts";
-import { exampleFolder, projectFolder } from "../../../setup/places.js";
-import { requiredVersions } from "../../../setup/talosctl.js";
-import { planCluster } from "../../../stacks/plan/plan.ts";
+import { machineRequirements } from "../../../src/addons/plan/addon-plan.ts";
+import { planCluster } from "../../../src/program/plan/plan.ts";
+import { exampleFolder, projectFolder } from "../../../src/setup/places.js";
+import { requiredVersions } from "../../../src/setup/talosctl.js";
+import { printedConfiguration } from "../../../src/talos/config/printed-configuration.ts";
 import { parseShared } from "../../support/parse.ts";
 import { testCluster } from "../../support/site.ts";
 

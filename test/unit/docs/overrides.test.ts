@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { loadCommands } from "../../../cli/dispatch/command-table.ts";
-import { overridePaths } from "../../../config/overrides.ts";
+import { loadCommands } from "../../../src/cli/dispatch/command-table.ts";
+import { overridePaths } from "../../../src/config/overrides.ts";
 
 const read = (page: string): string => readFileSync(resolve(import.meta.dirname, "../../../docs", page), "utf8");
 const namesIn = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, name = ""]) => name);

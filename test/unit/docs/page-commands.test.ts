@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, globSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { projectFolder } from "../../../setup/places.js";
+import { projectFolder } from "../../../src/setup/places.js";
 import { omittedCommands } from "../../support/omitted-commands.ts";
 import { commandsIn, commandsOf, labCommandsOf } from "../../support/page-commands.ts";
 

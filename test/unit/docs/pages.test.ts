@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { catalogue } from "../../../catalogue/addons/index.ts";
-import { commandsPage } from "../../../cli/commands-page.ts";
-import { commandTable } from "../../../cli/dispatch/command-table.ts";
-import { probePrefix } from "../../../model/guards.ts";
-import { strictVariable } from "../../../model/preview-variables.ts";
+import { catalogue } from "../../../src/catalogue/index.ts";
+import { commandsPage } from "../../../src/cli/commands-page.ts";
+import { commandTable } from "../../../src/cli/dispatch/command-table.ts";
+import { probePrefix } from "../../../src/model/guards.ts";
+import { strictVariable } from "../../../src/model/preview-variables.ts";
 import { addonsPage } from "../../../tools/docs/addons-page.ts";
 import { alertsPage } from "../../../tools/docs/alerts-page.ts";
 import { apiPage } from "../../../tools/docs/api-page.ts";
@@ -87,7 +87,7 @@ describe("docs/alerts.md", () => {
   });
 
   it("has every alert that the sources define", () => {
-    const sources = globSync("{catalogue,components,stacks}/**/*.ts", { cwd: root });
+    const sources = globSync("{components,src/{addons,catalogue,features,program}}/**/*.ts", { cwd: root });
     const defined = sources.flatMap(
       (file) => readFileSync(join(root, file), "utf8").match(/(?<=(\balert: |\brule\(\s*)")[A-Z]\w+/g) ?? [],
     );

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { isCiliumTestedWith, kubernetesRange, supportedTalos } from "../../../config/compatibility.ts";
+import { isCiliumTestedWith, kubernetesRange, supportedTalos } from "../../../src/config/compatibility.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const read = (file: string): string => readFileSync(join(root, file), "utf8");
@@ -15,7 +15,7 @@ function variablesIn(text: string): string[] {
 describe("docs/reference.md", () => {
   it("lists every variable that the manual or the help of a command tells users to set", () => {
     const forContributors = ["docs/contributing.md", "docs/design.md"];
-    const files = globSync(["docs/*.md", "cli/commands/*.ts", "machines/proxmox/credentials.ts"], { cwd: root });
+    const files = globSync(["docs/*.md", "src/cli/commands/*.ts", "src/proxmox/credentials.ts"], { cwd: root });
     const named = files.filter((file) => !forContributors.includes(file)).flatMap((file) => variablesIn(read(file)));
     const listed = variablesIn(reference);
     assert.deepEqual(

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
-import { isImage, slugOf } from "../../../website/addresses.ts";
-import { entriesIn, sidebarOf } from "../../../website/sidebar.ts";
+import { isImage, slugOf } from "../../../tools/website/addresses.ts";
+import { entriesIn, sidebarOf } from "../../../tools/website/sidebar.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })];
@@ -80,7 +80,7 @@ describe("README.md and docs", () => {
 
     it(`${page}: files of the repository exist`, () => {
       const folders =
-        /^(config|stacks|components|catalogue|machines|operations|model|cli|lab|sdks|setup|tools|examples|test|docs|\.ci|\.github)\//;
+        /^(src|config|stacks|components|catalogue|machines|operations|model|cli|lab|sdks|setup|tools|examples|test|docs|\.ci|\.github)\//;
       const named = [...text.matchAll(/`([\w./-]+)`/g)].map(([, name]) => name ?? "");
       const missing = named.filter((name) => folders.test(name) && !existsSync(join(root, name)));
       assert.deepEqual(

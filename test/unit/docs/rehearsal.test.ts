@@ -3,9 +3,9 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { mergeValues } from "../../../catalogue/merge.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { checkCluster } from "../../../stacks/plan/plan.ts";
+import { mergeValues } from "../../../src/addons/merge.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { checkCluster } from "../../../src/program/plan/plan.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { fleet } from "../../support/fleet.ts";
 import { sectionOf, stepsIn } from "../../support/page-commands.ts";

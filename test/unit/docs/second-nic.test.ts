@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
-import { interfacesPatch } from "../../../machines/config/network/node-network.ts";
-import { clusterConfig, clusterFacts } from "../machines/fixtures.ts";
+import { interfacesPatch } from "../../../src/talos/config/network/node-network.ts";
+import { clusterConfig, clusterFacts } from "../talos/fixtures.ts";
 
 describe("the recipe for a second NIC", () => {
   it("gives only the workers a link with the documented addresses, without routes or DHCP", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectFolder } from "../../../setup/places.js";
+import { projectFolder } from "../../../src/setup/places.js";
 import { settingsTypes, settingsTypesFile } from "../../../tools/docs/settings-types.ts";
 import { stackSchemaFile } from "../../../tools/docs/stack-schema.ts";
 

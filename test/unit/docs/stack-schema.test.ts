@@ -3,8 +3,8 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv, type ValidateFunction } from "ajv";
 import { parse } from "yaml";
-import { catalogue } from "../../../catalogue/addons/index.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { catalogue } from "../../../src/catalogue/index.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { stackSchemaFile } from "../../../tools/docs/stack-schema.ts";
 
 const read = (file: string) => readFileSync(join(projectFolder, file), "utf8");

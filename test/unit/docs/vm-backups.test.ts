@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import type { MachineContext } from "../../../machines/infrastructure.ts";
-import { vmArguments } from "../../../machines/proxmox/vms/vm-arguments.ts";
-import { projectFolder } from "../../../setup/places.js";
-import { clusterConfig, clusterFacts, shared } from "../machines/fixtures.ts";
+import { vmArguments } from "../../../src/proxmox/vms/vm-arguments.ts";
+import { projectFolder } from "../../../src/setup/places.js";
+import type { MachineContext } from "../../../src/talos/infrastructure.ts";
+import { clusterConfig, clusterFacts, shared } from "../talos/fixtures.ts";
 
 describe("the recipe for VM backups in docs/backups.md", () => {
   it("excludes all disks except one worker's, and keeps the backups to the bucket", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { deadLinks } from "../../../website/dead-links.ts";
+import { deadLinks } from "../../../tools/website/dead-links.ts";
 
 describe("the website of the manual", () => {
   it("reports links to a missing page or anchor, and links that leave its path", () => {
@@ -22,7 +22,7 @@ describe("the website of the manual", () => {
 
   it("has its own lock file, which names no registry", () => {
     const read = (file: string): string => readFileSync(join(import.meta.dirname, "../../..", file), "utf8");
-    assert.ok(!read("website/package-lock.json").includes('"resolved"'));
+    assert.ok(!read("tools/website/package-lock.json").includes('"resolved"'));
     assert.ok(!read("package-lock.json").includes("node_modules/astro"));
   });
 });

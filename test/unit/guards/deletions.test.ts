@@ -1,20 +1,24 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
-import { keepHook } from "../../../catalogue/delivery/deletion-hook.ts";
-import { withDeletion, withoutKeys, withRenewalFinished } from "../../../cli/recover/new-keys/state.ts";
-import { removalHooks } from "../../../components/downstream-clusters/deletion-hooks.ts";
-import { Leftovers } from "../../../machines/proxmox/leftovers.ts";
-import { emptied } from "../../../machines/proxmox/vms/vm-changes.ts";
-import { types } from "../../../model/resource-types.ts";
-import { revealed } from "../../../model/secret-marks.ts";
-import { urnOf } from "../../../model/urn.ts";
-import { earlierKeysIn } from "../../../operations/backup/earlier-keys.ts";
-import { identityIn } from "../../../operations/backup/identity.ts";
-import { DeployedStack } from "../../../operations/guards/deployed-stack.ts";
-import { deleteMachines } from "../../../operations/nodes/delete-machines.ts";
-import { checkCluster } from "../../../stacks/plan/plan.ts";
+import { keepHook } from "../../../src/addons/delivery/deletion-hook.ts";
+import {
+  withDeletion,
+  withoutKeys,
+  withRenewalFinished,
+} from "../../../src/features/backups/cli/recover/new-keys/state.ts";
+import { earlierKeysIn } from "../../../src/features/backups/operations/earlier-keys.ts";
+import { deleteMachines } from "../../../src/features/backups/operations/restore/delete-machines.ts";
+import { removalHooks } from "../../../src/features/downstream/resources/deletion-hooks.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { revealed } from "../../../src/model/secret-marks.ts";
+import { urnOf } from "../../../src/model/urn.ts";
+import { DeployedStack } from "../../../src/operations/guards/deployed-stack.ts";
+import { identityIn } from "../../../src/operations/snapshots/identity.ts";
+import { checkCluster } from "../../../src/program/plan/plan.ts";
+import { Leftovers } from "../../../src/proxmox/leftovers.ts";
+import { emptied } from "../../../src/proxmox/vms/vm-changes.ts";
 import { callHook, testGuard, toolReplies, withHooks } from "../../support/guards.ts";
-import { check } from "../stacks/plan/images/site.ts";
+import { check } from "../program/plan/images/site.ts";
 import { managementSite } from "./management-site.ts";
 
 describe("code that deletes", () => {

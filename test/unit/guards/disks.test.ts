@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { deployedIn } from "../../../src/program/read/deployed.ts";
 import { testGuard, toolReplies, withHooks } from "../../support/guards.ts";
 import { checkUp } from "../../support/plan-guards.ts";
-import { document, planned } from "../machines/config/planned.ts";
+import { document, planned } from "../talos/config/planned.ts";
 
 describe("the guards of disks", () => {
   const replies = toolReplies();

@@ -1,4 +1,4 @@
-import { Tolerance } from "../../../operations/health/tolerance.ts";
+import { Tolerance } from "../../../src/operations/health/tolerance.ts";
 import { testGuard } from "../../support/guards.ts";
 
 describe("the guards of the health gate", () => {

@@ -1,11 +1,11 @@
 import { mock } from "node:test";
-import { deployedOf } from "../../../cli/state/deployed.ts";
-import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
-import { types } from "../../../model/resource-types.ts";
-import { urnOf } from "../../../model/urn.ts";
-import { checkedPlan } from "../../../stacks/cluster/checked-plan.ts";
-import { readStackInputs } from "../../../stacks/cluster/stack-inputs.ts";
-import { connectGroups, formerGroup } from "../../../stacks/proxmox-groups.ts";
+import { deployedOf } from "../../../src/cli/state/deployed.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { urnOf } from "../../../src/model/urn.ts";
+import { checkedPlan } from "../../../src/program/cluster/checked-plan.ts";
+import { readStackInputs } from "../../../src/program/cluster/stack-inputs.ts";
+import { connectGroups, formerGroup } from "../../../src/program/proxmox-groups.ts";
+import { ProxmoxApi } from "../../../src/proxmox/api.ts";
 import { testGuard, withHooks } from "../../support/guards.ts";
 import { runMocked } from "../../support/mocks.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { conclude } from "../../../model/findings.ts";
-import { decided, guardGroups, needsAnswerBeforePush, waitsForGit } from "../../../model/guards.ts";
-import { refused, unknown } from "../../../model/verdict.ts";
-import { SettingsGuards } from "../../../stacks/plan/guards/settings/settings-verdict.ts";
+import { conclude } from "../../../src/model/findings.ts";
+import { decided, guardGroups, needsAnswerBeforePush, waitsForGit } from "../../../src/model/guards.ts";
+import { refused, unknown } from "../../../src/model/verdict.ts";
+import { SettingsGuards } from "../../../src/program/plan/guards/settings/settings-verdict.ts";
 import { assertAllows, assertNeeded, assertRefuses } from "../../support/guards.ts";
 
 describe("the list of guards", () => {

@@ -1,4 +1,4 @@
-import type { StackFiles } from "../../../config/index.ts";
+import type { StackFiles } from "../../../src/config/index.ts";
 import { testCluster, testShared } from "../../support/site.ts";
 
 /** Returns a site whose cluster `sol` has the downstream cluster `media`. */

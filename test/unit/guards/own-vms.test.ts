@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { CustomResource, output, type ResourceHook, runtime } from "@pulumi/pulumi";
-import { deployedOf } from "../../../cli/state/deployed.ts";
-import { identifyVms } from "../../../machines/proxmox/vms/identify-vms.ts";
-import { emptied } from "../../../machines/proxmox/vms/vm-changes.ts";
-import { types } from "../../../model/resource-types.ts";
-import { urnOf } from "../../../model/urn.ts";
-import { OwnVms } from "../../../operations/nodes/vms/own-vms.ts";
-import { ownDisksOf, recordsAfterSuccess, recordsAtStart } from "../../../operations/observed/vm-records.ts";
+import { deployedOf } from "../../../src/cli/state/deployed.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { urnOf } from "../../../src/model/urn.ts";
+import { OwnVms } from "../../../src/operations/nodes/vms/own-vms.ts";
+import { ownDisksOf, recordsAfterSuccess, recordsAtStart } from "../../../src/operations/observed/vm-records.ts";
+import { identifyVms } from "../../../src/proxmox/vms/identify-vms.ts";
+import { emptied } from "../../../src/proxmox/vms/vm-changes.ts";
 import { apiWith, testGuard, toolReplies, withHooks } from "../../support/guards.ts";
 import { table } from "../../support/tables.ts";
 

@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
 import { CustomResource, ProviderResource } from "@pulumi/pulumi";
-import { stepVariable } from "../../../model/ci-step.ts";
-import { types } from "../../../model/resource-types.ts";
-import { urnOf } from "../../../model/urn.ts";
-import { rehearsalVariable } from "../../../operations/backup/rehearsal.ts";
-import { keepEarlierKeys } from "../../../stacks/guards/backups/earlier-keys.ts";
-import { checkRetiredKeys } from "../../../stacks/guards/backups/retired-keys.ts";
-import { lossFinding } from "../../../stacks/guards/charts/release-refusals.ts";
-import { checkRepeatedEntries } from "../../../stacks/guards/shared-guards.ts";
-import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { keepEarlierKeys } from "../../../src/features/backups/guards/earlier-keys.ts";
+import { checkRetiredKeys } from "../../../src/features/backups/guards/retired-keys.ts";
+import { stepVariable } from "../../../src/model/ci-step.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { urnOf } from "../../../src/model/urn.ts";
+import { rehearsalVariable } from "../../../src/operations/snapshots/rehearsal.ts";
+import { lossFinding } from "../../../src/program/guards/charts/release-refusals.ts";
+import { checkRepeatedEntries } from "../../../src/program/guards/shared-guards.ts";
+import { deployedIn } from "../../../src/program/read/deployed.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { testGuard, toolReplies, withHooks } from "../../support/guards.ts";
 import { chartChecksWith, checkUp } from "../../support/plan-guards.ts";
-import { replyTo, restoreNetwork } from "../catalogue/charts/server.ts";
-import { planOf, service, stateOf } from "../stacks/guards/references/site.ts";
-import { check, deploy, machine, sharedWith } from "../stacks/plan/images/site.ts";
+import { replyTo, restoreNetwork } from "../addons/charts/server.ts";
+import { planOf, service, stateOf } from "../program/guards/references/site.ts";
+import { check, deploy, machine, sharedWith } from "../program/plan/images/site.ts";
 
 describe("the guards of a cluster's plan", () => {
   const replies = toolReplies();

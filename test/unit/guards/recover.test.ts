@@ -1,23 +1,23 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { downstreamData } from "../../../catalogue/plan/lost-volumes.ts";
-import { noSnapshot } from "../../../cli/backup/commands.ts";
-import { backendVerdict, clusterStep, keysVerdict } from "../../../cli/recover/decide.ts";
-import { withNewKeys } from "../../../cli/recover/new-keys/assess.ts";
-import { firstStep, withoutBackup } from "../../../cli/recover/new-keys/decide.ts";
-import { backupsVerdict } from "../../../cli/recover/new-keys/verify.ts";
-import { journalFor, withBackups } from "../../../cli/recover/plan-data.ts";
-import { machinesVerdict } from "../../../cli/recover/rehearsal.ts";
-import { fitVerdicts } from "../../../cli/recover/stack-file-checks.ts";
-import { deployedOf } from "../../../cli/state/deployed.ts";
-import { types } from "../../../model/resource-types.ts";
-import { urnOf } from "../../../model/urn.ts";
-import { storedCluster } from "../../../operations/observed/stored-state.ts";
-import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { downstreamData } from "../../../src/addons/plan/lost-volumes.ts";
+import { deployedOf } from "../../../src/cli/state/deployed.ts";
+import { noSnapshot } from "../../../src/features/backups/cli/commands.ts";
+import { backendVerdict, clusterStep, keysVerdict } from "../../../src/features/backups/cli/recover/decide.ts";
+import { withNewKeys } from "../../../src/features/backups/cli/recover/new-keys/assess.ts";
+import { firstStep, withoutBackup } from "../../../src/features/backups/cli/recover/new-keys/decide.ts";
+import { backupsVerdict } from "../../../src/features/backups/cli/recover/new-keys/verify.ts";
+import { journalFor, withBackups } from "../../../src/features/backups/cli/recover/plan-data.ts";
+import { machinesVerdict } from "../../../src/features/backups/cli/recover/rehearsal.ts";
+import { fitVerdicts } from "../../../src/features/backups/cli/recover/stack-file-checks.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { urnOf } from "../../../src/model/urn.ts";
+import { storedCluster } from "../../../src/operations/observed/stored-state.ts";
+import { deployedIn } from "../../../src/program/read/deployed.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { testGuard, toolReplies } from "../../support/guards.ts";
-import { check, clusterWith, machine, sharedWith } from "../stacks/plan/images/site.ts";
+import { check, clusterWith, machine, sharedWith } from "../program/plan/images/site.ts";
 
 describe("the decisions of recover", () => {
   const replies = toolReplies();

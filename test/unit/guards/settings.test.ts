@@ -1,10 +1,10 @@
-import { downstreamData } from "../../../catalogue/plan/lost-volumes.ts";
-import { types } from "../../../model/resource-types.ts";
-import { urnOf } from "../../../model/urn.ts";
-import { checkCluster } from "../../../stacks/plan/plan.ts";
-import { deployedIn } from "../../../stacks/read/deployed.ts";
+import { downstreamData } from "../../../src/addons/plan/lost-volumes.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { urnOf } from "../../../src/model/urn.ts";
+import { checkCluster } from "../../../src/program/plan/plan.ts";
+import { deployedIn } from "../../../src/program/read/deployed.ts";
 import { testGuard } from "../../support/guards.ts";
-import { check, clusterWith, deploy, machine, sharedWith } from "../stacks/plan/images/site.ts";
+import { check, clusterWith, deploy, machine, sharedWith } from "../program/plan/images/site.ts";
 import { managementSite } from "./management-site.ts";
 
 describe("the guards of a deployed cluster's settings", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
-import { addressInRange, macAddress, nodeAsn, vmId } from "../../../model/addressing.ts";
+import { addressInRange, macAddress, nodeAsn, vmId } from "../../../src/model/addressing.ts";
 
 const clusterIds = fc.integer({ min: 1, max: 254 });
 const suffixes = fc.integer({ min: 11, max: 253 });

@@ -3,10 +3,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { checkCluster } from "../../../config/check-value.ts";
-import { aboutStack } from "../../../config/hint-context.ts";
-import { answerLines } from "../../../model/answers.ts";
-import { type Decision, describeDecisions, describeFix } from "../../../model/decisions.ts";
+import { checkCluster } from "../../../src/config/check-value.ts";
+import { aboutStack } from "../../../src/config/hint-context.ts";
+import { answerLines } from "../../../src/model/answers.ts";
+import { type Decision, describeDecisions, describeFix } from "../../../src/model/decisions.ts";
 import { answerDecisions } from "../../support/decisions.ts";
 
 describe("the list of open decisions", () => {

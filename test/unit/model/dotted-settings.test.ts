@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import ts from "typescript";
-import { rolloutSetting } from "../../../config/rollout.ts";
-import { describeSetting } from "../../../model/answers.ts";
+import { rolloutSetting } from "../../../src/config/rollout.ts";
+import { describeSetting } from "../../../src/model/answers.ts";
 import { sourcesWithHints } from "../../support/hinted-commands.ts";
 
 /** A dotted key with a value, such as `rollout.soak: 1h`. A path before a message is followed by prose instead. */
@@ -33,6 +33,6 @@ describe("settings in hints", () => {
       visit(source);
     }
     // This one reports what Orrery sets in a chart's values.
-    assert.deepEqual(found, ["model/defaults/changes.ts: bpf.masquerade: false"]);
+    assert.deepEqual(found, ["src/model/defaults/changes.ts: bpf.masquerade: false"]);
   });
 });

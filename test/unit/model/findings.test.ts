@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { conclude, enforceFindings, finding, refusals, textsOf, warnings } from "../../../model/findings.ts";
+import { conclude, enforceFindings, finding, refusals, textsOf, warnings } from "../../../src/model/findings.ts";
 
 describe("the conclusion from findings", () => {
   const [no, doubt, note] = [finding.refusal("no"), finding.unknown("doubt"), finding.warning("note")];

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { catalogue } from "../../../catalogue/addons/index.ts";
-import { imageNames } from "../../../config/defaults.ts";
-import type { Release } from "../../../config/index.ts";
-import { leavesOf } from "../../../config/leaf-values.ts";
-import { readStackFiles } from "../../../config/load.ts";
-import { sha256 } from "../../../machines/tools/checksums.ts";
-import { imageParts } from "../../../model/defaults/images.ts";
-import { backupJob } from "../../../operations/backup/data/openbao/jobs.ts";
-import type { DataContext } from "../../../operations/backup/data/types.ts";
-import { type ClusterPlan, planCluster } from "../../../stacks/plan/plan.ts";
+import { catalogue } from "../../../src/catalogue/index.ts";
+import { imageNames } from "../../../src/config/defaults.ts";
+import type { Release } from "../../../src/config/index.ts";
+import { leavesOf } from "../../../src/config/leaf-values.ts";
+import { readStackFiles } from "../../../src/config/load.ts";
+import { backupJob } from "../../../src/features/backups/operations/data/openbao/jobs.ts";
+import type { DataContext } from "../../../src/features/backups/operations/data/types.ts";
+import { imageParts } from "../../../src/model/defaults/images.ts";
+import { type ClusterPlan, planCluster } from "../../../src/program/plan/plan.ts";
+import { sha256 } from "../../../src/util/checksums.ts";
 import { imagesIn } from "../../../tools/charts/images.ts";
 import { fleet } from "../../support/fleet.ts";
 import { problemLines } from "../../support/problem-lines.ts";
@@ -57,7 +57,7 @@ describe("imageTags of a release", () => {
     );
     // Intel's plugin follows its chart.
     const others = found.filter((image) => !/-chosen$|^intel\/intel-gpu-plugin:/.test(image));
-    assert.deepEqual(others, [], "add the image to model/defaults/images.ts");
+    assert.deepEqual(others, [], "add the image to src/model/defaults/images.ts");
     const text = JSON.stringify(content);
     const usual = imageNames.map((name) => imageParts(name, { release: {} }).tag);
     assert.deepEqual(

@@ -1,8 +1,13 @@
 import assert from "node:assert/strict";
-import { engineCommandOf } from "../../../model/engine-command.ts";
-import { guards } from "../../../model/guards.ts";
-import { failingRefusals, failingRefusalsOf, failsPreview, includesEdits } from "../../../model/preview-variables.ts";
-import { refused, unknown } from "../../../model/verdict.ts";
+import { engineCommandOf } from "../../../src/model/engine-command.ts";
+import { guards } from "../../../src/model/guards.ts";
+import {
+  failingRefusals,
+  failingRefusalsOf,
+  failsPreview,
+  includesEdits,
+} from "../../../src/model/preview-variables.ts";
+import { refused, unknown } from "../../../src/model/verdict.ts";
 
 describe("a preview of Pulumi", () => {
   const script = "--exec-kind auto.local";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
-import { decodeReport, encodeReport, type Report } from "../../../model/reports.ts";
+import { decodeReport, encodeReport, type Report } from "../../../src/model/reports.ts";
 
 const reboot = (what: string): Report => ({ kind: "change", change: { what, impact: "reboot" } });
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { engineCommandOf } from "../../../model/engine-command.ts";
-import { matchesAny } from "../../../model/selection.ts";
+import { engineCommandOf } from "../../../src/model/engine-command.ts";
+import { matchesAny } from "../../../src/model/selection.ts";
 
 describe("the resources that a user selects for Pulumi", () => {
   const all = { targets: [], excludes: [], replaces: [], withDependents: false, excludesProtected: false };

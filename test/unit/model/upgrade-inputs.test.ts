@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { describeUpgradeInputs, upgradeInputs } from "../../../model/upgrade-inputs.ts";
+import { describeUpgradeInputs, upgradeInputs } from "../../../src/model/upgrade-inputs.ts";
 
 describe("the inputs of a cluster's upgrade", () => {
   const planned = { talos: "v1.14.1", kubernetes: "1.36.8", installers: ["b", "a", "b"] };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { mapConcurrently } from "../../../model/worker-pool.ts";
+import { mapConcurrently } from "../../../src/model/worker-pool.ts";
 
 describe("the worker pool", () => {
   it("starts an item when a worker is free, and keeps the order of the results", async () => {

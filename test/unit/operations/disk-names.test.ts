@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import { emptyMachine } from "../../../lab/empty-machines.ts";
-import { specOf } from "../../../lab/talos/disks.ts";
-import { kernelNamesIn } from "../../../model/disk-names.ts";
-import { stableInstallDisk, stableMatch, stablePath } from "../../../operations/observed/stable-selectors.ts";
-import { wantedVolumesIn } from "../../../operations/observed/storage/desired-volumes.ts";
-import { selectorMatches } from "../../../operations/observed/storage/disk-selector.ts";
-import { overwriteProblem, usedDiskProblem } from "../../../operations/observed/storage/volume-disks.ts";
-import { isWarnedByProgram } from "../../../operations/pending-settings/checks.ts";
-import { diskFindings } from "../../../operations/pending-settings/volumes.ts";
-import { kernelDiskWarnings } from "../../../stacks/plan/guards/storage/kernel-disk-names.ts";
+import { emptyMachine } from "../../../src/lab/empty-machines.ts";
+import { specOf } from "../../../src/lab/talos/disks.ts";
+import { kernelNamesIn } from "../../../src/model/disk-names.ts";
+import { stableInstallDisk, stableMatch, stablePath } from "../../../src/operations/observed/stable-selectors.ts";
+import { wantedVolumesIn } from "../../../src/operations/observed/storage/desired-volumes.ts";
+import { selectorMatches } from "../../../src/operations/observed/storage/disk-selector.ts";
+import { overwriteProblem, usedDiskProblem } from "../../../src/operations/observed/storage/volume-disks.ts";
+import { isWarnedByProgram } from "../../../src/operations/pending-settings/checks.ts";
+import { diskFindings } from "../../../src/operations/pending-settings/volumes.ts";
+import { kernelDiskWarnings } from "../../../src/program/plan/guards/storage/kernel-disk-names.ts";
 import { table } from "../../support/tables.ts";
 
 const disk = (name: string, more = {}) => ({ dev_path: `/dev/${name}`, size: 500e9, transport: "sata", ...more });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { foreignChanges } from "../../../components/network/sdn-pending.ts";
-import { RequestError } from "../../../model/request-error.ts";
-import { findDormantRules } from "../../../stacks/shared/firewall/dormant-rules.ts";
+import { RequestError } from "../../../src/model/request-error.ts";
+import { findDormantRules } from "../../../src/program/shared/firewall/dormant-rules.ts";
 
 function failingAt(failing: string, reason: string) {
   const lists: Record<string, object[]> = {

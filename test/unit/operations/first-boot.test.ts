@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { VmAddress } from "../../../machines/proxmox/vms/vm-control.ts";
-import { FirstBoots } from "../../../operations/nodes/vms/first-boot.ts";
-import type { Answer } from "../../../operations/observed/liveness/talos-probe.ts";
+import { FirstBoots } from "../../../src/operations/nodes/vms/first-boot.ts";
+import type { Answer } from "../../../src/operations/observed/liveness/talos-probe.ts";
+import type { VmAddress } from "../../../src/proxmox/vms/vm-control.ts";
 
 describe("the first boot of a VM", () => {
   const node = { name: "lunawk01", address: "10.102.0.21" };

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { sha256 } from "../../../machines/tools/checksums.ts";
-import type { Deployed } from "../../../model/facts.ts";
-import { types } from "../../../model/resource-types.ts";
-import { configurationFindings } from "../../../operations/pending-settings/machine-configuration.ts";
-import { deploy } from "../stacks/plan/images/site.ts";
+import type { Deployed } from "../../../src/model/facts.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { configurationFindings } from "../../../src/operations/pending-settings/machine-configuration.ts";
+import { sha256 } from "../../../src/util/checksums.ts";
+import { deploy } from "../program/plan/images/site.ts";
 
 describe("the machine configuration that a node runs", () => {
   const text = (more = "", version = "1.35.12") =>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
-import type { NodeObject } from "../../../operations/clients/objects.ts";
-import { metadataFindings } from "../../../operations/pending-settings/metadata.ts";
+import type { NodeObject } from "../../../src/operations/clients/objects.ts";
+import { metadataFindings } from "../../../src/operations/pending-settings/metadata.ts";
 
 function kindsFor(ageSeconds: number, labels: object, settings: object = {}): string[] {
   const creationTimestamp = new Date(Date.now() - ageSeconds * 1000).toISOString();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Volume } from "../../../operations/clients/talosctl.ts";
-import { diskFindings } from "../../../operations/pending-settings/volumes.ts";
+import type { Volume } from "../../../src/operations/clients/talosctl.ts";
+import { diskFindings } from "../../../src/operations/pending-settings/volumes.ts";
 
 const gib = 2 ** 30;
 const disk = (size: number, path = "/dev/sdb"): Volume => ({ disk: path, format: "gpt", label: "", size: size * gib });

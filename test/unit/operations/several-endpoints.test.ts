@@ -1,18 +1,21 @@
 import assert from "node:assert/strict";
-import { requireLoss } from "../../../cli/hosts/forget-hosts.ts";
-import { serveHttp } from "../../../lab/loopback.ts";
-import { ProxmoxApi } from "../../../machines/proxmox/api.ts";
-import { managementIdOf } from "../../../machines/proxmox/cluster-api.ts";
-import { HaMembership } from "../../../machines/proxmox/ha/membership.ts";
-import { VmControl } from "../../../machines/proxmox/vms/vm-control.ts";
-import { types } from "../../../model/resource-types.ts";
-import { DownstreamMoves, downstreamMachines } from "../../../operations/hosts/downstream-machines.ts";
-import { DownstreamStart } from "../../../operations/hosts/downstream-start.ts";
-import { HostUpdate } from "../../../operations/hosts/host-update.ts";
-import { PowerOn } from "../../../operations/hosts/power-on.ts";
-import { findStrayVms } from "../../../operations/hosts/stray-vms.ts";
-import { formerGroup } from "../../../stacks/proxmox-groups.ts";
-import { checkCopy } from "../../../stacks/read/guests.ts";
+import { managementIdOf } from "../../../src/features/downstream/infrastructure/cluster-api.ts";
+import {
+  DownstreamMoves,
+  downstreamMachines,
+} from "../../../src/features/downstream/operations/downstream-machines.ts";
+import { DownstreamStart } from "../../../src/features/downstream/operations/downstream-start.ts";
+import { requireLoss } from "../../../src/features/hosts/cli/forget-hosts.ts";
+import { HostUpdate } from "../../../src/features/hosts/operations/host-update.ts";
+import { PowerOn } from "../../../src/features/hosts/operations/power-on.ts";
+import { findStrayVms } from "../../../src/features/hosts/operations/stray-vms.ts";
+import { serveHttp } from "../../../src/lab/loopback.ts";
+import { types } from "../../../src/model/resource-types.ts";
+import { formerGroup } from "../../../src/program/proxmox-groups.ts";
+import { checkCopy } from "../../../src/program/read/guests.ts";
+import { ProxmoxApi } from "../../../src/proxmox/api.ts";
+import { HaMembership } from "../../../src/proxmox/ha/membership.ts";
+import { VmControl } from "../../../src/proxmox/vms/vm-control.ts";
 import { freePort } from "../../support/ports.ts";
 
 describe("operations with several endpoints", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import { inTurn, mostAtOnce } from "../../../machines/tools/concurrency-limit.ts";
-import { Talosctl } from "../../../operations/clients/talosctl.ts";
+import { Talosctl } from "../../../src/operations/clients/talosctl.ts";
+import { inTurn, mostAtOnce } from "../../../src/util/concurrency-limit.ts";
 import { FakeTools, noResponse } from "./fake-tools.ts";
 
 describe("requests on a busy workstation", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { wantedVolumesIn } from "../../../operations/observed/storage/desired-volumes.ts";
-import type { SeenDisk } from "../../../operations/observed/storage/disk-contents.ts";
-import { otherDiskProblem, podVolumeProblem } from "../../../operations/observed/storage/volume-disks.ts";
+import { wantedVolumesIn } from "../../../src/operations/observed/storage/desired-volumes.ts";
+import type { SeenDisk } from "../../../src/operations/observed/storage/disk-contents.ts";
+import { otherDiskProblem, podVolumeProblem } from "../../../src/operations/observed/storage/volume-disks.ts";
 
 function disk(serial: string, format: string): SeenDisk {
   const [dev_path, size] = [`/dev/sd${serial}`, 1e11];

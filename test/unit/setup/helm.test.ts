@@ -5,11 +5,11 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { create } from "tar";
-import { checkHelm } from "../../../cli/doctor/workstation.ts";
-import { listenOnLoopback } from "../../../lab/loopback.ts";
-import { findHelm, type HelmLookup, skipHelmInstallation } from "../../../machines/tools/helm.ts";
-import { pinnedHelm, planHelm } from "../../../setup/helm.js";
-import { findOnPath } from "../../../setup/programs.js";
+import { checkHelm } from "../../../src/cli/doctor/workstation.ts";
+import { listenOnLoopback } from "../../../src/lab/loopback.ts";
+import { pinnedHelm, planHelm } from "../../../src/setup/helm.js";
+import { findOnPath } from "../../../src/setup/programs.js";
+import { findHelm, type HelmLookup, skipHelmInstallation } from "../../../src/util/helm.ts";
 
 describe("set-up of Helm", () => {
   const platform = `${process.platform}-${process.arch === "x64" ? "amd64" : process.arch}`;

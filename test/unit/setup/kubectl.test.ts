@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { listenOnLoopback } from "../../../lab/loopback.ts";
-import { planKubectl } from "../../../setup/kubectl.js";
+import { listenOnLoopback } from "../../../src/lab/loopback.ts";
+import { planKubectl } from "../../../src/setup/kubectl.js";
 
 const program = "#!/bin/sh\necho Client Version: v1.35.2\n";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { exemptLoopback } from "../../../setup/network/loopback.js";
-import { projectFolder } from "../../../setup/places.js";
+import { exemptLoopback } from "../../../src/setup/network/loopback.js";
+import { projectFolder } from "../../../src/setup/places.js";
 
 describe("the exceptions from a proxy", () => {
   const own = "localhost,127.0.0.1,127.0.0.0/8,::1";
@@ -36,7 +36,7 @@ describe("the exceptions from a proxy", () => {
 
   it("are set before Pulumi's own language host or an inline program connects", () => {
     const env = { https_proxy, NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE };
-    for (const file of ["./tools/compile-cache.js", "./stacks/public.ts"]) {
+    for (const file of ["./tools/compile-cache.js", "./src/program/public.ts"]) {
       const args = ["--no-warnings", `--import=${file}`, "--print", "process.env.no_proxy"];
       assert.equal(execFileSync(process.execPath, args, { cwd: projectFolder, env, encoding: "utf8" }), `${own}\n`);
     }

@@ -7,9 +7,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { pinnedPulumi, projectFolder } from "../../../setup/places.js";
-import { prefetchPulumi } from "../../../setup/pulumi.js";
-import { isUnavailable } from "../../../setup/release.js";
+import { pinnedPulumi, projectFolder } from "../../../src/setup/places.js";
+import { prefetchPulumi } from "../../../src/setup/pulumi.js";
+import { isUnavailable } from "../../../src/setup/release.js";
 
 describe("the Go modules of the Pulumi CLI", () => {
   const never = new AbortController().signal;

@@ -4,11 +4,11 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type ServerResponse } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { listenOnLoopback } from "../../../lab/loopback.ts";
-import { download } from "../../../machines/tools/download.ts";
-import { oldestPulumi, pinnedPulumi } from "../../../setup/places.js";
-import { planPulumi } from "../../../setup/pulumi.js";
-import { downloadAsset } from "../../../setup/release.js";
+import { listenOnLoopback } from "../../../src/lab/loopback.ts";
+import { oldestPulumi, pinnedPulumi } from "../../../src/setup/places.js";
+import { planPulumi } from "../../../src/setup/pulumi.js";
+import { downloadAsset } from "../../../src/setup/release.js";
+import { download } from "../../../src/util/download.ts";
 
 type Fault = (response: ServerResponse) => unknown;
 const badGateway: Fault = (response) => response.writeHead(502).end();

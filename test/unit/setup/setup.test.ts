@@ -19,9 +19,8 @@ import type { AddressInfo } from "node:net";
 import os from "node:os";
 import path from "node:path";
 import { mock } from "node:test";
-import { talosctlPath } from "../../../machines/tools/required-tools.ts";
-import { dependenciesTask } from "../../../setup/dependencies.js";
-import { buildFromModule } from "../../../setup/go.js";
+import { dependenciesTask } from "../../../src/setup/dependencies.js";
+import { buildFromModule } from "../../../src/setup/go.js";
 import {
   exampleFolder,
   frrFolder,
@@ -29,12 +28,13 @@ import {
   pinnedPulumi,
   projectFolder,
   toolModule,
-} from "../../../setup/places.js";
-import { findOnPath, versionOf } from "../../../setup/programs.js";
-import { duration, runTasks, statusLine } from "../../../setup/progress.js";
-import { planPulumi } from "../../../setup/pulumi.js";
-import { downloadAsset } from "../../../setup/release.js";
-import { planTalosctl, requiredVersions } from "../../../setup/talosctl.js";
+} from "../../../src/setup/places.js";
+import { findOnPath, versionOf } from "../../../src/setup/programs.js";
+import { duration, runTasks, statusLine } from "../../../src/setup/progress.js";
+import { planPulumi } from "../../../src/setup/pulumi.js";
+import { downloadAsset } from "../../../src/setup/release.js";
+import { planTalosctl, requiredVersions } from "../../../src/setup/talosctl.js";
+import { talosctlPath } from "../../../src/util/required-tools.ts";
 
 const never = new AbortController().signal;
 
@@ -207,7 +207,7 @@ describe("set-up", () => {
     it("is searched for in the version of the folder on the command line", () => {
       writeFileSync(path.join(folder, "Pulumi.shared.yaml"), "talos: v1.99.0\n");
       program("pulumi", `echo v${oldestPulumi()}`);
-      const args = [path.join(projectFolder, "tools/run.js"), "cli/main.ts", "status", "--folder", "."];
+      const args = [path.join(projectFolder, "tools/run.js"), "src/cli/main.ts", "status", "--folder", "."];
       const npm = { INIT_CWD: folder, ORRERY_GITHUB: "http://127.0.0.1:1" };
       const { stderr } = spawnSync(process.execPath, args, { env: { ...env, ...npm } });
       assert.match(stderr.toString(), new RegExp(`set-up: cannot download talosctl v1.99.0: ${remedy}`));
@@ -219,10 +219,10 @@ describe("set-up", () => {
     });
 
     it("is replaced by the newest pinned version in the lab of a package, which has no example to name it", async () => {
-      cpSync(path.join(projectFolder, "setup"), path.join(folder, "package/setup"), { recursive: true });
+      cpSync(path.join(projectFolder, "src/setup"), path.join(folder, "package/src/setup"), { recursive: true });
       cpSync(path.join(projectFolder, "package.json"), path.join(folder, "package/package.json"));
       symlinkSync(path.join(projectFolder, "node_modules"), path.join(folder, "package/node_modules"));
-      const installed = await import(path.join(folder, "package/setup/talosctl.js"));
+      const installed = await import(path.join(folder, "package/src/setup/talosctl.js"));
       mkdirSync(path.join(folder, ".orrery/tools/talosctl/v1.98.0"), { recursive: true });
       writeFileSync(path.join(folder, ".orrery/tools/talosctl/v1.98.0/talosctl"), "");
       writeFileSync(path.join(folder, "Pulumi.shared.yaml"), "talos: v1.99.0\n");

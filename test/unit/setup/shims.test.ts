@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { checkDownloads } from "../../../cli/doctor/workstation.ts";
-import { planKubectl } from "../../../setup/kubectl.js";
-import { pinnedPulumi, talosctlBinary } from "../../../setup/places.js";
-import { planPulumi } from "../../../setup/pulumi.js";
-import { planTalosctl } from "../../../setup/talosctl.js";
+import { checkDownloads } from "../../../src/cli/doctor/workstation.ts";
+import { planKubectl } from "../../../src/setup/kubectl.js";
+import { pinnedPulumi, talosctlBinary } from "../../../src/setup/places.js";
+import { planPulumi } from "../../../src/setup/pulumi.js";
+import { planTalosctl } from "../../../src/setup/talosctl.js";
 
 const manager = `#!/bin/sh\nread -r version <"\${0##*/}.version" && echo "$version"; exit\n${"#".repeat(2 ** 20)}\n`;
 const talosctl = "#!/bin/sh\necho Talos v1.14.1\n";

@@ -3,10 +3,10 @@ import { hash } from "node:crypto";
 import { createServer, type ServerResponse } from "node:http";
 import { getDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { listenOnLoopback } from "../../../lab/loopback.ts";
-import { hashOf } from "../../../machines/tools/download.ts";
-import { withRetries } from "../../../setup/network/retry.js";
-import { useSystemNetwork } from "../../../setup/network/system-network.js";
+import { listenOnLoopback } from "../../../src/lab/loopback.ts";
+import { withRetries } from "../../../src/setup/network/retry.js";
+import { useSystemNetwork } from "../../../src/setup/network/system-network.js";
+import { hashOf } from "../../../src/util/download.ts";
 
 describe("a slow download", () => {
   const route = { mirror: "ORRERY_NO_MIRROR", timeoutMs: 20_000, isBuiltOnRequest: true };

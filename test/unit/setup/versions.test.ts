@@ -3,12 +3,12 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { oldestSdk } from "../../../operations/sdk-patches/supported-sdk.ts";
-import { nodePackage, nodeVersions, planNode } from "../../../setup/node.js";
-import { isSupportedNode } from "../../../setup/node-features.js";
-import { exampleFolder, pinnedNode, pinnedPulumi, projectFolder, toolModule } from "../../../setup/places.js";
-import { requiredVersions } from "../../../setup/talosctl.js";
-import { isAtLeast, versionIn, versionsIn } from "../../../setup/versions.js";
+import { oldestSdk } from "../../../src/operations/sdk-patches/supported-sdk.ts";
+import { nodePackage, nodeVersions, planNode } from "../../../src/setup/node.js";
+import { isSupportedNode } from "../../../src/setup/node-features.js";
+import { exampleFolder, pinnedNode, pinnedPulumi, projectFolder, toolModule } from "../../../src/setup/places.js";
+import { requiredVersions } from "../../../src/setup/talosctl.js";
+import { isAtLeast, versionIn, versionsIn } from "../../../src/setup/versions.js";
 
 describe("versions", () => {
   for (const { text, version } of [
@@ -133,7 +133,7 @@ describe("Node.js for the program", () => {
       const { file } = planNode(false, env);
       mkdirSync(path.dirname(file), { recursive: true });
       writeFileSync(file, `#!/bin/sh\necho installed\nexec '${process.execPath}' "$@"\n`, { mode: 0o755 });
-      const args = [path.join(projectFolder, "tools/run.js"), "cli/main.ts", "--version"];
+      const args = [path.join(projectFolder, "tools/run.js"), "src/cli/main.ts", "--version"];
       assert.match(execFileSync(process.execPath, args, { env, encoding: "utf8" }), /^installed\n\d+\.\d+/);
     } finally {
       rmSync(tools, { recursive: true });

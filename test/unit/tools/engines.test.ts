@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { satisfies } from "semver";
 import lock from "../../../package-lock.json" with { type: "json" };
-import { oldestNode } from "../../../setup/node-features.js";
-import { pinnedNode } from "../../../setup/places.js";
+import { oldestNode } from "../../../src/setup/node-features.js";
+import { pinnedNode } from "../../../src/setup/places.js";
 
 describe("the package", () => {
   it("requires the Node.js that set-up accepts", () => assert.equal(lock.packages[""].engines.node, `>=${oldestNode}`));

@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 // biome-ignore lint/correctness/noUnresolvedImports: a CommonJS module
 import messages from "@pulumi/pulumi/proto/language_pb.js";
-import { setUpTools } from "../../../setup/index.js";
-import { hasOfficialHost, installLanguageHost } from "../../../setup/language-host.js";
-import { pinnedPulumi } from "../../../setup/places.js";
+import { setUpTools } from "../../../src/setup/index.js";
+import { hasOfficialHost, installLanguageHost } from "../../../src/setup/language-host.js";
+import { pinnedPulumi } from "../../../src/setup/places.js";
 import { runProgram } from "../../../tools/language-host/run-program.js";
 import { runtimeOptions } from "../../../tools/language-host/runtime-options.js";
 

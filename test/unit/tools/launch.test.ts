@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectFolder } from "../../../setup/places.js";
+import { projectFolder } from "../../../src/setup/places.js";
 import { userShell } from "../../support/package.ts";
 
 describe("a cancelled job, whose runner only signals the process of the step", () => {

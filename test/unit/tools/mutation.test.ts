@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
-import { guards } from "../../../model/guards.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { guards } from "../../../src/model/guards.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { groups } from "../../tools/mutation/groups.ts";
 import { scoreLines, shortfalls, survivorLines } from "../../tools/mutation/report.ts";
 import { fileOf, groupsOf, patternsOf, selectGroups } from "../../tools/mutation/select.ts";
@@ -28,11 +28,11 @@ describe("the mutation tests", () => {
   });
 
   it("have a group for each finder of open decisions", () => {
-    const list = "stacks/plan/guards/open-decisions.ts";
+    const list = "src/program/plan/guards/open-decisions.ts";
     const imports = [...read(list).matchAll(/import \{[^}]*\b[a-z]\w*Decisions\b[^}]*\} from "(.+)"/g)];
     const finders = imports.map(([, path]) => posix.join(posix.dirname(list), path));
-    assert.ok(finders.includes("stacks/plan/guards/downstream/access-decisions.ts"));
-    const missing = finders.filter((file) => !files.includes(file) && !file.startsWith("model/"));
+    assert.ok(finders.includes("src/features/downstream/guards/access-decisions.ts"));
+    const missing = finders.filter((file) => !files.includes(file) && !file.startsWith("src/model/"));
     assert.deepEqual(missing, [], "add them to test/tools/mutation/groups.ts");
   });
 

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
+import { writeAtomically } from "../../../src/util/write-atomically.ts";
 import { realFiles } from "../../tools/suites/files.ts";
 import { type Job, nightlyJobs } from "../../tools/suites/nightly.ts";
 

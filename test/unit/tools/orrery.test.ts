@@ -5,8 +5,8 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { listenOnLoopback } from "../../../lab/loopback.ts";
-import { projectFolder } from "../../../setup/places.js";
+import { listenOnLoopback } from "../../../src/lab/loopback.ts";
+import { projectFolder } from "../../../src/setup/places.js";
 import { userShell } from "../../support/package.ts";
 
 describe("npx orrery", () => {
@@ -39,7 +39,7 @@ describe("npx orrery", () => {
         response.writeHead(404).end("{}");
       }),
     );
-    for (const file of ["package.json", ".npmrc", "tools/orrery.js", "tools/build.js", "setup/places.js"]) {
+    for (const file of ["package.json", ".npmrc", "tools/orrery.js", "tools/build.js", "src/setup/places.js"]) {
       cpSync(join(projectFolder, file), join(root, "clone", file));
     }
     write("clone/cli/main.ts", "");

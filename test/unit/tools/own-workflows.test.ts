@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { projectFolder } from "../../../setup/places.js";
+import { projectFolder } from "../../../src/setup/places.js";
 
 const read = (file: string): string => readFileSync(join(projectFolder, file), "utf8");
 const [ci, nightly, release] = ["ci", "nightly", "release"].map(

@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { inTests } from "../../../setup/in-tests.js";
-import { projectFolder } from "../../../setup/places.js";
+import { inTests } from "../../../src/setup/in-tests.js";
+import { projectFolder } from "../../../src/setup/places.js";
 
 describe("npx mocha", () => {
   let folder: string;

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { globSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
-import type { ClusterFacts } from "../../../catalogue/addon.ts";
-import { catalogue } from "../../../catalogue/addons/index.ts";
-import { effectiveChart } from "../../../catalogue/versions/chart-version.ts";
-import { firstRelease } from "../../../cli/init/templates.ts";
-import { knownPatches } from "../../../config/compatibility.ts";
-import { exampleFolder, projectFolder } from "../../../setup/places.js";
-import { earlierProviders } from "../../../stacks/charts/providers.compat.ts";
+import type { ClusterFacts } from "../../../src/addons/addon.ts";
+import { effectiveChart } from "../../../src/addons/versions/chart-version.ts";
+import { catalogue } from "../../../src/catalogue/index.ts";
+import { firstRelease } from "../../../src/cli/init/templates.ts";
+import { knownPatches } from "../../../src/config/compatibility.ts";
+import { earlierProviders } from "../../../src/program/charts/providers.compat.ts";
+import { exampleFolder, projectFolder } from "../../../src/setup/places.js";
 import { looksAt, type Manager, regexDependencies, sourceOf } from "../../support/renovate.ts";
 
 const read = (file: string): string => readFileSync(path.join(projectFolder, file), "utf8");
@@ -19,16 +19,17 @@ const { customManagers, ignorePaths, packageRules } = JSON.parse(read("renovate.
 const examples = path.relative(projectFolder, exampleFolder);
 const files = globSync(
   [
-    "{catalogue,components,examples,machines,operations,stacks}/**/*.ts",
+    "{components,examples,src/{addons,catalogue,operations,program,proxmox,talos,util}}/**/*.ts",
+    "src/features/*/!(cli)/**/*.ts",
     "examples/*/Pulumi.*.yaml",
-    "config/{compatibility,talos-versions}.ts",
-    "model/defaults/images.ts",
-    "cli/init/templates.ts",
+    "src/config/{compatibility,talos-versions}.ts",
+    "src/model/defaults/images.ts",
+    "src/cli/init/templates.ts",
   ],
   // These files record versions that must not be raised.
   {
     cwd: projectFolder,
-    exclude: ["catalogue/versions/{advisories,earlier-versions.compat}.ts", "catalogue/charts/value-keys.ts"],
+    exclude: ["src/addons/versions/{advisories,earlier-versions.compat}.ts", "src/addons/charts/value-keys.ts"],
   },
 );
 
@@ -38,32 +39,32 @@ function foundIn(file: string, managers = customManagers) {
 
 /** Limits, examples and placeholders. */
 const notPinned = [
-  "catalogue/addons/argocd/argocd.ts 10.2.3",
-  "catalogue/addons/argocd/argocd.ts 10.20.9",
-  "catalogue/addons/cilium/announcing-nodes.ts 1.20.2",
-  "catalogue/addons/cilium/announcing-nodes.ts 1.21.0",
-  "catalogue/addons/cilium/upgrade-compatibility.ts 1.20.0",
-  "catalogue/addons/cluster-api-operator.ts 1.14.6",
-  "catalogue/addons/cluster-api-operator.ts 1.15.1",
-  "catalogue/addons/envoy-gateway.ts 1.9.0",
-  "catalogue/addons/gateway-api/version.ts 1.6.1",
-  "catalogue/addons/spegel.ts 1.12.8",
-  "catalogue/delivery/argocd-downstream.ts 1.0.0",
-  "catalogue/plan/own-sources.ts 1.2.3",
+  "src/catalogue/argocd/argocd.ts 10.2.3",
+  "src/catalogue/argocd/argocd.ts 10.20.9",
+  "src/catalogue/cilium/announcing-nodes.ts 1.20.2",
+  "src/catalogue/cilium/announcing-nodes.ts 1.21.0",
+  "src/catalogue/cilium/upgrade-compatibility.ts 1.20.0",
+  "src/catalogue/cluster-api-operator.ts 1.14.6",
+  "src/catalogue/cluster-api-operator.ts 1.15.1",
+  "src/catalogue/envoy-gateway.ts 1.9.0",
+  "src/catalogue/gateway-api/version.ts 1.6.1",
+  "src/catalogue/spegel.ts 1.12.8",
+  "src/features/downstream/delivery/argocd-downstream.ts 1.0.0",
+  "src/addons/plan/own-sources.ts 1.2.3",
   "examples/home/Pulumi.shared.yaml 2.2.21",
   "examples/own-flux/Pulumi.luna.yaml 31.0.1",
   "examples/own-flux/Pulumi.luna.yaml 0.49.0",
-  "catalogue/versions/providers.ts 0.6.12",
-  "catalogue/versions/providers.ts v1.12.10",
-  "components/downstream-clusters/crossplane/placeholders.ts 0.990801.0",
-  "components/downstream-clusters/crossplane/placeholders.ts v0.990802.0",
-  "config/compatibility.ts 0.0.0",
-  "config/talos-versions.ts 1.14.9",
-  `config/talos-versions.ts ${firstRelease.talos}`,
-  "operations/sdk-patches/supported-sdk.ts 3.279.0",
-  "stacks/guards/references/reassigned-addresses.ts 1.18.2",
-  "stacks/guards/references/reassigned-addresses.ts 1.20.0",
-  ...Object.values(earlierProviders).map((version) => `stacks/charts/providers.compat.ts ${version}`),
+  "src/addons/versions/providers.ts 0.6.12",
+  "src/addons/versions/providers.ts v1.12.10",
+  "src/features/downstream/resources/crossplane/placeholders.ts 0.990801.0",
+  "src/features/downstream/resources/crossplane/placeholders.ts v0.990802.0",
+  "src/config/compatibility.ts 0.0.0",
+  "src/config/talos-versions.ts 1.14.9",
+  `src/config/talos-versions.ts ${firstRelease.talos}`,
+  "src/operations/sdk-patches/supported-sdk.ts 3.279.0",
+  "src/program/guards/references/reassigned-addresses.ts 1.18.2",
+  "src/program/guards/references/reassigned-addresses.ts 1.20.0",
+  ...Object.values(earlierProviders).map((version) => `src/program/charts/providers.compat.ts ${version}`),
 ];
 
 describe("renovate.json", () => {
@@ -134,7 +135,7 @@ describe("renovate.json", () => {
 
   it("keeps the chart for an older Kubernetes in its minor version", () => {
     assert.deepEqual(
-      foundIn("catalogue/addons/cert-manager.ts")
+      foundIn("src/catalogue/cert-manager.ts")
         .map(({ type }) => type)
         .slice(-2),
       ["patches", "chart"],

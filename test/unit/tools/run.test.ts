@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { exampleFolder, projectFolder } from "../../../setup/places.js";
+import { exampleFolder, projectFolder } from "../../../src/setup/places.js";
 
 describe("tools/run.js", () => {
   it("starts the CLI as fleet/main.ts, which generated workflows call", () => {

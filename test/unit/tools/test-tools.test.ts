@@ -13,8 +13,8 @@ import {
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { exampleFolder, pinnedPulumi, projectFolder, toolModule } from "../../../setup/places.js";
-import { planTalosctl, requiredVersions } from "../../../setup/talosctl.js";
+import { exampleFolder, pinnedPulumi, projectFolder, toolModule } from "../../../src/setup/places.js";
+import { planTalosctl, requiredVersions } from "../../../src/setup/talosctl.js";
 import { basicTools, needsOf, olderTalosFolders } from "../../../tools/test-tools.js";
 
 describe("the talosctl of the long tests", () => {
@@ -36,7 +36,7 @@ describe("tools while tests run", () => {
   afterEach(() => rmSync(home, { recursive: true }));
 
   const node = (...args: string[]) => spawnSync(process.execPath, args, { cwd: projectFolder, env, encoding: "utf8" });
-  const orrery = (line: string) => node("cli/main.ts", ...line.split(" "), "--folder", home);
+  const orrery = (line: string) => node("src/cli/main.ts", ...line.split(" "), "--folder", home);
   const addStackFile = () =>
     writeFileSync(join(home, "Pulumi.shared.yaml"), readFileSync(join(exampleFolder, "Pulumi.shared.yaml")));
 

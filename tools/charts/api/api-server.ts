@@ -1,5 +1,5 @@
 /** Validates objects like the API server of a Kubernetes version, for built-in and custom kinds. */
-import { type Bag, isBag } from "../../../catalogue/charts/chart-files.ts";
+import { type Bag, isBag } from "../../../src/addons/charts/chart-files.ts";
 import { type Check, Schemas } from "../json-schema.ts";
 import type { Definition } from "./definitions.ts";
 import { kindsOf, type OpenApi, strictSchema } from "./openapi.ts";

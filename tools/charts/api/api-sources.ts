@@ -2,9 +2,9 @@
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Bag, isBag } from "../../../catalogue/charts/chart-files.ts";
-import { download, Unavailable } from "../../../machines/tools/download.ts";
-import { writeAtomically } from "../../../machines/tools/write-atomically.ts";
+import { type Bag, isBag } from "../../../src/addons/charts/chart-files.ts";
+import { download, Unavailable } from "../../../src/util/download.ts";
+import { writeAtomically } from "../../../src/util/write-atomically.ts";
 import { readManifests } from "./manifests.ts";
 import type { OpenApi } from "./openapi.ts";
 

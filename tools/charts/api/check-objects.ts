@@ -1,5 +1,5 @@
 /** Validates objects against the Kubernetes API of the clusters that they are for. */
-import type { Bag } from "../../../catalogue/charts/chart-files.ts";
+import type { Bag } from "../../../src/addons/charts/chart-files.ts";
 import { ApiServer, type KnownDefinition } from "./api-server.ts";
 import { definitionsOf } from "./definitions.ts";
 import type { OpenApi } from "./openapi.ts";

@@ -5,7 +5,7 @@
  * github.com/kubernetes-sigs/cluster-api, v1.12.10: docs/book/src/developer/providers/contracts/clusterctl.md, where
  * the definitions of a provider are among its manifests.
  */
-import { type Bag, isBag } from "../../../catalogue/charts/chart-files.ts";
+import { type Bag, isBag } from "../../../src/addons/charts/chart-files.ts";
 import type { PlannedChart } from "../planned.ts";
 import type { ObjectSet } from "./check-objects.ts";
 

@@ -1,5 +1,5 @@
 /** Converts custom resource definitions to schemas that reject unknown fields. */
-import { type Bag, isBag } from "../../../catalogue/charts/chart-files.ts";
+import { type Bag, isBag } from "../../../src/addons/charts/chart-files.ts";
 import { readable } from "../json-schema.ts";
 import { objectMeta } from "./openapi.ts";
 

@@ -1,6 +1,6 @@
 /** Reads objects from manifests. */
 import { parseAllDocuments, type Tags } from "yaml";
-import { type Bag, isBag } from "../../../catalogue/charts/chart-files.ts";
+import { type Bag, isBag } from "../../../src/addons/charts/chart-files.ts";
 
 /**
  * Parses manifests as Kubernetes' tools do: as YAML 1.1, where `yes` is true and `0644` is octal, but without

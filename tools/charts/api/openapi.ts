@@ -1,5 +1,5 @@
 /** Converts the OpenAPI description of a Kubernetes version to schemas that reject unknown fields. */
-import { type Bag, isBag } from "../../../catalogue/charts/chart-files.ts";
+import { type Bag, isBag } from "../../../src/addons/charts/chart-files.ts";
 
 /** The relevant parts of a Kubernetes version's `api/openapi-spec/swagger.json`. */
 export interface OpenApi {

@@ -1,6 +1,6 @@
 /** Finds objects that the Kubernetes API accepts, but with which a program fails. */
-import type { Bag } from "../../../catalogue/charts/chart-files.ts";
-import { definitionsTimeoutSeconds } from "../../../operations/addons/definitions.ts";
+import type { Bag } from "../../../src/addons/charts/chart-files.ts";
+import { definitionsTimeoutSeconds } from "../../../src/operations/addons/definitions.ts";
 import { bag, list, nameOf, templateOf } from "../pods.ts";
 
 export function objectProblems(objects: readonly Bag[]): string[] {

@@ -1,8 +1,8 @@
 /** Finds add-ons whose programs do not do what the stack file sets. */
-import type { AddonPlan } from "../../../catalogue/addon.ts";
-import { listAt, settingAt } from "../../../machines/config/patches/stack-patches.ts";
-import { isInZone } from "../../../model/dns-zones.ts";
-import type { ClusterPlan } from "../../../stacks/plan/plan.ts";
+import type { AddonPlan } from "../../../src/addons/addon.ts";
+import { isInZone } from "../../../src/model/dns-zones.ts";
+import type { ClusterPlan } from "../../../src/program/plan/plan.ts";
+import { listAt, settingAt } from "../../../src/talos/config/patches/stack-patches.ts";
 import { bag, list } from "../pods.ts";
 
 /**

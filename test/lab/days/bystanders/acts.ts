@@ -1,6 +1,6 @@
 /** Actions of an administrator in Proxmox VE and on the router between two commands. */
-import type { VmState } from "../../../../lab/proxmox/state.ts";
-import type { WorldState } from "../../../../lab/world/state.ts";
+import type { VmState } from "../../../../src/lab/proxmox/state.ts";
+import type { WorldState } from "../../../../src/lab/world/state.ts";
 import type { Administrator } from "../../support/other-guests.ts";
 import { foreignComment, foreignSizesGiB, isForeign, type Property, uuidOf, vmsIn } from "./property.ts";
 import { routerHost } from "./sites.ts";

@@ -1,12 +1,12 @@
 /** The invariant of the days with bystanders: no command changes what belongs to them, or creates a second VM for a node. */
 import { isDeepStrictEqual } from "node:util";
-import type { Properties } from "../../../../lab/protocol/properties.ts";
-import type { VmState } from "../../../../lab/proxmox/state.ts";
-import { cloudInitAddresses } from "../../../../lab/proxmox/vm-config.ts";
-import { identityOf } from "../../../../lab/proxmox/vm-identity.ts";
-import { volumeIdOf } from "../../../../lab/proxmox/volumes.ts";
-import { showCommands } from "../../../../lab/vyos/router.ts";
-import type { WorldState } from "../../../../lab/world/state.ts";
+import type { Properties } from "../../../../src/lab/protocol/properties.ts";
+import type { VmState } from "../../../../src/lab/proxmox/state.ts";
+import { cloudInitAddresses } from "../../../../src/lab/proxmox/vm-config.ts";
+import { identityOf } from "../../../../src/lab/proxmox/vm-identity.ts";
+import { volumeIdOf } from "../../../../src/lab/proxmox/volumes.ts";
+import { showCommands } from "../../../../src/lab/vyos/router.ts";
+import type { WorldState } from "../../../../src/lab/world/state.ts";
 
 /** The objects of the bystanders, other than the disks and rules that their size or comment marks. */
 export interface Property {

@@ -1,8 +1,8 @@
 /** Reads a refusal as its user does. A way out only counts if the message names the object that is in the way. */
-import type { Properties } from "../../../../lab/protocol/properties.ts";
-import type { VmState } from "../../../../lab/proxmox/state.ts";
-import { volumeIdOf } from "../../../../lab/proxmox/volumes.ts";
-import type { WorldState } from "../../../../lab/world/state.ts";
+import type { Properties } from "../../../../src/lab/protocol/properties.ts";
+import type { VmState } from "../../../../src/lab/proxmox/state.ts";
+import { volumeIdOf } from "../../../../src/lab/proxmox/volumes.ts";
+import type { WorldState } from "../../../../src/lab/world/state.ts";
 import { adviceIn } from "../conditions.ts";
 import type { Command, Edit } from "../steps.ts";
 import { createGuest, groupOf, type Scene, unusedId, vmOf, vnet } from "./acts.ts";

@@ -1,7 +1,7 @@
 /** An administrator's housekeeping in Proxmox VE. A chore that is not possible at that moment does nothing. */
-import type { SavedVm, VmState } from "../../../../lab/proxmox/state.ts";
-import { isUnused, snapshotsWith } from "../../../../lab/proxmox/vm-disks.ts";
-import { volumeIdOf } from "../../../../lab/proxmox/volumes.ts";
+import type { SavedVm, VmState } from "../../../../src/lab/proxmox/state.ts";
+import { isUnused, snapshotsWith } from "../../../../src/lab/proxmox/vm-disks.ts";
+import { volumeIdOf } from "../../../../src/lab/proxmox/volumes.ts";
 import type { Administrator } from "../../support/other-guests.ts";
 import { foreignSizesGiB } from "../bystanders/property.ts";
 import type { Ledger, NodeEntry } from "./ledger.ts";

@@ -3,9 +3,9 @@
  * user edits those nodes (edits.ts). No data may be lost (ledger.ts). Each edit must work, at most after one refresh,
  * unless something is really in its way. The user then follows the hint word for word (hints.ts).
  */
-import type { SavedVm } from "../../../../lab/proxmox/state.ts";
-import { isUnused } from "../../../../lab/proxmox/vm-disks.ts";
-import { volumeIdOf } from "../../../../lab/proxmox/volumes.ts";
+import type { SavedVm } from "../../../../src/lab/proxmox/state.ts";
+import { isUnused } from "../../../../src/lab/proxmox/vm-disks.ts";
+import { volumeIdOf } from "../../../../src/lab/proxmox/volumes.ts";
 import { asAdministrator } from "../../support/other-guests.ts";
 import { uuidOf, vmsIn } from "../bystanders/property.ts";
 import { type DaysCluster, PreparedClusters, type Result } from "../cluster.ts";

@@ -1,6 +1,6 @@
 /** What a user changes on a day with housekeeping. Each of these works on a cluster that no administrator has touched. */
-import type { VmState } from "../../../../lab/proxmox/state.ts";
-import { runningMemoryMiB } from "../../../../lab/proxmox/vm-config.ts";
+import type { VmState } from "../../../../src/lab/proxmox/state.ts";
+import { runningMemoryMiB } from "../../../../src/lab/proxmox/vm-config.ts";
 import type { Command, Edit } from "../steps.ts";
 import { deleteSnapshots, move, type Scene } from "./chores.ts";
 import { otherStorage, type storages } from "./sites.ts";

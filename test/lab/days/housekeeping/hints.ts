@@ -2,9 +2,9 @@
  * Reads a message as its user does, word for word. The user knows what each disk contains, but only uses that where the
  * message leaves a choice.
  */
-import type { VmState } from "../../../../lab/proxmox/state.ts";
-import { diskAt, isUnused } from "../../../../lab/proxmox/vm-disks.ts";
-import type { WorldState } from "../../../../lab/world/state.ts";
+import type { VmState } from "../../../../src/lab/proxmox/state.ts";
+import { diskAt, isUnused } from "../../../../src/lab/proxmox/vm-disks.ts";
+import type { WorldState } from "../../../../src/lab/world/state.ts";
 import type { WayOut } from "../bystanders/ways-out.ts";
 import type { Command, Edit } from "../steps.ts";
 import { createGuest, keyOf, type Scene } from "./chores.ts";

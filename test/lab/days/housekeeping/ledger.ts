@@ -1,8 +1,8 @@
 /** What each disk must contain, and the invariant that follows: no command or hint costs a node or an administrator data. */
-import type { VmState } from "../../../../lab/proxmox/state.ts";
-import { guestUuid, smbiosSetting } from "../../../../lab/proxmox/vm-identity.ts";
-import { volumeIdOf } from "../../../../lab/proxmox/volumes.ts";
-import type { WorldState } from "../../../../lab/world/state.ts";
+import type { VmState } from "../../../../src/lab/proxmox/state.ts";
+import { guestUuid, smbiosSetting } from "../../../../src/lab/proxmox/vm-identity.ts";
+import { volumeIdOf } from "../../../../src/lab/proxmox/volumes.ts";
+import type { WorldState } from "../../../../src/lab/world/state.ts";
 import { uuidOf, vmsIn } from "../bystanders/property.ts";
 
 export interface NodeEntry {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { StackOutcome } from "../../../../cli/summary/outcome.ts";
-import { readStackFiles } from "../../../../config/load.ts";
-import type { FaultRule } from "../../../../lab/world/faults.ts";
-import type { WorldState } from "../../../../lab/world/state.ts";
+import type { StackOutcome } from "../../../../src/cli/summary/outcome.ts";
+import { readStackFiles } from "../../../../src/config/load.ts";
+import type { FaultRule } from "../../../../src/lab/world/faults.ts";
+import type { WorldState } from "../../../../src/lab/world/state.ts";
 import { fleet } from "../../../support/fleet.ts";
 import { fewestApiServers, fewestMembers } from "../../support/judge.ts";
 import { TeamSite } from "../../support/team-site.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import metricsServer from "../../../../catalogue/addons/metrics-server.ts";
+import metricsServer from "../../../../src/catalogue/metrics-server.ts";
 import { TeamSite } from "../../support/team-site.ts";
 
 describe("examples/harvester, deployed by commits", function () {

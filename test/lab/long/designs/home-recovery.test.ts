@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { projectFolder } from "../../../../setup/places.js";
+import { projectFolder } from "../../../../src/setup/places.js";
 import { runInLab } from "../../support/lab-command.ts";
 import { addBucket, loseEverything } from "../../support/recovery-site.ts";
 import { TestSite } from "../../support/site.ts";

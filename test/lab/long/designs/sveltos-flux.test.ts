@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { renderStack } from "../../../../cli/render/render-stack.ts";
+import { renderStack } from "../../../../src/features/gitops/cli/render/render-stack.ts";
 import { TeamSite } from "../../support/team-site.ts";
 
 describe("examples/sveltos-flux, deployed by commits", function () {

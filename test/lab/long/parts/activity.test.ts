@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { Activity } from "../../../../lab/world/activity.ts";
+import { Activity } from "../../../../src/lab/world/activity.ts";
 
 describe("the activity of the lab's processes", () => {
   it("is idle while a child waits, and never while it computes", async function () {

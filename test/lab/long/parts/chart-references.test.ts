@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { packChart, readArchive } from "../../../../catalogue/charts/archive.ts";
-import { findHelm } from "../../../../machines/tools/helm.ts";
-import { withArchive } from "../../../../operations/charts/helm.ts";
+import { packChart, readArchive } from "../../../../src/addons/charts/archive.ts";
+import { withArchive } from "../../../../src/operations/charts/helm.ts";
+import { findHelm } from "../../../../src/util/helm.ts";
 
 describe("the chart of a user's Helm release, with the real Helm", () => {
   const folder = mkdtempSync(join(tmpdir(), "orrery-test-"));

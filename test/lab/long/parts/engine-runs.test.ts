@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
-import { projectFolder } from "../../../../setup/places.js";
+import { projectFolder } from "../../../../src/setup/places.js";
+import { writeAtomically } from "../../../../src/util/write-atomically.ts";
 
 describe("the report of the engine's runs", () => {
   const folder = mkdtempSync(join(tmpdir(), "orrery-runs-"));

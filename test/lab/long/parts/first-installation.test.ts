@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { AddonPlan } from "../../../../catalogue/addon.ts";
-import { checkRelease } from "../../../../stacks/guards/charts/check-release.ts";
+import type { AddonPlan } from "../../../../src/addons/addon.ts";
+import { checkRelease } from "../../../../src/program/guards/charts/check-release.ts";
 import { releaseWith } from "../../../support/chart-releases.ts";
 
 describe("the warning about a chart that an empty cluster cannot install", () => {

@@ -1,10 +1,10 @@
 /** The expected states and messages are those of Crossplane 2.3.4 and provider-helm 1.4.0. */
 import assert from "node:assert/strict";
-import { helmProvider } from "../../../../catalogue/addons/crossplane-helm.ts";
-import reloader from "../../../../catalogue/addons/reloader.ts";
-import { platformApiVersion as apiVersion } from "../../../../components/downstream-clusters/crossplane/definition.ts";
-import { ClusterApi } from "../../../../lab/kubernetes/api.ts";
-import type { Yaml } from "../../../../lab/talos/interface.ts";
+import { helmProvider } from "../../../../src/catalogue/crossplane-helm.ts";
+import reloader from "../../../../src/catalogue/reloader.ts";
+import { platformApiVersion as apiVersion } from "../../../../src/features/downstream/resources/crossplane/definition.ts";
+import { ClusterApi } from "../../../../src/lab/kubernetes/api.ts";
+import type { Yaml } from "../../../../src/lab/talos/interface.ts";
 import {
   conditionOf,
   type ServiceState,

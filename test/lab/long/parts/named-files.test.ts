@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectFolder } from "../../../../setup/places.js";
+import { projectFolder } from "../../../../src/setup/places.js";
 
 describe("a file of a real suite that skips all its tests", () => {
   const files = {

@@ -3,19 +3,19 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { cliAccepts, decryptWithCli, fitsSalt } from "../../../../cli/backend/any-salt.ts";
-import { createLocalStack } from "../../../../cli/backend/local-backend.ts";
-import { createWithSharedSalt } from "../../../../cli/backend/shared-salt.ts";
-import { Engine } from "../../../../cli/engine/engine.ts";
-import { foldersOf } from "../../../../cli/project/folders.ts";
-import { saveInPath } from "../../../../cli/recovery-file/save.ts";
-import { lastExport } from "../../../../cli/recovery-file/status.ts";
-import { type ExportedState, outputsIn, withResources } from "../../../../cli/state/format.ts";
-import { decryptWithPassphrase, saltOf } from "../../../../cli/state/passphrase.ts";
-import { asSecret } from "../../../../cli/state/secrets.ts";
-import { exampleKey } from "../../../../config/backup.ts";
-import { types } from "../../../../model/resource-types.ts";
-import { revealed } from "../../../../model/secret-marks.ts";
+import { cliAccepts, decryptWithCli, fitsSalt } from "../../../../src/cli/backend/any-salt.ts";
+import { createLocalStack } from "../../../../src/cli/backend/local-backend.ts";
+import { createWithSharedSalt } from "../../../../src/cli/backend/shared-salt.ts";
+import { Engine } from "../../../../src/cli/engine/engine.ts";
+import { foldersOf } from "../../../../src/cli/project/folders.ts";
+import { type ExportedState, outputsIn, withResources } from "../../../../src/cli/state/format.ts";
+import { decryptWithPassphrase, saltOf } from "../../../../src/cli/state/passphrase.ts";
+import { asSecret } from "../../../../src/cli/state/secrets.ts";
+import { exampleKey } from "../../../../src/config/backup.ts";
+import { saveInPath } from "../../../../src/features/backups/cli/recovery-file/save.ts";
+import { lastExport } from "../../../../src/features/backups/cli/recovery-file/status.ts";
+import { types } from "../../../../src/model/resource-types.ts";
+import { revealed } from "../../../../src/model/secret-marks.ts";
 import { startsDuring } from "../../support/starts.ts";
 
 describe("stacks with a passphrase, and the real Pulumi CLI", () => {

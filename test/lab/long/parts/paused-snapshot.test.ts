@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { requireWithin } from "../../../../machines/wait.ts";
-import { requireIntact } from "../../../../operations/backup/snapshot-file.ts";
-import { pauseOf } from "../../../../operations/downstream/pause.ts";
-import { pauseInSnapshot } from "../../../../operations/downstream/paused-snapshot.ts";
+import { pauseOf } from "../../../../src/features/downstream/operations/pause.ts";
+import { pauseInSnapshot } from "../../../../src/features/downstream/operations/paused-snapshot.ts";
+import { requireIntact } from "../../../../src/operations/snapshots/snapshot-file.ts";
+import { requireWithin } from "../../../../src/util/wait.ts";
 import { testTool } from "../../../../tools/test-tools.js";
 
 describe("the pause inside a snapshot of real etcd", () => {

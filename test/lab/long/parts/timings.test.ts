@@ -1,16 +1,19 @@
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
-import { patchTimings, settingTimings, type Timing, timingsOf } from "../../../../config/timings.ts";
-import { generationOf } from "../../../../machines/config/checks/index.ts";
-import { clusterPatches } from "../../../../machines/config/patches/patches.ts";
-import { generate } from "../../../../machines/config/talosctl-generate.ts";
-import { vmArguments } from "../../../../machines/proxmox/vms/vm-arguments.ts";
-import { disksGrow, hardwareDiffers } from "../../../../machines/proxmox/vms/vm-changes.ts";
-import { rebootsOn } from "../../../../operations/configuration/boot-settings.ts";
-import { changedManifestsWarning } from "../../../../operations/configuration/changed-manifests.ts";
-import { encryptionProblem, userVolumeProblem } from "../../../../operations/configuration/configuration-problem.ts";
-import { document, planned } from "../../../unit/machines/config/planned.ts";
+import { patchTimings, settingTimings, type Timing, timingsOf } from "../../../../src/config/timings.ts";
+import { rebootsOn } from "../../../../src/operations/configuration/boot-settings.ts";
+import { changedManifestsWarning } from "../../../../src/operations/configuration/changed-manifests.ts";
+import {
+  encryptionProblem,
+  userVolumeProblem,
+} from "../../../../src/operations/configuration/configuration-problem.ts";
+import { vmArguments } from "../../../../src/proxmox/vms/vm-arguments.ts";
+import { disksGrow, hardwareDiffers } from "../../../../src/proxmox/vms/vm-changes.ts";
+import { generationOf } from "../../../../src/talos/config/checks/index.ts";
+import { clusterPatches } from "../../../../src/talos/config/patches/patches.ts";
+import { generate } from "../../../../src/talos/config/talosctl-generate.ts";
+import { document, planned } from "../../../unit/talos/config/planned.ts";
 
 type Settings = Record<string, unknown>;
 

@@ -8,16 +8,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { parseAllDocuments, stringify } from "yaml";
-import { mergeValues } from "../../../../catalogue/merge.ts";
-import { readStackFiles } from "../../../../config/load.ts";
-import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { mergeValues } from "../../../../src/addons/merge.ts";
+import { readStackFiles } from "../../../../src/config/load.ts";
+import { planCluster } from "../../../../src/program/plan/plan.ts";
 import { testTool } from "../../../../tools/test-tools.js";
 
 describe("the job that closes Zitadel's form for organizations, with Helm and curl", () => {
   const domain = "auth.sol.k8s.example.net";
   let isOpen: boolean;
   let updates: number;
-  // It answers like the handlers that catalogue/addons/zitadel/close-registration.ts names.
+  // It answers like the handlers that src/catalogue/zitadel/close-registration.ts names.
   const zitadel = createServer(async (request, response) => {
     const { method, url, headers } = request;
     if (headers.host !== domain) return response.writeHead(404).end("unable to set instance using origin");

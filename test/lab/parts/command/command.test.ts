@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import os from "node:os";
 import path from "node:path";
-import { openCommand } from "../../../../lab/command/index.ts";
-import { unknown } from "../../../../lab/protocol/properties.ts";
-import type { ResourceType } from "../../../../lab/protocol/provider.ts";
-import { World } from "../../../../lab/world/world.ts";
+import { openCommand } from "../../../../src/lab/command/index.ts";
+import { unknown } from "../../../../src/lab/protocol/properties.ts";
+import type { ResourceType } from "../../../../src/lab/protocol/provider.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 
 const context = {
   urn: "urn:pulumi:shared::orrery::orrery:index:TalosImage$command:local:Command::stable-build",

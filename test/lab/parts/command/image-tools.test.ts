@@ -3,13 +3,13 @@ import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import os from "node:os";
 import path from "node:path";
-import { craneTool, dockerTool } from "../../../../lab/command/image-tools.ts";
-import { listen } from "../../../../lab/tools/listen.ts";
-import { openTools } from "../../../../lab/tools/server.ts";
-import { World } from "../../../../lab/world/world.ts";
+import { craneTool, dockerTool } from "../../../../src/lab/command/image-tools.ts";
+import { listen } from "../../../../src/lab/tools/listen.ts";
+import { openTools } from "../../../../src/lab/tools/server.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 
 const reference = "registry.example.net/talos/installer:v1.11.5-0123456789ab";
-const bin = path.resolve(import.meta.dirname, "../../../../lab/bin");
+const bin = path.resolve(import.meta.dirname, "../../../../src/lab/bin");
 
 describe("the lab's docker and crane", () => {
   let folder: string;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Repositories } from "../../../../lab/git/repositories.ts";
+import { Repositories } from "../../../../src/lab/git/repositories.ts";
 import { git } from "../../../support/dated-git.ts";
 
 describe("a Git repository of the lab", () => {

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { catalogue } from "../../../../catalogue/addons/index.ts";
-import { withOwnAddons } from "../../../../catalogue/plan/own-addons.ts";
-import { openChartRepositories } from "../../../../lab/charts/chart-repositories.ts";
-import { expectedSecrets, findChart, publishOwnCharts, unknownValues } from "../../../../lab/kubernetes/charts.ts";
-import { emptyWorld } from "../../../../lab/world/store.ts";
-import { World } from "../../../../lab/world/world.ts";
-import { configOf, factsOf } from "../../../unit/catalogue/facts.ts";
+import { withOwnAddons } from "../../../../src/addons/plan/own-addons.ts";
+import { catalogue } from "../../../../src/catalogue/index.ts";
+import { openChartRepositories } from "../../../../src/lab/charts/chart-repositories.ts";
+import { expectedSecrets, findChart, publishOwnCharts, unknownValues } from "../../../../src/lab/kubernetes/charts.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
+import { World } from "../../../../src/lab/world/world.ts";
+import { configOf, factsOf } from "../../../unit/addons/facts.ts";
 
 describe("own charts in the lab", () => {
   const chart = { repository: "oci://registry-1.docker.io/charts", version: "1.0.0" };

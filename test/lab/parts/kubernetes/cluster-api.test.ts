@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import operator from "../../../../catalogue/addons/cluster-api-operator.ts";
-import { planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
-import { awaited } from "../../../../components/downstream-clusters/readiness.ts";
-import { definitionsOf } from "../../../../lab/kubernetes/charts.ts";
-import { conditionOf } from "../../../../lab/kubernetes/wait-for.ts";
-import type { Guests } from "../../../../lab/talos/guests.ts";
-import { planned } from "../../../unit/catalogue/addons/planned.ts";
-import { exampleCluster } from "../../../unit/components/downstream-clusters/example.ts";
+import operator from "../../../../src/catalogue/cluster-api-operator.ts";
+import { planDownstreamCluster } from "../../../../src/features/downstream/resources/cluster-plan.ts";
+import { awaited } from "../../../../src/features/downstream/resources/readiness.ts";
+import { definitionsOf } from "../../../../src/lab/kubernetes/charts.ts";
+import { conditionOf } from "../../../../src/lab/kubernetes/wait-for.ts";
+import type { Guests } from "../../../../src/lab/talos/guests.ts";
+import { planned } from "../../../unit/catalogue/planned.ts";
+import { exampleCluster } from "../../../unit/features/downstream/resources/example.ts";
 import { ClusterApiRig } from "./cluster-api-rig.ts";
 
 /** Creates a Deployment with requests in a downstream cluster. */

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
-import { downstreamKey, parseClusterKey } from "../../../../lab/kubernetes/cluster-keys.ts";
-import { Clusters } from "../../../../lab/kubernetes/clusters.ts";
-import { emptyWorld } from "../../../../lab/world/store.ts";
-import { World } from "../../../../lab/world/world.ts";
+import { downstreamKey, parseClusterKey } from "../../../../src/lab/kubernetes/cluster-keys.ts";
+import { Clusters } from "../../../../src/lab/kubernetes/clusters.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 import { awkwardId, clusterId } from "../../../support/chance.ts";
-import { exampleCluster } from "../../../unit/components/downstream-clusters/example.ts";
+import { exampleCluster } from "../../../unit/features/downstream/resources/example.ts";
 import { ClusterApiRig } from "./cluster-api-rig.ts";
 
 describe("clusters with any ID that Talos generates", () => {

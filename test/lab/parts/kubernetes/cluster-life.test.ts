@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { machineLoop } from "../../../../components/downstream-clusters/services/machines.ts";
-import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
-import { hold, readOwner } from "../../../../operations/downstream/control-planes.ts";
-import { deleteCluster, namespaceProblem } from "../../../../operations/downstream/delete-cluster.ts";
-import { machinesOf } from "../../../../operations/downstream/machines.ts";
-import { replaceMachines } from "../../../../operations/downstream/replace-machines.ts";
-import { exampleCluster } from "../../../unit/components/downstream-clusters/example.ts";
+import { hold, readOwner } from "../../../../src/features/downstream/operations/control-planes.ts";
+import { deleteCluster, namespaceProblem } from "../../../../src/features/downstream/operations/delete-cluster.ts";
+import { replaceMachines } from "../../../../src/features/downstream/operations/replace-machines.ts";
+import { machineLoop } from "../../../../src/features/downstream/resources/services/machines.ts";
+import type { KubernetesObject } from "../../../../src/lab/talos/interface.ts";
+import { machinesOf } from "../../../../src/operations/managed/machines.ts";
+import { exampleCluster } from "../../../unit/features/downstream/resources/example.ts";
 import { ClusterApiRig } from "./cluster-api-rig.ts";
 
 describe("operations on downstream clusters", () => {

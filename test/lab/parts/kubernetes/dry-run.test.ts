@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { unknown } from "../../../../lab/protocol/properties.ts";
+import { unknown } from "../../../../src/lab/protocol/properties.ts";
 import { openRig } from "./rig.ts";
 
 describe("the dry run of the lab's provider", () => {

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import type { Repositories } from "../../../../lab/git/repositories.ts";
-import { ClusterApi } from "../../../../lab/kubernetes/api.ts";
-import { deliver } from "../../../../lab/kubernetes/engines.ts";
-import { collectGarbage } from "../../../../lab/kubernetes/garbage-collector.ts";
-import type { Destinations } from "../../../../lab/kubernetes/gitops/argocd.ts";
-import { newCluster } from "../../../../lab/kubernetes/state.ts";
-import { refreshWorkloads } from "../../../../lab/kubernetes/workloads.ts";
-import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
-import { emptyWorld } from "../../../../lab/world/store.ts";
-import { World } from "../../../../lab/world/world.ts";
+import type { Repositories } from "../../../../src/lab/git/repositories.ts";
+import { ClusterApi } from "../../../../src/lab/kubernetes/api.ts";
+import { deliver } from "../../../../src/lab/kubernetes/engines.ts";
+import { collectGarbage } from "../../../../src/lab/kubernetes/garbage-collector.ts";
+import type { Destinations } from "../../../../src/lab/kubernetes/gitops/argocd.ts";
+import { newCluster } from "../../../../src/lab/kubernetes/state.ts";
+import { refreshWorkloads } from "../../../../src/lab/kubernetes/workloads.ts";
+import type { KubernetesObject } from "../../../../src/lab/talos/interface.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 import { nodeOf } from "./rig.ts";
 
 /** A cluster with a network and all delivery engines. */

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import type { Chart } from "../../../../catalogue/addon.ts";
-import { argoApplication } from "../../../../catalogue/delivery/argocd.ts";
-import type { DeliveredChart } from "../../../../catalogue/delivery/delivered.ts";
-import { fluxRelease } from "../../../../catalogue/delivery/flux.ts";
-import { sveltosAddons, sveltosChart, sveltosProfiles } from "../../../../catalogue/delivery/sveltos.ts";
-import { managementCluster } from "../../../../catalogue/delivery/sveltos-cluster.ts";
-import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
-import { examplePlans } from "../../../unit/catalogue/delivery/example.ts";
-import { factsOf } from "../../../unit/catalogue/facts.ts";
+import type { Chart } from "../../../../src/addons/addon.ts";
+import type { DeliveredChart } from "../../../../src/addons/delivery/delivered.ts";
+import { argoApplication } from "../../../../src/features/gitops/delivery/argocd.ts";
+import { fluxRelease } from "../../../../src/features/gitops/delivery/flux.ts";
+import { sveltosAddons, sveltosChart, sveltosProfiles } from "../../../../src/features/gitops/delivery/sveltos.ts";
+import { managementCluster } from "../../../../src/features/gitops/delivery/sveltos-cluster.ts";
+import type { KubernetesObject } from "../../../../src/lab/talos/interface.ts";
+import { examplePlans } from "../../../unit/addons/delivery/example.ts";
+import { factsOf } from "../../../unit/addons/facts.ts";
 import { EngineRig } from "./engine-rig.ts";
 
 const metricsServer: DeliveredChart = {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { kubeRoute } from "../../../../components/downstream-clusters/kube-route.ts";
-import { ClusterApi } from "../../../../lab/kubernetes/api.ts";
-import { forwardEvents } from "../../../../lab/kubernetes/cluster-api/events.ts";
-import { newCluster } from "../../../../lab/kubernetes/state.ts";
-import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
+import { kubeRoute } from "../../../../src/features/downstream/resources/kube-route.ts";
+import { ClusterApi } from "../../../../src/lab/kubernetes/api.ts";
+import { forwardEvents } from "../../../../src/lab/kubernetes/cluster-api/events.ts";
+import { newCluster } from "../../../../src/lab/kubernetes/state.ts";
+import type { KubernetesObject } from "../../../../src/lab/talos/interface.ts";
 import { EngineRig } from "./engine-rig.ts";
 
 const management = {

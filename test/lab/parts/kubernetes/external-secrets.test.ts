@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { makeSecrets } from "../../../../lab/kubernetes/external-secrets.ts";
+import { makeSecrets } from "../../../../src/lab/kubernetes/external-secrets.ts";
 
 /** Returns the condition of an ExternalSecret with this `dataFrom`, and the names of the Secrets that it has created. */
 function sync(dataFrom: object, storeName = "infisical") {

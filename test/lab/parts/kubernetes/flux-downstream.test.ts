@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { formProblem } from "../../../../cli/render/removed-files.ts";
-import { isPruneDisabled } from "../../../../operations/observed/gitops-objects.ts";
-import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
+import { formProblem } from "../../../../src/features/gitops/cli/render/removed-files.ts";
+import { repositoryPart } from "../../../../src/features/gitops/plan/git-repository.ts";
+import { isPruneDisabled } from "../../../../src/operations/observed/gitops-objects.ts";
 import { platformConfig, repository } from "../../../support/platform.ts";
 import { SiteRig } from "./site-rig.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { exampleCluster } from "../../../unit/components/downstream-clusters/example.ts";
+import { exampleCluster } from "../../../unit/features/downstream/resources/example.ts";
 import { installByHand, unplannedAddon } from "../../support/other-tools.ts";
 import { ClusterApiRig } from "./cluster-api-rig.ts";
 

@@ -1,26 +1,26 @@
 import assert from "node:assert/strict";
-import { planDownstreamCluster } from "../../../../components/downstream-clusters/cluster-plan.ts";
-import { tenantClusterComposition } from "../../../../components/downstream-clusters/crossplane/composition.ts";
-import { tenantCluster } from "../../../../components/downstream-clusters/crossplane/tenant-cluster.ts";
-import { plannedDeletions } from "../../../../components/downstream-clusters/machine-deletions.ts";
-import { deletionsAt } from "../../../../components/downstream-clusters/machines-hook.ts";
-import { StepInputs } from "../../../../components/downstream-clusters/step-inputs.ts";
-import type { KubernetesObject } from "../../../../model/facts.ts";
-import { textsOf } from "../../../../model/findings.ts";
-import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 import {
   describeMachineDeletion,
   type LossSettings,
   machineDeletionVerdict,
   readDownstreamVolumes,
-} from "../../../../operations/downstream/machine-loss.ts";
-import { lastCopyHook, parseMachines } from "../../../../operations/downstream/machines.ts";
-import { managementView } from "../../../../operations/downstream/management-view.ts";
-import { runPreflight } from "../../../../operations/downstream/preflight.ts";
-import { strandedByDeletions } from "../../../../operations/downstream/stranded-machines.ts";
-import { observe } from "../../../../operations/observed/observation.ts";
+} from "../../../../src/features/downstream/operations/machine-loss.ts";
+import { managementView } from "../../../../src/features/downstream/operations/management-view.ts";
+import { runPreflight } from "../../../../src/features/downstream/operations/preflight.ts";
+import { strandedByDeletions } from "../../../../src/features/downstream/operations/stranded-machines.ts";
+import { planDownstreamCluster } from "../../../../src/features/downstream/resources/cluster-plan.ts";
+import { tenantClusterComposition } from "../../../../src/features/downstream/resources/crossplane/composition.ts";
+import { tenantCluster } from "../../../../src/features/downstream/resources/crossplane/tenant-cluster.ts";
+import { plannedDeletions } from "../../../../src/features/downstream/resources/machine-deletions.ts";
+import { deletionsAt } from "../../../../src/features/downstream/resources/machines-hook.ts";
+import { StepInputs } from "../../../../src/features/downstream/resources/step-inputs.ts";
+import type { KubernetesObject } from "../../../../src/model/facts.ts";
+import { textsOf } from "../../../../src/model/findings.ts";
+import type { Kubectl } from "../../../../src/operations/clients/kubectl.ts";
+import { lastCopyHook, parseMachines } from "../../../../src/operations/managed/machines.ts";
+import { observe } from "../../../../src/operations/observed/observation.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
-import { exampleCluster } from "../../../unit/components/downstream-clusters/example.ts";
+import { exampleCluster } from "../../../unit/features/downstream/resources/example.ts";
 import { ClusterApiRig } from "./cluster-api-rig.ts";
 
 type Changes = Record<string, unknown>;

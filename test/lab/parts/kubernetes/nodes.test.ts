@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { releaseToken } from "../../../../lab/kubernetes/release.ts";
+import { releaseToken } from "../../../../src/lab/kubernetes/release.ts";
 import { nodeOf, openRig, type Rig } from "./rig.ts";
 
 describe("nodes and pods of the lab's Kubernetes", () => {

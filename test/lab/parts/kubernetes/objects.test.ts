@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { releaseToken } from "../../../../lab/kubernetes/release.ts";
-import { unwrap } from "../../../../lab/protocol/properties.ts";
-import { isSetByOtherTool } from "../../../../model/field-managers.ts";
+import { releaseToken } from "../../../../src/lab/kubernetes/release.ts";
+import { unwrap } from "../../../../src/lab/protocol/properties.ts";
+import { isSetByOtherTool } from "../../../../src/model/field-managers.ts";
 import { openRig, type Rig } from "./rig.ts";
 
 const pool = {

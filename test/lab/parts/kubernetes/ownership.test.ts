@@ -1,31 +1,31 @@
 import assert from "node:assert/strict";
-import type { AddonPlan, KubernetesObject } from "../../../../catalogue/addon.ts";
-import { catalogue } from "../../../../catalogue/addons/index.ts";
-import { engineObjectsOf } from "../../../../catalogue/delivery/engine-objects.ts";
-import { newFootprints, objectOf } from "../../../../catalogue/ownership/footprints.ts";
-import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
-import { levelLabel } from "../../../../catalogue/plan/namespaces.ts";
-import { siteBackup } from "../../../../config/backup.ts";
-import { clusterSchema, readStackFiles } from "../../../../config/index.ts";
-import { helmOwner } from "../../../../lab/kubernetes/helm.ts";
-import { recordOf } from "../../../../lab/kubernetes/helm-record.ts";
-import { noteProvider, providerManager, withManagers } from "../../../../lab/kubernetes/managers.ts";
-import { withDefaults } from "../../../../model/defaults/defaults.ts";
-import type { Deployed } from "../../../../model/facts.ts";
-import { types } from "../../../../model/resource-types.ts";
-import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
-import { readInventory } from "../../../../operations/observed/owner-inventory.ts";
-import { whyNoPlugin } from "../../../../stacks/cluster/built-in-barman.ts";
+import type { AddonPlan, KubernetesObject } from "../../../../src/addons/addon.ts";
+import { engineObjectsOf } from "../../../../src/addons/delivery/engine-objects.ts";
+import { newFootprints, objectOf } from "../../../../src/addons/ownership/footprints.ts";
+import { planAddons } from "../../../../src/addons/plan/addon-plan.ts";
+import { levelLabel } from "../../../../src/addons/plan/namespaces.ts";
+import { catalogue } from "../../../../src/catalogue/index.ts";
+import { siteBackup } from "../../../../src/config/backup.ts";
+import { clusterSchema, readStackFiles } from "../../../../src/config/index.ts";
+import { whyNoPlugin } from "../../../../src/features/backups/plan/built-in-barman.ts";
+import { repositoryPart } from "../../../../src/features/gitops/plan/git-repository.ts";
+import { helmOwner } from "../../../../src/lab/kubernetes/helm.ts";
+import { recordOf } from "../../../../src/lab/kubernetes/helm-record.ts";
+import { noteProvider, providerManager, withManagers } from "../../../../src/lab/kubernetes/managers.ts";
+import { withDefaults } from "../../../../src/model/defaults/defaults.ts";
+import type { Deployed } from "../../../../src/model/facts.ts";
+import { types } from "../../../../src/model/resource-types.ts";
+import type { Kubectl } from "../../../../src/operations/clients/kubectl.ts";
+import { readInventory } from "../../../../src/operations/observed/owner-inventory.ts";
 import {
   existingNamespaces,
   type Findings,
   findForeign,
   type Question,
-} from "../../../../stacks/guards/owners/findings.ts";
-import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
-import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
+} from "../../../../src/program/guards/owners/findings.ts";
+import { type ClusterPlan, planCluster } from "../../../../src/program/plan/plan.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
-import { configOf, factsOf } from "../../../unit/catalogue/facts.ts";
+import { configOf, factsOf } from "../../../unit/addons/facts.ts";
 import { fluxBootstrap, installByHand } from "../../support/other-tools.ts";
 import { TestRepository } from "../../support/repository.ts";
 import { EngineRig } from "./engine-rig.ts";

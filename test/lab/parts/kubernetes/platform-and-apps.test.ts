@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
-import { manifestText } from "../../../../catalogue/delivery/manifests.ts";
-import { mergeValues } from "../../../../catalogue/merge.ts";
-import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
-import { deliver } from "../../../../lab/kubernetes/engines.ts";
-import { trackingId } from "../../../../lab/kubernetes/gitops/application.ts";
-import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
-import { annotated } from "../../../../model/annotated.ts";
-import { narrowApplication } from "../../../../operations/addons/argocd-handover.ts";
-import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
+import { manifestText } from "../../../../src/addons/delivery/manifests.ts";
+import { mergeValues } from "../../../../src/addons/merge.ts";
+import { planAddons } from "../../../../src/addons/plan/addon-plan.ts";
+import { narrowApplication } from "../../../../src/features/gitops/operations/argocd-handover.ts";
+import { repositoryPart } from "../../../../src/features/gitops/plan/git-repository.ts";
+import { deliver } from "../../../../src/lab/kubernetes/engines.ts";
+import { trackingId } from "../../../../src/lab/kubernetes/gitops/application.ts";
+import type { KubernetesObject } from "../../../../src/lab/talos/interface.ts";
+import { annotated } from "../../../../src/model/annotated.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
-import { configOf, factsOf } from "../../../unit/catalogue/facts.ts";
+import { configOf, factsOf } from "../../../unit/addons/facts.ts";
 import { TestRepository } from "../../support/repository.ts";
 import { EngineRig } from "./engine-rig.ts";
 

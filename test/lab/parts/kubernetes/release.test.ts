@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { recordOf } from "../../../../lab/kubernetes/helm-record.ts";
-import { releaseToken } from "../../../../lab/kubernetes/release.ts";
-import { PartialFailure } from "../../../../lab/protocol/provider.ts";
+import { recordOf } from "../../../../src/lab/kubernetes/helm-record.ts";
+import { releaseToken } from "../../../../src/lab/kubernetes/release.ts";
+import { PartialFailure } from "../../../../src/lab/protocol/provider.ts";
 import { openRig, type Rig } from "./rig.ts";
 
 const hubble = { hubble: { enabled: true } };

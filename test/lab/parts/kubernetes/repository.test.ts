@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
-import type { AddonPlan, Delivery } from "../../../../catalogue/addon.ts";
-import { catalogue } from "../../../../catalogue/addons/index.ts";
-import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
-import { namespacesOf } from "../../../../catalogue/plan/namespaces.ts";
-import type { Repositories } from "../../../../lab/git/repositories.ts";
-import { findChart } from "../../../../lab/kubernetes/charts.ts";
-import { applyChart } from "../../../../lab/kubernetes/helm.ts";
-import { serverSideApplied } from "../../../../lab/kubernetes/server-side-apply.ts";
-import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
-import { repositoryPart } from "../../../../stacks/plan/git-repository.ts";
-import { configOf, factsOf } from "../../../unit/catalogue/facts.ts";
+import type { AddonPlan, Delivery } from "../../../../src/addons/addon.ts";
+import { planAddons } from "../../../../src/addons/plan/addon-plan.ts";
+import { namespacesOf } from "../../../../src/addons/plan/namespaces.ts";
+import { catalogue } from "../../../../src/catalogue/index.ts";
+import { repositoryPart } from "../../../../src/features/gitops/plan/git-repository.ts";
+import type { Repositories } from "../../../../src/lab/git/repositories.ts";
+import { findChart } from "../../../../src/lab/kubernetes/charts.ts";
+import { applyChart } from "../../../../src/lab/kubernetes/helm.ts";
+import { serverSideApplied } from "../../../../src/lab/kubernetes/server-side-apply.ts";
+import type { KubernetesObject } from "../../../../src/lab/talos/interface.ts";
+import { configOf, factsOf } from "../../../unit/addons/facts.ts";
 import { TestRepository } from "../../support/repository.ts";
 import { EngineRig } from "./engine-rig.ts";
 

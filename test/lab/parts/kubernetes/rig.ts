@@ -1,14 +1,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { packChart } from "../../../../catalogue/charts/archive.ts";
-import type { Clusters } from "../../../../lab/kubernetes/clusters.ts";
-import { openKubernetes } from "../../../../lab/kubernetes/open.ts";
-import type { Properties } from "../../../../lab/protocol/properties.ts";
-import type { CallContext, LabProvider, ResourceState, ResourceType } from "../../../../lab/protocol/provider.ts";
-import type { RunningNode } from "../../../../lab/talos/interface.ts";
-import { emptyWorld } from "../../../../lab/world/store.ts";
-import { World } from "../../../../lab/world/world.ts";
+import { packChart } from "../../../../src/addons/charts/archive.ts";
+import type { Clusters } from "../../../../src/lab/kubernetes/clusters.ts";
+import { openKubernetes } from "../../../../src/lab/kubernetes/open.ts";
+import type { Properties } from "../../../../src/lab/protocol/properties.ts";
+import type { CallContext, LabProvider, ResourceState, ResourceType } from "../../../../src/lab/protocol/provider.ts";
+import type { RunningNode } from "../../../../src/lab/talos/interface.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 
 /** A world with one cluster, whose nodes and quorum tests can change. */
 export interface Rig {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { addonsBySveltos, addonWarnings } from "../../../../cli/run/status/downstream-addons.ts";
-import type { ClusterPlan } from "../../../../stacks/plan/plan.ts";
+import { addonsBySveltos, addonWarnings } from "../../../../src/features/downstream/cli/downstream-addons.ts";
+import type { ClusterPlan } from "../../../../src/program/plan/plan.ts";
 import { platformConfig } from "../../../support/platform.ts";
 import { SiteRig } from "./site-rig.ts";
 

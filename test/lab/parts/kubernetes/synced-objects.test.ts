@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { expectedAddon, expectedDownstreamAddon } from "../../../../catalogue/delivery/expected-addons.ts";
-import type { ClusterApi } from "../../../../lab/kubernetes/api.ts";
-import { withCustomStatus } from "../../../../lab/kubernetes/custom-status.ts";
-import { causeLine } from "../../../../operations/observed/platform/causes.ts";
-import { observePlatform } from "../../../../operations/observed/platform/read.ts";
-import type { ExpectedAddon } from "../../../../operations/observed/platform/types.ts";
+import { expectedAddon, expectedDownstreamAddon } from "../../../../src/addons/delivery/expected-addons.ts";
+import type { ClusterApi } from "../../../../src/lab/kubernetes/api.ts";
+import { withCustomStatus } from "../../../../src/lab/kubernetes/custom-status.ts";
+import { causeLine } from "../../../../src/operations/observed/platform/causes.ts";
+import { observePlatform } from "../../../../src/operations/observed/platform/read.ts";
+import type { ExpectedAddon } from "../../../../src/operations/observed/platform/types.ts";
 import { platformConfig } from "../../../support/platform.ts";
 import { SiteRig } from "./site-rig.ts";
 

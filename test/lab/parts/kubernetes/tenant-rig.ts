@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { ClusterApi } from "../../../../lab/kubernetes/api.ts";
-import { findChart } from "../../../../lab/kubernetes/charts.ts";
-import type { Clusters } from "../../../../lab/kubernetes/clusters.ts";
-import { openKubernetes } from "../../../../lab/kubernetes/open.ts";
-import { newCluster } from "../../../../lab/kubernetes/state.ts";
-import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
-import { emptyWorld } from "../../../../lab/world/store.ts";
-import { World } from "../../../../lab/world/world.ts";
-import { type ClusterPlan, planCluster } from "../../../../stacks/plan/plan.ts";
+import { ClusterApi } from "../../../../src/lab/kubernetes/api.ts";
+import { findChart } from "../../../../src/lab/kubernetes/charts.ts";
+import type { Clusters } from "../../../../src/lab/kubernetes/clusters.ts";
+import { openKubernetes } from "../../../../src/lab/kubernetes/open.ts";
+import { newCluster } from "../../../../src/lab/kubernetes/state.ts";
+import type { KubernetesObject } from "../../../../src/lab/talos/interface.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
+import { World } from "../../../../src/lab/world/world.ts";
+import { type ClusterPlan, planCluster } from "../../../../src/program/plan/plan.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 import { nodeOf } from "./rig.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { ClusterApi } from "../../../../lab/kubernetes/api.ts";
-import { newCluster } from "../../../../lab/kubernetes/state.ts";
-import { emptyWorld } from "../../../../lab/world/store.ts";
-import { World } from "../../../../lab/world/world.ts";
+import { ClusterApi } from "../../../../src/lab/kubernetes/api.ts";
+import { newCluster } from "../../../../src/lab/kubernetes/state.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 
 describe("UIDs in the lab", () => {
   for (const name of ["kube-system", "talos-backup"]) {

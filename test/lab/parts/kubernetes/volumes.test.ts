@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { releaseToken } from "../../../../lab/kubernetes/release.ts";
-import type { Properties } from "../../../../lab/protocol/properties.ts";
-import { annotated } from "../../../../model/annotated.ts";
+import { releaseToken } from "../../../../src/lab/kubernetes/release.ts";
+import type { Properties } from "../../../../src/lab/protocol/properties.ts";
+import { annotated } from "../../../../src/model/annotated.ts";
 import { openRig, type Rig } from "./rig.ts";
 
 describe("volumes of the lab's Kubernetes", () => {

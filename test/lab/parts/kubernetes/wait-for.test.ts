@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { PartialFailure } from "../../../../lab/protocol/provider.ts";
+import { PartialFailure } from "../../../../src/lab/protocol/provider.ts";
 import { openRig, type Rig } from "./rig.ts";
 
 const token = "kubernetes:apps/v1:Deployment";

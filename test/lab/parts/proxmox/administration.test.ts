@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import type { ResourceState } from "../../../../lab/protocol/provider.ts";
-import { Administration } from "../../../../lab/proxmox/administration.ts";
-import { printOptions } from "../../../../lab/proxmox/disk-options.ts";
-import { identitySettings } from "../../../../lab/proxmox/vm-identity.ts";
-import { volumeIdOf } from "../../../../lab/proxmox/volumes.ts";
+import type { ResourceState } from "../../../../src/lab/protocol/provider.ts";
+import { Administration } from "../../../../src/lab/proxmox/administration.ts";
+import { printOptions } from "../../../../src/lab/proxmox/disk-options.ts";
+import { identitySettings } from "../../../../src/lab/proxmox/vm-identity.ts";
+import { volumeIdOf } from "../../../../src/lab/proxmox/volumes.ts";
 import { newDataCenter, type TestDataCenter, talosIso, tokens, vmArgs } from "./data-center.ts";
 
 const id = 102_021;

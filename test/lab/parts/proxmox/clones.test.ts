@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { proxmoxHypervisor } from "../../../../lab/proxmox/clones.ts";
-import { DataCenter } from "../../../../lab/proxmox/datacenter.ts";
-import type { ProxmoxState, VmState } from "../../../../lab/proxmox/state.ts";
+import { proxmoxHypervisor } from "../../../../src/lab/proxmox/clones.ts";
+import { DataCenter } from "../../../../src/lab/proxmox/datacenter.ts";
+import type { ProxmoxState, VmState } from "../../../../src/lab/proxmox/state.ts";
 import { newDataCenter } from "./data-center.ts";
 
 describe("clones of templates in the lab", () => {

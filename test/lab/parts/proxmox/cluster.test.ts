@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { DataCenter } from "../../../../lab/proxmox/datacenter.ts";
-import { openProxmox } from "../../../../lab/proxmox/open.ts";
+import { DataCenter } from "../../../../src/lab/proxmox/datacenter.ts";
+import { openProxmox } from "../../../../src/lab/proxmox/open.ts";
 import { newDataCenter, partialState, talosIso, tokens, vmArgs } from "./data-center.ts";
 
 const apid = { type: "in", action: "ACCEPT", proto: "tcp", dport: "50000", source: "10.0.0.0/8" };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { diskHost } from "../../../../lab/proxmox/csi-volumes.ts";
+import { diskHost } from "../../../../src/lab/proxmox/csi-volumes.ts";
 import { ignoreSpeed, newDataCenter, type TestDataCenter, talosIso, tokens, vmArgs } from "./data-center.ts";
 
 const shared = "rbd-vm:vm-9999-pvc-1";

@@ -1,12 +1,12 @@
-import type { Site } from "../../../../lab/initial-site.ts";
-import type { Properties } from "../../../../lab/protocol/properties.ts";
-import { type CallContext, PartialFailure, type ResourceState } from "../../../../lab/protocol/provider.ts";
-import { DataCenter } from "../../../../lab/proxmox/datacenter.ts";
-import { openProxmox, type Proxmox } from "../../../../lab/proxmox/open.ts";
-import type { MachineHardware } from "../../../../lab/talos/interface.ts";
-import type { FaultRule } from "../../../../lab/world/faults.ts";
-import { emptyWorld } from "../../../../lab/world/store.ts";
-import { World } from "../../../../lab/world/world.ts";
+import type { Site } from "../../../../src/lab/initial-site.ts";
+import type { Properties } from "../../../../src/lab/protocol/properties.ts";
+import { type CallContext, PartialFailure, type ResourceState } from "../../../../src/lab/protocol/provider.ts";
+import { DataCenter } from "../../../../src/lab/proxmox/datacenter.ts";
+import { openProxmox, type Proxmox } from "../../../../src/lab/proxmox/open.ts";
+import type { MachineHardware } from "../../../../src/lab/talos/interface.ts";
+import type { FaultRule } from "../../../../src/lab/world/faults.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 
 /** A data center for tests, with two hosts, one shared and one local storage. */
 export interface TestDataCenter extends Proxmox {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { talosImage } from "../../../../lab/proxmox/vm-config.ts";
+import { talosImage } from "../../../../src/lab/proxmox/vm-config.ts";
 import { newDataCenter, talosIso, tokens } from "./data-center.ts";
 
 describe("image files of the lab", () => {

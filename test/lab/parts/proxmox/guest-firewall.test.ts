@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import type { LoopbackServer } from "../../../../lab/loopback.ts";
-import type { Properties } from "../../../../lab/protocol/properties.ts";
-import { openRest } from "../../../../lab/proxmox/rest.ts";
-import type { FirewallScope } from "../../../../lab/proxmox/state.ts";
-import type { FaultRule } from "../../../../lab/world/faults.ts";
-import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
-import { FirewallRequests } from "../../../../stacks/shared/firewall/requests.ts";
-import type { FormerFirewall } from "../../../../stacks/shared/firewall/take-over.compat.ts";
-import { planFirewall } from "../../../../stacks/shared/firewall.ts";
+import type { LoopbackServer } from "../../../../src/lab/loopback.ts";
+import type { Properties } from "../../../../src/lab/protocol/properties.ts";
+import { openRest } from "../../../../src/lab/proxmox/rest.ts";
+import type { FirewallScope } from "../../../../src/lab/proxmox/state.ts";
+import type { FaultRule } from "../../../../src/lab/world/faults.ts";
+import { FirewallRequests } from "../../../../src/program/shared/firewall/requests.ts";
+import type { FormerFirewall } from "../../../../src/program/shared/firewall/take-over.compat.ts";
+import { planFirewall } from "../../../../src/program/shared/firewall.ts";
+import { ProxmoxApi } from "../../../../src/proxmox/api.ts";
 import { newDataCenter } from "./data-center.ts";
 
 const ssh = { type: "in", action: "ACCEPT", dport: "22", comment: "administrator" };

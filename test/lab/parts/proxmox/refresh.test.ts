@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Properties } from "../../../../lab/protocol/properties.ts";
+import type { Properties } from "../../../../src/lab/protocol/properties.ts";
 import { ignoreSpeed, newDataCenter, talosIso, tokens, vmArgs } from "./data-center.ts";
 
 const rule = { type: "in", action: "ACCEPT", proto: "tcp", dport: "50000" };

@@ -6,13 +6,13 @@ import {
   type RuleList,
   updateProblem,
 } from "../../../../components/network/rule-lists/changes.ts";
-import type { LoopbackServer } from "../../../../lab/loopback.ts";
-import type { Properties } from "../../../../lab/protocol/properties.ts";
-import { openRest } from "../../../../lab/proxmox/rest.ts";
-import type { FaultRule } from "../../../../lab/world/faults.ts";
-import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
-import { nodeRule } from "../../../../machines/proxmox/firewall/vm-filter.ts";
-import { filterTemplate } from "../../../../machines/proxmox/template-firewall.ts";
+import { filterTemplate } from "../../../../src/features/downstream/infrastructure/template-firewall.ts";
+import type { LoopbackServer } from "../../../../src/lab/loopback.ts";
+import type { Properties } from "../../../../src/lab/protocol/properties.ts";
+import { openRest } from "../../../../src/lab/proxmox/rest.ts";
+import type { FaultRule } from "../../../../src/lab/world/faults.ts";
+import { ProxmoxApi } from "../../../../src/proxmox/api.ts";
+import { nodeRule } from "../../../../src/proxmox/firewall/vm-filter.ts";
 import { newDataCenter, talosIso, tokens, vmArgs } from "./data-center.ts";
 
 const rule = (comment: string, action = "ACCEPT") => ({ type: "in", action, comment });

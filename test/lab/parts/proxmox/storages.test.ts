@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
-import { StorageQueue } from "../../../../operations/nodes/vms/storage-queue.ts";
+import { StorageQueue } from "../../../../src/operations/nodes/vms/storage-queue.ts";
+import { ProxmoxApi } from "../../../../src/proxmox/api.ts";
 import { newDataCenter, site, tokens, vmArgs } from "./data-center.ts";
 
 describe("the storages of the lab", () => {

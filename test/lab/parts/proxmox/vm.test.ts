@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Properties } from "../../../../lab/protocol/properties.ts";
-import { runningMemoryMiB } from "../../../../lab/proxmox/vm-config.ts";
+import type { Properties } from "../../../../src/lab/protocol/properties.ts";
+import { runningMemoryMiB } from "../../../../src/lab/proxmox/vm-config.ts";
 import {
   ignoreSpeed,
   newDataCenter,

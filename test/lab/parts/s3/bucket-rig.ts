@@ -1,7 +1,7 @@
-import { bucketOf, openBuckets } from "../../../../lab/s3/buckets.ts";
-import { serveBuckets } from "../../../../lab/s3/server.ts";
-import type { World } from "../../../../lab/world/world.ts";
-import type { StoreAccess } from "../../../../operations/backup/store.ts";
+import { bucketOf, openBuckets } from "../../../../src/lab/s3/buckets.ts";
+import { serveBuckets } from "../../../../src/lab/s3/server.ts";
+import type { World } from "../../../../src/lab/world/world.ts";
+import type { StoreAccess } from "../../../../src/operations/snapshots/store.ts";
 import { ownBackupSettings } from "../../../support/backup-settings.ts";
 
 /** Gives a world buckets in a folder, and returns the access of the cluster luna to one of them. */

@@ -5,11 +5,11 @@ import { type AddressInfo, connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createServer, rootCertificates } from "node:tls";
-import { serveHttp } from "../../../../lab/loopback.ts";
-import { emptyWorld } from "../../../../lab/world/store.ts";
-import { World } from "../../../../lab/world/world.ts";
-import { Bucket } from "../../../../operations/backup/bucket.ts";
-import { certificate, key } from "../../../unit/machines/proxmox/test-certificate.ts";
+import { serveHttp } from "../../../../src/lab/loopback.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
+import { World } from "../../../../src/lab/world/world.ts";
+import { Bucket } from "../../../../src/operations/snapshots/bucket.ts";
+import { certificate, key } from "../../../unit/proxmox/test-certificate.ts";
 import { openBucketRig } from "./bucket-rig.ts";
 
 describe("a bucket in the lab", () => {

@@ -2,8 +2,6 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { emptyWorld } from "../../../../lab/world/store.ts";
-import { World } from "../../../../lab/world/world.ts";
 import {
   latestOf,
   listPoints,
@@ -12,9 +10,11 @@ import {
   restoredAnnotation,
   saveObjects,
   warnIfUnrelated,
-} from "../../../../operations/backup/data/folders.ts";
-import { linesOf } from "../../../../operations/backup/data/lines.ts";
-import type { BackupItem, DataContext } from "../../../../operations/backup/data/types.ts";
+} from "../../../../src/features/backups/operations/data/folders.ts";
+import { linesOf } from "../../../../src/features/backups/operations/data/lines.ts";
+import type { BackupItem, DataContext } from "../../../../src/features/backups/operations/data/types.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 import { openBucketRig } from "./bucket-rig.ts";
 
 const item: BackupItem = { kind: "volume", namespace: "photos", name: "library" };

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { emptyWorld } from "../../../../lab/world/store.ts";
-import { World } from "../../../../lab/world/world.ts";
-import type { BackupItem, DataContext } from "../../../../operations/backup/data/types.ts";
-import { incompleteAmong } from "../../../../operations/backup/data/volsync/completeness.ts";
-import { snapshotsIn } from "../../../../operations/backup/data/volsync/repository.ts";
+import type { BackupItem, DataContext } from "../../../../src/features/backups/operations/data/types.ts";
+import { incompleteAmong } from "../../../../src/features/backups/operations/data/volsync/completeness.ts";
+import { snapshotsIn } from "../../../../src/features/backups/operations/data/volsync/repository.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 import { openBucketRig } from "./bucket-rig.ts";
 
 describe("the snapshots of Restic", () => {

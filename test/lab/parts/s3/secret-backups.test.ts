@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { takeBackups } from "../../../../cli/recover/new-keys/verify.ts";
-import { serveHttp } from "../../../../lab/loopback.ts";
-import { changedObjects } from "../../../../operations/backup/data/changed-objects.ts";
-import { latestOf } from "../../../../operations/backup/data/folders.ts";
-import { holdIfDue, holdIfLost } from "../../../../operations/backup/data/hold-step.ts";
-import { isRestored } from "../../../../operations/backup/data/presence.ts";
-import { secretMethod as method } from "../../../../operations/backup/data/secret.ts";
-import type { BackupItem } from "../../../../operations/backup/data/types.ts";
+import { takeBackups } from "../../../../src/features/backups/cli/recover/new-keys/verify.ts";
+import { changedObjects } from "../../../../src/features/backups/operations/data/changed-objects.ts";
+import { latestOf } from "../../../../src/features/backups/operations/data/folders.ts";
+import { holdIfDue, holdIfLost } from "../../../../src/features/backups/operations/data/hold-step.ts";
+import { isRestored } from "../../../../src/features/backups/operations/data/presence.ts";
+import { secretMethod as method } from "../../../../src/features/backups/operations/data/secret.ts";
+import type { BackupItem } from "../../../../src/features/backups/operations/data/types.ts";
+import { serveHttp } from "../../../../src/lab/loopback.ts";
 import { openVolumeRig } from "./volume-rig.ts";
 
 describe("backups of Secrets", () => {

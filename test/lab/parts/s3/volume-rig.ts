@@ -1,5 +1,5 @@
-import type { DataContext, RollBackContext } from "../../../../operations/backup/data/types.ts";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import type { DataContext, RollBackContext } from "../../../../src/features/backups/operations/data/types.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
 import { openRig } from "../talos/operations-rig.ts";
 import { openBucketRig } from "./bucket-rig.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { unknown } from "../../../../lab/protocol/properties.ts";
-import { checkInputs } from "../../../../lab/schema/check-inputs.ts";
+import { unknown } from "../../../../src/lab/protocol/properties.ts";
+import { checkInputs } from "../../../../src/lab/schema/check-inputs.ts";
 
 const vm = "proxmoxve:index/vmLegacy:VmLegacy";
 

@@ -16,7 +16,7 @@ import {
 
 const token = "talos:machine/configurationApply:ConfigurationApply";
 
-describe("lab/talos ConfigurationApply", () => {
+describe("src/lab/talos ConfigurationApply", () => {
   let lab: TestLab;
 
   beforeEach(() => {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { diagnoseMachines } from "../../../../operations/downstream/machine-causes.ts";
-import { Gate } from "../../../../operations/gate/gate.ts";
-import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
-import { RepairFirst } from "../../../../operations/nodes/repair-first.ts";
-import { readTalosCauses } from "../../../../operations/observed/platform/talos-causes.ts";
+import { diagnoseMachines } from "../../../../src/features/downstream/operations/machine-causes.ts";
+import { Gate } from "../../../../src/operations/gate/gate.ts";
+import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
+import { RepairFirst } from "../../../../src/operations/nodes/repair-first.ts";
+import { readTalosCauses } from "../../../../src/operations/observed/platform/talos-causes.ts";
 import { address } from "./helpers.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { Gate } from "../../../../operations/gate/gate.ts";
-import { BudgetPreview } from "../../../../operations/nodes/budget-preview.ts";
-import { Removal } from "../../../../operations/nodes/removal.ts";
+import { Gate } from "../../../../src/operations/gate/gate.ts";
+import { BudgetPreview } from "../../../../src/operations/nodes/budget-preview.ts";
+import { Removal } from "../../../../src/operations/nodes/removal.ts";
 import { address } from "./helpers.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 

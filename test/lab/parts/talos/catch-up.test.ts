@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { aboutStack } from "../../../../config/hint-context.ts";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { CatchUp } from "../../../../operations/upgrade/catch-up.ts";
-import { Upgrade } from "../../../../operations/upgrade/upgrade.ts";
+import { aboutStack } from "../../../../src/config/hint-context.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { CatchUp } from "../../../../src/operations/upgrade/catch-up.ts";
+import { Upgrade } from "../../../../src/operations/upgrade/upgrade.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";
 
 describe("the search for nodes that are behind their release", () => {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { listType } from "../../../../operations/clients/kubectl.ts";
-import { controllerProblem } from "../../../../operations/observed/platform/controller-status.ts";
-import type { SeenObject } from "../../../../operations/observed/platform/types.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { listType } from "../../../../src/operations/clients/kubectl.ts";
+import { controllerProblem } from "../../../../src/operations/observed/platform/controller-status.ts";
+import type { SeenObject } from "../../../../src/operations/observed/platform/types.ts";
 import { openRig } from "./operations-rig.ts";
 
 it("a new Ceph cluster is not healthy on an old disk, until the manual's wipe has freed it", async () => {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import { Gate } from "../../../../operations/gate/gate.ts";
-import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
-import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
+import { Gate } from "../../../../src/operations/gate/gate.ts";
+import { ClusterLock } from "../../../../src/operations/guards/cluster-lock.ts";
+import { Rejoin } from "../../../../src/operations/nodes/rejoin.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("the lock of a cluster", () => {

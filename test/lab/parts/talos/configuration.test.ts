@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
-import { factsOf } from "../../../../lab/talos/configuration.ts";
+import { factsOf } from "../../../../src/lab/talos/configuration.ts";
 
-describe("lab/talos taints of a machine configuration", () => {
+describe("src/lab/talos taints of a machine configuration", () => {
   const machine = {
     nodeTaints: { dedicated: "talos:NoSchedule" },
     kubelet: { extraConfig: { registerWithTaints: [{ key: "gpu", value: "yes", effect: "NoExecute" }] } },

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { Backup } from "../../../../operations/backup/backup.ts";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { smallerQuotaProblem } from "../../../../operations/etcd/smaller-quota.ts";
-import { readEtcdSummary } from "../../../../operations/etcd/summary.ts";
-import { Gate } from "../../../../operations/gate/gate.ts";
-import { Defragment } from "../../../../operations/nodes/etcd/defragment.ts";
-import { LargerQuota } from "../../../../operations/nodes/etcd/raise-quota.ts";
-import { Removal } from "../../../../operations/nodes/removal.ts";
-import { Restore } from "../../../../operations/restore/restore.ts";
+import { Backup } from "../../../../src/features/backups/operations/backup.ts";
+import { Restore } from "../../../../src/features/backups/operations/restore/restore.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { smallerQuotaProblem } from "../../../../src/operations/etcd/smaller-quota.ts";
+import { readEtcdSummary } from "../../../../src/operations/etcd/summary.ts";
+import { Gate } from "../../../../src/operations/gate/gate.ts";
+import { Defragment } from "../../../../src/operations/nodes/etcd/defragment.ts";
+import { LargerQuota } from "../../../../src/operations/nodes/etcd/raise-quota.ts";
+import { Removal } from "../../../../src/operations/nodes/removal.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("the space and the alarms of etcd", () => {

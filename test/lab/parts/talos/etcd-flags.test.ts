@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
+import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("a misspelled flag of etcd on nodes of the lab", () => {

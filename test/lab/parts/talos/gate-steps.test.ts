@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { outage } from "../../../../lab/talos/outages.ts";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { Gate } from "../../../../operations/gate/gate.ts";
-import { quorumReasons, readEtcdHealth } from "../../../../operations/health/health.ts";
+import { outage } from "../../../../src/lab/talos/outages.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { Gate } from "../../../../src/operations/gate/gate.ts";
+import { quorumReasons, readEtcdHealth } from "../../../../src/operations/health/health.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("the steps of the gate", () => {

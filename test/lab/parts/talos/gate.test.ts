@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { outage } from "../../../../lab/talos/outages.ts";
-import { Gate } from "../../../../operations/gate/gate.ts";
-import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
-import { Removal } from "../../../../operations/nodes/removal.ts";
+import { outage } from "../../../../src/lab/talos/outages.ts";
+import { Gate } from "../../../../src/operations/gate/gate.ts";
+import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
+import { Removal } from "../../../../src/operations/nodes/removal.ts";
 import { fewestApiServers } from "../../support/judge.ts";
 import { address } from "./helpers.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";

@@ -1,17 +1,17 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Clusters } from "../../../../lab/kubernetes/clusters.ts";
-import type { Properties } from "../../../../lab/protocol/properties.ts";
-import { unwrap } from "../../../../lab/protocol/properties.ts";
-import type { CallContext } from "../../../../lab/protocol/provider.ts";
-import type { ClientCredentials } from "../../../../lab/talos/client-credentials.ts";
-import type { MachineSecrets } from "../../../../lab/talos/generate.ts";
-import type { MachineHardware } from "../../../../lab/talos/interface.ts";
-import { openTalos, type TalosLab } from "../../../../lab/talos/open.ts";
-import { retry } from "../../../../lab/talos/retry.ts";
-import type { WorldRecord } from "../../../../lab/world/state.ts";
-import { World } from "../../../../lab/world/world.ts";
+import type { Clusters } from "../../../../src/lab/kubernetes/clusters.ts";
+import type { Properties } from "../../../../src/lab/protocol/properties.ts";
+import { unwrap } from "../../../../src/lab/protocol/properties.ts";
+import type { CallContext } from "../../../../src/lab/protocol/provider.ts";
+import type { ClientCredentials } from "../../../../src/lab/talos/client-credentials.ts";
+import type { MachineSecrets } from "../../../../src/lab/talos/generate.ts";
+import type { MachineHardware } from "../../../../src/lab/talos/interface.ts";
+import { openTalos, type TalosLab } from "../../../../src/lab/talos/open.ts";
+import { retry } from "../../../../src/lab/talos/retry.ts";
+import type { WorldRecord } from "../../../../src/lab/world/state.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 
 /** A lab with machines only, in a temporary folder. */
 export interface TestLab {

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { HostUpdate, type UpdateJournal, type UpdateOptions } from "../../../../operations/hosts/host-update.ts";
+import {
+  HostUpdate,
+  type UpdateJournal,
+  type UpdateOptions,
+} from "../../../../src/features/hosts/operations/host-update.ts";
 import { eachWithHostsRig, type HostsRig } from "./hosts-rig.ts";
 
 describe("the update of a host", () => {

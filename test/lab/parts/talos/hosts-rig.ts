@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { DataCenter } from "../../../../lab/proxmox/datacenter.ts";
-import { openProxmox } from "../../../../lab/proxmox/open.ts";
-import { openRest } from "../../../../lab/proxmox/rest.ts";
-import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
-import { VmControl } from "../../../../machines/proxmox/vms/vm-control.ts";
-import { macAddress } from "../../../../model/addressing.ts";
-import type { HostedCluster } from "../../../../operations/hosts/hosted-cluster.ts";
+import type { HostedCluster } from "../../../../src/features/hosts/operations/hosted-cluster.ts";
+import { DataCenter } from "../../../../src/lab/proxmox/datacenter.ts";
+import { openProxmox } from "../../../../src/lab/proxmox/open.ts";
+import { openRest } from "../../../../src/lab/proxmox/rest.ts";
+import { macAddress } from "../../../../src/model/addressing.ts";
+import { ProxmoxApi } from "../../../../src/proxmox/api.ts";
+import { VmControl } from "../../../../src/proxmox/vms/vm-control.ts";
 import { site } from "../proxmox/data-center.ts";
 import { openRig } from "./operations-rig.ts";
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import type { LabDisk } from "../../../../lab/talos/interface.ts";
-import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { previewInstallation } from "../../../../operations/configuration/first-configuration.ts";
-import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
-import { Installations } from "../../../../operations/nodes/installations.ts";
-import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
+import type { LabDisk } from "../../../../src/lab/talos/interface.ts";
+import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { previewInstallation } from "../../../../src/operations/configuration/first-configuration.ts";
+import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
+import { Installations } from "../../../../src/operations/nodes/installations.ts";
+import { Rejoin } from "../../../../src/operations/nodes/rejoin.ts";
 import { address, hardware } from "./helpers.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import type { VmControl } from "../../../../machines/proxmox/vms/vm-control.ts";
-import { ClusterTools, nodeOf, type Tools } from "../../../../operations/clients/cluster-tools.ts";
-import { stopWithTalos } from "../../../../operations/gate/stop-node.ts";
-import { Renaming } from "../../../../operations/nodes/renaming.ts";
-import { lifeOf } from "../../../../operations/observed/liveness/liveness.ts";
-import { requireLost } from "../../../../operations/rotation/preflight.ts";
+import { requireLost } from "../../../../src/features/rotation/operations/preflight.ts";
+import { ClusterTools, nodeOf, type Tools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { stopWithTalos } from "../../../../src/operations/gate/stop-node.ts";
+import { Renaming } from "../../../../src/operations/nodes/renaming.ts";
+import { lifeOf } from "../../../../src/operations/observed/liveness/liveness.ts";
+import type { VmControl } from "../../../../src/proxmox/vms/vm-control.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("signs of life", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { addNode, bootstrap, cluster, hardware, kubernetesWithCni, openTestLab, type TestLab } from "./helpers.ts";
 
-describe("lab/talos machines", () => {
+describe("src/lab/talos machines", () => {
   let lab: TestLab;
 
   beforeEach(() => {

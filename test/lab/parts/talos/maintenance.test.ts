@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
-import type { Step } from "../../../../operations/hosts/evacuation.ts";
-import { planMaintenance } from "../../../../operations/hosts/maintenance.ts";
-import { Resumption } from "../../../../operations/hosts/resumption.ts";
+import type { Step } from "../../../../src/features/hosts/operations/evacuation.ts";
+import { planMaintenance } from "../../../../src/features/hosts/operations/maintenance.ts";
+import { Resumption } from "../../../../src/features/hosts/operations/resumption.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { ClusterLock } from "../../../../src/operations/guards/cluster-lock.ts";
 import { eachWithHostsRig, type HostsRig } from "./hosts-rig.ts";
 
 describe("the maintenance of a host", () => {

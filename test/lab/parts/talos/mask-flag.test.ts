@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { describeUpgrade } from "../../../../model/effects.ts";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import { describeUpgrade } from "../../../../src/model/effects.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("an upgrade to Talos 1.14 of control planes with the flag node-cidr-mask-size", () => {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import type { LabDisk } from "../../../../lab/talos/interface.ts";
-import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { writeSystem } from "../../../../operations/clients/installer.ts";
-import { previewInstallation } from "../../../../operations/configuration/first-configuration.ts";
-import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
-import { Installations } from "../../../../operations/nodes/installations.ts";
-import { diskFindings } from "../../../../operations/pending-settings/volumes.ts";
+import type { LabDisk } from "../../../../src/lab/talos/interface.ts";
+import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { writeSystem } from "../../../../src/operations/clients/installer.ts";
+import { previewInstallation } from "../../../../src/operations/configuration/first-configuration.ts";
+import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
+import { Installations } from "../../../../src/operations/nodes/installations.ts";
+import { diskFindings } from "../../../../src/operations/pending-settings/volumes.ts";
 import { address, hardware } from "./helpers.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";
 

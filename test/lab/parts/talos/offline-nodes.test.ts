@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { outage } from "../../../../lab/talos/outages.ts";
-import { ClusterTools, nodeOf } from "../../../../operations/clients/cluster-tools.ts";
-import type { KubernetesNodes } from "../../../../operations/clients/kubernetes-nodes.ts";
-import { Gate } from "../../../../operations/gate/gate.ts";
-import { Removal } from "../../../../operations/nodes/removal.ts";
-import { dueNodes, reportingNodes, SetAside } from "../../../../operations/offline/isolate.ts";
-import { Readmission } from "../../../../operations/offline/readmission.ts";
-import { returnObstacle } from "../../../../operations/offline/rejoin-check.ts";
+import { outage } from "../../../../src/lab/talos/outages.ts";
+import { ClusterTools, nodeOf } from "../../../../src/operations/clients/cluster-tools.ts";
+import type { KubernetesNodes } from "../../../../src/operations/clients/kubernetes-nodes.ts";
+import { Gate } from "../../../../src/operations/gate/gate.ts";
+import { Removal } from "../../../../src/operations/nodes/removal.ts";
+import { dueNodes, reportingNodes, SetAside } from "../../../../src/operations/offline/isolate.ts";
+import { Readmission } from "../../../../src/operations/offline/readmission.ts";
+import { returnObstacle } from "../../../../src/operations/offline/rejoin-check.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";
 
 describe("an offline node", () => {

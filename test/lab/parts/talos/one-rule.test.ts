@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { timestamp } from "../../../../lab/world/clock.ts";
-import { nodeMetadataPatch } from "../../../../machines/config/kubelet.ts";
-import { ClusterTools, type Tools } from "../../../../operations/clients/cluster-tools.ts";
-import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
-import { NodeMetadata } from "../../../../operations/nodes/node-metadata.ts";
-import { findRemaining } from "../../../../operations/pending-settings/find-pending.ts";
-import { describeRemaining } from "../../../../operations/pending-settings/finding.ts";
+import { timestamp } from "../../../../src/lab/world/clock.ts";
+import { ClusterTools, type Tools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
+import { NodeMetadata } from "../../../../src/operations/nodes/node-metadata.ts";
+import { findRemaining } from "../../../../src/operations/pending-settings/find-pending.ts";
+import { describeRemaining } from "../../../../src/operations/pending-settings/finding.ts";
+import { nodeMetadataPatch } from "../../../../src/talos/config/kubelet.ts";
 import { addNode, address, configuration } from "./helpers.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";
 

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
-import { Repositories } from "../../../../lab/git/repositories.ts";
-import { openKubernetes } from "../../../../lab/kubernetes/open.ts";
-import { talosconfigOf } from "../../../../lab/talos/generate.ts";
-import { gather, placeFiles } from "../../../../lab/tools/gather.ts";
-import { openLabTools } from "../../../../lab/tools/register.ts";
-import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
-import { Gate } from "../../../../operations/gate/gate.ts";
-import { NodeChanges, type NodeChangesOptions } from "../../../../operations/gate/node-changes.ts";
-import { Upgrade, type UpgradeOptions } from "../../../../operations/upgrade/upgrade.ts";
+import { Repositories } from "../../../../src/lab/git/repositories.ts";
+import { openKubernetes } from "../../../../src/lab/kubernetes/open.ts";
+import { talosconfigOf } from "../../../../src/lab/talos/generate.ts";
+import { gather, placeFiles } from "../../../../src/lab/tools/gather.ts";
+import { openLabTools } from "../../../../src/lab/tools/register.ts";
+import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
+import { Gate } from "../../../../src/operations/gate/gate.ts";
+import { NodeChanges, type NodeChangesOptions } from "../../../../src/operations/gate/node-changes.ts";
+import { Upgrade, type UpgradeOptions } from "../../../../src/operations/upgrade/upgrade.ts";
 import { alone } from "../../../support/plain-operations.ts";
 import { processOf, replaceTools } from "../../../support/processes.ts";
 import { addNode, address, cluster, configuration, openTestLab, testSecrets } from "./helpers.ts";
@@ -51,7 +51,7 @@ export async function openRig(talos: string, suffixes = [11, 12, 13, 21, 22]) {
   const tools = openLabTools(lab.world, lab.talos);
   const calls: string[] = [];
   const environment = { ...process.env };
-  const PATH = `${resolve(import.meta.dirname, "../../../../lab/bin")}:${environment.PATH}`;
+  const PATH = `${resolve(import.meta.dirname, "../../../../src/lab/bin")}:${environment.PATH}`;
   Object.assign(process.env, { ORRERY_LAB: "", ORRERY_POLL_INTERVAL_MS: "1", PATH });
   const restore = replaceTools((name, args) => {
     calls.push([name, ...args.slice(2)].join(" "));

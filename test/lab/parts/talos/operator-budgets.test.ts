@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { AddonPlan } from "../../../../catalogue/addon.ts";
-import { Gate } from "../../../../operations/gate/gate.ts";
-import { BudgetPreview } from "../../../../operations/nodes/budget-preview.ts";
+import type { AddonPlan } from "../../../../src/addons/addon.ts";
+import { Gate } from "../../../../src/operations/gate/gate.ts";
+import { BudgetPreview } from "../../../../src/operations/nodes/budget-preview.ts";
 import { installByHand, unplannedAddon } from "../../support/other-tools.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 

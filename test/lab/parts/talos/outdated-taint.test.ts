@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { requireUntainted } from "../../../../operations/upgrade/outdated-taint.compat.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { requireUntainted } from "../../../../src/operations/upgrade/outdated-taint.compat.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("the taint of outdated nodes", () => {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { Backup } from "../../../../operations/backup/backup.ts";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
-import { describeAbsence, noWait, readMembership, remedyFor } from "../../../../operations/health/absence.ts";
-import { Restore } from "../../../../operations/restore/restore.ts";
+import { Backup } from "../../../../src/features/backups/operations/backup.ts";
+import { Restore } from "../../../../src/features/backups/operations/restore/restore.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
+import { describeAbsence, noWait, readMembership, remedyFor } from "../../../../src/operations/health/absence.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 const partition = (name: string) =>

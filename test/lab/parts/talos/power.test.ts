@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
-import { haOf, purgeResource } from "../../../../lab/proxmox/ha.ts";
-import type { VmState } from "../../../../lab/proxmox/state.ts";
-import { identityOf, setSmbios } from "../../../../lab/proxmox/vm-identity.ts";
-import { HaMembership } from "../../../../machines/proxmox/ha/membership.ts";
-import { describePending, findPendingVms } from "../../../../operations/gate/pending-vms.ts";
-import { Reboot } from "../../../../operations/gate/reboot.ts";
-import { ClusterLock } from "../../../../operations/guards/cluster-lock.ts";
-import { inventoryFor } from "../../../../operations/hosts/hosted-cluster.ts";
-import { planMaintenance } from "../../../../operations/hosts/maintenance.ts";
-import { PowerOn } from "../../../../operations/hosts/power-on.ts";
-import { Resumption } from "../../../../operations/hosts/resumption.ts";
-import { shutDownClusters } from "../../../../operations/hosts/shutdown.ts";
+import { inventoryFor } from "../../../../src/features/hosts/operations/hosted-cluster.ts";
+import { planMaintenance } from "../../../../src/features/hosts/operations/maintenance.ts";
+import { PowerOn } from "../../../../src/features/hosts/operations/power-on.ts";
+import { Resumption } from "../../../../src/features/hosts/operations/resumption.ts";
+import { shutDownClusters } from "../../../../src/features/hosts/operations/shutdown.ts";
+import { haOf, purgeResource } from "../../../../src/lab/proxmox/ha.ts";
+import type { VmState } from "../../../../src/lab/proxmox/state.ts";
+import { identityOf, setSmbios } from "../../../../src/lab/proxmox/vm-identity.ts";
+import { describePending, findPendingVms } from "../../../../src/operations/gate/pending-vms.ts";
+import { Reboot } from "../../../../src/operations/gate/reboot.ts";
+import { ClusterLock } from "../../../../src/operations/guards/cluster-lock.ts";
+import { HaMembership } from "../../../../src/proxmox/ha/membership.ts";
 import { eachWithHostsRig, type HostsRig } from "./hosts-rig.ts";
 
 describe("the power of VMs", () => {

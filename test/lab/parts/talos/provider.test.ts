@@ -3,12 +3,12 @@ import { X509Certificate } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { schematicId, schematicYaml } from "../../../../components/talos-image/schematic.ts";
-import { unwrap } from "../../../../lab/protocol/properties.ts";
-import { loadSchema } from "../../../../lab/schema/check-inputs.ts";
-import { decode } from "../../../../lab/talos/client-credentials.ts";
-import type { MachineSecrets } from "../../../../lab/talos/generate.ts";
-import { openTalos } from "../../../../lab/talos/open.ts";
-import { chooseVersion } from "../../../../lab/tools/offline.js";
+import { unwrap } from "../../../../src/lab/protocol/properties.ts";
+import { loadSchema } from "../../../../src/lab/schema/check-inputs.ts";
+import { decode } from "../../../../src/lab/talos/client-credentials.ts";
+import type { MachineSecrets } from "../../../../src/lab/talos/generate.ts";
+import { openTalos } from "../../../../src/lab/talos/open.ts";
+import { chooseVersion } from "../../../../src/lab/tools/offline.js";
 import {
   addNode,
   address,
@@ -21,7 +21,7 @@ import {
   testSecrets,
 } from "./helpers.ts";
 
-describe("lab/talos provider", () => {
+describe("src/lab/talos provider", () => {
   let lab: TestLab;
 
   beforeEach(() => {

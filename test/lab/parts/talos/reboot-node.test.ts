@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { rebootNode } from "../../../../operations/gate/reboot-node.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { rebootNode } from "../../../../src/operations/gate/reboot-node.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("the reboot of a node", () => {
   it("has one function", () => {
-    const files = globSync("{operations,cli,components,stacks}/**/*.ts");
+    const files = globSync("{components,src/{operations,cli,program,features}}/**/*.ts");
     const callers = files.filter((file) => readFileSync(file, "utf8").includes("talosctl.reboot("));
-    assert.deepEqual(callers, ["operations/gate/reboot-node.ts"]);
+    assert.deepEqual(callers, ["src/operations/gate/reboot-node.ts"]);
   });
 
   describe("without the gate", () => {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { healthCheck } from "../../../../config/health-check.ts";
-import { Gate } from "../../../../operations/gate/gate.ts";
-import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
-import { Reboot } from "../../../../operations/gate/reboot.ts";
-import type { GateOptions } from "../../../../operations/health/rollout-state.ts";
+import { healthCheck } from "../../../../src/config/health-check.ts";
+import { Gate } from "../../../../src/operations/gate/gate.ts";
+import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
+import { Reboot } from "../../../../src/operations/gate/reboot.ts";
+import type { GateOptions } from "../../../../src/operations/health/rollout-state.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("reboots of nodes with replicas", () => {

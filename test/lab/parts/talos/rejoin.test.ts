@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
-import { Repositories } from "../../../../lab/git/repositories.ts";
-import { openKubernetes } from "../../../../lab/kubernetes/open.ts";
-import { talosconfigOf } from "../../../../lab/talos/generate.ts";
-import { openLabTools } from "../../../../lab/tools/register.ts";
-import type { ToolServer } from "../../../../lab/tools/server.ts";
-import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { stageOf } from "../../../../operations/health/absence.ts";
-import { vipHolder } from "../../../../operations/health/vip.ts";
-import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
-import { Removal } from "../../../../operations/nodes/removal.ts";
-import { FirstBoots } from "../../../../operations/nodes/vms/first-boot.ts";
-import { Arrival } from "../../../../operations/nodes/wait-for-install.ts";
+import { Repositories } from "../../../../src/lab/git/repositories.ts";
+import { openKubernetes } from "../../../../src/lab/kubernetes/open.ts";
+import { talosconfigOf } from "../../../../src/lab/talos/generate.ts";
+import { openLabTools } from "../../../../src/lab/tools/register.ts";
+import type { ToolServer } from "../../../../src/lab/tools/server.ts";
+import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { stageOf } from "../../../../src/operations/health/absence.ts";
+import { vipHolder } from "../../../../src/operations/health/vip.ts";
+import { Rejoin } from "../../../../src/operations/nodes/rejoin.ts";
+import { Removal } from "../../../../src/operations/nodes/removal.ts";
+import { FirstBoots } from "../../../../src/operations/nodes/vms/first-boot.ts";
+import { Arrival } from "../../../../src/operations/nodes/wait-for-install.ts";
 import { alone } from "../../../support/plain-operations.ts";
 import {
   addNode,
@@ -54,7 +54,7 @@ describe("nodes that come back into a cluster of the lab", () => {
     tools = openLabTools(lab.world, lab.talos);
     process.env.ORRERY_LAB = await tools.listen();
     process.env.ORRERY_POLL_INTERVAL_MS = "1";
-    process.env.PATH = `${resolve(import.meta.dirname, "../../../../lab/bin")}:${before.PATH}`;
+    process.env.PATH = `${resolve(import.meta.dirname, "../../../../src/lab/bin")}:${before.PATH}`;
   });
 
   afterEach(() => {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { entryOf } from "../../../../catalogue/versions/upgrade-rules.ts";
-import { timestamp } from "../../../../lab/world/clock.ts";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { findRemaining } from "../../../../operations/pending-settings/find-pending.ts";
-import { describeRemaining } from "../../../../operations/pending-settings/finding.ts";
+import { entryOf } from "../../../../src/addons/versions/upgrade-rules.ts";
+import { timestamp } from "../../../../src/lab/world/clock.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { findRemaining } from "../../../../src/operations/pending-settings/find-pending.ts";
+import { describeRemaining } from "../../../../src/operations/pending-settings/finding.ts";
 import { installByHand, unplannedAddon } from "../../support/other-tools.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 

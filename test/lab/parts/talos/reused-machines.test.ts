@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { install } from "../../../../operations/configuration/first-configuration.ts";
-import { CatchUp } from "../../../../operations/upgrade/catch-up.ts";
-import { reinstall } from "../../../../operations/upgrade/reinstall.ts";
-import { Upgrade } from "../../../../operations/upgrade/upgrade.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { install } from "../../../../src/operations/configuration/first-configuration.ts";
+import { CatchUp } from "../../../../src/operations/upgrade/catch-up.ts";
+import { reinstall } from "../../../../src/operations/upgrade/reinstall.ts";
+import { Upgrade } from "../../../../src/operations/upgrade/upgrade.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";
 
 describe("a machine that has kept an older Talos", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Deployed } from "../../../../model/facts.ts";
-import { healthProblem } from "../../../../operations/observed/deployed-nodes.ts";
+import type { Deployed } from "../../../../src/model/facts.ts";
+import { healthProblem } from "../../../../src/operations/observed/deployed-nodes.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("the cluster that another one waits for", () => {

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { Reboot } from "../../../../operations/gate/reboot.ts";
-import { rebootNode } from "../../../../operations/gate/reboot-node.ts";
-import { stopVm, stopWithTalos } from "../../../../operations/gate/stop-node.ts";
-import { probeOwnMachine } from "../../../../operations/nodes/vms/first-boot.ts";
-import { readWorkers, restartWorkers } from "../../../../operations/restore/stale-workers.ts";
-import { reinstall } from "../../../../operations/upgrade/reinstall.ts";
+import { readWorkers, restartWorkers } from "../../../../src/features/backups/operations/restore/stale-workers.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { Reboot } from "../../../../src/operations/gate/reboot.ts";
+import { rebootNode } from "../../../../src/operations/gate/reboot-node.ts";
+import { stopVm, stopWithTalos } from "../../../../src/operations/gate/stop-node.ts";
+import { probeOwnMachine } from "../../../../src/operations/nodes/vms/first-boot.ts";
+import { reinstall } from "../../../../src/operations/upgrade/reinstall.ts";
 import { installerOf, openRig, type Rig } from "./operations-rig.ts";
 
 describe("a node whose address another node has got", () => {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { Backup } from "../../../../operations/backup/backup.ts";
-import { bootstrapState } from "../../../../operations/clients/bootstrap-state.ts";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
-import { describeBroken } from "../../../../operations/health/broken-nodes.ts";
-import { bootstrap } from "../../../../operations/nodes/bootstrap.ts";
-import { Restore } from "../../../../operations/restore/restore.ts";
+import { Backup } from "../../../../src/features/backups/operations/backup.ts";
+import { Restore } from "../../../../src/features/backups/operations/restore/restore.ts";
+import { bootstrapState } from "../../../../src/operations/clients/bootstrap-state.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
+import { describeBroken } from "../../../../src/operations/health/broken-nodes.ts";
+import { bootstrap } from "../../../../src/operations/nodes/bootstrap.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("control planes with Talos 1.15", () => {

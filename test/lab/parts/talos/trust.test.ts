@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { type ConfigurationFacts, emptyTalosPart, type Machine } from "../../../../lab/talos/state.ts";
-import { lockedOutKubelets, talosTrust, withIssued } from "../../../../lab/talos/trust.ts";
+import { type ConfigurationFacts, emptyTalosPart, type Machine } from "../../../../src/lab/talos/state.ts";
+import { lockedOutKubelets, talosTrust, withIssued } from "../../../../src/lab/talos/trust.ts";
 
 /** A control plane and a worker with the authority `old` for both APIs. */
 function cluster() {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { describeUpgrade } from "../../../../model/effects.ts";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { waitForLeaders } from "../../../../operations/health/leader-election.ts";
+import { describeUpgrade } from "../../../../src/model/effects.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { waitForLeaders } from "../../../../src/operations/health/leader-election.ts";
 import { address } from "./helpers.ts";
 import { installerOf, openRig, type Rig, schematic } from "./operations-rig.ts";
 

@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { Repositories } from "../../../../lab/git/repositories.ts";
-import { openKubernetes } from "../../../../lab/kubernetes/open.ts";
-import { talosconfigOf } from "../../../../lab/talos/generate.ts";
-import { gather, placeFiles } from "../../../../lab/tools/gather.ts";
-import { openLabTools } from "../../../../lab/tools/register.ts";
-import type { ToolServer } from "../../../../lab/tools/server.ts";
-import type { FaultRule } from "../../../../lab/world/faults.ts";
-import { describeUpgrade } from "../../../../model/effects.ts";
-import type { UpgradeTimes } from "../../../../model/facts.ts";
-import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
-import { Gate } from "../../../../operations/gate/gate.ts";
-import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
-import { Upgrade } from "../../../../operations/upgrade/upgrade.ts";
+import { Repositories } from "../../../../src/lab/git/repositories.ts";
+import { openKubernetes } from "../../../../src/lab/kubernetes/open.ts";
+import { talosconfigOf } from "../../../../src/lab/talos/generate.ts";
+import { gather, placeFiles } from "../../../../src/lab/tools/gather.ts";
+import { openLabTools } from "../../../../src/lab/tools/register.ts";
+import type { ToolServer } from "../../../../src/lab/tools/server.ts";
+import type { FaultRule } from "../../../../src/lab/world/faults.ts";
+import { describeUpgrade } from "../../../../src/model/effects.ts";
+import type { UpgradeTimes } from "../../../../src/model/facts.ts";
+import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
+import { Gate } from "../../../../src/operations/gate/gate.ts";
+import { Rejoin } from "../../../../src/operations/nodes/rejoin.ts";
+import { Upgrade } from "../../../../src/operations/upgrade/upgrade.ts";
 import { decryptLikeOpenssl } from "../../../support/openssl-format.ts";
 import { alone } from "../../../support/plain-operations.ts";
 import { lastProcess, processOf, replaceTools } from "../../../support/processes.ts";
@@ -70,7 +70,7 @@ describe("an upgrade that fails", () => {
       return lastProcess();
     });
     process.env.ORRERY_POLL_INTERVAL_MS = "1";
-    process.env.PATH = `${resolve(import.meta.dirname, "../../../../lab/bin")}:${environment.PATH}`;
+    process.env.PATH = `${resolve(import.meta.dirname, "../../../../src/lab/bin")}:${environment.PATH}`;
   });
 
   /** Runs a tool of the lab with the files that it names. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
-import { Gate } from "../../../../operations/gate/gate.ts";
-import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
-import { describeCause, diagnoseUplink } from "../../../../operations/observed/node-causes.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
+import { Gate } from "../../../../src/operations/gate/gate.ts";
+import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
+import { describeCause, diagnoseUplink } from "../../../../src/operations/observed/node-causes.ts";
 import { address } from "./helpers.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 

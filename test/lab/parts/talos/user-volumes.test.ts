@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Removal } from "../../../../operations/nodes/removal.ts";
+import { Removal } from "../../../../src/operations/nodes/removal.ts";
 import { address } from "./helpers.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 

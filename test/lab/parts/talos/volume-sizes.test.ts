@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { waitForVolumes } from "../../../../operations/addons/volume-wait.ts";
-import { NodeChanges } from "../../../../operations/gate/node-changes.ts";
-import { readVolumeCauses } from "../../../../operations/observed/platform/volume-causes.ts";
+import { waitForVolumes } from "../../../../src/operations/addons/volume-wait.ts";
+import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
+import { readVolumeCauses } from "../../../../src/operations/observed/platform/volume-causes.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("user volumes on a data disk", () => {

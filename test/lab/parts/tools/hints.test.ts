@@ -1,22 +1,23 @@
 import assert from "node:assert/strict";
-import { isOffline } from "../../../../lab/tools/offline.js";
+import { isOffline } from "../../../../src/lab/tools/offline.js";
 import { readToolHints, type ToolHint, unmarkedHostCommands } from "../../../support/hinted-tools.ts";
 import { address } from "../talos/helpers.ts";
 import { openUsersRig, vmId } from "./users-rig.ts";
 
 /** The verbs of the hints that compute theirs. If the test finds another such hint, add its values here. */
 const computedVerbs: Record<string, string[]> = {
-  "cli/dispatch/aliases/commands.ts": ["get", "rollout restart", "wait --for=delete", "cordon", "uncordon"],
-  "cli/init/machines/summary.ts": ["wipe disk sdx --method ZEROES", "wipe md /dev/md0"],
-  "operations/observed/hardware-requirements.ts": ["wipe disk sdx --method ZEROES", "wipe md /dev/md0"],
-  "operations/observed/node-causes.ts": ["get routes", "dmesg", "services", "containers -k"],
-  "operations/observed/storage/volume-disks.ts": ["wipe disk sdx --method ZEROES", "wipe md /dev/md0"],
-  "operations/pending-settings/metadata.ts": ["label", "annotate"],
-  "stacks/guards/charts/release-refusals.ts": ["annotate", "delete"],
+  "src/cli/dispatch/aliases/commands.ts": ["get", "rollout restart", "wait --for=delete", "cordon", "uncordon"],
+  "src/cli/init/machines/summary.ts": ["wipe disk sdx --method ZEROES", "wipe md /dev/md0"],
+  "src/operations/observed/hardware-requirements.ts": ["wipe disk sdx --method ZEROES", "wipe md /dev/md0"],
+  "src/operations/observed/node-causes.ts": ["get routes", "dmesg", "services", "containers -k"],
+  "src/operations/observed/storage/volume-disks.ts": ["wipe disk sdx --method ZEROES", "wipe md /dev/md0"],
+  "src/operations/pending-settings/metadata.ts": ["label", "annotate"],
+  "src/program/guards/charts/release-refusals.ts": ["annotate", "delete"],
 };
 
 /** Their texts are for real hosts: scripts, help, and commands that have no `--lab`. */
-const forRealHosts = /^(cli\/(init|tokens)\/|config\/|components\/network\/host-script\.ts)/;
+const forRealHosts =
+  /^(src\/(cli\/(init|tokens)|features\/import\/cli\/init|config)\/|components\/network\/host-script\.ts)/;
 
 describe("the commands in hints", () => {
   it("work in the lab, or say that they need a real cluster", async () => {

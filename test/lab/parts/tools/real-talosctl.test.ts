@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { readStackFiles } from "../../../../config/load.ts";
-import { openLab, siteOf } from "../../../../lab/lab.ts";
-import { realTalosctl, recordVersions } from "../../../../lab/tools/offline.js";
-import { frrFolder, projectFolder } from "../../../../setup/places.js";
+import { readStackFiles } from "../../../../src/config/load.ts";
+import { openLab, siteOf } from "../../../../src/lab/lab.ts";
+import { realTalosctl, recordVersions } from "../../../../src/lab/tools/offline.js";
+import { frrFolder, projectFolder } from "../../../../src/setup/places.js";
 
 describe("the version of the real talosctl", () => {
   const { env } = process;
@@ -56,7 +56,7 @@ describe("the version of the real talosctl", () => {
     const ORRERY_LAB_FOLDER = join(folder, "lab");
     const version = async (more: NodeJS.ProcessEnv) => {
       const options = { env: { ...process.env, ...more } };
-      const program = join(projectFolder, "lab/bin/talosctl");
+      const program = join(projectFolder, "src/lab/bin/talosctl");
       return (await promisify(execFile)(program, ["version", "--client"], options)).stdout;
     };
     const lab = await openLab({ folder: ORRERY_LAB_FOLDER, site: siteOf(readStackFiles(frrFolder)) });

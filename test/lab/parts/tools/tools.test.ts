@@ -3,17 +3,17 @@ import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
-import type { Clusters } from "../../../../lab/kubernetes/clusters.ts";
-import type { ClientCredentials } from "../../../../lab/talos/client-credentials.ts";
-import { talosconfigOf } from "../../../../lab/talos/generate.ts";
-import type { FieldChange, KubernetesObject } from "../../../../lab/talos/interface.ts";
-import { listen } from "../../../../lab/tools/listen.ts";
-import { openLabTools } from "../../../../lab/tools/register.ts";
-import type { ToolServer } from "../../../../lab/tools/server.ts";
-import { sha256 } from "../../../../machines/tools/checksums.ts";
-import { bootstrapState } from "../../../../operations/clients/bootstrap-state.ts";
-import { Talosctl } from "../../../../operations/clients/talosctl.ts";
-import { planNode } from "../../../../setup/node.js";
+import type { Clusters } from "../../../../src/lab/kubernetes/clusters.ts";
+import type { ClientCredentials } from "../../../../src/lab/talos/client-credentials.ts";
+import { talosconfigOf } from "../../../../src/lab/talos/generate.ts";
+import type { FieldChange, KubernetesObject } from "../../../../src/lab/talos/interface.ts";
+import { listen } from "../../../../src/lab/tools/listen.ts";
+import { openLabTools } from "../../../../src/lab/tools/register.ts";
+import type { ToolServer } from "../../../../src/lab/tools/server.ts";
+import { bootstrapState } from "../../../../src/operations/clients/bootstrap-state.ts";
+import { Talosctl } from "../../../../src/operations/clients/talosctl.ts";
+import { planNode } from "../../../../src/setup/node.js";
+import { sha256 } from "../../../../src/util/checksums.ts";
 import {
   addNode,
   address,
@@ -26,9 +26,9 @@ import {
   testSecrets,
 } from "../talos/helpers.ts";
 
-const bin = resolve(import.meta.dirname, "../../../../lab/bin");
+const bin = resolve(import.meta.dirname, "../../../../src/lab/bin");
 
-describe("lab/tools", () => {
+describe("src/lab/tools", () => {
   let lab: TestLab;
   let tools: ToolServer;
 

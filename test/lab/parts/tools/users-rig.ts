@@ -1,9 +1,9 @@
 /** A cluster and a VM, with the lab's tools as a user calls them. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { talosconfigOf } from "../../../../lab/talos/generate.ts";
-import { gather, placeFiles } from "../../../../lab/tools/gather.ts";
-import { openLabTools } from "../../../../lab/tools/register.ts";
+import { talosconfigOf } from "../../../../src/lab/talos/generate.ts";
+import { gather, placeFiles } from "../../../../src/lab/tools/gather.ts";
+import { openLabTools } from "../../../../src/lab/tools/register.ts";
 
 import { newDataCenter, talosIso, tokens, vmArgs } from "../proxmox/data-center.ts";
 import { testSecrets } from "../talos/helpers.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openTransit, type Transit } from "../../../../lab/vault/transit.ts";
+import { openTransit, type Transit } from "../../../../src/lab/vault/transit.ts";
 
 describe("the lab's transit engine", () => {
   const folder = mkdtempSync(join(tmpdir(), "orrery-transit-"));

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
-import { vyosPlan } from "../../../../components/network/router.ts";
-import { configureRouter } from "../../../../components/network/router-command.ts";
-import { routerScript } from "../../../../components/network/router-script.ts";
-import { textsOf } from "../../../../model/findings.ts";
 import {
   checkRemovedRouters,
   checkRouterLines,
   destroyedRoutersCheck,
-} from "../../../../stacks/guards/network/router-lines.ts";
-import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
-import { planCluster } from "../../../../stacks/plan/plan.ts";
-import { deployedIn } from "../../../../stacks/read/deployed.ts";
+} from "../../../../src/features/router/guards/router-lines.ts";
+import { vyosPlan } from "../../../../src/features/router/resources/router.ts";
+import { configureRouter } from "../../../../src/features/router/resources/router-command.ts";
+import { routerScript } from "../../../../src/features/router/resources/router-script.ts";
+import { textsOf } from "../../../../src/model/findings.ts";
+import { planAddresses } from "../../../../src/program/plan/network/addresses.ts";
+import { planCluster } from "../../../../src/program/plan/plan.ts";
+import { deployedIn } from "../../../../src/program/read/deployed.ts";
 import { testGuard, withHooks } from "../../../support/guards.ts";
 import { logged } from "../../../support/logged.ts";
 import { runMocked } from "../../../support/mocks.ts";

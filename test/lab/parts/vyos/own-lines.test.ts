@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { vyosPlan } from "../../../../components/network/router.ts";
-import { changedLines, nextScript } from "../../../../components/network/router-record.ts";
-import { routerScript } from "../../../../components/network/router-script.ts";
-import { downstreamSchema } from "../../../../config/downstream.ts";
-import { destroyedRoutersCheck } from "../../../../stacks/guards/network/router-lines.ts";
-import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
-import { planDownstreamAddresses } from "../../../../stacks/plan/network/downstream.ts";
-import { downstreamVyosPlan } from "../../../../stacks/plan/network/router-downstream.ts";
+import { downstreamSchema } from "../../../../src/config/downstream.ts";
+import { planDownstreamAddresses } from "../../../../src/features/downstream/plan/network/downstream.ts";
+import { downstreamVyosPlan } from "../../../../src/features/downstream/plan/network/router-downstream.ts";
+import { destroyedRoutersCheck } from "../../../../src/features/router/guards/router-lines.ts";
+import { vyosPlan } from "../../../../src/features/router/resources/router.ts";
+import { changedLines, nextScript } from "../../../../src/features/router/resources/router-record.ts";
+import { routerScript } from "../../../../src/features/router/resources/router-script.ts";
+import { planAddresses } from "../../../../src/program/plan/network/addresses.ts";
 import {
   earlierScript,
   routerConfig,

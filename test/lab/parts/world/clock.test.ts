@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
-import { emptyWorld } from "../../../../lab/world/store.ts";
-import { World } from "../../../../lab/world/world.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 
 function newWorld(): World {
   return new World(emptyWorld(), () => {});

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { FaultRule, LabCall } from "../../../../lab/world/faults.ts";
-import { emptyWorld } from "../../../../lab/world/store.ts";
-import { World } from "../../../../lab/world/world.ts";
+import type { FaultRule, LabCall } from "../../../../src/lab/world/faults.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 
 const create = (subject: string): LabCall => ({ provider: "proxmoxve", operation: "create", token: "t:Vm", subject });
 

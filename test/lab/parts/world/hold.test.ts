@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { setTimeout as realTime } from "node:timers/promises";
-import { World } from "../../../../lab/world/world.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 
-describe("lab/world clock.hold", () => {
+describe("src/lab/world clock.hold", () => {
   it("stops the virtual time during real work", async () => {
     const world = new World({ version: 1, nowMs: 0, events: [], counters: {}, records: [], parts: {} }, () => {});
     const sleeping = world.clock.sleep(5000);

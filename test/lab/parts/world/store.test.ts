@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { openStore } from "../../../../lab/world/store.ts";
+import { openStore } from "../../../../src/lab/world/store.ts";
 
 describe("world on disk", () => {
   let folder: string;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Outdated } from "../../../../cli/outdated/outdated.ts";
-import type { StackOutcome } from "../../../../cli/summary/outcome.ts";
+import type { Outdated } from "../../../../src/cli/outdated/outdated.ts";
+import type { StackOutcome } from "../../../../src/cli/summary/outcome.ts";
 import { runCommand } from "../command-line.ts";
 import { storedSite } from "../stored-site.ts";
 

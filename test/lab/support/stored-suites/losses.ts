@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { backUp, restore } from "../../../../cli/backup/commands.ts";
-import type { StackOutcome } from "../../../../cli/summary/outcome.ts";
+import type { StackOutcome } from "../../../../src/cli/summary/outcome.ts";
+import { backUp, restore } from "../../../../src/features/backups/cli/commands.ts";
 import { importOf } from "../import.ts";
 import { stopVms, withLab } from "../outside-pulumi.ts";
 import { neverStopped, silent } from "../site.ts";

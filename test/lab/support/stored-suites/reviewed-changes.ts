@@ -1,5 +1,5 @@
 /**
- * The changes that an update of Orrery may make to a stored site, by their key in `stacks/fixes/fixes.ts`. A change only
+ * The changes that an update of Orrery may make to a stored site, by their key in `src/program/fixes/fixes.ts`. A change only
  * passes if the run shows the reason of its fix. Each pattern is a glob for `<operation> <resource>: <properties>`, or for
  * `file <path in Git>`, in which `*` matches any text.
  */

@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { renderStaged } from "../../../../cli/render/render-stack.ts";
-import type { StackOutcome } from "../../../../cli/summary/outcome.ts";
-import { leavesOf } from "../../../../config/leaf-values.ts";
-import { fixes } from "../../../../stacks/fixes/fixes.ts";
+import type { StackOutcome } from "../../../../src/cli/summary/outcome.ts";
+import { leavesOf } from "../../../../src/config/leaf-values.ts";
+import { renderStaged } from "../../../../src/features/gitops/cli/render/render-stack.ts";
+import { fixes } from "../../../../src/program/fixes/fixes.ts";
 import { runCommand } from "../command-line.ts";
 import { pulumiCli } from "../pulumi-cli.ts";
 import type { TestSite } from "../site.ts";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { createInterface } from "node:readline";
 import { parse } from "yaml";
-import type { KubernetesObject as PlainObject } from "../../../../model/facts.ts";
+import type { KubernetesObject as PlainObject } from "../../../../src/model/facts.ts";
 
 /** An object as the API returns it. */
 export interface ApiObject extends PlainObject {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { killEngines } from "../../../../lab/world/kill-engines.ts";
+import { killEngines } from "../../../../src/lab/world/kill-engines.ts";
 import type { Api } from "./api.ts";
 import { Controllers } from "./controllers.ts";
 import { removeLeftovers } from "./reactions.ts";

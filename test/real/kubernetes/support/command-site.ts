@@ -3,8 +3,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { StackOutcome } from "../../../../cli/summary/outcome.ts";
-import { projectFolder } from "../../../../setup/places.js";
+import type { StackOutcome } from "../../../../src/cli/summary/outcome.ts";
+import { projectFolder } from "../../../../src/setup/places.js";
 import { nodeFlags } from "../../../../tools/node-flags.js";
 import { TestSite } from "../../../lab/support/site.ts";
 
@@ -46,7 +46,7 @@ export class CommandSite extends TestSite {
    * @param code can use `k8s`, `cluster`, `platform`, and the resource options `options`
    */
   setResources(code: string): void {
-    const orrery = JSON.stringify(join(projectFolder, "stacks/public.ts"));
+    const orrery = JSON.stringify(join(projectFolder, "src/program/public.ts"));
     this.write(
       "index.ts",
       `import * as k8s from "@pulumi/kubernetes";
@@ -74,7 +74,7 @@ export default () => program({ folder: import.meta.dirname, compose });
   /** Runs a command of Orrery, and asserts its exit code. */
   orrery(line: string, code = 0): Promise<Output> {
     const [command = "", ...words] = line.split(" ");
-    const args = [join(projectFolder, "cli/main.ts"), command, "--lab", "--folder", this.folder, ...words];
+    const args = [join(projectFolder, "src/cli/main.ts"), command, "--lab", "--folder", this.folder, ...words];
     return this.program(process.execPath, [...nodeFlags, ...args], code);
   }
 

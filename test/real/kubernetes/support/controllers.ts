@@ -3,8 +3,8 @@
  * controllers of add-ons. The controllers and the scheduler of Kubernetes are real.
  */
 
-import type { Bag } from "../../../../catalogue/charts/chart-files.ts";
-import type { ClusterFacts } from "../../../../model/facts.ts";
+import type { Bag } from "../../../../src/addons/charts/chart-files.ts";
+import type { ClusterFacts } from "../../../../src/model/facts.ts";
 import type { Api, ApiObject } from "./api.ts";
 import { definitionOf } from "./definitions.ts";
 import { keepNodes, runPod, showApiServers } from "./kubelet.ts";

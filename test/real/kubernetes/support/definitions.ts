@@ -1,5 +1,5 @@
-import type { Bag } from "../../../../catalogue/charts/chart-files.ts";
-import { pluralOf } from "../../../../lab/kubernetes/kinds.ts";
+import type { Bag } from "../../../../src/addons/charts/chart-files.ts";
+import { pluralOf } from "../../../../src/lab/kubernetes/kinds.ts";
 
 /** The API server requires this for Kubernetes' own groups. */
 const annotations = { "api-approved.kubernetes.io": "unapproved, a stand-in" };

@@ -1,5 +1,5 @@
 /** Nodes without machines: their pods run as soon as they are scheduled. */
-import { configVersion } from "../../../../lab/talos/configuration.ts";
+import { configVersion } from "../../../../src/lab/talos/configuration.ts";
 import { type Api, type ApiObject, pathOf } from "./api.ts";
 import { disableWebhooks } from "./reactions.ts";
 

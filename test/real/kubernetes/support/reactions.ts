@@ -1,6 +1,6 @@
 /** Replaces the effects of containers that do not run. */
 import { isDeepStrictEqual } from "node:util";
-import type { ClusterFacts } from "../../../../model/facts.ts";
+import type { ClusterFacts } from "../../../../src/model/facts.ts";
 import { type Api, type ApiObject, pathOf } from "./api.ts";
 
 const admission = "/apis/admissionregistration.k8s.io/v1";

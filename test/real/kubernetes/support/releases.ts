@@ -1,7 +1,7 @@
 /** Reads Helm releases with `helm` and `kubectl`, without the code under test. */
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
-import type { Drift } from "../../../../cli/drift/find-drift.ts";
+import type { Drift } from "../../../../src/cli/drift/find-drift.ts";
 import type { ApiObject } from "./api.ts";
 import type { RealApiSite } from "./real-api-site.ts";
 

@@ -9,7 +9,7 @@ import { Secret } from "@pulumi/kubernetes/core/v1/secret.js";
 import { Release } from "@pulumi/kubernetes/helm/v3/release.js";
 import { StorageClass } from "@pulumi/kubernetes/storage/v1/storageClass.js";
 import type { CustomResourceOptions } from "@pulumi/pulumi";
-import { packChart } from "../../../../catalogue/charts/archive.ts";
+import { packChart } from "../../../../src/addons/charts/archive.ts";
 import { definitionOf } from "./definitions.ts";
 
 /** Actions of a user or another tool in the scenario's namespace. */

@@ -4,11 +4,11 @@
  * need its operator, which takes too long to build for every commit.
  */
 import { stringify } from "yaml";
-import type { AddonPlan, Workload } from "../../../../catalogue/addon.ts";
-import { catalogue } from "../../../../catalogue/addons/index.ts";
-import { type Chart, packChart } from "../../../../catalogue/charts/archive.ts";
-import type { Bag } from "../../../../catalogue/charts/chart-files.ts";
-import { definitionsOf } from "../../../../lab/kubernetes/charts.ts";
+import type { AddonPlan, Workload } from "../../../../src/addons/addon.ts";
+import { type Chart, packChart } from "../../../../src/addons/charts/archive.ts";
+import type { Bag } from "../../../../src/addons/charts/chart-files.ts";
+import { catalogue } from "../../../../src/catalogue/index.ts";
+import { definitionsOf } from "../../../../src/lab/kubernetes/charts.ts";
 import { definitionOf } from "./definitions.ts";
 
 const valuesMap = `apiVersion: v1

@@ -1,6 +1,6 @@
 /** FRR on a machine, as a router or a Proxmox host. */
 import assert from "node:assert/strict";
-import type { VyosPlan } from "../../../../components/network/router-vyos.ts";
+import type { VyosPlan } from "../../../../src/features/router/resources/router-vyos.ts";
 import { eventually } from "../servers.ts";
 import type { Machine } from "./machine.ts";
 

@@ -2,9 +2,9 @@
 import { hash } from "node:crypto";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { toolsFolder } from "../../../../setup/places.js";
-import { runTasks } from "../../../../setup/progress.js";
-import { runQuietly } from "../../../../setup/run-quietly.js";
+import { toolsFolder } from "../../../../src/setup/places.js";
+import { runTasks } from "../../../../src/setup/progress.js";
+import { runQuietly } from "../../../../src/setup/run-quietly.js";
 import { debianRoot, installTestTools } from "../../../../tools/test-tools.js";
 
 const packages = "busybox-static clang-22 containernetworking-plugins iproute2 ipset iptables jq kmod mount runc";

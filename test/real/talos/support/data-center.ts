@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { foldersOf } from "../../../../cli/project/folders.ts";
-import type { RunOutcome, StackOutcome } from "../../../../cli/summary/outcome.ts";
-import { readStackFiles } from "../../../../config/load.ts";
-import { openCommand } from "../../../../lab/command/index.ts";
-import { openLab, siteOf } from "../../../../lab/lab.ts";
-import { serveProvider } from "../../../../lab/protocol/serve.ts";
+import { foldersOf } from "../../../../src/cli/project/folders.ts";
+import type { RunOutcome, StackOutcome } from "../../../../src/cli/summary/outcome.ts";
+import { readStackFiles } from "../../../../src/config/load.ts";
+import { openCommand } from "../../../../src/lab/command/index.ts";
+import { openLab, siteOf } from "../../../../src/lab/lab.ts";
+import { serveProvider } from "../../../../src/lab/protocol/serve.ts";
 import { nodeFlags } from "../../../../tools/node-flags.js";
 import { describeDriver, type Extra } from "./driver.ts";
 import { openFactoryMirror } from "./factory-mirror.ts";
@@ -19,7 +19,7 @@ import { Power } from "./power.ts";
 import { talosForRealNodes, withoutAddons } from "./providers.ts";
 import { linkTools, pathWithoutAddons } from "./tools.ts";
 
-const cliMain = join(import.meta.dirname, "../../../../cli/main.ts");
+const cliMain = join(import.meta.dirname, "../../../../src/cli/main.ts");
 
 export type DataCenter = Awaited<ReturnType<typeof openDataCenter>>;
 

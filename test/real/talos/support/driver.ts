@@ -11,7 +11,7 @@
  * - `remove <node>` deletes a node if it exists.
  */
 import { z } from "zod";
-import { run } from "../../../../machines/tools/run-tool.ts";
+import { run } from "../../../../src/util/run-tool.ts";
 
 const description = z.strictObject({
   /** Versions before and after the upgrade. */

@@ -1,10 +1,10 @@
 /** Connects the lab to the Image Factory from which VMs pull their installers. */
 
-import { schematicOfUrl } from "../../../../lab/charts/image-factory.ts";
-import type { Lab } from "../../../../lab/lab.ts";
-import { type LoopbackServer, serveHttp } from "../../../../lab/loopback.ts";
-import { getManifest } from "../../../../machines/tools/registry.ts";
-import { useSystemNetwork } from "../../../../setup/network/system-network.js";
+import { schematicOfUrl } from "../../../../src/lab/charts/image-factory.ts";
+import type { Lab } from "../../../../src/lab/lab.ts";
+import { type LoopbackServer, serveHttp } from "../../../../src/lab/loopback.ts";
+import { useSystemNetwork } from "../../../../src/setup/network/system-network.js";
+import { getManifest } from "../../../../src/util/registry.ts";
 
 /** The factory builds an installer when it is requested for the first time. */
 const direct = { mirror: "", timeoutMs: 30 * 60_000 };

@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { packChart } from "../../../../catalogue/charts/archive.ts";
+import { packChart } from "../../../../src/addons/charts/archive.ts";
 import { ownAddress } from "./bucket.ts";
 
 const port = 18334;

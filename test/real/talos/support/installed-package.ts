@@ -1,11 +1,11 @@
 /** Orrery as a site gets it: packed from this checkout, and installed by npm. */
 import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { entryText, projectText } from "../../../../cli/init/templates.ts";
 import manifest from "../../../../package.json" with { type: "json" };
-import { pinnedPulumi, projectFolder } from "../../../../setup/places.js";
-import { runTasks } from "../../../../setup/progress.js";
-import { runQuietly } from "../../../../setup/run-quietly.js";
+import { entryText, projectText } from "../../../../src/cli/init/templates.ts";
+import { pinnedPulumi, projectFolder } from "../../../../src/setup/places.js";
+import { runTasks } from "../../../../src/setup/progress.js";
+import { runQuietly } from "../../../../src/setup/run-quietly.js";
 import { installArguments, npmLine, userShell } from "../../../support/package.ts";
 
 /**

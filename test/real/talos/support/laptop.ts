@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { chartsFolder } from "../../../../catalogue/charts/archive.ts";
-import { toolsFolder } from "../../../../setup/places.js";
+import { chartsFolder } from "../../../../src/addons/charts/archive.ts";
+import { toolsFolder } from "../../../../src/setup/places.js";
 import { copyToRepository, installArguments, npmLine, userShell } from "../../../support/package.ts";
 import type { RealCluster } from "./cluster.ts";
 

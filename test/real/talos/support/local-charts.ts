@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { archiveFile, chartsFolder } from "../../../../catalogue/charts/archive.ts";
-import { packManifests } from "../../../../catalogue/charts/repository.ts";
-import { run } from "../../../../machines/tools/run-tool.ts";
-import { releasedCharts } from "../../../../stacks/plan/charts.ts";
+import { archiveFile, chartsFolder } from "../../../../src/addons/charts/archive.ts";
+import { packManifests } from "../../../../src/addons/charts/repository.ts";
+import { releasedCharts } from "../../../../src/program/plan/charts.ts";
+import { run } from "../../../../src/util/run-tool.ts";
 import { localSource } from "../../servers/support/controllers.ts";
 import type { RealCluster } from "./cluster.ts";
 

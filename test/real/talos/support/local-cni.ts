@@ -2,7 +2,7 @@
  * A CNI for nodes on which Cilium does not run, because a node without one is never ready. It uses plugins of Talos' image, and
  * does not connect pods across nodes.
  */
-import { containerdFile } from "../../../../machines/config/containerd.ts";
+import { containerdFile } from "../../../../src/talos/config/containerd.ts";
 
 /** Talos creates files only below /var, and /etc/cni is empty after each boot; from Talos 1.14 on, also in a container. */
 const folder = "/var/cni/net.d";

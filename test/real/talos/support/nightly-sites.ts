@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { exampleFolder } from "../../../../setup/places.js";
+import { exampleFolder } from "../../../../src/setup/places.js";
 import { ownAddress } from "./bucket.ts";
 import { RealCluster } from "./cluster.ts";
 import { type Description, describeDriver, type Extra } from "./driver.ts";

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
-import type { LabProvider } from "../../../../lab/protocol/provider.ts";
+import type { LabProvider } from "../../../../src/lab/protocol/provider.ts";
 import { nodeFlags } from "../../../../tools/node-flags.js";
 
 type Plugin = Pick<LabProvider, "name" | "version">;

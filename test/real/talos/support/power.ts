@@ -1,10 +1,10 @@
 /** Runs a real node for each running VM of the lab. */
 import { setTimeout } from "node:timers/promises";
-import { DataCenter } from "../../../../lab/proxmox/datacenter.ts";
-import { detectedHardware, macAddresses } from "../../../../lab/proxmox/vm-config.ts";
-import { killEngines } from "../../../../lab/world/kill-engines.ts";
-import type { WorldRecord } from "../../../../lab/world/state.ts";
-import type { World } from "../../../../lab/world/world.ts";
+import { DataCenter } from "../../../../src/lab/proxmox/datacenter.ts";
+import { detectedHardware, macAddresses } from "../../../../src/lab/proxmox/vm-config.ts";
+import { killEngines } from "../../../../src/lab/world/kill-engines.ts";
+import type { WorldRecord } from "../../../../src/lab/world/state.ts";
+import type { World } from "../../../../src/lab/world/world.ts";
 import { driver, type Extra } from "./driver.ts";
 
 const commands: Record<string, string> = {

@@ -1,13 +1,13 @@
 /** Providers for real nodes, derived from those of the lab. */
 
-import { changedKeys, type Properties, secretValue } from "../../../../lab/protocol/properties.ts";
-import type { LabProvider, ResourceType } from "../../../../lab/protocol/provider.ts";
-import { talosconfigOf } from "../../../../lab/talos/generate.ts";
-import { partsOf } from "../../../../lab/talos/kubeconfig.ts";
-import { sha256 } from "../../../../machines/tools/checksums.ts";
-import { withPrivateFolder } from "../../../../machines/tools/private-folder.ts";
-import { talosctlPath } from "../../../../machines/tools/required-tools.ts";
-import { run } from "../../../../machines/tools/run-tool.ts";
+import { changedKeys, type Properties, secretValue } from "../../../../src/lab/protocol/properties.ts";
+import type { LabProvider, ResourceType } from "../../../../src/lab/protocol/provider.ts";
+import { talosconfigOf } from "../../../../src/lab/talos/generate.ts";
+import { partsOf } from "../../../../src/lab/talos/kubeconfig.ts";
+import { sha256 } from "../../../../src/util/checksums.ts";
+import { withPrivateFolder } from "../../../../src/util/private-folder.ts";
+import { talosctlPath } from "../../../../src/util/required-tools.ts";
+import { run } from "../../../../src/util/run-tool.ts";
 import { forContainer } from "./for-container.ts";
 import { within } from "./wait.ts";
 

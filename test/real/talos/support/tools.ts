@@ -1,8 +1,8 @@
 /** Wrappers of the tools that the program runs. */
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { minorNumber } from "../../../../config/compatibility.ts";
-import { toolsFolder } from "../../../../setup/places.js";
+import { minorNumber } from "../../../../src/config/compatibility.ts";
+import { toolsFolder } from "../../../../src/setup/places.js";
 import { nodeFlags } from "../../../../tools/node-flags.js";
 import { shellWords } from "./plugins.ts";
 

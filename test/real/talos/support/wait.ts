@@ -1,4 +1,4 @@
-import { requireWithin } from "../../../../machines/wait.ts";
+import { requireWithin } from "../../../../src/util/wait.ts";
 import { describeDriver } from "./driver.ts";
 
 /** Like {@link requireWithin}, but waits longer for the nodes of a slow driver. */

@@ -4,9 +4,9 @@ import { lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, syml
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parse, parseDocument, stringify } from "yaml";
-import { editConfig } from "../../../../cli/access/config-file.ts";
-import { type Access, mergeKubeconfig, mergeTalosconfig } from "../../../../cli/access/merge.ts";
-import { readChildren } from "../../../../operations/downstream/credentials.ts";
+import { editConfig } from "../../../../src/cli/access/config-file.ts";
+import { type Access, mergeKubeconfig, mergeTalosconfig } from "../../../../src/cli/access/merge.ts";
+import { readChildren } from "../../../../src/features/downstream/operations/credentials.ts";
 
 function access(name: string, ca = "Y2E=", key = "a2V5"): Access {
   return {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { screenVariables } from "../../../../cli/access/pulumi-screen.ts";
+import { screenVariables } from "../../../../src/cli/access/pulumi-screen.ts";
 
 describe("the outputs of Pulumi under exec", () => {
   const hidden = (line, isTerminal = true, env = {}) =>

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { damagedStates } from "../../../../cli/backend/damaged-states.ts";
-import { hintFor } from "../../../../cli/summary/failure.ts";
-import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
+import { damagedStates } from "../../../../src/cli/backend/damaged-states.ts";
+import { hintFor } from "../../../../src/cli/summary/failure.ts";
+import { writeAtomically } from "../../../../src/util/write-atomically.ts";
 
 describe("the damaged states of a file backend", () => {
   let folder: string;

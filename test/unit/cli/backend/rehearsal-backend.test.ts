@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { localBackendOf } from "../../../../cli/backend/local-backend.ts";
-import { markRehearsal } from "../../../../cli/backend/rehearsal-backend.ts";
+import { localBackendOf } from "../../../../src/cli/backend/local-backend.ts";
+import { markRehearsal } from "../../../../src/cli/backend/rehearsal-backend.ts";
 
 describe("the project file in a rehearsal's clone", () => {
   const project = "name: site\nruntime: nodejs\n";

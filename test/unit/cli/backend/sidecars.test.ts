@@ -3,9 +3,9 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, utimesSync, wri
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { removeTornSidecars } from "../../../../cli/backend/sidecars.ts";
+import { removeTornSidecars } from "../../../../src/cli/backend/sidecars.ts";
 
-describe("cli/backend: torn sidecars", () => {
+describe("src/cli/backend: torn sidecars", () => {
   const files: [name: string, text: string, isDeleted: boolean][] = [
     ["stacks/orrery/luna.json", "{", false],
     ["stacks/orrery/luna.json.bak", "{", false],

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { requireCurrentSettings } from "../../../../cli/ci/workspace.ts";
+import { requireCurrentSettings } from "../../../../src/cli/ci/workspace.ts";
 
 describe("a job for an older commit", () => {
   const { GITHUB_REF_NAME, GITHUB_SHA } = process.env;

@@ -7,7 +7,7 @@ import { join } from "node:path";
 const root = join(import.meta.dirname, "../../../..");
 
 const program = `import { Config, getStack, runtime, StackReference } from "@pulumi/pulumi";
-import { Cluster, program } from ${JSON.stringify(join(root, "stacks/public.ts"))};
+import { Cluster, program } from ${JSON.stringify(join(root, "src/program/public.ts"))};
 
 export default async () => {
   const stack = getStack();
@@ -28,7 +28,7 @@ describe("a cluster defined in code, before its first `up` and without a backend
   const write = (stack: string, config: object) =>
     writeFileSync(join(folder, `Pulumi.${stack}.yaml`), `config: ${JSON.stringify(config)}\n`);
   const orrery = (...words: string[]) =>
-    spawnSync(process.execPath, [join(root, "cli/main.ts"), ...words, "--folder", folder], { encoding: "utf8" });
+    spawnSync(process.execPath, [join(root, "src/cli/main.ts"), ...words, "--folder", folder], { encoding: "utf8" });
 
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), "orrery-stages-"));

@@ -1,4 +1,4 @@
-import { promotedClusters } from "../../../../cli/ci/stages.ts";
+import { promotedClusters } from "../../../../src/cli/ci/stages.ts";
 import { table } from "../../../support/tables.ts";
 
 const stages = { staging: ["luna"], production: ["sol", "venus", "mars"] };

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { appendFileSync, cpSync, globSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { requirePassphrase } from "../../../../cli/ci/workspace.ts";
-import { projectFolder } from "../../../../setup/places.js";
+import { requirePassphrase } from "../../../../src/cli/ci/workspace.ts";
+import { projectFolder } from "../../../../src/setup/places.js";
 
 describe("the passphrase of a job", () => {
   const { env } = process;

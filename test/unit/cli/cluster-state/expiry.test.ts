@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
-import { expiryNotices } from "../../../../cli/cluster-state/expiry.ts";
-import { issueCertificate } from "../../../../operations/rotation/client-certificate.ts";
-import { certificate, key } from "../../machines/proxmox/test-certificate.ts";
+import { expiryNotices } from "../../../../src/cli/cluster-state/expiry.ts";
+import { issueCertificate } from "../../../../src/operations/certificates/client-certificate.ts";
+import { certificate, key } from "../../proxmox/test-certificate.ts";
 
 describe("notices about the credentials in the state", () => {
   function notices(daysLeft: number, within?: number): string {

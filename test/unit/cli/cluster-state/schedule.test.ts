@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { setImmediate as turn } from "node:timers/promises";
-import { orderOf, runSteps } from "../../../../cli/cluster-state/schedule.ts";
+import { orderOf, runSteps } from "../../../../src/cli/cluster-state/schedule.ts";
 
 describe("cli/schedule", () => {
   it("deploys shared first, and destroys it last", () => {

@@ -3,10 +3,10 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { completionScript } from "../../../../cli/command-line/completion.ts";
-import { loadCommands } from "../../../../cli/dispatch/command-table.ts";
+import { completionScript } from "../../../../src/cli/command-line/completion.ts";
+import { loadCommands } from "../../../../src/cli/dispatch/command-table.ts";
 
-describe("cli/command-line/completion", function () {
+describe("src/cli/command-line/completion", function () {
   this.timeout(60_000);
   let folder: string;
   before(async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { commandTable } from "../../../../cli/dispatch/command-table.ts";
-import { commandHelp, parseCall, splitCommand } from "../../../../cli/dispatch/parser.ts";
+import { commandTable } from "../../../../src/cli/dispatch/command-table.ts";
+import { commandHelp, parseCall, splitCommand } from "../../../../src/cli/dispatch/parser.ts";
 
 /** Splits a line like a shell. Refuses all syntax other than single quotes. */
 function wordsOf(line: string): string[] {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import exec from "../../../../cli/commands/exec.ts";
-import { parseCall } from "../../../../cli/dispatch/parser.ts";
+import exec from "../../../../src/cli/commands/exec.ts";
+import { parseCall } from "../../../../src/cli/dispatch/parser.ts";
 
 describe("the options of exec", () => {
   const parse = (line: string) => parseCall("exec", exec, line.split(" "));

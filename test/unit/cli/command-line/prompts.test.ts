@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { UsageError } from "../../../../cli/command-line/arguments.ts";
-import { withDialog } from "../../../../cli/command-line/dialog.ts";
-import { askToContinue } from "../../../../cli/command-line/prompts.ts";
-import { plainDisplay } from "../../../../cli/progress/display.ts";
-import { confirm, openTerminal } from "../../../../cli/progress/terminal.ts";
-import { projectFolder } from "../../../../setup/places.js";
+import { UsageError } from "../../../../src/cli/command-line/arguments.ts";
+import { withDialog } from "../../../../src/cli/command-line/dialog.ts";
+import { askToContinue } from "../../../../src/cli/command-line/prompts.ts";
+import { plainDisplay } from "../../../../src/cli/progress/display.ts";
+import { confirm, openTerminal } from "../../../../src/cli/progress/terminal.ts";
+import { projectFolder } from "../../../../src/setup/places.js";
 import { withKeyboard } from "../../../support/keyboard.ts";
 import { inTerminal } from "../../../support/terminal.ts";
 

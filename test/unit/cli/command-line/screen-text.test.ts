@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { stripVTControlCharacters } from "node:util";
-import { forScreen, type Output } from "../../../../cli/command-line/screen-text.ts";
+import { forScreen, type Output } from "../../../../src/cli/command-line/screen-text.ts";
 
 const terminal = (columns: number, hasColors = false): Output => ({ isTTY: true, columns, hasColors: () => hasColors });
 
@@ -25,7 +25,7 @@ describe("text in a terminal", () => {
       ["  next:  fix the cause, then: ", "npx orrery up x --lab --folder '/my sites, old/a'", " (continues from here)"],
       ["download the images again (", "npx orrery up shared --refresh", "), then retry"],
       ["  warning: first run ", "`any-tool --with some words`", "; then retry"],
-      ["  ", "lab/bin/kubectl --kubeconfig .orrery/x/kubeconfig get pods -A", ""],
+      ["  ", "src/lab/bin/kubectl --kubeconfig .orrery/x/kubeconfig get pods -A", ""],
       ["run ", `kubectl patch node a -p '{"a": 1, "b": 2}' && pulumi up -s x`, ", and wait"],
       ["  ", "│ solcp01 │ control plane │ pve01 │", ""],
     ] as const;

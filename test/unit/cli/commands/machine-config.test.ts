@@ -5,7 +5,7 @@ import { join } from "node:path";
 const root = join(import.meta.dirname, "../../../..");
 
 function machineConfig(...args: string[]) {
-  const command = ["cli/main.ts", "machine-config", ...args, "--lab", "--folder", "examples/fleet"];
+  const command = ["src/cli/main.ts", "machine-config", ...args, "--lab", "--folder", "examples/fleet"];
   return spawnSync(process.execPath, command, { cwd: root, encoding: "utf8" });
 }
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
-import { askSecret } from "../../../../cli/secrets/ask.ts";
-import { completeSecrets, type SecretResult } from "../../../../cli/secrets/complete.ts";
-import type { SecretStore } from "../../../../cli/secrets/store.ts";
-import { readStackFiles } from "../../../../config/load.ts";
-import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { askSecret } from "../../../../src/cli/secrets/ask.ts";
+import { completeSecrets, type SecretResult } from "../../../../src/cli/secrets/complete.ts";
+import type { SecretStore } from "../../../../src/cli/secrets/store.ts";
+import { readStackFiles } from "../../../../src/config/load.ts";
+import { planCluster } from "../../../../src/program/plan/plan.ts";
 
 async function complete(more: Partial<SecretStore> = {}, clientId = "pending-argocd") {
   const files = structuredClone(readStackFiles(join(import.meta.dirname, "../../../../examples/platform")));

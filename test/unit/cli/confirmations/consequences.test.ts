@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { pendingLines } from "../../../../cli/confirmations/before-replace.ts";
-import { consequenceLines, consequencesOf } from "../../../../cli/confirmations/consequences.ts";
-import type { Change } from "../../../../cli/progress/tracker.ts";
-import { emptyOutcome } from "../../../../cli/summary/outcome.ts";
-import { effectsOfChange } from "../../../../model/effects.ts";
-import { types } from "../../../../model/resource-types.ts";
+import { pendingLines } from "../../../../src/cli/confirmations/before-replace.ts";
+import { consequenceLines, consequencesOf } from "../../../../src/cli/confirmations/consequences.ts";
+import type { Change } from "../../../../src/cli/progress/tracker.ts";
+import { emptyOutcome } from "../../../../src/cli/summary/outcome.ts";
+import { effectsOfChange } from "../../../../src/model/effects.ts";
+import { types } from "../../../../src/model/resource-types.ts";
 
 const change = (operation: Change["operation"], type: string): Change => ({
   urn: `urn:pulumi:x::orrery::${type}::a`,

@@ -6,10 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { mock } from "node:test";
 import { stringify } from "yaml";
-import shutdown from "../../../../cli/commands/shutdown.ts";
-import up from "../../../../cli/commands/up.ts";
-import { installTools } from "../../../../cli/context/install-tools.ts";
-import { pinnedPulumi } from "../../../../setup/places.js";
+import up from "../../../../src/cli/commands/up.ts";
+import { installTools } from "../../../../src/cli/context/install-tools.ts";
+import shutdown from "../../../../src/features/hosts/cli/commands/shutdown.ts";
+import { pinnedPulumi } from "../../../../src/setup/places.js";
 import { sharedValue } from "../../../support/site.ts";
 
 describe("the check of the login before talosctl is installed, with a backend that does not answer", () => {

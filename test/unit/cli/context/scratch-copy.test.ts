@@ -3,10 +3,10 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { withWritableFolders } from "../../../../cli/context/scratch-copy.ts";
-import { folderPrefix } from "../../../../machines/tools/abandoned-folders.ts";
+import { withWritableFolders } from "../../../../src/cli/context/scratch-copy.ts";
+import { folderPrefix } from "../../../../src/util/abandoned-folders.ts";
 
-describe("cli/context: the temporary copy of a full site", () => {
+describe("src/cli/context: the temporary copy of a full site", () => {
   const { XDG_RUNTIME_DIR } = process.env;
   let folder = "";
   before(() => {

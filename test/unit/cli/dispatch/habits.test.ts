@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../../../../cli/command-line/arguments.ts";
-import { commandAliases, commandPointers } from "../../../../cli/dispatch/aliases/commands.ts";
-import { flagPointers } from "../../../../cli/dispatch/aliases/flags.ts";
-import { commandTable, loadCommands } from "../../../../cli/dispatch/command-table.ts";
-import { parseCall, splitCommand, unknownCommand } from "../../../../cli/dispatch/parser.ts";
-import { commandName } from "../../../../config/command-name.ts";
-import { projectFolder } from "../../../../setup/places.js";
+import { UsageError } from "../../../../src/cli/command-line/arguments.ts";
+import { commandAliases, commandPointers } from "../../../../src/cli/dispatch/aliases/commands.ts";
+import { flagPointers } from "../../../../src/cli/dispatch/aliases/flags.ts";
+import { commandTable, loadCommands } from "../../../../src/cli/dispatch/command-table.ts";
+import { parseCall, splitCommand, unknownCommand } from "../../../../src/cli/dispatch/parser.ts";
+import { commandName } from "../../../../src/config/command-name.ts";
+import { projectFolder } from "../../../../src/setup/places.js";
 
 async function parse(line: string | string[]) {
   const { name = "", rest } = splitCommand(typeof line === "string" ? line.split(" ") : line);

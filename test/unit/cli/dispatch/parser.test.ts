@@ -2,12 +2,18 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../../../../cli/command-line/arguments.ts";
-import { firstCluster } from "../../../../cli/commands/start.ts";
-import { commandTable, loadCommands } from "../../../../cli/dispatch/command-table.ts";
-import { commandHelp, generalHelp, parseCall, splitCommand, unknownCommand } from "../../../../cli/dispatch/parser.ts";
-import { projectFolder } from "../../../../cli/project/folders.ts";
-import { exampleFolder, projectFolder as repository } from "../../../../setup/places.js";
+import { UsageError } from "../../../../src/cli/command-line/arguments.ts";
+import { firstCluster } from "../../../../src/cli/commands/start.ts";
+import { commandTable, loadCommands } from "../../../../src/cli/dispatch/command-table.ts";
+import {
+  commandHelp,
+  generalHelp,
+  parseCall,
+  splitCommand,
+  unknownCommand,
+} from "../../../../src/cli/dispatch/parser.ts";
+import { projectFolder } from "../../../../src/cli/project/folders.ts";
+import { exampleFolder, projectFolder as repository } from "../../../../src/setup/places.js";
 import { requestOf } from "../../../support/run-request.ts";
 
 async function parse(line: string) {
@@ -55,7 +61,7 @@ const released = [
   "network a routes --lab --json --folder f",
 ];
 
-describe("cli/dispatch/parser", function () {
+describe("src/cli/dispatch/parser", function () {
   this.timeout(60_000);
 
   it("accepts every command and option that was released", async () => {
@@ -152,7 +158,7 @@ describe("cli/dispatch/parser", function () {
 
   it("prints help and the version", () => {
     const output = (...args: string[]) =>
-      spawnSync(process.execPath, [join(repository, "cli/main.ts"), ...args], { encoding: "utf8" }).stdout;
+      spawnSync(process.execPath, [join(repository, "src/cli/main.ts"), ...args], { encoding: "utf8" }).stdout;
     assert.match(output("help", "up"), /^Usage: .* up \[stacks\.\.\.\] \[options\]\n\nDeploy the stacks\.\n/);
     assert.equal(
       output("--version"),

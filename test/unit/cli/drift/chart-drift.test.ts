@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { findingOf, outOfSync } from "../../../../cli/run/chart-drift.ts";
-import { driftOfRelease } from "../../../../operations/addons/chart-drift.ts";
+import { findingOf, outOfSync } from "../../../../src/cli/run/chart-drift.ts";
+import { driftOfRelease } from "../../../../src/operations/addons/chart-drift.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
 
 describe("drift of charts", () => {

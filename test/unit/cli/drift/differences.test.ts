@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { differencesOf, explain } from "../../../../cli/drift/differences.ts";
-import type { Change } from "../../../../cli/progress/tracker.ts";
-import { emptyOutcome } from "../../../../cli/summary/outcome.ts";
-import { types } from "../../../../model/resource-types.ts";
+import { differencesOf, explain } from "../../../../src/cli/drift/differences.ts";
+import type { Change } from "../../../../src/cli/progress/tracker.ts";
+import { emptyOutcome } from "../../../../src/cli/summary/outcome.ts";
+import { types } from "../../../../src/model/resource-types.ts";
 
 const urnOf = (type: string, name: string) => `urn:pulumi:luna::orrery::${type}::${name}`;
 const web = urnOf("kubernetes:apps/v1:Deployment", "web");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { describeItemChange } from "../../../../cli/drift/data-drift.ts";
-import { describeManualChange } from "../../../../cli/drift/machine-drift.ts";
+import { describeItemChange } from "../../../../src/cli/drift/data-drift.ts";
+import { describeManualChange } from "../../../../src/cli/drift/machine-drift.ts";
 
 describe("the next step in a line of drift", () => {
   const commandsIn = (text: string) => [...text.matchAll(/`(?:npx orrery )?([^`]+)`/g)].map(([, words]) => words);

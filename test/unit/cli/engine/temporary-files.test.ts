@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { openStack, openWorkspace } from "../../../../cli/engine/workspace.ts";
-import { deleteCopies } from "../../../../stacks/cluster/kubeconfig-copies.ts";
+import { openStack, openWorkspace } from "../../../../src/cli/engine/workspace.ts";
+import { deleteCopies } from "../../../../src/program/cluster/kubeconfig-copies.ts";
 
 describe("the Kubernetes provider's copies of a kubeconfig", () => {
   const { PATH } = process.env;

@@ -15,16 +15,16 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { clusterFiles, writeClusterFiles } from "../../../../cli/cluster-state/cluster-files.ts";
+import { clusterFiles, writeClusterFiles } from "../../../../src/cli/cluster-state/cluster-files.ts";
 import {
   configKeys,
   copyStackFiles,
   mergeStackFile,
   withChangedStackFiles,
   withoutSecrets,
-} from "../../../../cli/engine/work-copy.ts";
-import { foldersOf } from "../../../../cli/project/folders.ts";
-import { stackFilesIn } from "../../../../config/load.ts";
+} from "../../../../src/cli/engine/work-copy.ts";
+import { foldersOf } from "../../../../src/cli/project/folders.ts";
+import { stackFilesIn } from "../../../../src/config/load.ts";
 
 describe("cli/work-copy", () => {
   const source = "config:\n  orrery:cluster:\n    id: 102 # luna\n";
@@ -187,7 +187,7 @@ describe("cli/work-copy", () => {
   });
 });
 
-describe("cli/summary: cluster files", () => {
+describe("src/cli/summary: cluster files", () => {
   it("are replaced, so that an interrupted run leaves no incomplete ones", () => {
     const project = mkdtempSync(join(tmpdir(), "orrery-files-"));
     const folders = foldersOf(project, false);

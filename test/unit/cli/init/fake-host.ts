@@ -2,9 +2,9 @@
 import { X509Certificate } from "node:crypto";
 import { createServer } from "node:https";
 import { text } from "node:stream/consumers";
-import { rolePrivileges } from "../../../../cli/doctor/roles.ts";
-import { listenOnLoopback } from "../../../../lab/loopback.ts";
-import { certificate, key } from "../../machines/proxmox/test-certificate.ts";
+import { rolePrivileges } from "../../../../src/cli/doctor/roles.ts";
+import { listenOnLoopback } from "../../../../src/lab/loopback.ts";
+import { certificate, key } from "../../proxmox/test-certificate.ts";
 
 export const fingerprint = new X509Certificate(certificate).fingerprint256;
 export const token = "root@pam!setup=right";

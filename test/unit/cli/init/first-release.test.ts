@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import { completeAnswers } from "../../../../cli/init/answers.ts";
-import { plannedSite, stackFilesFor } from "../../../../cli/init/new-site.ts";
-import { firstRelease } from "../../../../cli/init/templates.ts";
-import { isCiliumTestedWith, knownPatches, kubernetesRange } from "../../../../config/compatibility.ts";
-import { newestDefaults } from "../../../../config/defaults.ts";
-import { readStackFiles } from "../../../../config/load.ts";
-import { provenTalos } from "../../../../config/talos-versions.ts";
-import { projectFolder } from "../../../../setup/places.js";
-import { limitWarnings } from "../../../../stacks/charts/chart-warnings.ts";
-import { plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
+import { completeAnswers } from "../../../../src/cli/init/answers.ts";
+import { plannedSite, stackFilesFor } from "../../../../src/cli/init/new-site.ts";
+import { firstRelease } from "../../../../src/cli/init/templates.ts";
+import { isCiliumTestedWith, knownPatches, kubernetesRange } from "../../../../src/config/compatibility.ts";
+import { newestDefaults } from "../../../../src/config/defaults.ts";
+import { readStackFiles } from "../../../../src/config/load.ts";
+import { provenTalos } from "../../../../src/config/talos-versions.ts";
+import { limitWarnings } from "../../../../src/program/charts/chart-warnings.ts";
+import { plannedCharts } from "../../../../src/program/charts/planned-charts.ts";
+import { projectFolder } from "../../../../src/setup/places.js";
 
 describe("the release of a new site", function () {
   this.timeout(60_000);

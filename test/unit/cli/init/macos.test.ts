@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import https from "node:https";
-import { readCertificate } from "../../../../cli/init/certificates.ts";
-import { connect } from "../../../../cli/init/connect.ts";
-import { Connection } from "../../../../machines/proxmox/connection.ts";
-import { useSystemNetwork } from "../../../../setup/network/system-network.js";
+import { readCertificate } from "../../../../src/cli/init/certificates.ts";
+import { connect } from "../../../../src/cli/init/connect.ts";
+import { Connection } from "../../../../src/proxmox/connection.ts";
+import { useSystemNetwork } from "../../../../src/setup/network/system-network.js";
 import { fakeHost, fingerprint, token } from "./fake-host.ts";
 
 describe("a connection to a host from macOS", () => {

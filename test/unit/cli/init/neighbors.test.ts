@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { neighborsIn, readNeighbors } from "../../../../cli/init/neighbors.ts";
+import { neighborsIn, readNeighbors } from "../../../../src/cli/init/neighbors.ts";
 
 describe("the addresses that have answered ARP", () => {
   it("are in the table of Linux", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { nextSteps } from "../../../../cli/init/next-steps.ts";
+import { nextSteps } from "../../../../src/cli/init/next-steps.ts";
 
 describe("the hints after `init`", () => {
   let folder: string;

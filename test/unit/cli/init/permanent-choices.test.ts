@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { interview } from "../../../../cli/init/interview.ts";
-import { plannedSite } from "../../../../cli/init/new-site.ts";
-import { choosePermanently, type Machines } from "../../../../cli/init/permanent-choices.ts";
+import { interview } from "../../../../src/cli/init/interview.ts";
+import { plannedSite } from "../../../../src/cli/init/new-site.ts";
+import { choosePermanently, type Machines } from "../../../../src/cli/init/permanent-choices.ts";
 
 const uuid = "4c4c4544-0042-3510-8052-b7c04f4e3332";
 const placeholder = "03000200-0400-0500-0006-000700080009";

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join, matchesGlob } from "node:path";
 import jsonata from "jsonata";
 import { parse, stringify } from "yaml";
-import { catalogue } from "../../../../catalogue/addons/index.ts";
-import { releaseKeys } from "../../../../catalogue/versions/named-version.ts";
-import { refusedStep } from "../../../../catalogue/versions/upgrade-rules.ts";
-import { completedRenovateFile, renovateFiles } from "../../../../cli/init/renovate.ts";
+import { releaseKeys } from "../../../../src/addons/versions/named-version.ts";
+import { refusedStep } from "../../../../src/addons/versions/upgrade-rules.ts";
+import { catalogue } from "../../../../src/catalogue/index.ts";
+import { completedRenovateFile, renovateFiles } from "../../../../src/cli/init/renovate.ts";
 import { dependencyOf, looksAt, type Manager, regexDependencies, sourceOf } from "../../../support/renovate.ts";
 
 /** Has the `renovate.json` of Orrery 1.1. */

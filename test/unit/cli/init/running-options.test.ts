@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkFolder } from "../../../../cli/init/checks.ts";
-import { askForSite, givenStart } from "../../../../cli/init/starts.ts";
+import { checkFolder } from "../../../../src/cli/init/checks.ts";
+import { askForSite, givenStart } from "../../../../src/cli/init/starts.ts";
 
 const optionsWith = (more: object) => ({ endpoint: [], fingerprint: [], machines: [], node: [], ...more });
 

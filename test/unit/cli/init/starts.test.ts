@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import initCommand from "../../../../cli/commands/init.ts";
-import { parseCall } from "../../../../cli/dispatch/parser.ts";
-import type { InitOptions } from "../../../../cli/init/options.ts";
-import { askForSite, givenStart } from "../../../../cli/init/starts.ts";
+import initCommand from "../../../../src/cli/commands/init.ts";
+import { parseCall } from "../../../../src/cli/dispatch/parser.ts";
+import type { InitOptions } from "../../../../src/cli/init/options.ts";
+import { askForSite, givenStart } from "../../../../src/cli/init/starts.ts";
 
 const optionsOf = (line: string) => parseCall("init", initCommand, line.split(" "))?.options as InitOptions;
 
-describe("cli/init/starts", () => {
+describe("src/cli/init/starts", () => {
   for (const [line, start] of Object.entries({
     "--cluster home": undefined,
     "--hosts pve01": "proxmox",

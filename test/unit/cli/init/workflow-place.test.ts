@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { workflowPlace } from "../../../../cli/init/workflow-place.ts";
-import { githubWorkflows } from "../../../../cli/init/workflows.ts";
+import { workflowPlace } from "../../../../src/cli/init/workflow-place.ts";
+import { githubWorkflows } from "../../../../src/cli/init/workflows.ts";
 import { git } from "../../../support/dated-git.ts";
 import { userSettings } from "../../../support/user-settings.ts";
 

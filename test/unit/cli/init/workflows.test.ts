@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
-import { githubWorkflows, withSiteSecrets } from "../../../../cli/init/workflows.ts";
+import { githubWorkflows, withSiteSecrets } from "../../../../src/cli/init/workflows.ts";
 import { eventOf, runWorkflow, workflowOf } from "../../../support/github.ts";
 import { table } from "../../../support/tables.ts";
 

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
-import { catalogue } from "../../../../catalogue/addons/index.ts";
-import { advisories } from "../../../../catalogue/versions/advisories.ts";
-import { refusedStep, versionGroup } from "../../../../catalogue/versions/upgrade-rules.ts";
-import { compare, type UpdateKind } from "../../../../cli/outdated/outdated.ts";
-import { compareVersions, minorNumber } from "../../../../config/compatibility.ts";
-import { defaultsVersions, newestDefaults } from "../../../../config/defaults.ts";
-import { readStackFiles } from "../../../../config/load.ts";
-import { releasedVersions } from "../../../../model/defaults/defaults.ts";
-import { versionsInRule } from "../../../../model/defaults/version-rule.ts";
-import { knownLeaks } from "../../../../stacks/charts/advisory-warnings.ts";
-import { plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
+import { advisories } from "../../../../src/addons/versions/advisories.ts";
+import { refusedStep, versionGroup } from "../../../../src/addons/versions/upgrade-rules.ts";
+import { catalogue } from "../../../../src/catalogue/index.ts";
+import { compare, type UpdateKind } from "../../../../src/cli/outdated/outdated.ts";
+import { compareVersions, minorNumber } from "../../../../src/config/compatibility.ts";
+import { defaultsVersions, newestDefaults } from "../../../../src/config/defaults.ts";
+import { readStackFiles } from "../../../../src/config/load.ts";
+import { releasedVersions } from "../../../../src/model/defaults/defaults.ts";
+import { versionsInRule } from "../../../../src/model/defaults/version-rule.ts";
+import { knownLeaks } from "../../../../src/program/charts/advisory-warnings.ts";
+import { plannedCharts } from "../../../../src/program/charts/planned-charts.ts";
 import { defaultsSite } from "../../../support/defaults-site.ts";
 
 /** Returns the versions of all defaults, their fixes, and the first patch of each minor version between them. */

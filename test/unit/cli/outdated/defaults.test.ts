@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { compare, type UpdateKind } from "../../../../cli/outdated/outdated.ts";
-import { outdatedText } from "../../../../cli/outdated/text.ts";
-import { newestDefaults } from "../../../../config/defaults.ts";
-import { readStackFiles } from "../../../../config/load.ts";
-import { types } from "../../../../model/resource-types.ts";
+import { compare, type UpdateKind } from "../../../../src/cli/outdated/outdated.ts";
+import { outdatedText } from "../../../../src/cli/outdated/text.ts";
+import { newestDefaults } from "../../../../src/config/defaults.ts";
+import { readStackFiles } from "../../../../src/config/load.ts";
+import { types } from "../../../../src/model/resource-types.ts";
 import { defaultsSite } from "../../../support/defaults-site.ts";
 
 describe("outdated and the defaults", () => {

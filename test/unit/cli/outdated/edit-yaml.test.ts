@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { editedYaml } from "../../../../cli/outdated/edit-yaml.ts";
+import { editedYaml } from "../../../../src/cli/outdated/edit-yaml.ts";
 
 describe("editedYaml", () => {
   const cases: [title: string, before: string, paths: string, after: string | undefined][] = [

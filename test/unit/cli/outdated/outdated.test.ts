@@ -3,16 +3,16 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseDocument, stringify } from "yaml";
-import type { Chart } from "../../../../catalogue/addon.ts";
-import { compare, type Outdated } from "../../../../cli/outdated/outdated.ts";
-import type { Reach } from "../../../../cli/outdated/proposal.ts";
-import type { VersionSources } from "../../../../cli/outdated/sources.ts";
-import { outdatedText } from "../../../../cli/outdated/text.ts";
-import { partsOf } from "../../../../cli/outdated/versioned-parts.ts";
-import { readStackFiles } from "../../../../config/load.ts";
-import type { Deployed } from "../../../../model/facts.ts";
-import { planCluster } from "../../../../stacks/plan/plan.ts";
-import { deployedIn } from "../../../../stacks/read/deployed.ts";
+import type { Chart } from "../../../../src/addons/addon.ts";
+import { compare, type Outdated } from "../../../../src/cli/outdated/outdated.ts";
+import type { Reach } from "../../../../src/cli/outdated/proposal.ts";
+import type { VersionSources } from "../../../../src/cli/outdated/sources.ts";
+import { outdatedText } from "../../../../src/cli/outdated/text.ts";
+import { partsOf } from "../../../../src/cli/outdated/versioned-parts.ts";
+import { readStackFiles } from "../../../../src/config/load.ts";
+import type { Deployed } from "../../../../src/model/facts.ts";
+import { planCluster } from "../../../../src/program/plan/plan.ts";
+import { deployedIn } from "../../../../src/program/read/deployed.ts";
 import { fleet } from "../../../support/fleet.ts";
 import { sharedValue } from "../../../support/site.ts";
 

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { catalogue } from "../../../../catalogue/addons/index.ts";
-import { compare } from "../../../../cli/outdated/outdated.ts";
-import { outdatedText } from "../../../../cli/outdated/text.ts";
-import { newestDefaults } from "../../../../config/defaults.ts";
-import { readStackFiles } from "../../../../config/load.ts";
-import { untestedWarnings } from "../../../../stacks/charts/chart-warnings.ts";
-import { plannedCharts } from "../../../../stacks/charts/planned-charts.ts";
-import { storedCharts } from "../../../../stacks/charts/stored-charts.ts";
-import { chartStepProblems } from "../../../../stacks/guards/charts/chart-steps.ts";
+import { catalogue } from "../../../../src/catalogue/index.ts";
+import { compare } from "../../../../src/cli/outdated/outdated.ts";
+import { outdatedText } from "../../../../src/cli/outdated/text.ts";
+import { newestDefaults } from "../../../../src/config/defaults.ts";
+import { readStackFiles } from "../../../../src/config/load.ts";
+import { untestedWarnings } from "../../../../src/program/charts/chart-warnings.ts";
+import { plannedCharts } from "../../../../src/program/charts/planned-charts.ts";
+import { storedCharts } from "../../../../src/program/charts/stored-charts.ts";
+import { chartStepProblems } from "../../../../src/program/guards/charts/chart-steps.ts";
 import { defaultsSite } from "../../../support/defaults-site.ts";
 import { followEdit } from "../../../support/follow-edit.ts";
 

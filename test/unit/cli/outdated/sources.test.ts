@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { newerThan, VersionSources } from "../../../../cli/outdated/sources.ts";
-import { file, type Reply, replyTo, restoreNetwork } from "../../catalogue/charts/server.ts";
+import { newerThan, VersionSources } from "../../../../src/cli/outdated/sources.ts";
+import { file, type Reply, replyTo, restoreNetwork } from "../../addons/charts/server.ts";
 
 describe("sources of versions", () => {
   afterEach(restoreNetwork);

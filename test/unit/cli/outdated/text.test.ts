@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { outdatedText } from "../../../../cli/outdated/text.ts";
+import { outdatedText } from "../../../../src/cli/outdated/text.ts";
 
 function row(name, status, running = "1.0.0", cluster = "luna") {
   return { cluster, release: "stable", name, status, running, wanted: "1.0.0", fits: "1.0.0", known: true };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { duration } from "../../../../cli/progress/format.ts";
+import { duration } from "../../../../src/cli/progress/format.ts";
 
 describe("a duration", () => {
   it("carries rounded seconds into the minutes", () => {

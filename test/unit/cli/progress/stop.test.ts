@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { join } from "node:path";
-import { type Stop, stopOn } from "../../../../cli/progress/stop.ts";
-import { type RunContext, StackRun } from "../../../../cli/run/stack-run.ts";
-import { projectFolder } from "../../../../setup/places.js";
+import { type Stop, stopOn } from "../../../../src/cli/progress/stop.ts";
+import { type RunContext, StackRun } from "../../../../src/cli/run/stack-run.ts";
+import { projectFolder } from "../../../../src/setup/places.js";
 import { nodeFlags } from "../../../../tools/node-flags.js";
 
 describe("cli/stop", () => {
@@ -40,7 +40,7 @@ describe("cli/stop", () => {
   });
 
   it("continues if its output was closed", async () => {
-    const args = [...nodeFlags, join(projectFolder, "cli/main.ts"), "--help"];
+    const args = [...nodeFlags, join(projectFolder, "src/cli/main.ts"), "--help"];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "ignore"] });
     child.stdout.destroy();
     assert.deepEqual(await once(child, "exit"), [0, null]);

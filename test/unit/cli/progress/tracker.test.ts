@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { EngineEvent } from "../../../../cli/engine/engine.ts";
-import { type Display, terminalDisplay } from "../../../../cli/progress/display.ts";
-import { progressLine } from "../../../../cli/progress/format.ts";
-import { Tracker } from "../../../../cli/progress/tracker.ts";
-import { type FailureContext, failureOf, renderFailure } from "../../../../cli/summary/failure.ts";
-import { encodeDone, encodeProgress, encodeReport } from "../../../../model/reports.ts";
-import { resourceOf } from "../../../../model/urn.ts";
+import type { EngineEvent } from "../../../../src/cli/engine/engine.ts";
+import { type Display, terminalDisplay } from "../../../../src/cli/progress/display.ts";
+import { progressLine } from "../../../../src/cli/progress/format.ts";
+import { Tracker } from "../../../../src/cli/progress/tracker.ts";
+import { type FailureContext, failureOf, renderFailure } from "../../../../src/cli/summary/failure.ts";
+import { encodeDone, encodeProgress, encodeReport } from "../../../../src/model/reports.ts";
+import { resourceOf } from "../../../../src/model/urn.ts";
 
 const root = "urn:pulumi:luna::orrery::pulumi:pulumi:Stack::orrery-luna";
 const vm = (name: string) =>
@@ -34,7 +34,7 @@ function track(events: EngineEvent[], expected = 0): Tracker {
   return tracker;
 }
 
-describe("cli/progress", () => {
+describe("src/cli/progress", () => {
   it("does not report the deletion of a namespace that stays", () => {
     const owned = "urn:pulumi:luna::orrery::kubernetes:core/v1:Namespace::luna-namespace-media";
     const tracker = track([owned, `${owned}.kept`].flatMap((urn) => [begin(urn, "delete"), end(urn, "delete")]));

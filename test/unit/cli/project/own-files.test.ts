@@ -3,12 +3,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { checkSelection } from "../../../../cli/cluster-state/stack-selection.ts";
-import { foldersOf } from "../../../../cli/project/folders.ts";
-import { filesWith } from "../../../../cli/project/own-files.ts";
-import { beginRehearsal } from "../../../../cli/recover/rehearsal.ts";
-import { checkOwnFiles, type Purpose } from "../../../../stacks/plan/neighbor-files.ts";
-import { canKeepRelease } from "../../../../stacks/shared/images.ts";
+import { checkSelection } from "../../../../src/cli/cluster-state/stack-selection.ts";
+import { foldersOf } from "../../../../src/cli/project/folders.ts";
+import { filesWith } from "../../../../src/cli/project/own-files.ts";
+import { beginRehearsal } from "../../../../src/features/backups/cli/recover/rehearsal.ts";
+import { checkOwnFiles, type Purpose } from "../../../../src/program/plan/neighbor-files.ts";
+import { canKeepRelease } from "../../../../src/program/shared/images.ts";
 import { externalNetwork, sharedValue } from "../../../support/site.ts";
 
 describe("the stack files of a command that reads or rescues a cluster", () => {

@@ -3,7 +3,7 @@ import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { mock } from "node:test";
-import { explainedFileError, writeObstacle } from "../../../../cli/project/unwritable.ts";
+import { explainedFileError, writeObstacle } from "../../../../src/cli/project/unwritable.ts";
 import { table } from "../../../support/tables.ts";
 
 const folder = import.meta.dirname;
@@ -30,7 +30,7 @@ function obstacleWith({ code, uid = 1000, ...disk }): string | undefined {
   }
 }
 
-table("cli/project: why a folder is not writable", obstacleWith, [
+table("src/cli/project: why a folder is not writable", obstacleWith, [
   ["it has just enough room", {}, undefined],
   ["read-only", { code: "EROFS" }, `cannot write to ${folder}: its file system is read-only`],
   ["no permission", { code: "EACCES" }, `cannot write to ${folder}: permission denied`],
@@ -41,7 +41,7 @@ table("cli/project: why a folder is not writable", obstacleWith, [
   ["no limits", { blocks: 0, bavail: 0, files: 0, ffree: 0 }, undefined],
 ]);
 
-table("cli/project: errors of files", (fields) => explainedFileError(errorOf(fields)).message, [
+table("src/cli/project: errors of files", (fields) => explainedFileError(errorOf(fields)).message, [
   ["read-only", { code: "EROFS", path: "a.yaml" }, "cannot write to a.yaml: its file system is read-only"],
   ["a quota", { code: "EDQUOT", syscall: "write" }, "cannot write to a file: your disk quota is used up"],
   ["no permission", { code: "EACCES", path: "a.yaml" }, "cannot access a.yaml: permission denied"],

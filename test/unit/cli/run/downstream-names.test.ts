@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { planFromFiles } from "../../../../cli/cluster-state/planned-cluster.ts";
-import { select } from "../../../../cli/cluster-state/stack-selection.ts";
-import { requireCluster } from "../../../../cli/context/with-cluster.ts";
-import { findDownstream } from "../../../../cli/project/downstream-names.ts";
-import { projectFolder } from "../../../../setup/places.js";
+import { planFromFiles } from "../../../../src/cli/cluster-state/planned-cluster.ts";
+import { select } from "../../../../src/cli/cluster-state/stack-selection.ts";
+import { requireCluster } from "../../../../src/cli/context/with-cluster.ts";
+import { findDownstream } from "../../../../src/cli/project/downstream-names.ts";
+import { projectFolder } from "../../../../src/setup/places.js";
 
 describe("the name of a downstream cluster", () => {
   const site = join(projectFolder, "examples/fleet");

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import type { RunOptions } from "../../../../cli/progress/run-options.ts";
-import { runImages } from "../../../../cli/run/images/images.ts";
-import { runUpgrade } from "../../../../cli/run/upgrade/upgrade.ts";
-import { ConfigError } from "../../../../config/problems.ts";
+import type { RunOptions } from "../../../../src/cli/progress/run-options.ts";
+import { runImages } from "../../../../src/cli/run/images/images.ts";
+import { runUpgrade } from "../../../../src/cli/run/upgrade/upgrade.ts";
+import { ConfigError } from "../../../../src/config/problems.ts";
 import { sharedValue } from "../../../support/site.ts";
 
 describe("commands that change copies of the stack files", () => {

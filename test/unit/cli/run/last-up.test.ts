@@ -3,11 +3,11 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } fr
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { mock } from "node:test";
-import type { EngineStack } from "../../../../cli/engine/engine.ts";
-import { clearLastUp, isUpToDate, recordUp } from "../../../../cli/run/last-up.ts";
-import type { StackRun } from "../../../../cli/run/stack-run.ts";
-import { issueCertificate } from "../../../../operations/rotation/client-certificate.ts";
-import { certificate, key } from "../../machines/proxmox/test-certificate.ts";
+import type { EngineStack } from "../../../../src/cli/engine/engine.ts";
+import { clearLastUp, isUpToDate, recordUp } from "../../../../src/cli/run/last-up.ts";
+import type { StackRun } from "../../../../src/cli/run/stack-run.ts";
+import { issueCertificate } from "../../../../src/operations/certificates/client-certificate.ts";
+import { certificate, key } from "../../proxmox/test-certificate.ts";
 
 const project = join(import.meta.dirname, "../../../..");
 
@@ -131,7 +131,7 @@ describe("cli/last-up", () => {
   });
 
   it("plans a cluster after a change of code that its program imports from outside of the site", async () => {
-    const load = (version: string) => import(`../../../../cli/run/last-up.ts?${version}`);
+    const load = (version: string) => import(`../../../../src/cli/run/last-up.ts?${version}`);
     for (const file of ["common/settings.ts", "site/index.ts"]) write(file);
     writeFileSync(join(folder, "site/index.ts"), 'import "../common/settings.ts";');
     const { run, stack, engine } = await deployed();
@@ -143,41 +143,42 @@ describe("cli/last-up", () => {
   });
 
   it("plans a cluster that another version of the program has deployed", async () => {
-    cpSync(join(project, "cli/run/last-up.ts"), join(folder, "cli/run/last-up.ts"));
+    cpSync(join(project, "src/cli/run/last-up.ts"), join(folder, "src/cli/run/last-up.ts"));
     writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
     for (const file of [
-      "catalogue/charts/archive.ts",
-      "components/downstream-clusters/rollout-strategy.ts",
-      "config/default-time-servers.ts",
-      "config/load.ts",
-      "model/checkout.ts",
-      "model/credential-renewal.ts",
-      "model/resource-types.ts",
-      "model/secret-marks.ts",
-      "cli/engine/stack-secrets.ts",
-      "cli/cluster-state/cluster-files.ts",
-      "cli/run/program-inputs.ts",
-      "cli/state/deployed.ts",
-      "cli/state/format.ts",
-      "machines/proxmox/credentials.ts",
-      "machines/tools/checksums.ts",
-      "operations/backup/data/step-record.ts",
-      "operations/downstream/rollout-steps.ts",
-      "operations/downstream/saved-keys.ts",
-      "operations/rotation/valid-credentials.ts",
-      "stacks/names.ts",
-      "stacks/plan/plan.ts",
+      "src/addons/charts/archive.ts",
+      "src/features/downstream/resources/rollout-strategy.ts",
+      "src/config/default-time-servers.ts",
+      "src/config/load.ts",
+      "src/model/checkout.ts",
+      "src/model/credential-renewal.ts",
+      "src/model/resource-types.ts",
+      "src/model/secret-marks.ts",
+      "src/cli/engine/stack-secrets.ts",
+      "src/cli/cluster-state/cluster-files.ts",
+      "src/cli/run/program-inputs.ts",
+      "src/cli/state/deployed.ts",
+      "src/cli/state/format.ts",
+      "src/proxmox/credentials.ts",
+      "src/util/checksums.ts",
+      "src/features/backups/operations/data/step-record.ts",
+      "src/features/downstream/operations/rollout-steps.ts",
+      "src/features/downstream/operations/saved-keys.ts",
+      "src/operations/certificates/valid-credentials.ts",
+      "src/program/names.ts",
+      "src/program/plan/plan.ts",
     ]) {
       mkdirSync(dirname(join(folder, file)), { recursive: true });
       symlinkSync(join(project, file), join(folder, file));
     }
-    const load = (version: string) => import(`${folder}/cli/run/last-up.ts?${version}`);
+    const load = (version: string) => import(`${folder}/src/cli/run/last-up.ts?${version}`);
     for (const file of [
       "README.md",
       "index.ts",
       "apps.ts",
       "package-lock.json",
-      "machines/config/new.ts",
+      "src/talos/config/new.ts",
+      "src/features/backups/plan/new.ts",
       "sdks/talos/new.js",
     ]) {
       const older = await load(`before-${file}`);

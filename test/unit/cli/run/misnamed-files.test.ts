@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { cpSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { select } from "../../../../cli/cluster-state/stack-selection.ts";
-import { requireCluster } from "../../../../cli/context/with-cluster.ts";
-import { exampleFolder } from "../../../../setup/places.js";
+import { select } from "../../../../src/cli/cluster-state/stack-selection.ts";
+import { requireCluster } from "../../../../src/cli/context/with-cluster.ts";
+import { exampleFolder } from "../../../../src/setup/places.js";
 
 describe("a stack file that ends in .yml", () => {
   let folder: string;

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
-import { useAddonsOf } from "../../../../catalogue/plan/addon-folder.ts";
-import { entryText } from "../../../../cli/init/templates.ts";
-import { programFilesOf } from "../../../../cli/run/program-inputs.ts";
-import { projectFolder } from "../../../../setup/places.js";
+import { useAddonsOf } from "../../../../src/addons/plan/addon-folder.ts";
+import { entryText } from "../../../../src/cli/init/templates.ts";
+import { programFilesOf } from "../../../../src/cli/run/program-inputs.ts";
+import { projectFolder } from "../../../../src/setup/places.js";
 
 describe("the inputs of a site's program", () => {
   let site: string;

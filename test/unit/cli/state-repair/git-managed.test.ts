@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import type { AddonPlan, Delivery } from "../../../../catalogue/addon.ts";
-import { planAddons } from "../../../../catalogue/plan/addon-plan.ts";
-import { without } from "../../../../cli/state/format.ts";
-import { managedByGitIn } from "../../../../cli/state-repair/git-managed.ts";
+import type { AddonPlan, Delivery } from "../../../../src/addons/addon.ts";
+import { planAddons } from "../../../../src/addons/plan/addon-plan.ts";
+import { without } from "../../../../src/cli/state/format.ts";
+import { managedByGitIn } from "../../../../src/cli/state-repair/git-managed.ts";
 import { downstream } from "../../../real/servers/example.ts";
-import { configOf, factsOf } from "../../catalogue/facts.ts";
+import { configOf, factsOf } from "../../addons/facts.ts";
 
 const facts = factsOf("luna");
 
@@ -31,7 +31,7 @@ const resources = [
 ];
 const state = { version: 3, deployment: { manifest: {}, resources } };
 
-describe("cli/state-repair/git-managed", () => {
+describe("src/cli/state-repair/git-managed", () => {
   it("finds resources that only Git manages, without the engine, namespaces and releases", () => {
     const found = resources.slice(1, 3).map((each) => each.urn);
     assert.deepEqual(managedByGitIn(state, plan(true)), found);

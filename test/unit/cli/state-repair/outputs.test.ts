@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { plainOutputs } from "../../../../cli/state/secrets.ts";
+import { plainOutputs } from "../../../../src/cli/state/secrets.ts";
 
 const secret = { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270", ciphertext: "v1:…" };
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { EngineStack } from "../../../../cli/engine/engine.ts";
-import type { DeploymentResource, ExportedState } from "../../../../cli/state/format.ts";
-import { withEndpoints } from "../../../../cli/state-repair/endpoints.ts";
-import { repair, withInterruptedUpdates } from "../../../../cli/state-repair/repair.ts";
-import { settle } from "../../../../cli/state-repair/settle.ts";
-import { identityOf } from "../../../../model/lost-objects.ts";
+import type { EngineStack } from "../../../../src/cli/engine/engine.ts";
+import type { DeploymentResource, ExportedState } from "../../../../src/cli/state/format.ts";
+import { withEndpoints } from "../../../../src/cli/state-repair/endpoints.ts";
+import { repair, withInterruptedUpdates } from "../../../../src/cli/state-repair/repair.ts";
+import { settle } from "../../../../src/cli/state-repair/settle.ts";
+import { identityOf } from "../../../../src/model/lost-objects.ts";
 import { MemoryStack } from "../../../support/memory-state.ts";
 
 function resource(type: string, name: string, inputs: Record<string, unknown>, id?: string): DeploymentResource {
@@ -16,7 +16,7 @@ function resource(type: string, name: string, inputs: Record<string, unknown>, i
 const vnet = resource("proxmoxve:sdn/vnet:Vnet", "luna-vnet", { resourceId: "vnet102", zone: "evpnz1" }, "vnet102");
 const secret = { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270", ciphertext: "v1:x" };
 
-describe("cli/state-repair: identities", () => {
+describe("src/cli/state-repair: identities", () => {
   const table: [string, Record<string, unknown>, string | undefined][] = [
     ["proxmoxve:index/vmLegacy:VmLegacy", { vmId: 102011, nodeName: "pve01" }, "102011"],
     ["proxmoxve:sdn/vnet:Vnet", { resourceId: "vnet102", zone: "evpnz1" }, "vnet102"],
@@ -63,7 +63,7 @@ describe("cli/state-repair: identities", () => {
   }
 });
 
-describe("cli/state-repair: repair", () => {
+describe("src/cli/state-repair: repair", () => {
   const vm = resource("proxmoxve:index/vmLegacy:VmLegacy", "lunacp01", { vmId: 102011, password: secret });
   const applier = resource("proxmoxve:sdn/applier:Applier", "luna-apply", {});
 

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { EngineStack } from "../../../../cli/engine/engine.ts";
-import { Tracker } from "../../../../cli/progress/tracker.ts";
-import type { DeploymentResource, ExportedState } from "../../../../cli/state/format.ts";
-import { withNotes } from "../../../../cli/state-repair/pending-creations.ts";
-import { settle, settleFailed } from "../../../../cli/state-repair/settle.ts";
-import { differenceOf } from "../../../../model/lost-objects.ts";
+import type { EngineStack } from "../../../../src/cli/engine/engine.ts";
+import { Tracker } from "../../../../src/cli/progress/tracker.ts";
+import type { DeploymentResource, ExportedState } from "../../../../src/cli/state/format.ts";
+import { withNotes } from "../../../../src/cli/state-repair/pending-creations.ts";
+import { settle, settleFailed } from "../../../../src/cli/state-repair/settle.ts";
+import { differenceOf } from "../../../../src/model/lost-objects.ts";
 import { MemoryStack } from "../../../support/memory-state.ts";
 
 const types = {
@@ -33,7 +33,7 @@ const vnet = resource(
   { id: "vnet102", outputs: {} },
 );
 
-describe("cli/state-repair: ownership", () => {
+describe("src/cli/state-repair: ownership", () => {
   const cases: [string, string, Bag, Bag, string | undefined][] = [
     ["a VM with the cluster's tags", types.vm, vm, { ...vm, tags: ["talos", "luna"], started: false }, undefined],
     ["a VM with another name", types.vm, vm, { ...vm, name: "web" }, 'its name is "web", not "lunacp03"'],
@@ -75,7 +75,7 @@ describe("cli/state-repair: ownership", () => {
   }
 });
 
-describe("cli/progress: failed creations", () => {
+describe("src/cli/progress: failed creations", () => {
   it("are recorded with their inputs until they are resolved", () => {
     const tracker = new Tracker();
     const state = { ...resource(types.vm, "lunacp03", vm), parent: "urn:parent", provider: "urn:provider::id" };
@@ -90,7 +90,7 @@ describe("cli/progress: failed creations", () => {
   });
 });
 
-describe("cli/state-repair: creations with a lost response", () => {
+describe("src/cli/state-repair: creations with a lost response", () => {
   const folder = mkdtempSync(join(tmpdir(), "orrery-takeover-"));
   after(() => rmSync(folder, { recursive: true }));
   const options = { onEvent: () => {}, signal: new AbortController().signal };

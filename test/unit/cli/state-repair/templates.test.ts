@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { repair } from "../../../../cli/state-repair/repair.ts";
-import { withTemplateIds } from "../../../../cli/state-repair/templates.ts";
-import { types } from "../../../../model/resource-types.ts";
+import { repair } from "../../../../src/cli/state-repair/repair.ts";
+import { withTemplateIds } from "../../../../src/cli/state-repair/templates.ts";
+import { types } from "../../../../src/model/resource-types.ts";
 
 describe("an interrupted creation of a VM template", () => {
   const tags = ["orrery-template", "v1"];

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { decryptedState } from "../../../../cli/state/export-cache.ts";
+import { decryptedState } from "../../../../src/cli/state/export-cache.ts";
 
 describe("decrypted states", () => {
   let exports = 0;

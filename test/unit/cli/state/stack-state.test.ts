@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { type DeploymentResource, type ExportedState, resourcesOf } from "../../../../cli/state/format.ts";
+import { type DeploymentResource, type ExportedState, resourcesOf } from "../../../../src/cli/state/format.ts";
 import { MemoryStack } from "../../../support/memory-state.ts";
 
 const conflict = { message: "another run has changed stack luna; wait for it" };
@@ -9,7 +9,7 @@ const resource = (urn: string, modified = "1"): DeploymentResource => ({ urn, ty
 const stateOf = (...resources: DeploymentResource[]): ExportedState => ({ deployment: { resources } });
 const [known, candidate, foreign] = [resource("known"), resource("candidate"), resource("foreign")];
 
-describe("cli/state: changes", () => {
+describe("src/cli/state: changes", () => {
   it("replace only the state that was read", async () => {
     const stack = new MemoryStack(stateOf(known));
     const seen = await stack.state.read();
@@ -39,7 +39,7 @@ describe("cli/state: changes", () => {
   });
 });
 
-describe("cli/state: a search", () => {
+describe("src/cli/state: a search", () => {
   /** @param left resources after the refresh */
   function search(left: DeploymentResource[], failure?: Error) {
     const stack = new MemoryStack(stateOf(known));
@@ -88,7 +88,7 @@ describe("cli/state: a search", () => {
 describe("knowledge about the state", () => {
   const root = resolve(import.meta.dirname, "../../../..");
   const filesWith = (pattern: RegExp) =>
-    globSync("{stacks,components,catalogue,operations,machines,model,cli}/**/*.ts", { cwd: root }).filter((file) =>
+    globSync("{components,src/!(config|lab|setup)}/**/*.ts", { cwd: root }).filter((file) =>
       // Examples in doc comments show what users write.
       pattern.test(readFileSync(resolve(root, file), "utf8").replace(/^ *\* .*/gm, "")),
     );
@@ -96,15 +96,15 @@ describe("knowledge about the state", () => {
   it("has one place for each subject", () => {
     // The first only uses a temporary backend, and never one of the user.
     assert.deepEqual(filesWith(/"stack", "(import|export)"/).sort(), [
-      "cli/backend/any-salt.ts",
-      "cli/engine/engine.ts",
+      "src/cli/backend/any-salt.ts",
+      "src/cli/engine/engine.ts",
     ]);
-    assert.deepEqual(filesWith(/\b__inputs\b/), ["catalogue/delivery/stored-inputs.ts"]);
-    assert.deepEqual(filesWith(/\b__(meta|internal|pulumi_\w+)\b/), ["cli/state/private-fields.ts"]);
+    assert.deepEqual(filesWith(/\b__inputs\b/), ["src/addons/delivery/stored-inputs.ts"]);
+    assert.deepEqual(filesWith(/\b__(meta|internal|pulumi_\w+)\b/), ["src/cli/state/private-fields.ts"]);
     assert.deepEqual(filesWith(/"(pulumi|orrery|proxmoxve|talos|command|kubernetes):[\w./-]+:[A-Z]\w+"/), [
-      "model/resource-types.ts",
+      "src/model/resource-types.ts",
     ]);
-    assert.deepEqual(filesWith(/unwrapRpcSecret|specialSecretSig|4dabf181/), ["model/secret-marks.ts"]);
-    assert.deepEqual(filesWith(/urn:pulumi:|split\("::"\)/), ["model/urn.ts"]);
+    assert.deepEqual(filesWith(/unwrapRpcSecret|specialSecretSig|4dabf181/), ["src/model/secret-marks.ts"]);
+    assert.deepEqual(filesWith(/urn:pulumi:|split\("::"\)/), ["src/model/urn.ts"]);
   });
 });

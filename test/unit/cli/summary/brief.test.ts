@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { healthOf } from "../../../../cli/summary/health.ts";
-import { emptyOutcome } from "../../../../cli/summary/outcome.ts";
-import { renderOutcome } from "../../../../cli/summary/outcome-text.ts";
-import { clusterSummary, sharedSummary } from "../../../../cli/summary/stack-summary.ts";
+import { healthOf } from "../../../../src/cli/summary/health.ts";
+import { emptyOutcome } from "../../../../src/cli/summary/outcome.ts";
+import { renderOutcome } from "../../../../src/cli/summary/outcome-text.ts";
+import { clusterSummary, sharedSummary } from "../../../../src/cli/summary/stack-summary.ts";
 import { calledWith } from "../../../support/hints.ts";
 
 const release = { name: "stable", talos: "v1.14.1", kubernetes: "1.36.8" };

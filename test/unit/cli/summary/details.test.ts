@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { clusterDetails } from "../../../../cli/summary/cluster-details.ts";
-import { readDataCenter } from "../../../../cli/summary/data-center.ts";
-import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { clusterDetails } from "../../../../src/cli/summary/cluster-details.ts";
+import { readDataCenter } from "../../../../src/cli/summary/data-center.ts";
+import { planCluster } from "../../../../src/program/plan/plan.ts";
 import { daysFromNow, filesOf, now, summaryOf } from "../../../support/fleet-status.ts";
-import { certificate, key } from "../../machines/proxmox/test-certificate.ts";
+import { certificate, key } from "../../proxmox/test-certificate.ts";
 
 describe("the details of a cluster in status --json", () => {
   const files = filesOf(3);

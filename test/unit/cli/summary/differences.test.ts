@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { differences } from "../../../../cli/summary/differences.ts";
-import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { differences } from "../../../../src/cli/summary/differences.ts";
+import { planCluster } from "../../../../src/program/plan/plan.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
 describe("differences between a cluster and its stack file", () => {

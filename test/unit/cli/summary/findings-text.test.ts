@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { untouched } from "../../../../cli/summary/failure.ts";
-import { emptyOutcome, reported, type StackOutcome } from "../../../../cli/summary/outcome.ts";
-import { renderOutcome } from "../../../../cli/summary/outcome-text.ts";
-import { orrery } from "../../../../config/command-name.ts";
-import { describeChange, describeUpgrade } from "../../../../model/effects.ts";
-import { types } from "../../../../model/resource-types.ts";
+import { untouched } from "../../../../src/cli/summary/failure.ts";
+import { emptyOutcome, reported, type StackOutcome } from "../../../../src/cli/summary/outcome.ts";
+import { renderOutcome } from "../../../../src/cli/summary/outcome-text.ts";
+import { orrery } from "../../../../src/config/command-name.ts";
+import { describeChange, describeUpgrade } from "../../../../src/model/effects.ts";
+import { types } from "../../../../src/model/resource-types.ts";
 
 function textOf(...parts: Partial<StackOutcome>[]): string {
   const stacks = parts.map((part) => ({ ...emptyOutcome("x"), ...part }));

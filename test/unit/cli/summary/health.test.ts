@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { healthIn } from "../../../../cli/drift/cluster-health.ts";
-import { unhealthy } from "../../../../cli/drift/drift-text.ts";
-import { healthProblems, lacksBackups } from "../../../../cli/run/status/wait-for-health.ts";
-import { healthOf } from "../../../../cli/summary/health.ts";
-import { nodeTable } from "../../../../cli/summary/node-table.ts";
-import { emptyOutcome, type StackOutcome } from "../../../../cli/summary/outcome.ts";
-import type { ClusterSummary } from "../../../../cli/summary/stack-summary.ts";
+import { healthIn } from "../../../../src/cli/drift/cluster-health.ts";
+import { unhealthy } from "../../../../src/cli/drift/drift-text.ts";
+import { healthProblems, lacksBackups } from "../../../../src/cli/run/status/wait-for-health.ts";
+import { healthOf } from "../../../../src/cli/summary/health.ts";
+import { nodeTable } from "../../../../src/cli/summary/node-table.ts";
+import { emptyOutcome, type StackOutcome } from "../../../../src/cli/summary/outcome.ts";
+import type { ClusterSummary } from "../../../../src/cli/summary/stack-summary.ts";
 import { clusterIn, statusOf } from "../../../support/fleet-status.ts";
 import { requestOf } from "../../../support/run-request.ts";
 

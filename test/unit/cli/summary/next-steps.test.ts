@@ -1,4 +1,4 @@
-import { nextSteps } from "../../../../cli/summary/next-steps.ts";
+import { nextSteps } from "../../../../src/cli/summary/next-steps.ts";
 import { table } from "../../../support/tables.ts";
 
 function hasGeneralSteps(health): boolean {
@@ -6,7 +6,7 @@ function hasGeneralSteps(health): boolean {
   return nextSteps({ ok: true, verb: "status", lab: true, stacks }, []).length > 0;
 }
 
-table("cli/summary: the general next steps of status", hasGeneralSteps, [
+table("src/cli/summary: the general next steps of status", hasGeneralSteps, [
   ["follow a healthy cluster", { problems: [], overall: "healthy" }, true],
   ["don't hide the step for a node", { problems: ["lunawk01 is not ready"] }, false],
   ["don't hide the step for a lost volume", { problems: [], overall: "degraded" }, false],

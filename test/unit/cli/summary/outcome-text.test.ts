@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { emptyOutcome, type RunOutcome, type StackOutcome } from "../../../../cli/summary/outcome.ts";
-import { renderOutcome } from "../../../../cli/summary/outcome-text.ts";
-import { clusterSummary, sharedSummary } from "../../../../cli/summary/stack-summary.ts";
-import { parseMachines } from "../../../../operations/downstream/machines.ts";
-import { downstreamMovesOf, movesOf } from "../../../../stacks/summary/moves.ts";
+import { emptyOutcome, type RunOutcome, type StackOutcome } from "../../../../src/cli/summary/outcome.ts";
+import { renderOutcome } from "../../../../src/cli/summary/outcome-text.ts";
+import { clusterSummary, sharedSummary } from "../../../../src/cli/summary/stack-summary.ts";
+import { parseMachines } from "../../../../src/operations/managed/machines.ts";
+import { downstreamMovesOf, movesOf } from "../../../../src/program/summary/moves.ts";
 import { calledWith } from "../../../support/hints.ts";
 
 const outputs = {
@@ -30,7 +30,7 @@ function machine(name: string, phase: string, status: string, message = "") {
   return { metadata: { name }, spec: { clusterName: "media" }, status: { phase, conditions } };
 }
 
-describe("cli/summary", () => {
+describe("src/cli/summary", () => {
   const summary = clusterSummary(outputs, new Map([["lunacp01", "ready"]]), files);
   const created = [{ urn: "urn:pulumi:luna::orrery::a:b:Vm::lunacp01", operation: "create" as const, properties: [] }];
 

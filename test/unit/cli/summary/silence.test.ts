@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { machineState } from "../../../../cli/summary/machine-state.ts";
-import { explainSilence } from "../../../../cli/summary/silence.ts";
+import { machineState } from "../../../../src/cli/summary/machine-state.ts";
+import { explainSilence } from "../../../../src/cli/summary/silence.ts";
 
 const timeout = { kind: "silent", reason: "timeout" };
 const own = (status, lock?) => ({ ownership: { kind: "own", guest: { vmId: 7, host: "pve", status, lock } } });

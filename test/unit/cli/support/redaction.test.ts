@@ -4,11 +4,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { parse } from "yaml";
-import { requireCopiedSecrets, secretsIn, secretsInEnvironment } from "../../../../cli/cluster-state/known-secrets.ts";
-import { placesOf, shareableText } from "../../../../cli/support/stack-text.ts";
-import { checkStackFiles } from "../../../../config/load.ts";
-import { redactor } from "../../../../config/redaction.ts";
-import { readYaml } from "../../../../config/yaml-text.ts";
+import {
+  requireCopiedSecrets,
+  secretsIn,
+  secretsInEnvironment,
+} from "../../../../src/cli/cluster-state/known-secrets.ts";
+import { placesOf, shareableText } from "../../../../src/cli/support/stack-text.ts";
+import { checkStackFiles } from "../../../../src/config/load.ts";
+import { redactor } from "../../../../src/config/redaction.ts";
+import { readYaml } from "../../../../src/config/yaml-text.ts";
 
 describe("secrets in a support bundle", () => {
   it("are removed in each encoding, wherever they begin", async () => {

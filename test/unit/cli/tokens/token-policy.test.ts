@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { ownNeeds } from "../../../../cli/doctor/privileges.ts";
-import { createToken } from "../../../../cli/tokens/create.ts";
-import { newest, tokenScript } from "../../../../cli/tokens/script.ts";
-import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { ownNeeds } from "../../../../src/cli/doctor/privileges.ts";
+import { createToken } from "../../../../src/cli/tokens/create.ts";
+import { newest, tokenScript } from "../../../../src/cli/tokens/script.ts";
+import { planCluster } from "../../../../src/program/plan/plan.ts";
 import { granted, runTokenScript } from "../../../support/pveum.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 

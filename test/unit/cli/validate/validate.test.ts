@@ -14,11 +14,11 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parse, stringify } from "yaml";
-import { useAddonsOf } from "../../../../catalogue/plan/addon-folder.ts";
-import { type ValidationMessage, validate } from "../../../../cli/validate/validate.ts";
-import { setInvocation } from "../../../../config/hint-context.ts";
-import { stackFilesIn } from "../../../../config/load.ts";
-import { exampleFolder, projectFolder } from "../../../../setup/places.js";
+import { useAddonsOf } from "../../../../src/addons/plan/addon-folder.ts";
+import { type ValidationMessage, validate } from "../../../../src/cli/validate/validate.ts";
+import { setInvocation } from "../../../../src/config/hint-context.ts";
+import { stackFilesIn } from "../../../../src/config/load.ts";
+import { exampleFolder, projectFolder } from "../../../../src/setup/places.js";
 import { runInLab } from "../../../lab/support/lab-command.ts";
 
 const ofCloud = "AAABAJ0c2m1Yb3uQv8T+kq5Zr7Hn4xWd/Ea6Ls9PgFyB2oKtV1iRjU3CeM8=";
@@ -222,7 +222,7 @@ describe("validate", () => {
     writeCluster("luna", { addons: { shop: true } });
     assert.match(lines(check().errors).join(), /:9:7 .*no such add-on/);
     const addon = `{ description: "a", sources: [], settings: z.strictObject({}), namespace: { name: "shop", podSecurity: "restricted" } }`;
-    const module = JSON.stringify(join(projectFolder, "catalogue/public.ts"));
+    const module = JSON.stringify(join(projectFolder, "src/addons/public.ts"));
     write("addons/shop.mts", `import { defineAddon, z } from ${module};\nexport default defineAddon(${addon});\n`);
     assert.deepEqual(check().errors, []);
     write("addons/broken.mts", "export default {");
@@ -268,7 +268,7 @@ describe("validate", () => {
     const files = () => readdirSync(root, { recursive: true }).sort();
     const before = files();
     const env = { HOME: root, PATH: "", GITHUB_ACTIONS: "true", GITHUB_WORKSPACE: root };
-    const args = [join(projectFolder, "cli/main.ts"), "validate", "--json", "README.md", "a, b/Pulumi.shared.yaml"];
+    const args = [join(projectFolder, "src/cli/main.ts"), "validate", "--json", "README.md", "a, b/Pulumi.shared.yaml"];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: root, env, encoding: "utf8" });
     assert.equal(status, 2, stderr);
     const { ok, errors, skipped } = JSON.parse(stdout);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { type FirewallRule, securityGroup } from "../../../../components/network/firewall.ts";
-import type { NodePlan } from "../../../../model/facts.ts";
-import { familyOf } from "../../../../model/ranges.ts";
-import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
+import type { NodePlan } from "../../../../src/model/facts.ts";
+import { familyOf } from "../../../../src/model/ranges.ts";
+import { planAddresses } from "../../../../src/program/plan/network/addresses.ts";
 import { externalNetwork, testCluster, testShared } from "../../../support/site.ts";
 
 function groupOf(changes: Record<string, unknown>, management: string[]) {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { NetworkArgs } from "../../../../components/network/args.ts";
-import { settingsIn } from "../../../../model/api-settings.ts";
-import type { SharedFacts } from "../../../../model/facts.ts";
-import { planAddresses } from "../../../../stacks/plan/network/addresses.ts";
+import { settingsIn } from "../../../../src/model/api-settings.ts";
+import type { SharedFacts } from "../../../../src/model/facts.ts";
+import { planAddresses } from "../../../../src/program/plan/network/addresses.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { externalNetwork, testCluster, testShared } from "../../../support/site.ts";
 import { wiredNetwork } from "../../../support/wired.ts";

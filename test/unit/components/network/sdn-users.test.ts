@@ -6,8 +6,8 @@ import {
   usedVnetsProblem,
   usedZoneProblem,
 } from "../../../../components/network/sdn-users.ts";
-import { mediaIn } from "../../../../machines/proxmox/guest-references.ts";
-import { types } from "../../../../model/resource-types.ts";
+import { types } from "../../../../src/model/resource-types.ts";
+import { mediaIn } from "../../../../src/proxmox/guest-references.ts";
 
 const office: SdnObject = { kind: "vnet", id: "office", values: { zone: "evpn", tag: "200" } };
 const zone: SdnObject = { kind: "zone", id: "evpn", values: { controller: "ctl", "vrf-vxlan": "4096" } };

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import type { SharedConfig } from "../../../../config/index.ts";
-import { vnetProblems, vnets } from "../../../../config/vnets.ts";
-import { ProxmoxApi } from "../../../../machines/proxmox/api.ts";
-import { DeployedStack } from "../../../../operations/guards/deployed-stack.ts";
-import { evpnZone } from "../../../../stacks/shared/sdn.ts";
+import type { SharedConfig } from "../../../../src/config/index.ts";
+import { vnetProblems, vnets } from "../../../../src/config/vnets.ts";
+import { DeployedStack } from "../../../../src/operations/guards/deployed-stack.ts";
+import { evpnZone } from "../../../../src/program/shared/sdn.ts";
+import { ProxmoxApi } from "../../../../src/proxmox/api.ts";
 import { runMocked } from "../../../support/mocks.ts";
 import { testShared } from "../../../support/site.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import { parse } from "yaml";
 import { resolveTexts, resolveValues, secretInputs } from "../../../../components/secrets/secret-references.ts";
-import { referenceTo } from "../../../../config/secret-text.ts";
+import { referenceTo } from "../../../../src/config/secret-text.ts";
 import { resolved } from "../../../support/mocks.ts";
 
 const value = 'a: "b" #c';

@@ -5,8 +5,8 @@ import type { TalosImageArgs } from "../../../../components/talos-image/args.ts"
 import type { ImageRecords } from "../../../../components/talos-image/image-checksums.ts";
 import { planImage } from "../../../../components/talos-image/image-plan.ts";
 import { TalosImage } from "../../../../components/talos-image.ts";
-import type { Release } from "../../../../config/index.ts";
-import { whenSettled } from "../../../../operations/hooks/hooks.ts";
+import type { Release } from "../../../../src/config/index.ts";
+import { whenSettled } from "../../../../src/operations/hooks/hooks.ts";
 import { resolved, runMocked } from "../../../support/mocks.ts";
 import { imagerRelease, release, sharedConfig } from "./releases.ts";
 

@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type DeployedImages, ImageRecords } from "../../../../components/talos-image/image-checksums.ts";
-import { pinnedImages } from "../../../../machines/tools/checksums.ts";
-import { file, replyTo, restoreNetwork } from "../../catalogue/charts/server.ts";
+import { pinnedImages } from "../../../../src/util/checksums.ts";
+import { file, replyTo, restoreNetwork } from "../../addons/charts/server.ts";
 
 const iso = "talos-v1.12.0-00ff-nocloud-amd64.iso";
 const url = "https://factory.talos.dev/image/00ff/v1.12.0/nocloud-amd64.iso";

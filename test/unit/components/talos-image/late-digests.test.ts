@@ -3,11 +3,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { renderStack } from "../../../../cli/render/render-stack.ts";
 import { planImage } from "../../../../components/talos-image/image-plan.ts";
 import { recordLateDigests, withExistingImages } from "../../../../components/talos-image/late-digests.ts";
-import { type Release, type SharedConfig, sharedSchema } from "../../../../config/index.ts";
-import { exampleFolder } from "../../../../setup/places.js";
+import { type Release, type SharedConfig, sharedSchema } from "../../../../src/config/index.ts";
+import { renderStack } from "../../../../src/features/gitops/cli/render/render-stack.ts";
+import { exampleFolder } from "../../../../src/setup/places.js";
 import { forUpgrades } from "../../../support/fleet.ts";
 
 const digest = (letter: string) => `@sha256:${letter.repeat(64)}`;

@@ -1,4 +1,4 @@
-import { type Release, releaseSchema, type SharedConfig, sharedSchema } from "../../../../config/shared.ts";
+import { type Release, releaseSchema, type SharedConfig, sharedSchema } from "../../../../src/config/shared.ts";
 
 /** Returns a release with an image from the public factory. */
 export function release(): Release {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { emptyProxmox, type ProxmoxState, type VmState } from "../../../../lab/proxmox/state.ts";
-import { setPath } from "../../../../lab/vyos/config-tree.ts";
-import { factoryRouter } from "../../../../lab/vyos/router.ts";
-import { schemaOf } from "../../../../lab/vyos/schema.ts";
-import type { WorldState } from "../../../../lab/world/state.ts";
+import { emptyProxmox, type ProxmoxState, type VmState } from "../../../../src/lab/proxmox/state.ts";
+import { setPath } from "../../../../src/lab/vyos/config-tree.ts";
+import { factoryRouter } from "../../../../src/lab/vyos/router.ts";
+import { schemaOf } from "../../../../src/lab/vyos/schema.ts";
+import type { WorldState } from "../../../../src/lab/world/state.ts";
 import { siteActs, vmActs } from "../../../lab/days/bystanders/acts.ts";
 import { harmToBystanders } from "../../../lab/days/bystanders/property.ts";
 import { bystanderDayOf } from "../../../lab/days/bystanders/steps.ts";

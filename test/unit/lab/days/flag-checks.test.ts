@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { DeploymentResource } from "../../../../cli/state/format.ts";
-import { types } from "../../../../model/resource-types.ts";
-import { urnOf } from "../../../../model/urn.ts";
+import type { DeploymentResource } from "../../../../src/cli/state/format.ts";
+import { types } from "../../../../src/model/resource-types.ts";
+import { urnOf } from "../../../../src/model/urn.ts";
 import { type FlaggedRun, flagErrors } from "../../../lab/days/flag-checks.ts";
 
 function resource(chain: string[], name: string): DeploymentResource {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { WorldRecord, WorldState } from "../../../../lab/world/state.ts";
-import { emptyWorld } from "../../../../lab/world/store.ts";
+import type { WorldRecord, WorldState } from "../../../../src/lab/world/state.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
 import { brokenInvariants } from "../../../lab/days/invariants.ts";
 
 const planned = { 102011: "lunacp01", 102021: "lunawk01" };

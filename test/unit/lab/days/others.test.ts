@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { recordOf } from "../../../../lab/kubernetes/helm-record.ts";
-import type { WorldState } from "../../../../lab/world/state.ts";
+import { recordOf } from "../../../../src/lab/kubernetes/helm-record.ts";
+import type { WorldState } from "../../../../src/lab/world/state.ts";
 import { harmToOthers } from "../../../lab/days/others.ts";
 
 function world({ copies = 2, version = "0.0.1", disks = [40, 7], events = [] as string[] } = {}): WorldState {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { commit, factoryRouter, type RouterState, save, showCommands } from "../../../../lab/vyos/router.ts";
-import { emptyWorld } from "../../../../lab/world/store.ts";
-import { World } from "../../../../lab/world/world.ts";
+import { commit, factoryRouter, type RouterState, save, showCommands } from "../../../../src/lab/vyos/router.ts";
+import { emptyWorld } from "../../../../src/lab/world/store.ts";
+import { World } from "../../../../src/lab/world/world.ts";
 
 const about = { version: "1.4" as const, port: 22, user: "vyos", hostKey: "ssh-ed25519 AAAA" };
 const factory = `set interfaces ethernet eth3 address '192.0.2.2/24'

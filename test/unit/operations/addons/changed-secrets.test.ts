@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { ResourceHookArgs } from "@pulumi/pulumi";
-import { restartUsers } from "../../../../operations/addons/changed-secrets.ts";
+import { restartUsers } from "../../../../src/operations/addons/changed-secrets.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 
 describe("a changed secret of an add-on", () => {

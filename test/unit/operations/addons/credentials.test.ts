@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { endTokenRenewal } from "../../../../operations/addons/sveltos-token.compat.ts";
-import { issueCertificate, validFor } from "../../../../operations/rotation/client-certificate.ts";
-import { expiringCertificates } from "../../../../operations/rotation/expiring-certificates.ts";
-import { dueRenewals } from "../../../../operations/rotation/hubble-certificates.ts";
+import { endTokenRenewal } from "../../../../src/features/gitops/operations/sveltos-token.compat.ts";
+import { issueCertificate, validFor } from "../../../../src/operations/certificates/client-certificate.ts";
+import { expiringCertificates } from "../../../../src/operations/certificates/expiring-certificates.ts";
+import { dueRenewals } from "../../../../src/operations/certificates/hubble-certificates.ts";
 import { authorityNamed } from "../../../support/authority.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
-import { planned } from "../../catalogue/addons/planned.ts";
+import { planned } from "../../catalogue/planned.ts";
 
 const dayMs = 86_400_000;
 const parsed = (base64 = "") => new X509Certificate(atob(base64));

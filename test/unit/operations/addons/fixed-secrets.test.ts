@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
-import { fixedSecretsHook } from "../../../../operations/addons/fixed-secrets.ts";
+import { fixedSecretsHook } from "../../../../src/operations/addons/fixed-secrets.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";
-import { planned, storage } from "../../catalogue/addons/planned.ts";
+import { planned, storage } from "../../catalogue/planned.ts";
 
 describe("encryption keys of add-ons", () => {
   const { secrets } = planned("sol", "zitadel", true, { ...storage, "cloudnative-pg": true });

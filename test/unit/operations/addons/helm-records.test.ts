@@ -2,16 +2,16 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readRecord, recordOf } from "../../../../lab/kubernetes/helm-record.ts";
-import type { KubernetesObject } from "../../../../lab/talos/interface.ts";
+import { readRecord, recordOf } from "../../../../src/lab/kubernetes/helm-record.ts";
+import type { KubernetesObject } from "../../../../src/lab/talos/interface.ts";
 import {
   endInterrupted,
   protectFromUninstall,
   removeRecords,
   requireRelease,
   restoreRecords,
-} from "../../../../operations/addons/helm-records.ts";
-import { patchObject } from "../../../../operations/clients/kubectl.ts";
+} from "../../../../src/operations/addons/helm-records.ts";
+import { patchObject } from "../../../../src/operations/clients/kubectl.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
 
 describe("Helm's release records", () => {

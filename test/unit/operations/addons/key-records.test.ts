@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { isRecordedKey, keyRecordOf } from "../../../../model/addon-records.ts";
-import { type KeyChange, keyProblem, keysToRecord } from "../../../../operations/addons/key-records.ts";
+import { isRecordedKey, keyRecordOf } from "../../../../src/model/addon-records.ts";
+import { type KeyChange, keyProblem, keysToRecord } from "../../../../src/operations/addons/key-records.ts";
 
 const metadata = { name: "unseal", namespace: "bao" };
 const secret = {

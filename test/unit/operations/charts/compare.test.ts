@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { chartLines } from "../../../../model/chart-text.ts";
-import { compareObjects } from "../../../../operations/charts/compare.ts";
-import { objectsIn } from "../../../../operations/charts/manifest.ts";
-import { maskOf } from "../../../../operations/charts/secrecy.ts";
+import { chartLines } from "../../../../src/model/chart-text.ts";
+import { compareObjects } from "../../../../src/operations/charts/compare.ts";
+import { objectsIn } from "../../../../src/operations/charts/manifest.ts";
+import { maskOf } from "../../../../src/operations/charts/secrecy.ts";
 import { processOf, replaceTools } from "../../../support/processes.ts";
 
 describe("the comparison of a chart with its cluster", () => {

@@ -1,6 +1,6 @@
-import { canHaveData, lossesOf, possibleLosses } from "../../../../operations/charts/losses.ts";
-import { droppedClaims, unusedClaims } from "../../../../operations/charts/unused-claims.ts";
-import { lossFinding, unusedClaimFinding } from "../../../../stacks/guards/charts/release-refusals.ts";
+import { canHaveData, lossesOf, possibleLosses } from "../../../../src/operations/charts/losses.ts";
+import { droppedClaims, unusedClaims } from "../../../../src/operations/charts/unused-claims.ts";
+import { lossFinding, unusedClaimFinding } from "../../../../src/program/guards/charts/release-refusals.ts";
 import { toolReplies } from "../../../support/guards.ts";
 import { table } from "../../../support/tables.ts";
 

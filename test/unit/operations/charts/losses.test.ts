@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { isKeptBy, keepClaims } from "../../../../operations/charts/kept-claims.ts";
-import { lossesOf } from "../../../../operations/charts/losses.ts";
-import { unusedClaims } from "../../../../operations/charts/unused-claims.ts";
-import { releaseOf } from "../../../../operations/observed/storage/claimed-volumes.ts";
-import { lossFinding } from "../../../../stacks/guards/charts/release-refusals.ts";
+import { isKeptBy, keepClaims } from "../../../../src/operations/charts/kept-claims.ts";
+import { lossesOf } from "../../../../src/operations/charts/losses.ts";
+import { unusedClaims } from "../../../../src/operations/charts/unused-claims.ts";
+import { releaseOf } from "../../../../src/operations/observed/storage/claimed-volumes.ts";
+import { lossFinding } from "../../../../src/program/guards/charts/release-refusals.ts";
 import { toolReplies } from "../../../support/guards.ts";
 
 describe("the data that an upgrade deletes", () => {

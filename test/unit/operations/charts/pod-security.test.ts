@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { objectsIn } from "../../../../operations/charts/manifest.ts";
-import { tryPods } from "../../../../operations/charts/pod-security.ts";
+import { objectsIn } from "../../../../src/operations/charts/manifest.ts";
+import { tryPods } from "../../../../src/operations/charts/pod-security.ts";
 import { processOf, replaceTools } from "../../../support/processes.ts";
 
 describe("the dry run of a chart's pods", () => {

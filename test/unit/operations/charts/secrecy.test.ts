@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { redactor } from "../../../../config/redaction.ts";
-import { maskOf, shownField } from "../../../../operations/charts/secrecy.ts";
+import { redactor } from "../../../../src/config/redaction.ts";
+import { maskOf, shownField } from "../../../../src/operations/charts/secrecy.ts";
 
 describe("secrets in the diff of a chart", () => {
   const shown = (path: string, after: unknown) =>

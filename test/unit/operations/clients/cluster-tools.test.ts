@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
-import { ClusterTools } from "../../../../operations/clients/cluster-tools.ts";
+import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
+import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
 import { FakeTools, fails } from "../fake-tools.ts";
 
 describe("tools of a cluster", () => {

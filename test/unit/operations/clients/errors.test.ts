@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { ApartRule } from "../../../../machines/proxmox/ha/anti-affinity.ts";
-import { failedWith } from "../../../../operations/clients/errors.ts";
-import { kubectlFor, listType } from "../../../../operations/clients/kubectl.ts";
+import { failedWith } from "../../../../src/operations/clients/errors.ts";
+import { kubectlFor, listType } from "../../../../src/operations/clients/kubectl.ts";
+import { ApartRule } from "../../../../src/proxmox/ha/anti-affinity.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 
 describe("the errors of the clients", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { etcdState } from "../../../../operations/clients/bootstrap-state.ts";
-import { Talosctl } from "../../../../operations/clients/talosctl.ts";
+import { etcdState } from "../../../../src/operations/clients/bootstrap-state.ts";
+import { Talosctl } from "../../../../src/operations/clients/talosctl.ts";
 import { etcdService, FakeTools, fails, prepareEtcd, type Response } from "../fake-tools.ts";
 
 describe("the state of etcd on Talos 1.15", () => {

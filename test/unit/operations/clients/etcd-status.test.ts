@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { etcdStatusIn } from "../../../../operations/clients/etcd-status.ts";
+import { etcdStatusIn } from "../../../../src/operations/clients/etcd-status.ts";
 
 describe("the status of a member of etcd", () => {
   // From Talos v1.14.1.

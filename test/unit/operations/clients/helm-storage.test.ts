@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
-import { decodeRecord, readRecords } from "../../../../operations/clients/helm-storage.ts";
+import { decodeRecord, readRecords } from "../../../../src/operations/clients/helm-storage.ts";
 
 describe("the reader of Helm's records", () => {
   const record = (version: number, content = Buffer.from("{}")) => ({

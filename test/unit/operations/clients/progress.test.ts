@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import { stoppedBy } from "../../../../machines/tools/run-tool.ts";
-import { during, reporting } from "../../../../operations/clients/progress.ts";
-import { failure } from "../../../../operations/clients/talosctl.ts";
+import { during, reporting } from "../../../../src/operations/clients/progress.ts";
+import { failure } from "../../../../src/operations/clients/talosctl.ts";
+import { stoppedBy } from "../../../../src/util/run-tool.ts";
 
 describe("the progress of a wait", () => {
   afterEach(() => {

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { kubeconfigOfProvider } from "../../../../operations/clients/provider-kubeconfig.ts";
+import { kubeconfigOfProvider } from "../../../../src/operations/clients/provider-kubeconfig.ts";
 import { processOf, replaceTools } from "../../../support/processes.ts";
 import { table } from "../../../support/tables.ts";
 

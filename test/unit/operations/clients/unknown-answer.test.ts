@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { supportedTalos } from "../../../../config/compatibility.ts";
-import { Talosctl } from "../../../../operations/clients/talosctl.ts";
-import { bootstrap } from "../../../../operations/nodes/bootstrap.ts";
+import { supportedTalos } from "../../../../src/config/compatibility.ts";
+import { Talosctl } from "../../../../src/operations/clients/talosctl.ts";
+import { bootstrap } from "../../../../src/operations/nodes/bootstrap.ts";
 import { etcdService, FakeTools, fails, prepareEtcd, type Response } from "../fake-tools.ts";
 
 describe("an unknown answer of Talos", () => {

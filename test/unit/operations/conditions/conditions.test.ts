@@ -1,9 +1,16 @@
 import assert from "node:assert/strict";
-import { commandTable } from "../../../../cli/dispatch/command-table.ts";
-import type { DeployedNode } from "../../../../model/facts.ts";
-import { types } from "../../../../model/resource-types.ts";
-import { type Condition, conditionsOf, describeCondition } from "../../../../operations/conditions/conditions.ts";
-import { type Action, obstaclesTo, refusalOf, rowsOf, table, wayOut } from "../../../../operations/conditions/table.ts";
+import { commandTable } from "../../../../src/cli/dispatch/command-table.ts";
+import type { DeployedNode } from "../../../../src/model/facts.ts";
+import { types } from "../../../../src/model/resource-types.ts";
+import { type Condition, conditionsOf, describeCondition } from "../../../../src/operations/conditions/conditions.ts";
+import {
+  type Action,
+  obstaclesTo,
+  refusalOf,
+  rowsOf,
+  table,
+  wayOut,
+} from "../../../../src/operations/conditions/table.ts";
 
 type Live = Partial<NonNullable<DeployedNode["live"]>>;
 

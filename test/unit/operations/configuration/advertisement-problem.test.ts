@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { Talosctl } from "../../../../operations/clients/talosctl.ts";
-import { advertisementProblem } from "../../../../operations/configuration/advertisement-problem.ts";
+import { Talosctl } from "../../../../src/operations/clients/talosctl.ts";
+import { advertisementProblem } from "../../../../src/operations/configuration/advertisement-problem.ts";
 import { FakeTools } from "../fake-tools.ts";
 
 const key = "net.ipv6.conf.eth0.accept_ra";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
-import { changedManifestsWarning } from "../../../../operations/configuration/changed-manifests.ts";
+import { changedManifestsWarning } from "../../../../src/operations/configuration/changed-manifests.ts";
 
 describe("the warning about an edited manifest", () => {
   const configuration = (contents: string) =>

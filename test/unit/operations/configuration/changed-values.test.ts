@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { referenceTo } from "../../../../config/secret-text.ts";
-import { parseDocuments } from "../../../../machines/config/configuration-diff.ts";
-import { changedValues } from "../../../../operations/configuration/changed-values.ts";
-import { publicRecord } from "../../../../operations/configuration/public-values.ts";
+import { referenceTo } from "../../../../src/config/secret-text.ts";
+import { changedValues } from "../../../../src/operations/configuration/changed-values.ts";
+import { publicRecord } from "../../../../src/operations/configuration/public-values.ts";
+import { parseDocuments } from "../../../../src/talos/config/configuration-diff.ts";
 
 describe("old and new values of a machine configuration", () => {
   const secret = `"${referenceTo("a")}"`;

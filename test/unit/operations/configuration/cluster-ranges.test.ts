@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { Talosctl } from "../../../../operations/clients/talosctl.ts";
-import { linkProblem } from "../../../../operations/configuration/configuration-problem.ts";
-import { rangeProblem } from "../../../../operations/configuration/subnet-changes.ts";
+import { Talosctl } from "../../../../src/operations/clients/talosctl.ts";
+import { linkProblem } from "../../../../src/operations/configuration/configuration-problem.ts";
+import { rangeProblem } from "../../../../src/operations/configuration/subnet-changes.ts";
 import { FakeTools } from "../fake-tools.ts";
 
 const configuration = (pods: string[], services = ["10.96.0.0/12"]) =>

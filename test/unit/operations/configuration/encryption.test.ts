@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
-import { encryptionProblem, userVolumeProblem } from "../../../../operations/configuration/configuration-problem.ts";
+import {
+  encryptionProblem,
+  userVolumeProblem,
+} from "../../../../src/operations/configuration/configuration-problem.ts";
 
 const encryption = "encryption: { provider: luks2 }";
 const main = "machine: { type: worker }";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
-import { endpointNameProblem } from "../../../../operations/configuration/endpoint-name.ts";
+import { endpointNameProblem } from "../../../../src/operations/configuration/endpoint-name.ts";
 
 const node = { name: "one", role: "controlplane", address: "10.0.0.11" } as const;
 const cluster = { controlPlane: { endpoint: "https://k8s.example.net:6443" } };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { changesBootSettings, rebootsOn } from "../../../../operations/configuration/boot-settings.ts";
-import { hostNameProblem } from "../../../../operations/configuration/host-name.ts";
+import { changesBootSettings, rebootsOn } from "../../../../src/operations/configuration/boot-settings.ts";
+import { hostNameProblem } from "../../../../src/operations/configuration/host-name.ts";
 
 describe("the host name of a running node", () => {
   const named = (name: string) => `kind: HostnameConfig\nhostname: ${name}`;

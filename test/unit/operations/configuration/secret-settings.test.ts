@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { secretsIn } from "../../../../cli/cluster-state/known-secrets.ts";
-import { plainSecretProblems } from "../../../../config/plain-secrets.ts";
-import { redactor } from "../../../../config/redaction.ts";
-import { isPublic, publicRecord } from "../../../../operations/configuration/public-values.ts";
-import { withoutSecrets } from "../../../../operations/import/setting-secrets.ts";
+import { secretsIn } from "../../../../src/cli/cluster-state/known-secrets.ts";
+import { plainSecretProblems } from "../../../../src/config/plain-secrets.ts";
+import { redactor } from "../../../../src/config/redaction.ts";
+import { withoutSecrets } from "../../../../src/features/import/operations/setting-secrets.ts";
+import { isPublic, publicRecord } from "../../../../src/operations/configuration/public-values.ts";
 
 /** Returns whether an import, a preview, a support bundle and its logs keep a variable's value to themselves. */
 function hiddenBy(name, value) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { changesBootSettings } from "../../../../operations/configuration/boot-settings.ts";
-import { lostKeyProblem } from "../../../../operations/configuration/encryption-keys.ts";
-import { listedChanges } from "../../../../operations/import/listed-changes.ts";
+import { listedChanges } from "../../../../src/features/import/operations/listed-changes.ts";
+import { changesBootSettings } from "../../../../src/operations/configuration/boot-settings.ts";
+import { lostKeyProblem } from "../../../../src/operations/configuration/encryption-keys.ts";
 
 const none = "machine: {}";
 const document = (kind: string, fields: string) => `${none}\n---\n{apiVersion: v1alpha1, kind: ${kind}, ${fields}}`;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { systemDiskProblem } from "../../../../operations/configuration/configuration-problem.ts";
+import { systemDiskProblem } from "../../../../src/operations/configuration/configuration-problem.ts";
 
 const main = "machine: {}\n";
 const limit = "---\nkind: VolumeConfig\nname: EPHEMERAL\nprovisioning: { maxSize: 40GiB }\n";

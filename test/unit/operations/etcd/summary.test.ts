@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { aboutStack } from "../../../../config/hint-context.ts";
-import { needsAllMembers, readEtcd } from "../../../../operations/etcd/members.ts";
-import { etcdProblems, summarizeEtcd } from "../../../../operations/etcd/summary.ts";
+import { aboutStack } from "../../../../src/config/hint-context.ts";
+import { needsAllMembers, readEtcd } from "../../../../src/operations/etcd/members.ts";
+import { etcdProblems, summarizeEtcd } from "../../../../src/operations/etcd/summary.ts";
 
 const nodes = [1, 2, 3].map((n) => ({ name: `cp${n}`, address: `10.0.0.${n}`, role: "controlplane" }));
 const names = nodes.map(({ name }) => name);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
-import { DiskGate } from "../../../../operations/gate/disk-gate.ts";
+import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
+import { DiskGate } from "../../../../src/operations/gate/disk-gate.ts";
 import { alone } from "../../../support/plain-operations.ts";
 import { etcdService, FakeTools, fails, prepareEtcd } from "../fake-tools.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isHung, planEntry } from "../../../../operations/gate/entry-decision.ts";
+import { isHung, planEntry } from "../../../../src/operations/gate/entry-decision.ts";
 
 const nodeOf = (name) => ({ name, role: name.startsWith("cp") ? "controlplane" : "worker" });
 const planned = ["cp1", "cp2", "cp3", "wk1", "wk2"].map(nodeOf);

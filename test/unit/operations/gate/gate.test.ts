@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
-import type { RunningCluster } from "../../../../operations/clients/cluster-tools.ts";
-import { NodeChanges, type NodeChangesOptions } from "../../../../operations/gate/node-changes.ts";
+import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
+import type { RunningCluster } from "../../../../src/operations/clients/cluster-tools.ts";
+import { NodeChanges, type NodeChangesOptions } from "../../../../src/operations/gate/node-changes.ts";
 import { alone } from "../../../support/plain-operations.ts";
 import { etcdService, FakeTools, fails, kubeletService, prepareEtcd } from "../fake-tools.ts";
 

@@ -1,4 +1,8 @@
-import { olderStateProblem, readLastDeployment, recordSerial } from "../../../../operations/guards/cluster-serial.ts";
+import {
+  olderStateProblem,
+  readLastDeployment,
+  recordSerial,
+} from "../../../../src/operations/guards/cluster-serial.ts";
 import { toolReplies } from "../../../support/guards.ts";
 import { table } from "../../../support/tables.ts";
 

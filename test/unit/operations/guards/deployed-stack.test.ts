@@ -1,7 +1,7 @@
-import { keepNetworkHook, networkResources } from "../../../../catalogue/delivery/network-hook.ts";
-import { types } from "../../../../model/resource-types.ts";
-import { urnOf } from "../../../../model/urn.ts";
-import { DeployedStack } from "../../../../operations/guards/deployed-stack.ts";
+import { keepNetworkHook, networkResources } from "../../../../src/addons/delivery/network-hook.ts";
+import { types } from "../../../../src/model/resource-types.ts";
+import { urnOf } from "../../../../src/model/urn.ts";
+import { DeployedStack } from "../../../../src/operations/guards/deployed-stack.ts";
 import { callHook } from "../../../support/guards.ts";
 import { table } from "../../../support/tables.ts";
 

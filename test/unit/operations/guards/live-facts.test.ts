@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { MachineObject } from "../../../../operations/clients/custom-objects.ts";
-import { isMisnamedMachine } from "../../../../operations/guards/live-facts.ts";
+import type { MachineObject } from "../../../../src/operations/clients/custom-objects.ts";
+import { isMisnamedMachine } from "../../../../src/operations/guards/live-facts.ts";
 
 describe("a machine whose hostname is not the name of its node", () => {
   const addresses = [{ type: "Hostname", address: "vm" }];

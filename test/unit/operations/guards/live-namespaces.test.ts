@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
-import { type NamespaceHooks, namespaceHooks } from "../../../../operations/guards/live-namespaces.ts";
+import { type NamespaceHooks, namespaceHooks } from "../../../../src/operations/guards/live-namespaces.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
 import { runMocked } from "../../../support/mocks.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { finding, refusals } from "../../../../model/findings.ts";
-import { PlanVerdicts } from "../../../../operations/guards/plan-verdicts.ts";
+import { finding, refusals } from "../../../../src/model/findings.ts";
+import { PlanVerdicts } from "../../../../src/operations/guards/plan-verdicts.ts";
 import { runMocked } from "../../../support/mocks.ts";
 
 describe("the runner of the guards of a plan", () => {

@@ -1,8 +1,13 @@
-import { describeFindings, shortageOf, storageFit, unchangedNodes } from "../../../../operations/guards/storage-fit.ts";
-import { strandedVolumes } from "../../../../operations/guards/stranded-volumes.ts";
-import { checkStorageFit } from "../../../../stacks/guards/storage/node-requirements.ts";
+import {
+  describeFindings,
+  shortageOf,
+  storageFit,
+  unchangedNodes,
+} from "../../../../src/operations/guards/storage-fit.ts";
+import { strandedVolumes } from "../../../../src/operations/guards/stranded-volumes.ts";
+import { checkStorageFit } from "../../../../src/program/guards/storage/node-requirements.ts";
 import { lines, table } from "../../../support/tables.ts";
-import { agent, check } from "../../stacks/plan/images/site.ts";
+import { agent, check } from "../../program/plan/images/site.ts";
 
 const role = "node-role.kubernetes.io/control-plane";
 const node = (name: string, more = {}) => ({

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { observe } from "../../../../operations/observed/observation.ts";
-import { canUse } from "../../../../operations/observed/storage/volume-affinity.ts";
-import { readVolumeCopies } from "../../../../operations/observed/storage/volume-copies.ts";
-import type { ClusterView } from "../../../../operations/pending-settings/cluster-view.ts";
-import { strandedFindings } from "../../../../operations/pending-settings/stranded-claims.ts";
-import { checkStorageFit } from "../../../../stacks/guards/storage/node-requirements.ts";
+import { observe } from "../../../../src/operations/observed/observation.ts";
+import { canUse } from "../../../../src/operations/observed/storage/volume-affinity.ts";
+import { readVolumeCopies } from "../../../../src/operations/observed/storage/volume-copies.ts";
+import type { ClusterView } from "../../../../src/operations/pending-settings/cluster-view.ts";
+import { strandedFindings } from "../../../../src/operations/pending-settings/stranded-claims.ts";
+import { checkStorageFit } from "../../../../src/program/guards/storage/node-requirements.ts";
 import { linesOf } from "../../../support/findings.ts";
-import { check, deploy } from "../../stacks/plan/images/site.ts";
+import { check, deploy } from "../../program/plan/images/site.ts";
 
 type Values = Record<string, unknown>;
 

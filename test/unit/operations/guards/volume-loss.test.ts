@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { diskOf, type Erasure, volumeLoss } from "../../../../operations/guards/volume-loss.ts";
-import { observe } from "../../../../operations/observed/observation.ts";
-import { readVolumeCopies } from "../../../../operations/observed/storage/volume-copies.ts";
+import { diskOf, type Erasure, volumeLoss } from "../../../../src/operations/guards/volume-loss.ts";
+import { observe } from "../../../../src/operations/observed/observation.ts";
+import { readVolumeCopies } from "../../../../src/operations/observed/storage/volume-copies.ts";
 
 describe("the disk of a local volume", () => {
   const userVolumes = [

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import { pauses } from "../../../../machines/clock.ts";
-import { Leaders } from "../../../../operations/health/leader-election.ts";
+import { Leaders } from "../../../../src/operations/health/leader-election.ts";
+import { pauses } from "../../../../src/util/clock.ts";
 
 describe("the check of the leaders", () => {
   /** Returns the reason after each of these processes has been seen with the lease, which it has not renewed. */

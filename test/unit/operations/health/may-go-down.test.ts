@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mayGoDown } from "../../../../operations/health/may-go-down.ts";
+import { mayGoDown } from "../../../../src/operations/health/may-go-down.ts";
 
 /** A row only names what differs from this: three healthy control plane nodes, two healthy workers, and a reboot. */
 const usual = {

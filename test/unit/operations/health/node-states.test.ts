@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { KubernetesNodes } from "../../../../operations/clients/kubernetes-nodes.ts";
-import { stateOf } from "../../../../operations/health/node-states.ts";
+import { KubernetesNodes } from "../../../../src/operations/clients/kubernetes-nodes.ts";
+import { stateOf } from "../../../../src/operations/health/node-states.ts";
 
 describe("node states", () => {
   it("parses ready, cordoned and silent nodes", async () => {

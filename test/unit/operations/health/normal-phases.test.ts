@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { run } from "../../../../machines/tools/run-tool.ts";
-import { unmetBy } from "../../../../operations/clients/progress.ts";
-import { nodeReasons } from "../../../../operations/health/node-health.ts";
+import { unmetBy } from "../../../../src/operations/clients/progress.ts";
+import { nodeReasons } from "../../../../src/operations/health/node-health.ts";
+import { run } from "../../../../src/util/run-tool.ts";
 
 describe("the checks tell normal phases from faults:", () => {
   const pod = { name: "kube-apiserver-a", ready: true, annotations: {}, container: "1" };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { reasonsAgainstAbsence, reasonsAgainstLeaving } from "../../../../operations/health/quorum.ts";
+import { reasonsAgainstAbsence, reasonsAgainstLeaving } from "../../../../src/operations/health/quorum.ts";
 
 /** Members as words: `cp1` is healthy, `cp1:down` is not, and `cp1:learner` has no vote. Those named `old` have left the stack file. */
 function membersOf(words) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import { Recovery } from "../../../../operations/health/recovery.ts";
-import { StorageRecovery } from "../../../../operations/health/recovery-storage.ts";
+import { Recovery } from "../../../../src/operations/health/recovery.ts";
+import { StorageRecovery } from "../../../../src/operations/health/recovery-storage.ts";
 import { table } from "../../../support/tables.ts";
 
 const missing = (type: string) => new Error(`error: the server doesn't have a resource type "${type}"`);

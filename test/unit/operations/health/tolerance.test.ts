@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Tolerance } from "../../../../operations/health/tolerance.ts";
+import { Tolerance } from "../../../../src/operations/health/tolerance.ts";
 
 describe("what the gate observes", () => {
   const node = { name: "cp1", role: "controlplane", address: "192.0.2.11" };

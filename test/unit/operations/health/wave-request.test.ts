@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import { pauses } from "../../../../machines/clock.ts";
-import { WaveRequest } from "../../../../operations/health/wave-request.ts";
+import { WaveRequest } from "../../../../src/operations/health/wave-request.ts";
+import { pauses } from "../../../../src/util/clock.ts";
 
 describe("a request for a wave of workers", () => {
   let nowMs = 0;

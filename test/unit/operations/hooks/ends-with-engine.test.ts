@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import * as pulumi from "@pulumi/pulumi";
-import { waitUntil } from "../../../../machines/wait.ts";
-import { withKubectl } from "../../../../operations/clients/kubectl.ts";
-import { endsWithEngine } from "../../../../operations/hooks/ends-with-engine.ts";
+import { withKubectl } from "../../../../src/operations/clients/kubectl.ts";
+import { endsWithEngine } from "../../../../src/operations/hooks/ends-with-engine.ts";
+import { waitUntil } from "../../../../src/util/wait.ts";
 import { FakeTools, noResponse } from "../fake-tools.ts";
 
 describe("operations of a run whose engine was killed", () => {

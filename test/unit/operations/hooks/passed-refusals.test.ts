@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { type GuardName, guards, type Operation } from "../../../../model/guards.ts";
-import { types } from "../../../../model/resource-types.ts";
-import { urnOf } from "../../../../model/urn.ts";
-import { refused } from "../../../../model/verdict.ts";
-import { affects } from "../../../../operations/hooks/passed-refusals.ts";
+import { type GuardName, guards, type Operation } from "../../../../src/model/guards.ts";
+import { types } from "../../../../src/model/resource-types.ts";
+import { urnOf } from "../../../../src/model/urn.ts";
+import { refused } from "../../../../src/model/verdict.ts";
+import { affects } from "../../../../src/operations/hooks/passed-refusals.ts";
 
 const resources = {
   vm: [types.talosCluster, types.vm],

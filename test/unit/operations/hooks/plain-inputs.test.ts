@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
-import { secretValue } from "../../../../lab/protocol/properties.ts";
-import { types } from "../../../../model/resource-types.ts";
-import { withPlainInputs } from "../../../../operations/hooks/plain-inputs.ts";
+import { secretValue } from "../../../../src/lab/protocol/properties.ts";
+import { types } from "../../../../src/model/resource-types.ts";
+import { withPlainInputs } from "../../../../src/operations/hooks/plain-inputs.ts";
 
 /** Returns what a hook receives for a secret input. */
 async function received(type: string, value: unknown): Promise<unknown> {

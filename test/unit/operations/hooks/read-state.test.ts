@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { secretValue } from "../../../../lab/protocol/properties.ts";
-import { readState, type State } from "../../../../operations/hooks/read-state.ts";
+import { secretValue } from "../../../../src/lab/protocol/properties.ts";
+import { readState, type State } from "../../../../src/operations/hooks/read-state.ts";
 import { runMocked } from "../../../support/mocks.ts";
 
 const outputs: State = { "urn:pulumi:x": { type: "talos:machine/secrets:Secrets", outputs: {} } };

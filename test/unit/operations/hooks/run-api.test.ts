@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 // biome-ignore lint/correctness/noUnresolvedImports: missing from the type declarations
 import { withLocalStorage } from "@pulumi/pulumi/runtime/state.js";
-import { GuestConfigs } from "../../../../machines/proxmox/vms/guest-configs.ts";
-import { apiOfRun } from "../../../../operations/hooks/run-api.ts";
+import { apiOfRun } from "../../../../src/operations/hooks/run-api.ts";
+import { GuestConfigs } from "../../../../src/proxmox/vms/guest-configs.ts";
 
 describe("the configurations of guests in a run", () => {
   const inventory = { hosts: [], guests: [{ vmId: 100, host: "a", isVm: true }] };

@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { bootstrap } from "../../../../operations/nodes/bootstrap.ts";
-import { bootstrapProgram } from "../../../../operations/nodes/bootstrap-request.ts";
+import { bootstrap } from "../../../../src/operations/nodes/bootstrap.ts";
+import { bootstrapProgram } from "../../../../src/operations/nodes/bootstrap-request.ts";
 import { etcdService, FakeTools, fails, prepareEtcd } from "../fake-tools.ts";
 
 const controlPlanes = ["10.0.0.11", "10.0.0.12", "10.0.0.13"].map((address, index) => ({

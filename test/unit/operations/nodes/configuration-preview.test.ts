@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { changedPathsOf } from "../../../../machines/config/configuration-diff.ts";
-import { describeChange } from "../../../../model/effects.ts";
-import { ConfigurationPreview } from "../../../../operations/nodes/configuration-preview.ts";
+import { describeChange } from "../../../../src/model/effects.ts";
+import { ConfigurationPreview } from "../../../../src/operations/nodes/configuration-preview.ts";
+import { changedPathsOf } from "../../../../src/talos/config/configuration-diff.ts";
 import { alone } from "../../../support/plain-operations.ts";
 import { FakeTools, fails } from "../fake-tools.ts";
 

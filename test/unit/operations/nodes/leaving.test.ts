@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mayLeaveEtcd, planRemoval } from "../../../../operations/nodes/leaving/decide.ts";
+import { mayLeaveEtcd, planRemoval } from "../../../../src/operations/nodes/leaving/decide.ts";
 
 describe("whether etcd tolerates the removal of a node", () => {
   const usual = { remaining: ["cp1", "cp2"], down: [], isMember: true, ownEtcd: "not-ready", areOthersEmpty: false };

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { RunError } from "@pulumi/pulumi";
-import { stoppedBy } from "../../../../machines/tools/run-tool.ts";
-import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
-import type { Created } from "../../../../operations/health/absence.ts";
-import { Rejoin } from "../../../../operations/nodes/rejoin.ts";
+import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
+import type { Created } from "../../../../src/operations/health/absence.ts";
+import { Rejoin } from "../../../../src/operations/nodes/rejoin.ts";
+import { stoppedBy } from "../../../../src/util/run-tool.ts";
 import { alone } from "../../../support/plain-operations.ts";
 import { etcdService, FakeTools, fails, noResponse, prepareEtcd } from "../fake-tools.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
-import { Removal, type RemovalOptions } from "../../../../operations/nodes/removal.ts";
+import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
+import { Removal, type RemovalOptions } from "../../../../src/operations/nodes/removal.ts";
 import { testGuard } from "../../../support/guards.ts";
 import { alone } from "../../../support/plain-operations.ts";
 import { situations, typeOf } from "../../../support/volume-table.ts";

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
-import type { Deployed, NodePlan } from "../../../../model/facts.ts";
-import { controlPlanePredecessors, rolloutPredecessors, rolloutWaves } from "../../../../operations/nodes/rollout.ts";
-import { describeReboots } from "../../../../operations/upgrade/upgrade-preview.ts";
+import type { Deployed, NodePlan } from "../../../../src/model/facts.ts";
+import {
+  controlPlanePredecessors,
+  rolloutPredecessors,
+  rolloutWaves,
+} from "../../../../src/operations/nodes/rollout.ts";
+import { describeReboots } from "../../../../src/operations/upgrade/upgrade-preview.ts";
 
 describe("the order of a rollout", () => {
   const controlPlanes = ["cp01", "cp02", "cp03"];

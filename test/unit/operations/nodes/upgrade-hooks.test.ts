@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
-import { sha256 } from "../../../../machines/tools/checksums.ts";
-import { types } from "../../../../model/resource-types.ts";
-import { UpgradeHooks } from "../../../../operations/nodes/upgrade-hooks.ts";
+import { types } from "../../../../src/model/resource-types.ts";
+import { UpgradeHooks } from "../../../../src/operations/nodes/upgrade-hooks.ts";
+import { sha256 } from "../../../../src/util/checksums.ts";
 import { runMocked } from "../../../support/mocks.ts";
 
 describe("the hook of a cluster's upgrade resource", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { locatedCluster } from "../../../../operations/observed/addresses.ts";
-import type { StoredCluster } from "../../../../operations/observed/stored-state.ts";
+import { locatedCluster } from "../../../../src/operations/observed/addresses.ts";
+import type { StoredCluster } from "../../../../src/operations/observed/stored-state.ts";
 import { FakeTools, fails } from "../fake-tools.ts";
 
 describe("a node whose address an unfinished `up` is changing", () => {

@@ -4,7 +4,7 @@ import {
   runsSystem,
   versionsIn,
   withRunningKubernetes,
-} from "../../../../operations/observed/configured-versions.ts";
+} from "../../../../src/operations/observed/configured-versions.ts";
 
 describe("versions of a node", () => {
   const schematic = "a".repeat(64);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { sizeChanges } from "../../../../operations/observed/desired-state.ts";
-import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { sizeChanges } from "../../../../src/operations/observed/desired-state.ts";
+import { planCluster } from "../../../../src/program/plan/plan.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
 describe("sizes that a stack file wants", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { possibleOsds, readOsds } from "../../../../operations/observed/storage/osd-disks.ts";
-import { possibleReplicas, readReplicasOn } from "../../../../operations/observed/storage/replica-disks.ts";
+import { possibleOsds, readOsds } from "../../../../src/operations/observed/storage/osd-disks.ts";
+import { possibleReplicas, readReplicasOn } from "../../../../src/operations/observed/storage/replica-disks.ts";
 
 /** Without formats, Talos has not probed the disk. */
 const disk = (dev_path: string, formats?: string[], more = {}) => ({

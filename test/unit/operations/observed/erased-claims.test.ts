@@ -2,11 +2,16 @@ import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { erasuresIn, markErasures, noteErasure, recordErasure } from "../../../../operations/backup/data/erasures.ts";
-import { readLostCauses } from "../../../../operations/backup/data/lost-causes.ts";
-import { markResult } from "../../../../operations/backup/data/volsync/claims.ts";
-import { erasureOf, erasureOn, lossBy, outlivesVm } from "../../../../operations/observed/storage/erased-claims.ts";
-import { isLostClaim, readLostClaims } from "../../../../operations/observed/storage/lost-claims.ts";
+import {
+  erasuresIn,
+  markErasures,
+  noteErasure,
+  recordErasure,
+} from "../../../../src/features/backups/operations/data/erasures.ts";
+import { readLostCauses } from "../../../../src/features/backups/operations/data/lost-causes.ts";
+import { isLostClaim, readLostClaims } from "../../../../src/features/backups/operations/data/lost-claims.ts";
+import { markResult } from "../../../../src/features/backups/operations/data/volsync/claims.ts";
+import { erasureOf, erasureOn, lossBy, outlivesVm } from "../../../../src/operations/observed/storage/erased-claims.ts";
 
 describe("volumes on replaced disks", () => {
   const machine = {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { ToolError } from "../../../../machines/tools/run-tool.ts";
-import { configurationProblem } from "../../../../operations/configuration/configuration-problem.ts";
-import { readDetails } from "../../../../operations/import/running-node.ts";
-import { hasLeftMaintenance } from "../../../../operations/observed/find-machine.ts";
+import { readDetails } from "../../../../src/features/import/operations/running-node.ts";
+import { configurationProblem } from "../../../../src/operations/configuration/configuration-problem.ts";
+import { hasLeftMaintenance } from "../../../../src/operations/observed/find-machine.ts";
+import { ToolError } from "../../../../src/util/run-tool.ts";
 import { table } from "../../../support/tables.ts";
 
 const node = { name: "box", address: "10.0.0.21", maintenanceAddress: "10.0.0.121", role: "worker" };

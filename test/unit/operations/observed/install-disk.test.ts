@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { diskFor, specOf } from "../../../../lab/talos/disks.ts";
-import type { InstallDisk } from "../../../../operations/clients/cluster-nodes.ts";
-import { unfitProblem } from "../../../../operations/observed/hardware-requirements.ts";
-import { selects } from "../../../../operations/observed/install-disk.ts";
+import { diskFor, specOf } from "../../../../src/lab/talos/disks.ts";
+import type { InstallDisk } from "../../../../src/operations/clients/cluster-nodes.ts";
+import { unfitProblem } from "../../../../src/operations/observed/hardware-requirements.ts";
+import { selects } from "../../../../src/operations/observed/install-disk.ts";
 
 describe("installDisk", () => {
   const disk = {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { emptySchematic } from "../../../../operations/observed/configured-versions.ts";
-import { keptDifference, keptTalosObstacle, readKeptSystem } from "../../../../operations/observed/kept-system.ts";
+import { emptySchematic } from "../../../../src/operations/observed/configured-versions.ts";
+import { keptDifference, keptTalosObstacle, readKeptSystem } from "../../../../src/operations/observed/kept-system.ts";
 
 describe("the Talos that a machine has kept on its disk", () => {
   const goal = { talos: "v1.13.9", kubernetes: "1.35.12", form: "v1.13", isNewCluster: false };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isLostClaim, readLostClaims } from "../../../../operations/observed/storage/lost-claims.ts";
+import { isLostClaim, readLostClaims } from "../../../../src/features/backups/operations/data/lost-claims.ts";
 import { toolReplies } from "../../../support/guards.ts";
 
 describe("a PVC with two replicas", () => {

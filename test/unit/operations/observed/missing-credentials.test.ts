@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { deployedOf } from "../../../../cli/state/deployed.ts";
-import { requireCredential } from "../../../../model/credentials.ts";
-import { MaintenanceTalosctl } from "../../../../operations/clients/maintenance-talosctl.ts";
-import { clusterInState } from "../../../../operations/observed/deployed-nodes.ts";
+import { deployedOf } from "../../../../src/cli/state/deployed.ts";
+import { requireCredential } from "../../../../src/model/credentials.ts";
+import { MaintenanceTalosctl } from "../../../../src/operations/clients/maintenance-talosctl.ts";
+import { clusterInState } from "../../../../src/operations/observed/deployed-nodes.ts";
 
 describe("a missing credential", () => {
   it("is neither an empty text nor an encrypted value", async () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { gateNodesOf } from "../../../../operations/nodes/running-cluster.ts";
-import { describeMissing } from "../../../../operations/observed/find-machine.ts";
-import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { gateNodesOf } from "../../../../src/operations/nodes/running-cluster.ts";
+import { describeMissing } from "../../../../src/operations/observed/find-machine.ts";
+import { planCluster } from "../../../../src/program/plan/plan.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
 describe("the hint for a bare-metal machine that does not answer", () => {

@@ -4,7 +4,7 @@ import {
   describeCause,
   diagnoseUplink,
   type NodeReport,
-} from "../../../../operations/observed/node-causes.ts";
+} from "../../../../src/operations/observed/node-causes.ts";
 
 const [schematic, digest] = ["b92fda38".repeat(8), "21074258".repeat(8)];
 const image = `factory.talos.dev/nocloud-installer/${schematic}@sha256:${digest}`;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { observe } from "../../../../operations/observed/observation.ts";
+import { observe } from "../../../../src/operations/observed/observation.ts";
 
 describe("observe", () => {
   it("tells an empty answer from a failed request", async () => {

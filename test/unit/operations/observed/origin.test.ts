@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isOfAddon, originOf, releaseAnnotations } from "../../../../operations/observed/origin.ts";
+import { isOfAddon, originOf, releaseAnnotations } from "../../../../src/operations/observed/origin.ts";
 import {
   application,
   byArgo,

@@ -1,5 +1,5 @@
-import { placementProblem } from "../../../../operations/observed/pod-placement.ts";
-import { idleAddonFindings } from "../../../../operations/pending-settings/idle-addons.ts";
+import { placementProblem } from "../../../../src/operations/observed/pod-placement.ts";
+import { idleAddonFindings } from "../../../../src/operations/pending-settings/idle-addons.ts";
 import { table } from "../../../support/tables.ts";
 
 const taint = { key: "gpu", value: "yes", effect: "NoSchedule" };
@@ -11,7 +11,7 @@ const rack = (name) => ({ matchExpressions: [{ key: "rack", operator: "In", valu
 const tainted = (toleration) => [{ tolerations: [toleration] }, [node({}, taint)]];
 const blocked = /^each node that its pods select has a taint that they don't tolerate \(gpu\)$/;
 
-table("operations/observed: why a pod fits no node", ([pod, nodes]) => placementProblem(pod, nodes)?.reason, [
+table("src/operations/observed: why a pod fits no node", ([pod, nodes]) => placementProblem(pod, nodes)?.reason, [
   ["a pod without a selector fits", [{}, [node()]], undefined],
   ["no nodes give no reason", [{ nodeSelector: { rack: "a" } }, []], undefined],
   ["one matching node is enough", [{ nodeSelector: { rack: "a" } }, [node(), node({ rack: "a" })]], undefined],
@@ -57,7 +57,7 @@ async function idle(sets) {
   return (await idleAddonFindings({ list, stack: "luna" }, addons)).map(({ addon, reason }) => `${addon}: ${reason}`);
 }
 
-table("operations/pending-settings: add-ons that run on no node", idle, [
+table("src/operations/pending-settings: add-ons that run on no node", idle, [
   [
     "the DaemonSet of a chart",
     [set(ofHelm)],

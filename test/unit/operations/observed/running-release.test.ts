@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Deployed } from "../../../../model/facts.ts";
-import { withRunningVersions } from "../../../../operations/observed/running-release.ts";
+import type { Deployed } from "../../../../src/model/facts.ts";
+import { withRunningVersions } from "../../../../src/operations/observed/running-release.ts";
 import { FakeTools } from "../fake-tools.ts";
 
 describe("withRunningVersions", () => {

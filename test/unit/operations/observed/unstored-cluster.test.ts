@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { type Inventory, silentHost } from "../../../../machines/proxmox/vms/vm-inventory.ts";
-import { type Observers, signOfCluster } from "../../../../operations/observed/unstored-cluster.ts";
-import { planCluster } from "../../../../stacks/plan/plan.ts";
+import { type Observers, signOfCluster } from "../../../../src/operations/observed/unstored-cluster.ts";
+import { planCluster } from "../../../../src/program/plan/plan.ts";
+import { type Inventory, silentHost } from "../../../../src/proxmox/vms/vm-inventory.ts";
 import { testCluster, testShared } from "../../../support/site.ts";
 
 describe("a cluster that its state does not have", () => {

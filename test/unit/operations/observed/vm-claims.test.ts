@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { types } from "../../../../model/resource-types.ts";
-import { urnOf } from "../../../../model/urn.ts";
+import { types } from "../../../../src/model/resource-types.ts";
+import { urnOf } from "../../../../src/model/urn.ts";
 import {
   claimOf,
   nodeClaims,
@@ -8,7 +8,7 @@ import {
   stackClaims,
   vmIdIn,
   wantedVms,
-} from "../../../../operations/observed/vm-claims.ts";
+} from "../../../../src/operations/observed/vm-claims.ts";
 import { parseCluster } from "../../../support/parse.ts";
 
 const resource = (type: string, outputs: object, { name = "wk", parent = types.talosCluster as string } = {}) => ({

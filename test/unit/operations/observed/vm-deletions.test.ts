@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { VmDeletions } from "../../../../operations/observed/vm-deletions.ts";
+import { VmDeletions } from "../../../../src/operations/observed/vm-deletions.ts";
 import { data, disk, mistaken, ours, record, scsi0, system, volume } from "../../../support/vm-disks.ts";
 
 const unread = new Error("no route");

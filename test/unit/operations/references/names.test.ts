@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { controllerOf } from "../../../../operations/references/controllers.ts";
-import { ruleOf, rules, typesOfProvider } from "../../../../operations/references/rules.ts";
+import { controllerOf } from "../../../../src/operations/references/controllers.ts";
+import { ruleOf, rules, typesOfProvider } from "../../../../src/operations/references/rules.ts";
 import { marked } from "../../../support/marked-objects.ts";
 
 const user = (spec: object, kind = "Thing", ...marks) => marked(`example.net/v1/${kind} shop/user`, { spec }, ...marks);

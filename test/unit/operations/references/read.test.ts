@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { liveReader, readCluster } from "../../../../operations/references/read.ts";
+import { liveReader, readCluster } from "../../../../src/operations/references/read.ts";
 import { marked } from "../../../support/marked-objects.ts";
 
 describe("the objects that the rules of references judge", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { attachmentsOf, gatewayRule } from "../../../../operations/references/routes.ts";
+import { attachmentsOf, gatewayRule } from "../../../../src/operations/references/routes.ts";
 import { marked } from "../../../support/marked-objects.ts";
 
 const http = { name: "http", port: 80, protocol: "HTTP" };

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { idOfObject } from "../../../../operations/observed/gitops-objects.ts";
-import { poolRule, requestedAddresses } from "../../../../operations/references/addresses.ts";
-import { announcementRules } from "../../../../operations/references/announcements.ts";
-import { gatewayOf, withPlannedRequest } from "../../../../operations/references/gateway-services.ts";
+import { idOfObject } from "../../../../src/operations/observed/gitops-objects.ts";
+import { poolRule, requestedAddresses } from "../../../../src/operations/references/addresses.ts";
+import { announcementRules } from "../../../../src/operations/references/announcements.ts";
+import { gatewayOf, withPlannedRequest } from "../../../../src/operations/references/gateway-services.ts";
 import { marked } from "../../../support/marked-objects.ts";
 
 const having = (...ingress) => ({ status: { loadBalancer: { ingress } } });

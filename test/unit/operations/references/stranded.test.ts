@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { ToolError } from "../../../../machines/tools/run-tool.ts";
-import { readStranded, strandedWarnings } from "../../../../operations/references/stranded.ts";
-import { object, route, service } from "../../stacks/guards/references/site.ts";
+import { readStranded, strandedWarnings } from "../../../../src/operations/references/stranded.ts";
+import { ToolError } from "../../../../src/util/run-tool.ts";
+import { object, route, service } from "../../program/guards/references/site.ts";
 
 describe("stranded objects", () => {
   const allowedRoutes = { namespaces: { from: "All" } };

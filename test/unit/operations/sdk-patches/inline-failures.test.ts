@@ -15,10 +15,10 @@ const script = `
   import * as pulumi from "@pulumi/pulumi";
   import { LanguageServer } from "@pulumi/pulumi/automation/server.js";
   import language from "@pulumi/pulumi/proto/language_pb.js";
-  import { reportOnce, withoutStackTrace } from "../../../../operations/sdk-patches/failed-calls.ts";
-  import { holdProgram } from "../../../../operations/sdk-patches/held-program.ts";
-  import { guardRegistrations } from "../../../../operations/sdk-patches/registrations.ts";
-  import { registerAllResources } from "../../../../operations/sdk-patches/whole-program.ts";
+  import { reportOnce, withoutStackTrace } from "../../../../src/operations/sdk-patches/failed-calls.ts";
+  import { holdProgram } from "../../../../src/operations/sdk-patches/held-program.ts";
+  import { guardRegistrations } from "../../../../src/operations/sdk-patches/registrations.ts";
+  import { registerAllResources } from "../../../../src/operations/sdk-patches/whole-program.ts";
 
   const thing = (name, value) => new pulumi.CustomResource("test:index:Thing", name, { value });
   const orrery = (onRegistered) => registerAllResources(async () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import type { ClientOptions } from "@grpc/grpc-js";
-import { watchPrograms } from "../../../../operations/sdk-patches/language-server.ts";
+import { watchPrograms } from "../../../../src/operations/sdk-patches/language-server.ts";
 
 const require = createRequire(import.meta.url);
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { errorWasReported, isProgramProcess } from "../../../../operations/sdk-patches/program-process.ts";
+import { errorWasReported, isProgramProcess } from "../../../../src/operations/sdk-patches/program-process.ts";
 
 describe("the process of a program, in the installed SDK", () => {
   const script = createRequire(import.meta.url).resolve("@pulumi/pulumi/cmd/run");

@@ -11,7 +11,7 @@ const { EngineService } = require("@pulumi/pulumi/proto/engine_grpc_pb.js");
 const program = `
   import * as pulumi from "@pulumi/pulumi";
   import { terminateRpcs } from "@pulumi/pulumi/runtime/settings.js";
-  import { registerAllResources } from "../../../../operations/sdk-patches/whole-program.ts";
+  import { registerAllResources } from "../../../../src/operations/sdk-patches/whole-program.ts";
   const endCall = async () => {
     pulumi.log.debug("a call has finished");
     terminateRpcs();

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { spawnSync } from "node:child_process";
 import "@pulumi/pulumi";
-import { separateRejections } from "../../../../operations/sdk-patches/rejections.ts";
+import { separateRejections } from "../../../../src/operations/sdk-patches/rejections.ts";
 import { nodeFlags } from "../../../../tools/node-flags.js";
 
 const runs = (globalThis as unknown as { asyncLocalStorage: AsyncLocalStorage<unknown> }).asyncLocalStorage;
 
 /** Runs a module in a separate process. Returns its exit code and output. */
 function execute(module: string): { code: number | null; output: string } {
-  const rejections = new URL("../../../../operations/sdk-patches/rejections.ts", import.meta.url).href;
+  const rejections = new URL("../../../../src/operations/sdk-patches/rejections.ts", import.meta.url).href;
   const start = `await import("@pulumi/pulumi"); (await import("${rejections}")).separateRejections();`;
   const { status, stdout } = spawnSync(
     process.execPath,

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { withoutOwnFrames } from "../../../../operations/sdk-patches/source-frames.ts";
+import { withoutOwnFrames } from "../../../../src/operations/sdk-patches/source-frames.ts";
 
 describe("the stack frames that Pulumi prints below a refusal", () => {
   const provider = { uri: import.meta.resolve("@pulumi/command/local/command.js"), module: "@pulumi/command" };
-  const own = { uri: import.meta.resolve("../../../../stacks/cluster.ts"), module: "orrery" };
+  const own = { uri: import.meta.resolve("../../../../src/program/cluster.ts"), module: "orrery" };
   const user = { uri: "file:///site/index.ts", module: "site" };
 
   it("are omitted for Orrery's resources", () => {

@@ -2,7 +2,12 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { resolve } from "node:path";
-import { checkSdk, type LoadSdk, sdkSource, sdkWarnings } from "../../../../operations/sdk-patches/supported-sdk.ts";
+import {
+  checkSdk,
+  type LoadSdk,
+  sdkSource,
+  sdkWarnings,
+} from "../../../../src/operations/sdk-patches/supported-sdk.ts";
 
 const require = createRequire(import.meta.url);
 const remedy = "run: npm install --save-exact @pulumi/pulumi@3.279.0";
@@ -67,7 +72,7 @@ describe("the check of Pulumi's SDK", () => {
       /["'`]@pulumi\/pulumi\/(?!package\.json)|@pulumi\[|\.promise\(\)|\.getEngine\(|pulumi:pulumi:[a-z]/;
     const loading = files.filter((file) => privateUse.test(readFileSync(resolve(root, file), "utf8")));
     assert.deepEqual(
-      loading.filter((file) => !file.startsWith("operations/sdk-patches/")),
+      loading.filter((file) => !file.startsWith("src/operations/sdk-patches/")),
       [],
     );
   });

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { parseDocuments } from "../../../../machines/config/configuration-diff.ts";
-import { Talosctl } from "../../../../operations/clients/talosctl.ts";
-import { configurationText } from "../../../../operations/configuration/configuration-text.ts";
-import { publicRecord } from "../../../../operations/configuration/public-values.ts";
+import { Talosctl } from "../../../../src/operations/clients/talosctl.ts";
+import { configurationText } from "../../../../src/operations/configuration/configuration-text.ts";
+import { publicRecord } from "../../../../src/operations/configuration/public-values.ts";
 import {
   printableManifests,
   supplyManifests,
   withPlannedManifests,
-} from "../../../../operations/upgrade/bootstrap-manifests.ts";
+} from "../../../../src/operations/upgrade/bootstrap-manifests.ts";
+import { parseDocuments } from "../../../../src/talos/config/configuration-diff.ts";
 import { FakeTools } from "../fake-tools.ts";
 
 describe("the manifests before an upgrade of Kubernetes", () => {

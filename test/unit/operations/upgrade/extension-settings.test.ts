@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { parseDocuments } from "../../../../machines/config/configuration-diff.ts";
-import { withExtensionSettings } from "../../../../operations/upgrade/extension-settings.ts";
+import { withExtensionSettings } from "../../../../src/operations/upgrade/extension-settings.ts";
+import { parseDocuments } from "../../../../src/talos/config/configuration-diff.ts";
 
 const service = (name: string, value: string) =>
   `---\nkind: ExtensionServiceConfig\nname: ${name}\nenvironment: [${value}]\n`;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readKinds, withFirstAlone } from "../../../../operations/upgrade/machine-kinds.ts";
+import { readKinds, withFirstAlone } from "../../../../src/operations/upgrade/machine-kinds.ts";
 
 describe("the kinds of machines", () => {
   // The letter is the kind.

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { types } from "../../../../model/resource-types.ts";
-import { urnOf } from "../../../../model/urn.ts";
-import { partialUpgradeProblem, selectedParts } from "../../../../operations/upgrade/partial-upgrade.ts";
+import { types } from "../../../../src/model/resource-types.ts";
+import { urnOf } from "../../../../src/model/urn.ts";
+import { partialUpgradeProblem, selectedParts } from "../../../../src/operations/upgrade/partial-upgrade.ts";
 
 describe("an upgrade with selected resources", () => {
   const urn = (name, ...chain) => urnOf({ project: "orrery", stack: "x" }, chain, name);

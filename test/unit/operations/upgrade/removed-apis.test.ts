@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { removedApis } from "../../../../operations/upgrade/removed-apis.ts";
+import { removedApis } from "../../../../src/operations/upgrade/removed-apis.ts";
 
 describe("removedApis", () => {
   const metric = (group: string, removed: string, value = 1) =>

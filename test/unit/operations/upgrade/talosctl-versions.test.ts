@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import { writeAndReboot, writeSystem } from "../../../../operations/clients/installer.ts";
-import { Talosctl } from "../../../../operations/clients/talosctl.ts";
-import { upgradeKubernetes } from "../../../../operations/upgrade/kubernetes-upgrade.ts";
+import { writeAndReboot, writeSystem } from "../../../../src/operations/clients/installer.ts";
+import { Talosctl } from "../../../../src/operations/clients/talosctl.ts";
+import { upgradeKubernetes } from "../../../../src/operations/upgrade/kubernetes-upgrade.ts";
 import { FakeTools, fails, noResponse } from "../fake-tools.ts";
 
 const node = { name: "solcp01", address: "10.0.0.11" };

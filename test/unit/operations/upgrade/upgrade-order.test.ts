@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isCiliumFirst, revertedUpgrade, upgradeOrder } from "../../../../operations/upgrade/upgrade-order.ts";
+import { isCiliumFirst, revertedUpgrade, upgradeOrder } from "../../../../src/operations/upgrade/upgrade-order.ts";
 
 describe("order of an upgrade", () => {
   const cases: [from: [string, string], to: [string, string], order: string[] | undefined][] = [

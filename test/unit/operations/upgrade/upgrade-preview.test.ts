@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { describeTalos } from "../../../../operations/upgrade/upgrade-preview.ts";
+import { describeTalos } from "../../../../src/operations/upgrade/upgrade-preview.ts";
 
 describe("the Talos versions in the preview of an upgrade", () => {
   const node = (from, to) => ({ running: { talos: from }, next: { talos: to } });

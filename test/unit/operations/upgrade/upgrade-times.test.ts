@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { describeDuration } from "../../../../operations/upgrade/upgrade-times.ts";
+import { describeDuration } from "../../../../src/operations/upgrade/upgrade-times.ts";
 
 describe("the estimated duration of an upgrade", () => {
   const last = { talos: 180, kubernetes: 20 };

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { describeUpgrade } from "../../../../model/effects.ts";
-import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
-import { Talosctl } from "../../../../operations/clients/talosctl.ts";
-import { upgradeKubernetes } from "../../../../operations/upgrade/kubernetes-upgrade.ts";
-import { Upgrade } from "../../../../operations/upgrade/upgrade.ts";
+import { describeUpgrade } from "../../../../src/model/effects.ts";
+import type { GateNode } from "../../../../src/operations/clients/cluster-nodes.ts";
+import { Talosctl } from "../../../../src/operations/clients/talosctl.ts";
+import { upgradeKubernetes } from "../../../../src/operations/upgrade/kubernetes-upgrade.ts";
+import { Upgrade } from "../../../../src/operations/upgrade/upgrade.ts";
 import { alone } from "../../../support/plain-operations.ts";
 import { FakeTools, fails } from "../fake-tools.ts";
 

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readChart } from "../../../../catalogue/charts/chart-files.ts";
+import { readChart } from "../../../../src/addons/charts/chart-files.ts";
 import { checkChart } from "../../../../tools/charts/check.ts";
 import type { PlannedChart } from "../../../../tools/charts/planned.ts";
 

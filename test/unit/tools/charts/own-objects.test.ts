@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import type { ClusterPlan } from "../../../../stacks/plan/plan.ts";
+import type { ClusterPlan } from "../../../../src/program/plan/plan.ts";
 import type { ObjectSet } from "../../../../tools/charts/api/check-objects.ts";
 import { downstreamObjects, entryObjects } from "../../../../tools/charts/own-objects.ts";
 import { casesOf, entriesOf, type PlannedChart, plannedCharts } from "../../../../tools/charts/planned.ts";

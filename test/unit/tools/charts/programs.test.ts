@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { AddonPlan } from "../../../../catalogue/addon.ts";
-import type { Bag } from "../../../../catalogue/charts/chart-files.ts";
-import { mergeValues } from "../../../../catalogue/merge.ts";
+import type { AddonPlan } from "../../../../src/addons/addon.ts";
+import type { Bag } from "../../../../src/addons/charts/chart-files.ts";
+import { mergeValues } from "../../../../src/addons/merge.ts";
 import { entryObjects } from "../../../../tools/charts/own-objects.ts";
 import { casesOf, entriesOf, monitoredCases, plannedCharts, planOf } from "../../../../tools/charts/planned.ts";
 import { checkPrograms } from "../../../../tools/charts/programs/check-programs.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { Bag } from "../../../../catalogue/charts/chart-files.ts";
+import type { Bag } from "../../../../src/addons/charts/chart-files.ts";
 import { checkProviders } from "../../../../tools/charts/providers.ts";
-import { planned } from "../../catalogue/addons/planned.ts";
+import { planned } from "../../catalogue/planned.ts";
 
 const entry = "cluster-api-operator";
 const settings = { infrastructure: ["proxmox", "harvester"] };

@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { packChart } from "../../../../catalogue/charts/archive.ts";
+import { packChart } from "../../../../src/addons/charts/archive.ts";
 import { imagesIn, manifestUrl } from "../../../../tools/charts/images.ts";
 import { checkPublished } from "../../../../tools/charts/published.ts";
 

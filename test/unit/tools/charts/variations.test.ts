@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { z } from "zod";
-import type { Addon } from "../../../../catalogue/addon.ts";
-import { definitionOf } from "../../../../config/schema-tree.ts";
+import type { Addon } from "../../../../src/addons/addon.ts";
+import { definitionOf } from "../../../../src/config/schema-tree.ts";
 import { type Case, casesOf, entriesOf, settingsOf } from "../../../../tools/charts/planned.ts";
 import { plannedClusters } from "../../../../tools/charts/sample-clusters.ts";
 import { variations } from "../../../../tools/charts/variations.ts";

@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { installedCommand } from "../../../../cli/init/package/install.ts";
-import { isRunning } from "../../../../machines/tools/is-running.ts";
-import { writeAtomically } from "../../../../machines/tools/write-atomically.ts";
+import { installedCommand } from "../../../../src/cli/init/package/install.ts";
+import { isRunning } from "../../../../src/util/is-running.ts";
+import { writeAtomically } from "../../../../src/util/write-atomically.ts";
 import { runOrrery } from "../../../real/spare-host/commands.ts";
 
 describe("a command of the test on a spare host", () => {

@@ -1,9 +1,9 @@
 /** A host that keeps its users, roles, pools, VMs and files, and that already runs a site. It refuses what Proxmox VE refuses. */
 import { createServer } from "node:https";
 import { text } from "node:stream/consumers";
-import { listenOnLoopback } from "../../../../lab/loopback.ts";
+import { listenOnLoopback } from "../../../../src/lab/loopback.ts";
 import { fakeHost } from "../../cli/init/fake-host.ts";
-import { certificate, key } from "../../machines/proxmox/test-certificate.ts";
+import { certificate, key } from "../../proxmox/test-certificate.ts";
 
 export const password = "correct horse";
 export const tokenSecret = "5e2f7a90-1111-2222-3333-c0ffee000001";

@@ -5,8 +5,8 @@ import { appendFileSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { type Clone, type GitUser, withClone } from "../../../../../cli/render/repository.ts";
-import { Askpass } from "../../../../../machines/tools/askpass.ts";
+import { type Clone, type GitUser, withClone } from "../../../../../src/features/gitops/cli/render/repository.ts";
+import { Askpass } from "../../../../../src/util/askpass.ts";
 import { testTool } from "../../../../../tools/test-tools.js";
 import { git } from "../../../../support/dated-git.ts";
 import {

@@ -5,8 +5,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { writeAtomically } from "../../../../../machines/tools/write-atomically.ts";
-import { projectFolder } from "../../../../../setup/places.js";
+import { projectFolder } from "../../../../../src/setup/places.js";
+import { writeAtomically } from "../../../../../src/util/write-atomically.ts";
 import { userShell } from "../../../../support/package.ts";
 import { freePort } from "../../../../support/ports.ts";
 import { linkOrrery } from "../../../support/follow-page.ts";
@@ -40,7 +40,7 @@ describe("the backend of a team, with the Pulumi CLI", () => {
     return output;
   }
   const orrery = (line, ...words) =>
-    run(process.execPath, [join(projectFolder, "cli/main.ts"), "--folder", "site", ...line.split(" "), ...words]);
+    run(process.execPath, [join(projectFolder, "src/cli/main.ts"), "--folder", "site", ...line.split(" "), ...words]);
 
   before(() => once(cloud.listen(0, "127.0.0.1"), "listening"));
   beforeEach(async () => {
@@ -67,7 +67,7 @@ describe("the backend of a team, with the Pulumi CLI", () => {
       );
     }
     writeAtomically(join(home, "site/.orrery/luna/kubeconfig"), "{}");
-    const code = `const { checkStates } = await import(${JSON.stringify(join(projectFolder, "cli/doctor/states.ts"))});
+    const code = `const { checkStates } = await import(${JSON.stringify(join(projectFolder, "src/cli/doctor/states.ts"))});
       console.log(JSON.stringify(await checkStates({ folder: "site", lab: false }, [])));`;
     assert.match(
       await run(process.execPath, ["--input-type=module", "--eval", code]),

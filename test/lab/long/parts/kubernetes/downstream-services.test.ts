@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
-import type { ClusterApi } from "../../../../../lab/kubernetes/api.ts";
-import { logIn } from "../../../../../lab/vault/openbao.ts";
+import type { ClusterApi } from "../../../../../src/lab/kubernetes/api.ts";
+import { logIn } from "../../../../../src/lab/vault/openbao.ts";
 import { platformConfig } from "../../../../support/platform.ts";
 import { SiteRig } from "../../../parts/kubernetes/site-rig.ts";
 

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { planDownstreamCluster } from "../../../../../components/downstream-clusters/cluster-plan.ts";
-import { requireOneForm } from "../../../../../lab/kubernetes/cluster-api/talos-machines.ts";
-import { runTalosctlNow } from "../../../../../lab/talos/real-talosctl.ts";
-import { exampleCluster } from "../../../../unit/components/downstream-clusters/example.ts";
+import { planDownstreamCluster } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
+import { requireOneForm } from "../../../../../src/lab/kubernetes/cluster-api/talos-machines.ts";
+import { runTalosctlNow } from "../../../../../src/lab/talos/real-talosctl.ts";
+import { exampleCluster } from "../../../../unit/features/downstream/resources/example.ts";
 
 describe("downstream machines with Talos 1.14, and a provider that obeys the requested form", () => {
   const talos = "v1.14.1";

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../../../../../machines/tools/run-tool.ts";
-import { requireWithin } from "../../../../../machines/wait.ts";
-import { Bucket, type BucketAccess } from "../../../../../operations/backup/bucket.ts";
-import { rcloneVariables } from "../../../../../operations/backup/rclone.ts";
-import { projectFolder } from "../../../../../setup/places.js";
+import { rcloneVariables } from "../../../../../src/features/backups/operations/rclone.ts";
+import { Bucket, type BucketAccess } from "../../../../../src/operations/snapshots/bucket.ts";
+import { projectFolder } from "../../../../../src/setup/places.js";
+import { run } from "../../../../../src/util/run-tool.ts";
+import { requireWithin } from "../../../../../src/util/wait.ts";
 import { testTool } from "../../../../../tools/test-tools.js";
 import { startWeed } from "../../../../support/s3.ts";
 import { addBucket } from "../../../support/recovery-site.ts";
@@ -30,7 +30,7 @@ describe("the policy of a cluster's access key, in SeaweedFS", function () {
 
   before(async () => {
     await addBucket(site);
-    const args = [join(projectFolder, "cli/main.ts"), "backup", "luna", "--policy", "--folder", site.folder];
+    const args = [join(projectFolder, "src/cli/main.ts"), "backup", "luna", "--policy", "--folder", site.folder];
     const { stdout: content } = await run(process.execPath, args, { timeoutSeconds: 120 });
     const folder = join(site.folder, "s3");
     weed = await startWeed(folder, ["-s3", "-master.volumeSizeLimitMB=64", "-volume.max=30"]);

@@ -1,20 +1,24 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { gzipSync } from "node:zlib";
-import { withDatabaseBackups } from "../../../../../catalogue/plan/postgres-backups.ts";
-import { dataOf } from "../../../../../lab/kubernetes/databases.ts";
-import { serverSideApplied } from "../../../../../lab/kubernetes/server-side-apply.ts";
-import type { KubernetesObject } from "../../../../../lab/talos/interface.ts";
-import { timestamp } from "../../../../../lab/world/clock.ts";
-import type { ClusterFacts } from "../../../../../model/facts.ts";
-import { changedObjects } from "../../../../../operations/backup/data/changed-objects.ts";
-import { databaseMethod as method } from "../../../../../operations/backup/data/database.ts";
-import { latestOf } from "../../../../../operations/backup/data/folders.ts";
-import { readHold } from "../../../../../operations/backup/data/hold.ts";
-import { pluginName } from "../../../../../operations/backup/data/postgres/cluster.ts";
-import type { BackupItem, DataContext, RestorePoint } from "../../../../../operations/backup/data/types.ts";
-import { ClusterTools } from "../../../../../operations/clients/cluster-tools.ts";
-import { observe } from "../../../../../operations/observed/observation.ts";
+import { withDatabaseBackups } from "../../../../../src/addons/plan/postgres-backups.ts";
+import { changedObjects } from "../../../../../src/features/backups/operations/data/changed-objects.ts";
+import { databaseMethod as method } from "../../../../../src/features/backups/operations/data/database.ts";
+import { latestOf } from "../../../../../src/features/backups/operations/data/folders.ts";
+import { readHold } from "../../../../../src/features/backups/operations/data/hold.ts";
+import { pluginName } from "../../../../../src/features/backups/operations/data/postgres/cluster.ts";
+import type {
+  BackupItem,
+  DataContext,
+  RestorePoint,
+} from "../../../../../src/features/backups/operations/data/types.ts";
+import { dataOf } from "../../../../../src/lab/kubernetes/databases.ts";
+import { serverSideApplied } from "../../../../../src/lab/kubernetes/server-side-apply.ts";
+import type { KubernetesObject } from "../../../../../src/lab/talos/interface.ts";
+import { timestamp } from "../../../../../src/lab/world/clock.ts";
+import type { ClusterFacts } from "../../../../../src/model/facts.ts";
+import { ClusterTools } from "../../../../../src/operations/clients/cluster-tools.ts";
+import { observe } from "../../../../../src/operations/observed/observation.ts";
 import { openBucketRig } from "../../../parts/s3/bucket-rig.ts";
 import { openRig, type Rig } from "../../../parts/talos/operations-rig.ts";
 

@@ -3,19 +3,22 @@ import { execFileSync } from "node:child_process";
 import { chmodSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { dataStatus } from "../../../../../cli/backup/data-status.ts";
-import { choosePoint } from "../../../../../cli/backup/restore-point.ts";
-import { onlyForRoot } from "../../../../../lab/kubernetes/restic.ts";
-import { volumeFiles } from "../../../../../lab/kubernetes/volsync.ts";
-import { emptyWorld } from "../../../../../lab/world/store.ts";
-import { World } from "../../../../../lab/world/world.ts";
-import { backUpItems } from "../../../../../operations/backup/data/back-up-items.ts";
-import { keepGoodBackups, retentionInDoubt } from "../../../../../operations/backup/data/doubt.ts";
-import { unreadableItems } from "../../../../../operations/backup/data/hold-step.ts";
-import { pointFor } from "../../../../../operations/backup/data/point-for.ts";
-import type { BackupItem } from "../../../../../operations/backup/data/types.ts";
-import { repositorySecret, snapshotsIn } from "../../../../../operations/backup/data/volsync/repository.ts";
-import { volumeMethod as method } from "../../../../../operations/backup/data/volume.ts";
+import { dataStatus } from "../../../../../src/features/backups/cli/data-status.ts";
+import { choosePoint } from "../../../../../src/features/backups/cli/restore-point.ts";
+import { backUpItems } from "../../../../../src/features/backups/operations/data/back-up-items.ts";
+import { keepGoodBackups, retentionInDoubt } from "../../../../../src/features/backups/operations/data/doubt.ts";
+import { unreadableItems } from "../../../../../src/features/backups/operations/data/hold-step.ts";
+import { pointFor } from "../../../../../src/features/backups/operations/data/point-for.ts";
+import type { BackupItem } from "../../../../../src/features/backups/operations/data/types.ts";
+import {
+  repositorySecret,
+  snapshotsIn,
+} from "../../../../../src/features/backups/operations/data/volsync/repository.ts";
+import { volumeMethod as method } from "../../../../../src/features/backups/operations/data/volume.ts";
+import { onlyForRoot } from "../../../../../src/lab/kubernetes/restic.ts";
+import { volumeFiles } from "../../../../../src/lab/kubernetes/volsync.ts";
+import { emptyWorld } from "../../../../../src/lab/world/store.ts";
+import { World } from "../../../../../src/lab/world/world.ts";
 import { testTool } from "../../../../../tools/test-tools.js";
 import { openBucketRig } from "../../../parts/s3/bucket-rig.ts";
 import { openVolumeRig } from "../../../parts/s3/volume-rig.ts";

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
-import { takeBackups } from "../../../../../cli/recover/new-keys/verify.ts";
-import { openbaoData } from "../../../../../lab/vault/snapshots.ts";
-import { latestOf } from "../../../../../operations/backup/data/folders.ts";
-import { readHold } from "../../../../../operations/backup/data/hold.ts";
-import { linesOf } from "../../../../../operations/backup/data/lines.ts";
-import { openbaoMethod as method } from "../../../../../operations/backup/data/openbao/method.ts";
-import { clusterIdOf } from "../../../../../operations/backup/data/openbao/snapshots.ts";
-import { pointFor } from "../../../../../operations/backup/data/point-for.ts";
-import { secretMethod } from "../../../../../operations/backup/data/secret.ts";
-import type { BackupItem, DataContext } from "../../../../../operations/backup/data/types.ts";
-import { ClusterTools } from "../../../../../operations/clients/cluster-tools.ts";
+import { takeBackups } from "../../../../../src/features/backups/cli/recover/new-keys/verify.ts";
+import { latestOf } from "../../../../../src/features/backups/operations/data/folders.ts";
+import { readHold } from "../../../../../src/features/backups/operations/data/hold.ts";
+import { linesOf } from "../../../../../src/features/backups/operations/data/lines.ts";
+import { openbaoMethod as method } from "../../../../../src/features/backups/operations/data/openbao/method.ts";
+import { clusterIdOf } from "../../../../../src/features/backups/operations/data/openbao/snapshots.ts";
+import { pointFor } from "../../../../../src/features/backups/operations/data/point-for.ts";
+import { secretMethod } from "../../../../../src/features/backups/operations/data/secret.ts";
+import type { BackupItem, DataContext } from "../../../../../src/features/backups/operations/data/types.ts";
+import { openbaoData } from "../../../../../src/lab/vault/snapshots.ts";
+import { ClusterTools } from "../../../../../src/operations/clients/cluster-tools.ts";
 import { openBucketRig } from "../../../parts/s3/bucket-rig.ts";
 import { openRig } from "../../../parts/talos/operations-rig.ts";
 

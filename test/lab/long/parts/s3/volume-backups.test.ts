@@ -1,12 +1,16 @@
 import assert from "node:assert/strict";
-import { onlyForRoot } from "../../../../../lab/kubernetes/restic.ts";
-import { volumeFiles } from "../../../../../lab/kubernetes/volsync.ts";
-import { backUpItems } from "../../../../../operations/backup/data/back-up-items.ts";
-import { changedObjects } from "../../../../../operations/backup/data/changed-objects.ts";
-import { latestOf } from "../../../../../operations/backup/data/folders.ts";
-import { holdIfDue, requireCurrentStartEmpty } from "../../../../../operations/backup/data/hold-step.ts";
-import type { BackupItem, DataContext, RestorePoint } from "../../../../../operations/backup/data/types.ts";
-import { volumeMethod as method } from "../../../../../operations/backup/data/volume.ts";
+import { backUpItems } from "../../../../../src/features/backups/operations/data/back-up-items.ts";
+import { changedObjects } from "../../../../../src/features/backups/operations/data/changed-objects.ts";
+import { latestOf } from "../../../../../src/features/backups/operations/data/folders.ts";
+import { holdIfDue, requireCurrentStartEmpty } from "../../../../../src/features/backups/operations/data/hold-step.ts";
+import type {
+  BackupItem,
+  DataContext,
+  RestorePoint,
+} from "../../../../../src/features/backups/operations/data/types.ts";
+import { volumeMethod as method } from "../../../../../src/features/backups/operations/data/volume.ts";
+import { onlyForRoot } from "../../../../../src/lab/kubernetes/restic.ts";
+import { volumeFiles } from "../../../../../src/lab/kubernetes/volsync.ts";
 import { openVolumeRig } from "../../../parts/s3/volume-rig.ts";
 
 describe("backups of volumes", () => {

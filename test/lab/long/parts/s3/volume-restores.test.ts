@@ -1,11 +1,11 @@
 /** Automatic restores of a volume in a cluster that differs from the lost one, or whose tools interfere. */
 import assert from "node:assert/strict";
-import { volumeFiles } from "../../../../../lab/kubernetes/volsync.ts";
-import { latestOf } from "../../../../../operations/backup/data/folders.ts";
-import { hold, release } from "../../../../../operations/backup/data/hold.ts";
-import { isKept, isRestored } from "../../../../../operations/backup/data/presence.ts";
-import type { BackupItem, DataContext } from "../../../../../operations/backup/data/types.ts";
-import { volumeMethod as method } from "../../../../../operations/backup/data/volume.ts";
+import { latestOf } from "../../../../../src/features/backups/operations/data/folders.ts";
+import { hold, release } from "../../../../../src/features/backups/operations/data/hold.ts";
+import { isKept, isRestored } from "../../../../../src/features/backups/operations/data/presence.ts";
+import type { BackupItem, DataContext } from "../../../../../src/features/backups/operations/data/types.ts";
+import { volumeMethod as method } from "../../../../../src/features/backups/operations/data/volume.ts";
+import { volumeFiles } from "../../../../../src/lab/kubernetes/volsync.ts";
 import { openVolumeRig } from "../../../parts/s3/volume-rig.ts";
 
 describe("the restore of a lost volume", () => {

@@ -8,10 +8,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { createSync } from "tar";
-import { checkDownloads } from "../../../../../cli/doctor/workstation.ts";
-import { listenOnLoopback } from "../../../../../lab/loopback.ts";
-import { projectFolder } from "../../../../../setup/places.js";
-import { assetOf, missingPlugins, planPlugins } from "../../../../../setup/plugins.js";
+import { checkDownloads } from "../../../../../src/cli/doctor/workstation.ts";
+import { listenOnLoopback } from "../../../../../src/lab/loopback.ts";
+import { projectFolder } from "../../../../../src/setup/places.js";
+import { assetOf, missingPlugins, planPlugins } from "../../../../../src/setup/plugins.js";
 
 describe("the plugins of the providers", () => {
   let home: string;
@@ -24,7 +24,7 @@ describe("the plugins of the providers", () => {
 
   const run = (file: string, ...args: string[]) => promisify(execFile)(file, args, { cwd: home, env });
   const setup = (...args: string[]) =>
-    run(process.execPath, join(projectFolder, "cli/main.ts"), "setup", "--folder", ".", ...args);
+    run(process.execPath, join(projectFolder, "src/cli/main.ts"), "setup", "--folder", ".", ...args);
 
   function archiveOf(name: string): Buffer {
     const [program, file] = [`pulumi-resource-${name}`, join(home, "archive")];
@@ -119,7 +119,7 @@ describe("the plugins of the providers", () => {
 
   it("do not delay a command that runs no provider", async () => {
     const exec = (...args: string[]) =>
-      run(process.execPath, join(projectFolder, "cli/main.ts"), "exec", "--folder", ".", ...args);
+      run(process.execPath, join(projectFolder, "src/cli/main.ts"), "exec", "--folder", ".", ...args);
     await exec("true");
     assert.equal(requests.length, 0);
     await exec("pulumi", "up", "--help");

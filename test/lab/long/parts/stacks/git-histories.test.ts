@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { cpSync, renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { pinCheckout } from "../../../../../stacks/guards/checkout/compare-site.ts";
-import { compareCheckout } from "../../../../../stacks/guards/checkout/older-checkout.ts";
-import type { GitHistory } from "../../../../../stacks/read/git-history.ts";
+import { pinCheckout } from "../../../../../src/program/guards/checkout/compare-site.ts";
+import { compareCheckout } from "../../../../../src/program/guards/checkout/older-checkout.ts";
+import type { GitHistory } from "../../../../../src/program/read/git-history.ts";
 import { GitTeam } from "../../../../support/git-team.ts";
 
 const trial = "switch -c try; a=2; save; up";

@@ -1,6 +1,6 @@
-import { Administration } from "../../../../../lab/proxmox/administration.ts";
-import { openRest } from "../../../../../lab/proxmox/rest.ts";
-import type { SavedVm } from "../../../../../lab/proxmox/state.ts";
+import { Administration } from "../../../../../src/lab/proxmox/administration.ts";
+import { openRest } from "../../../../../src/lab/proxmox/rest.ts";
+import type { SavedVm } from "../../../../../src/lab/proxmox/state.ts";
 import { newDataCenter, talosIso, tokens, vmArgs } from "../data-center.ts";
 import { Client } from "./client.ts";
 import { firstDisks, workOnDisks } from "./disk-work.ts";

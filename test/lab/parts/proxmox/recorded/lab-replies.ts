@@ -1,4 +1,4 @@
-import { openRest } from "../../../../../lab/proxmox/rest.ts";
+import { openRest } from "../../../../../src/lab/proxmox/rest.ts";
 import { newDataCenter } from "../data-center.ts";
 import { Client } from "./client.ts";
 import { play, type Recorded } from "./scenario.ts";

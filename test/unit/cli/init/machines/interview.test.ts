@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import type { Answers } from "../../../../../cli/init/answers.ts";
-import { bootImageLines } from "../../../../../cli/init/machines/boot-image.ts";
-import { interviewMachines, siteForMachines } from "../../../../../cli/init/machines/interview.ts";
-import type { EmptyMachine } from "../../../../../operations/import/empty-machine.ts";
-import type { SeenDisk } from "../../../../../operations/observed/storage/disk-contents.ts";
+import type { Answers } from "../../../../../src/cli/init/answers.ts";
+import { bootImageLines } from "../../../../../src/cli/init/machines/boot-image.ts";
+import { interviewMachines, siteForMachines } from "../../../../../src/cli/init/machines/interview.ts";
+import type { EmptyMachine } from "../../../../../src/operations/observed/empty-machine.ts";
+import type { SeenDisk } from "../../../../../src/operations/observed/storage/disk-contents.ts";
 
 function disk(name: string, gigabytes: number, more: Partial<SeenDisk> = {}): SeenDisk {
   const state = { contents: [], volumes: [], hasTalos: false, isBootMedium: false, looksEmpty: false, arrays: [] };
@@ -40,7 +40,7 @@ async function init(machines: EmptyMachine[], given: Answers = {}, isUsed = (_ad
 
 const three = [101, 102, 103].map((number) => machine(number));
 
-describe("cli/init/machines", () => {
+describe("src/cli/init/machines", () => {
   it("makes three machines a cluster without a host, and only contacts the addresses that it proposes", async () => {
     const { cluster, shared, probed } = await init(three);
     assert.deepEqual(cluster.metal[2], {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { unusedImageNotices, unusedImages } from "../../../../../cli/run/images/unused-images.ts";
-import { filesInDrivesOf } from "../../../../../machines/proxmox/vms/vm-drive.ts";
+import { unusedImageNotices, unusedImages } from "../../../../../src/cli/run/images/unused-images.ts";
+import { filesInDrivesOf } from "../../../../../src/proxmox/vms/vm-drive.ts";
 
 describe("boot images of former releases", () => {
   it("are unused if no VM has them in its drive", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { upgradePath } from "../../../../../cli/run/upgrade/upgrade-path.ts";
+import { upgradePath } from "../../../../../src/cli/run/upgrade/upgrade-path.ts";
 
 describe("upgradePath", () => {
   type Versions = [talos: string, kubernetes: string, cilium: string];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { predecessorProblem } from "../../../../../cli/run/upgrade/upgrade.ts";
-import { clusterSummary } from "../../../../../cli/summary/stack-summary.ts";
-import { releaseSchema } from "../../../../../config/index.ts";
+import { predecessorProblem } from "../../../../../src/cli/run/upgrade/upgrade.ts";
+import { clusterSummary } from "../../../../../src/cli/summary/stack-summary.ts";
+import { releaseSchema } from "../../../../../src/config/index.ts";
 
 describe("the cluster that gets a release first", () => {
   const target = releaseSchema.parse({

@@ -8,7 +8,7 @@ import {
   type Writer,
   writerOf,
 } from "../../../../../components/network/rule-lists/ownership.ts";
-import type { FoundRule } from "../../../../../machines/proxmox/firewall/rules.ts";
+import type { FoundRule } from "../../../../../src/proxmox/firewall/rules.ts";
 
 const accept = { type: "in", action: "ACCEPT" };
 const management = (source: string) => ({

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { deleteDetached, detachedVolumes } from "../../../../../operations/nodes/vms/detached-disks.ts";
+import { deleteDetached, detachedVolumes } from "../../../../../src/operations/nodes/vms/detached-disks.ts";
 
 describe("the volumes of disks that leave a VM", () => {
   const vm = (...numbers: number[]) => ({

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { emptyEntryProblem } from "../../../../../operations/nodes/vms/disk-blockers.ts";
-import { findObstacle } from "../../../../../operations/nodes/vms/update-blockers.ts";
+import { emptyEntryProblem } from "../../../../../src/operations/nodes/vms/disk-blockers.ts";
+import { findObstacle } from "../../../../../src/operations/nodes/vms/update-blockers.ts";
 import { apiWith } from "../../../../support/guards.ts";
 import { table } from "../../../../support/tables.ts";
 import { disk, ours, record, scsi0, volume } from "../../../../support/vm-disks.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { preflightGuardsOf } from "../../../../../operations/hooks/guard-hooks.ts";
-import { observeDiskUse } from "../../../../../operations/nodes/vms/disk-use.ts";
-import { vmHooks } from "../../../../../operations/nodes/vms/update-hooks.ts";
+import { preflightGuardsOf } from "../../../../../src/operations/hooks/guard-hooks.ts";
+import { observeDiskUse } from "../../../../../src/operations/nodes/vms/disk-use.ts";
+import { vmHooks } from "../../../../../src/operations/nodes/vms/update-hooks.ts";
 import { toolReplies } from "../../../../support/guards.ts";
 import { runMocked } from "../../../../support/mocks.ts";
 import { vmGates } from "../../../../support/vm-gates.ts";

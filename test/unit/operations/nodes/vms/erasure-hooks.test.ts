@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { RequestError } from "../../../../../model/request-error.ts";
-import { withErasureMarks } from "../../../../../operations/nodes/vms/erasure-hooks.ts";
-import { deployedIn } from "../../../../../stacks/read/deployed.ts";
+import { RequestError } from "../../../../../src/model/request-error.ts";
+import { withErasureMarks } from "../../../../../src/operations/nodes/vms/erasure-hooks.ts";
+import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { runMocked } from "../../../../support/mocks.ts";
 
 describe("the PVCs of a VM that is created again", () => {

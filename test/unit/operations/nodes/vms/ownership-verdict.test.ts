@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { types } from "../../../../../model/resource-types.ts";
-import { stepVerdict, type Verb } from "../../../../../operations/nodes/vms/ownership-verdict.ts";
+import { types } from "../../../../../src/model/resource-types.ts";
+import { stepVerdict, type Verb } from "../../../../../src/operations/nodes/vms/ownership-verdict.ts";
 
 describe("a step on a VM ID", () => {
   const guest = (config = {}) => ({ vmId: 100, host: "a", isVm: true, config });

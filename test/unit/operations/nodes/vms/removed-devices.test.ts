@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { VmConfig } from "../../../../../machines/proxmox/vms/vm-control.ts";
-import type { VmValues } from "../../../../../machines/proxmox/vms/vm-volumes.ts";
-import { lostDeviceWarnings } from "../../../../../operations/nodes/vms/removed-devices.ts";
+import { lostDeviceWarnings } from "../../../../../src/operations/nodes/vms/removed-devices.ts";
+import type { VmConfig } from "../../../../../src/proxmox/vms/vm-control.ts";
+import type { VmValues } from "../../../../../src/proxmox/vms/vm-volumes.ts";
 
 function warnings(old: VmValues, next: VmValues, value?: VmConfig, isImported = false): string[] {
   const config = value ? { isKnown: true as const, value } : { isKnown: false as const, reason: "no response" };

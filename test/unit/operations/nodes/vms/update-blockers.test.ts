@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import type { ProxmoxApi } from "../../../../../machines/proxmox/api.ts";
-import { blockingVolume } from "../../../../../machines/proxmox/leftover-volumes.ts";
-import { describedDisks } from "../../../../../machines/proxmox/vms/disk-ownership.ts";
-import { emptied } from "../../../../../machines/proxmox/vms/vm-changes.ts";
-import type { VmConfig } from "../../../../../machines/proxmox/vms/vm-control.ts";
-import { requireUnlocked } from "../../../../../machines/proxmox/vms/vm-lock.ts";
-import { findObstacle } from "../../../../../operations/nodes/vms/update-blockers.ts";
+import { findObstacle } from "../../../../../src/operations/nodes/vms/update-blockers.ts";
+import type { ProxmoxApi } from "../../../../../src/proxmox/api.ts";
+import { blockingVolume } from "../../../../../src/proxmox/leftover-volumes.ts";
+import { describedDisks } from "../../../../../src/proxmox/vms/disk-ownership.ts";
+import { emptied } from "../../../../../src/proxmox/vms/vm-changes.ts";
+import type { VmConfig } from "../../../../../src/proxmox/vms/vm-control.ts";
+import { requireUnlocked } from "../../../../../src/proxmox/vms/vm-lock.ts";
 
 describe("obstacles to the update of a VM", () => {
   const disk = (name: string, size: number) => ({ interface: name, datastoreId: "lvm", size });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { emptied } from "../../../../../machines/proxmox/vms/vm-changes.ts";
-import { preflightGuardsOf } from "../../../../../operations/hooks/guard-hooks.ts";
-import { vmHooks } from "../../../../../operations/nodes/vms/update-hooks.ts";
+import { preflightGuardsOf } from "../../../../../src/operations/hooks/guard-hooks.ts";
+import { vmHooks } from "../../../../../src/operations/nodes/vms/update-hooks.ts";
+import { emptied } from "../../../../../src/proxmox/vms/vm-changes.ts";
 import { logged } from "../../../../support/logged.ts";
 import { runMocked } from "../../../../support/mocks.ts";
 import { vmGates } from "../../../../support/vm-gates.ts";

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { engineReports, expectedAddon } from "../../../../../catalogue/delivery/expected-addons.ts";
-import { rawList } from "../../../../../lab/tools/kubectl/raw-lists.ts";
-import { pauses } from "../../../../../machines/clock.ts";
-import { lastingFailures } from "../../../../../operations/addons/changed-addons.ts";
-import { WaitCauses } from "../../../../../operations/addons/wait-causes.ts";
-import { causeLine } from "../../../../../operations/observed/platform/causes.ts";
-import { foreignText } from "../../../../../operations/observed/platform/foreign-text.ts";
-import { isCustom } from "../../../../../operations/observed/platform/lists.ts";
-import { observePlatform } from "../../../../../operations/observed/platform/read.ts";
-import { withTalosCauses } from "../../../../../operations/observed/platform/talos-causes.ts";
-import type { Cause, ExpectedAddon } from "../../../../../operations/observed/platform/types.ts";
+import { engineReports, expectedAddon } from "../../../../../src/addons/delivery/expected-addons.ts";
+import { rawList } from "../../../../../src/lab/tools/kubectl/raw-lists.ts";
+import { lastingFailures } from "../../../../../src/operations/addons/changed-addons.ts";
+import { WaitCauses } from "../../../../../src/operations/addons/wait-causes.ts";
+import { causeLine } from "../../../../../src/operations/observed/platform/causes.ts";
+import { foreignText } from "../../../../../src/operations/observed/platform/foreign-text.ts";
+import { isCustom } from "../../../../../src/operations/observed/platform/lists.ts";
+import { observePlatform } from "../../../../../src/operations/observed/platform/read.ts";
+import { withTalosCauses } from "../../../../../src/operations/observed/platform/talos-causes.ts";
+import type { Cause, ExpectedAddon } from "../../../../../src/operations/observed/platform/types.ts";
+import { pauses } from "../../../../../src/util/clock.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: Kubernetes objects
 type Open = any;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { rawList } from "../../../../../lab/tools/kubectl/raw-lists.ts";
-import { observePlatform } from "../../../../../operations/observed/platform/read.ts";
+import { rawList } from "../../../../../src/lab/tools/kubectl/raw-lists.ts";
+import { observePlatform } from "../../../../../src/operations/observed/platform/read.ts";
 
 describe("the DNS server that Talos deploys", () => {
   const labels = { "k8s-app": "kube-dns" };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { unreadyOf } from "../../../../../operations/observed/platform/readiness.ts";
+import { unreadyOf } from "../../../../../src/operations/observed/platform/readiness.ts";
 
 /** Converts `Type=Status:Reason` to conditions of the generation 2, or of that after `@`. */
 function has(...texts: string[]): { conditions: object[] } {

@@ -6,8 +6,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { describeCause } from "../../../../../operations/observed/platform/causes.ts";
-import { observePlatform } from "../../../../../operations/observed/platform/read.ts";
+import { describeCause } from "../../../../../src/operations/observed/platform/causes.ts";
+import { observePlatform } from "../../../../../src/operations/observed/platform/read.ts";
 
 const recordings: Record<string, Record<string, RegExp>> = {
   workloads: {

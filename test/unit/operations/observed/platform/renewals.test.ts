@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { rawList } from "../../../../../lab/tools/kubectl/raw-lists.ts";
-import { causeLine } from "../../../../../operations/observed/platform/causes.ts";
-import { typeOf } from "../../../../../operations/observed/platform/lists.ts";
-import { observePlatform } from "../../../../../operations/observed/platform/read.ts";
-import type { ExpectedAddon } from "../../../../../operations/observed/platform/types.ts";
+import { rawList } from "../../../../../src/lab/tools/kubectl/raw-lists.ts";
+import { causeLine } from "../../../../../src/operations/observed/platform/causes.ts";
+import { typeOf } from "../../../../../src/operations/observed/platform/lists.ts";
+import { observePlatform } from "../../../../../src/operations/observed/platform/read.ts";
+import type { ExpectedAddon } from "../../../../../src/operations/observed/platform/types.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: Kubernetes objects
 type Open = any;

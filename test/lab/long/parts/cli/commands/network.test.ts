@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { staticRoutes, vyosRoutes } from "../../../../../../components/network/routes.ts";
-import { planAddresses } from "../../../../../../stacks/plan/network/addresses.ts";
+import { planAddresses } from "../../../../../../src/program/plan/network/addresses.ts";
 import { testCluster, testShared } from "../../../../../support/site.ts";
 
 const root = join(import.meta.dirname, "../../../../../..");
 
 function network(example: string, ...args: string[]) {
-  const command = ["cli/main.ts", "network", "--lab", "--folder", `examples/${example}`, ...args];
+  const command = ["src/cli/main.ts", "network", "--lab", "--folder", `examples/${example}`, ...args];
   return spawnSync(process.execPath, command, { cwd: root, encoding: "utf8" });
 }
 

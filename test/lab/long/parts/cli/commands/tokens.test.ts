@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { tokenScript } from "../../../../../../cli/tokens/script.ts";
-import { readStackFiles, type StackFiles } from "../../../../../../config/load.ts";
-import { planCluster } from "../../../../../../stacks/plan/plan.ts";
+import { tokenScript } from "../../../../../../src/cli/tokens/script.ts";
+import { readStackFiles, type StackFiles } from "../../../../../../src/config/load.ts";
+import { planCluster } from "../../../../../../src/program/plan/plan.ts";
 import { granted, rolesIn, runTokenScript } from "../../../../../support/pveum.ts";
 
 const root = join(import.meta.dirname, "../../../../../..");
@@ -16,7 +16,7 @@ function scriptOf(edit: (files: StackFiles) => unknown = () => {}, account = "or
 
 function tokens(...args: string[]) {
   const options = { cwd: root, env: { PATH: process.env.PATH }, encoding: "utf8" } as const;
-  return spawnSync(process.execPath, ["cli/main.ts", "tokens", "--folder", "examples/platform", ...args], options);
+  return spawnSync(process.execPath, ["src/cli/main.ts", "tokens", "--folder", "examples/platform", ...args], options);
 }
 
 describe("tokens", () => {

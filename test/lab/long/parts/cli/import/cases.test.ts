@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { firstChanges } from "../../../../../../cli/import/first-changes.ts";
-import { documentsOf, mainDocumentOf } from "../../../../../../machines/config/configuration-diff.ts";
-import { listAt, settingAt } from "../../../../../../machines/config/patches/stack-patches.ts";
+import { firstChanges } from "../../../../../../src/features/import/cli/first-changes.ts";
+import { documentsOf, mainDocumentOf } from "../../../../../../src/talos/config/configuration-diff.ts";
+import { listAt, settingAt } from "../../../../../../src/talos/config/patches/stack-patches.ts";
 import { importForeign, type Open, sharedWith } from "../../../../../support/foreign.ts";
 
 const specOf = (name: string): Open =>

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
-import { readPatchFiles } from "../../../../../../cli/import/new-stack.ts";
-import { mainDocumentOf } from "../../../../../../machines/config/configuration-diff.ts";
-import { projectFolder } from "../../../../../../setup/places.js";
+import { readPatchFiles } from "../../../../../../src/features/import/cli/new-stack.ts";
+import { projectFolder } from "../../../../../../src/setup/places.js";
+import { mainDocumentOf } from "../../../../../../src/talos/config/configuration-diff.ts";
 import { importForeign, type Open, sharedWith } from "../../../../../support/foreign.ts";
 
 describe("the patch files of an import", () => {

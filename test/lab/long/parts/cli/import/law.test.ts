@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { parseAllDocuments } from "yaml";
-import { leavesOf } from "../../../../../../config/leaf-values.ts";
-import { pathOf } from "../../../../../../config/problems.ts";
-import { secretReference } from "../../../../../../config/secret-text.ts";
-import { folded } from "../../../../../../machines/config/forms/fold.ts";
-import { documentId } from "../../../../../../machines/config/patches/stack-patches.ts";
-import { clusterSecrets } from "../../../../../../machines/config/reserved-settings.ts";
-import { runsSystem, versionsIn } from "../../../../../../operations/observed/configured-versions.ts";
+import { leavesOf } from "../../../../../../src/config/leaf-values.ts";
+import { pathOf } from "../../../../../../src/config/problems.ts";
+import { secretReference } from "../../../../../../src/config/secret-text.ts";
+import { runsSystem, versionsIn } from "../../../../../../src/operations/observed/configured-versions.ts";
+import { folded } from "../../../../../../src/talos/config/forms/fold.ts";
+import { documentId } from "../../../../../../src/talos/config/patches/stack-patches.ts";
+import { clusterSecrets } from "../../../../../../src/talos/config/reserved-settings.ts";
 import { importForeign, sharedWith } from "../../../../../support/foreign.ts";
 import { foreignClusters, forms, password } from "../../../../../support/foreign-configurations.ts";
 

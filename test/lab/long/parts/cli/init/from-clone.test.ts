@@ -19,14 +19,14 @@ import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { createSync } from "tar";
-import { listenOnLoopback } from "../../../../../../lab/loopback.ts";
-import { pinnedPulumi, projectFolder } from "../../../../../../setup/places.js";
+import { listenOnLoopback } from "../../../../../../src/lab/loopback.ts";
+import { pinnedPulumi, projectFolder } from "../../../../../../src/setup/places.js";
 import { nodeFlags } from "../../../../../../tools/node-flags.js";
 import { userShell } from "../../../../../support/package.ts";
 
 const sdk = "@pulumi/pulumi";
 const driver = `
-  const { initFromClone } = await import(${JSON.stringify(join(projectFolder, "cli/init/from-clone.ts"))});
+  const { initFromClone } = await import(${JSON.stringify(join(projectFolder, "src/cli/init/from-clone.ts"))});
   const [site, tarball, options] = JSON.parse(process.argv[1]);
   process.exitCode = await initFromClone(site, options, async () => tarball).catch(({ message }) => (console.log(message), 1));`;
 
@@ -222,7 +222,7 @@ describe("init with a folder, in a clone", function () {
 
   it("takes a tilde in quotes for the home folder", async () => {
     write(join(site, "yarn.lock"), "");
-    const args = [...nodeFlags, join(projectFolder, "cli/main.ts"), "init", "~/my clusters"];
+    const args = [...nodeFlags, join(projectFolder, "src/cli/main.ts"), "init", "~/my clusters"];
     const run = promisify(execFile)(process.execPath, args, { cwd: root, env: { ...env, HOME: dirname(site) } });
     await assert.rejects(run, ({ stderr }) => stderr.includes(`${site} has yarn.lock`));
   });

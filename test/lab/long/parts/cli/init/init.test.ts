@@ -15,20 +15,20 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
-import { completeAnswers } from "../../../../../../cli/init/answers.ts";
-import { missingIgnores, moduleManifest, requireNodeProject } from "../../../../../../cli/init/existing-project.ts";
-import { projectName, stackFilesFor } from "../../../../../../cli/init/new-site.ts";
-import { installTestedSdk, missingNpmSettings, withPinnedSdk } from "../../../../../../cli/init/npm-settings.ts";
-import { renovateFiles } from "../../../../../../cli/init/renovate.ts";
-import { localPackageProblem } from "../../../../../../cli/project/local-package.ts";
-import { readStackFiles } from "../../../../../../config/load.ts";
-import { pinnedPulumi, projectFolder } from "../../../../../../setup/places.js";
+import { completeAnswers } from "../../../../../../src/cli/init/answers.ts";
+import { missingIgnores, moduleManifest, requireNodeProject } from "../../../../../../src/cli/init/existing-project.ts";
+import { projectName, stackFilesFor } from "../../../../../../src/cli/init/new-site.ts";
+import { installTestedSdk, missingNpmSettings, withPinnedSdk } from "../../../../../../src/cli/init/npm-settings.ts";
+import { renovateFiles } from "../../../../../../src/cli/init/renovate.ts";
+import { localPackageProblem } from "../../../../../../src/cli/project/local-package.ts";
+import { readStackFiles } from "../../../../../../src/config/load.ts";
+import { pinnedPulumi, projectFolder } from "../../../../../../src/setup/places.js";
 
 /** With an endpoint, `init` would contact the developer's own hosts. */
 const offline = { ...process.env, PROXMOX_VE_ENDPOINT: "" };
 const filesFor = async (given) => stackFilesFor(await completeAnswers(given));
 
-describe("cli/init", function () {
+describe("src/cli/init", function () {
   this.timeout(60_000);
   let folder: string;
   beforeEach(() => {
@@ -141,7 +141,7 @@ describe("cli/init", function () {
     write("package.json", JSON.stringify({ type: "module", dependencies: { orrery } }));
     write("node_modules/@pulumi/pulumi/package.json", '{"version":"3.280.0"}');
     write(".npmrc", "fund=false");
-    spawnSync(process.execPath, [join(projectFolder, "cli/main.ts"), "init", "--folder", folder], { env: offline });
+    spawnSync(process.execPath, [join(projectFolder, "src/cli/main.ts"), "init", "--folder", folder], { env: offline });
     const read = (file: string) => readFileSync(join(folder, file), "utf8");
     assert.deepEqual(JSON.parse(read("package.json")).dependencies, { "@pulumi/pulumi": "3.280.0", orrery });
     assert.match(read(".npmrc"), /^fund=false\n#.*\nallow-remote=all\n$/);
@@ -163,7 +163,7 @@ describe("cli/init", function () {
       const npm = "node_modules/npm-cli.cjs";
       write(npm, `require("fs").writeFileSync("call", process.argv.slice(2, 5).join(" ")); process.exit(${npmCode});`);
       write("call", "");
-      const args = [join(projectFolder, "cli/main.ts"), "init", "--folder", folder];
+      const args = [join(projectFolder, "src/cli/main.ts"), "init", "--folder", folder];
       const env = { ...offline, npm_execpath: join(folder, npm) };
       const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });
       assert.equal(status, 0, stderr);
@@ -221,7 +221,7 @@ describe("cli/init", function () {
     const before = Buffer.from("node_modules/\r\ncaf\xe9", "latin1");
     writeFileSync(join(folder, "ignored"), before);
     symlinkSync("ignored", join(folder, ".gitignore"));
-    spawnSync(process.execPath, [join(projectFolder, "cli/main.ts"), "init", "--folder", folder], { env: offline });
+    spawnSync(process.execPath, [join(projectFolder, "src/cli/main.ts"), "init", "--folder", folder], { env: offline });
     const added = "\n.orrery/\n*.kubeconfig\n*.talosconfig\nbackup-key.txt\n";
     assert.deepEqual(readFileSync(join(folder, "ignored")), Buffer.concat([before, Buffer.from(added)]));
     assert.equal(missingIgnores(folder), "");
@@ -236,7 +236,7 @@ describe("cli/init", function () {
   it("installs no tools for init, help and wrong arguments, and overwrites nothing", () => {
     const env = { ...offline, ORRERY_TOOLS: join(folder, "tools"), INIT_CWD: folder, PATH: "" };
     const orrery = (...args: string[]) =>
-      spawnSync(process.execPath, [join(projectFolder, "tools/run.js"), "cli/main.ts", ...args], { env }).status;
+      spawnSync(process.execPath, [join(projectFolder, "tools/run.js"), "src/cli/main.ts", ...args], { env }).status;
     writeFileSync(join(folder, "Pulumi.yaml"), "name: mine\n");
     assert.deepEqual([orrery("--help"), orrery("up", "--labs"), orrery("init", "--id", "0")], [0, 2, 2]);
     assert.deepEqual(readdirSync(folder), ["Pulumi.yaml"]);
@@ -253,7 +253,7 @@ describe("cli/init", function () {
       mkdirSync(dirname(join(folder, file)), { recursive: true });
       writeFileSync(join(folder, file), "name: own\n");
     }
-    const args = [join(projectFolder, "cli/main.ts"), "init", "--ci", "github", "--folder", join(folder, "infra")];
+    const args = [join(projectFolder, "src/cli/main.ts"), "init", "--ci", "github", "--folder", join(folder, "infra")];
     const { stdout } = spawnSync(process.execPath, args, { env: offline, encoding: "utf8" });
     const read = (file: string): string => readFileSync(join(folder, file), "utf8");
     assert.equal(parse(read(".github/workflows/orrery-deploy.yml")).defaults.run["working-directory"], "infra");
@@ -262,7 +262,7 @@ describe("cli/init", function () {
   });
 
   it("reports workflows that differ from those of this version", () => {
-    const args = [join(projectFolder, "cli/main.ts"), "init", "--ci", "github", "--folder", folder];
+    const args = [join(projectFolder, "src/cli/main.ts"), "init", "--ci", "github", "--folder", folder];
     const init = () => spawnSync(process.execPath, args, { env: offline, encoding: "utf8" }).stdout;
     assert.doesNotMatch(init(), /differ/);
     const deploy = join(folder, ".github/workflows/orrery-deploy.yml");

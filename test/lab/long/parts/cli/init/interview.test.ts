@@ -4,12 +4,12 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { plannedVms } from "../../../../../../cli/doctor/findings.ts";
-import { clusterSize } from "../../../../../../cli/init/cluster-size.ts";
-import { endpointOf } from "../../../../../../cli/init/connect.ts";
-import { interview } from "../../../../../../cli/init/interview.ts";
-import { plannedSite } from "../../../../../../cli/init/new-site.ts";
-import { projectFolder } from "../../../../../../setup/places.js";
+import { plannedVms } from "../../../../../../src/cli/doctor/findings.ts";
+import { clusterSize } from "../../../../../../src/cli/init/cluster-size.ts";
+import { endpointOf } from "../../../../../../src/cli/init/connect.ts";
+import { interview } from "../../../../../../src/cli/init/interview.ts";
+import { plannedSite } from "../../../../../../src/cli/init/new-site.ts";
+import { projectFolder } from "../../../../../../src/setup/places.js";
 import { fakeHost, fingerprint, token } from "../../../../../unit/cli/init/fake-host.ts";
 
 describe("init with endpoints", function () {
@@ -161,7 +161,7 @@ describe("init with endpoints", function () {
         PROXMOX_VE_API_TOKEN: token,
         ...more,
       };
-      return (await promisify(execFile)(process.execPath, [join(projectFolder, "cli/main.ts"), ...args], { env }))
+      return (await promisify(execFile)(process.execPath, [join(projectFolder, "src/cli/main.ts"), ...args], { env }))
         .stdout;
     };
     try {

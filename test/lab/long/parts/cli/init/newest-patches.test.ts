@@ -8,16 +8,16 @@ import { promisify } from "node:util";
 // biome-ignore lint/correctness/noUnresolvedImports: a CommonJS module
 import semver from "semver";
 import { stringify } from "yaml";
-import { completeAnswers } from "../../../../../../cli/init/answers.ts";
-import { type Files, plannedSite, stackFilesFor } from "../../../../../../cli/init/new-site.ts";
-import { firstRelease } from "../../../../../../cli/init/templates.ts";
-import { writeNewestPatches } from "../../../../../../cli/outdated/new-site.ts";
-import { readStackFiles } from "../../../../../../config/load.ts";
-import { type LoopbackServer, listenOnLoopback } from "../../../../../../lab/loopback.ts";
-import { projectFolder } from "../../../../../../setup/places.js";
-import { limitWarnings, untestedWarnings } from "../../../../../../stacks/charts/chart-warnings.ts";
-import { type PlannedChart, plannedCharts } from "../../../../../../stacks/charts/planned-charts.ts";
-import { planCluster } from "../../../../../../stacks/plan/plan.ts";
+import { completeAnswers } from "../../../../../../src/cli/init/answers.ts";
+import { type Files, plannedSite, stackFilesFor } from "../../../../../../src/cli/init/new-site.ts";
+import { firstRelease } from "../../../../../../src/cli/init/templates.ts";
+import { writeNewestPatches } from "../../../../../../src/cli/outdated/new-site.ts";
+import { readStackFiles } from "../../../../../../src/config/load.ts";
+import { type LoopbackServer, listenOnLoopback } from "../../../../../../src/lab/loopback.ts";
+import { limitWarnings, untestedWarnings } from "../../../../../../src/program/charts/chart-warnings.ts";
+import { type PlannedChart, plannedCharts } from "../../../../../../src/program/charts/planned-charts.ts";
+import { planCluster } from "../../../../../../src/program/plan/plan.ts";
+import { projectFolder } from "../../../../../../src/setup/places.js";
 
 const raised = (version: string, step: "patch" | "minor" = "patch"): string =>
   version.replace(/\d.*/, String(semver.inc(version, step)));
@@ -52,7 +52,7 @@ describe("the patches of a new site", () => {
 
   async function init(more: NodeJS.ProcessEnv = {}): Promise<string> {
     const env = { HOME: folder, ORRERY_CHART_MIRROR: server.url, ORRERY_IMAGE_MIRROR: server.url, ...more };
-    const args = [join(projectFolder, "cli/main.ts"), "init", "--folder", folder];
+    const args = [join(projectFolder, "src/cli/main.ts"), "init", "--folder", folder];
     return (await promisify(execFile)(process.execPath, args, { env, timeout: 90_000 })).stdout;
   }
 

@@ -1,1 +1,0 @@
-export { shellScript } from "../machines/tools/shell-script.ts";

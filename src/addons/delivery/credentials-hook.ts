@@ -1,0 +1,36 @@
+import * as pulumi from "@pulumi/pulumi";
+import { managementReference } from "../../features/gitops/delivery/sveltos-cluster.ts";
+import { endTokenRenewal } from "../../features/gitops/operations/sveltos-token.compat.ts";
+import { messageOf } from "../../model/message.ts";
+import { placeOfRelease } from "../../operations/addons/helm-records.ts";
+import { dueRenewals } from "../../operations/certificates/hubble-certificates.ts";
+import { hookLog, resourceHook, valueForHook } from "../../operations/hooks/hooks.ts";
+import { releaseIn } from "./release-inputs.ts";
+
+/** Creates the `beforeUpdate` hook of Helm releases whose charts would keep credentials that expire. */
+export function credentialsHook(name: string, kubeconfig: pulumi.Output<string>): pulumi.ResourceHook {
+  const isPreview = pulumi.runtime.isDryRun();
+  const configuration = valueForHook(kubeconfig);
+  const warn = hookLog("warn");
+
+  const renewHubble = async (inputs: pulumi.ResourceHookArgs["newInputs"], config: string): Promise<void> => {
+    const due = await dueRenewals(placeOfRelease(inputs, config), releaseIn(inputs).values);
+    if (due.length === 0) return;
+    const secrets = due.map(({ secret }) => secret).join(", ");
+    if (isPreview) return warn(`add-on cilium: \`up\` renews the certificates in ${secrets}, which restarts no pod`);
+    for (const { apply } of due) await apply();
+  };
+
+  const prepare = async ({ newInputs }: pulumi.ResourceHookArgs): Promise<void> => {
+    const { name: addon, values } = releaseIn(newInputs);
+    const config = await configuration();
+    if (config === undefined) return;
+    if (addon === "sveltos" && !isPreview) await endTokenRenewal(config, managementReference, values);
+    if (addon !== "cilium") return;
+    // The update may be a repair of the network, which must not depend on Hubble.
+    await renewHubble(newInputs, config).catch((error: unknown) =>
+      warn(`add-on cilium: Hubble's certificates are not renewed: ${messageOf(error)}; its next update tries again`),
+    );
+  };
+  return resourceHook(name, prepare, { onDryRun: true });
+}

@@ -1,0 +1,61 @@
+/** Lists the objects that the health check expects in a cluster for each add-on, depending on its delivery. */
+import { isDeepStrictEqual } from "node:util";
+import { builtInFiles } from "../../catalogue/index.ts";
+import { engineNamespace } from "../../features/gitops/delivery/argocd.ts";
+import { fluxNamespaceName } from "../../features/gitops/delivery/flux.ts";
+import { managementReference } from "../../features/gitops/delivery/sveltos-cluster.ts";
+import type { ExpectedAddon, ObjectName } from "../../operations/observed/platform/types.ts";
+import { type AddonPlan, deployments, type Workload } from "../addon.ts";
+
+export function expectedAddon(plan: AddonPlan): ExpectedAddon {
+  const { name, delivery, chart, fromGit, provides } = plan;
+  const parts = fromGit && delivery === "flux" ? [`${name}-before`, `${name}-objects`] : [];
+  return {
+    name,
+    delivery,
+    chart,
+    fromGit,
+    namespace: plan.namespace.name,
+    objects: [...(chart ? engineReports(name, delivery) : []), ...plan.objectsBefore, ...plan.objects],
+    optional: parts.map((part) =>
+      objectName("kustomize.toolkit.fluxcd.io/v1", "Kustomization", part, fluxNamespaceName),
+    ),
+    workloads: chart ? workloadNames(knownWorkloads(name, plan.workloads), plan.namespace.name) : [],
+    isBuiltIn: builtInFiles().has(name),
+    isBase: provides.includes("cni") || provides.includes("dns"),
+  };
+}
+
+/**
+ * Like {@link expectedAddon}, but all objects are optional. Sveltos or Argo CD runs in the management cluster, and
+ * reports there whether it has applied them.
+ */
+export function expectedDownstreamAddon(plan: AddonPlan, engine: string): ExpectedAddon {
+  const optional = [...plan.objectsBefore, ...plan.objects];
+  return { ...expectedAddon(plan), delivery: engine, fromGit: false, objects: [], optional };
+}
+
+/** Returns the object in which an engine reports on the chart of an add-on; none for the delivery `direct`. */
+export function engineReports(addon: string, delivery: string): ObjectName[] {
+  if (delivery === "argocd") return [objectName("argoproj.io/v1alpha1", "Application", addon, engineNamespace)];
+  if (delivery === "flux") return [objectName("helm.toolkit.fluxcd.io/v2", "HelmRelease", addon, fluxNamespaceName)];
+  if (delivery !== "sveltos") return [];
+  const { name, namespace } = managementReference;
+  return [objectName("config.projectsveltos.io/v1beta1", "ClusterSummary", `${addon}-sveltos-${name}`, namespace)];
+}
+
+/**
+ * Returns the workloads that an add-on is known to have. For a site's own add-on, the default of one Deployment is only
+ * a guess and is ignored, because its chart may have no workload.
+ */
+export function knownWorkloads(addon: string, workloads: Workload[]): Workload[] {
+  return isDeepStrictEqual(workloads, deployments(addon)) && !builtInFiles().has(addon) ? [] : workloads;
+}
+
+export function workloadNames(workloads: readonly Workload[], usual: string | undefined): ObjectName[] {
+  return workloads.map(({ kind, name, namespace = usual }) => objectName("apps/v1", kind, name, namespace));
+}
+
+function objectName(apiVersion: string, kind: string, name: string, namespace: string | undefined): ObjectName {
+  return { apiVersion, kind, metadata: { name, namespace } };
+}

@@ -1,0 +1,28 @@
+import { requestedExtensions } from "../talos/nodes/node-extensions.ts";
+import type { ClusterFacts, Need, NodePlan } from "./addon.ts";
+
+/**
+ * Returns required Talos system extensions as needs that no add-on can provide. They are part of the release's image,
+ * or of a node's own extensions.
+ * @param names alternatives, one of which is enough: `["siderolabs/iscsi-tools"]`
+ * @param nodes that run the add-on. @default all
+ */
+export function missingExtensions(
+  { release, nodes: all, clusterApi }: Pick<ClusterFacts, "release" | "nodes" | "clusterApi">,
+  names: readonly (readonly string[])[],
+  nodes: readonly NodePlan[] = all,
+): Need[] {
+  return names.flatMap((anyOf): Need[] => {
+    const lacking = nodes.filter((node) => !requestedExtensions(release, node).some((name) => anyOf.includes(name)));
+    if (lacking.length === 0) return [];
+    const otherwise = "add it to `extensions` of the pools or nodes that need it, or of the release (orrery:shared)";
+    // Cluster API chooses the names of downstream nodes.
+    return [
+      {
+        capability: `extension:${anyOf[0]}`,
+        otherwise,
+        ...(!clusterApi && { nodes: lacking.map(({ name }) => name) }),
+      },
+    ];
+  });
+}

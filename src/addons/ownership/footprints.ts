@@ -1,0 +1,132 @@
+/** Lists what a run writes into Kubernetes for the first time. Pure functions. */
+
+import { catalogue } from "../../catalogue/index.ts";
+import { ownedByGit } from "../../features/gitops/delivery/from-git.ts";
+import { managementNamespace } from "../../features/gitops/delivery/sveltos-cluster.ts";
+import { idOfObject } from "../../operations/observed/gitops-objects.ts";
+import { type ChartPlace, chartsOf } from "../../operations/observed/owner-inventory.ts";
+import type { AddonPlan, ClusterFacts, Delivery, KubernetesObject, PodSecurity } from "../addon.ts";
+import { engineObjectsOf } from "../delivery/engine-objects.ts";
+import { isKeptNamespace, levelLabel, namespacesOf } from "../plan/namespaces.ts";
+
+export interface Footprint {
+  /** Its name in `adopt`. */
+  name: string;
+  /** Below `orrery:cluster`. */
+  path: string;
+  delivery: Delivery;
+  release?: PlannedRelease;
+  /** The add-on's namespace, which is not among the objects. */
+  namespace?: PlannedNamespace;
+  objects: KubernetesObject[];
+  fromGit?: true;
+}
+
+interface PlannedNamespace {
+  name: string;
+  /** The level for all add-ons in it, and the one that this add-on needs. */
+  level: PodSecurity;
+  needed: PodSecurity;
+  isKept: boolean;
+}
+
+export interface PlannedRelease extends ChartPlace {
+  /** Objects of the chart that are known without rendering it. The main workload comes first. */
+  workloads: KubernetesObject[];
+  others: KubernetesObject[];
+  provides: readonly string[];
+}
+
+/** Objects and add-ons in the state. */
+export interface StoredObjects {
+  /** Outputs of the Helm releases and the Kubernetes objects of add-ons. */
+  outputs: readonly Record<string, unknown>[];
+  /** Add-ons of the last successful `up`. The state has nothing else of those that only Git manages. */
+  addons: readonly string[];
+}
+
+export interface Question {
+  footprints: readonly Footprint[];
+  stored: StoredObjects;
+  /** The keys of the stack file with these names. */
+  adopt: readonly string[];
+  provided: readonly string[];
+  /** Add-ons that have this key. @default none */
+  existingSecrets?: readonly string[];
+  /** The key `addons` of the stack file. @default none */
+  entries?: Readonly<Record<string, unknown>>;
+  /** @default false */
+  isImport?: boolean;
+}
+
+export function objectOf(apiVersion: string, kind: string, name: string, namespace?: string): KubernetesObject {
+  return { apiVersion, kind, metadata: namespace === undefined ? { name } : { name, namespace } };
+}
+
+export function releaseId({ namespace, name }: Partial<ChartPlace>): string {
+  return `${namespace}/${name}`;
+}
+
+/** Returns the IDs of the stored objects, and of the Helm releases of all deliveries. */
+export function storedIds({ outputs }: StoredObjects): Set<string> {
+  const idsOf = (object: KubernetesObject): string[] => [idOfObject(object), ...chartsOf(object).map(releaseId)];
+  return new Set(outputs.flatMap((each) => (each.apiVersion ? idsOf(each as KubernetesObject) : releaseId(each))));
+}
+
+/** Returns the add-ons with a Helm release or objects that the state does not have, and only these parts. */
+export function newFootprints(addons: readonly AddonPlan[], facts: ClusterFacts, stored: StoredObjects): Footprint[] {
+  const ids = storedIds(stored);
+  // The API server ignores the namespace of a kind that has none.
+  const isNew = (object: KubernetesObject): boolean =>
+    !ids.has(idOfObject(object)) && !ids.has(idOfObject({ ...object, metadata: { name: object.metadata.name } }));
+  const handed = engineObjectsOf(addons, facts);
+  return addons.flatMap((addon) => {
+    const { name, namespace, delivery, fromGit } = addon;
+    const isLeftToGit = fromGit && stored.addons.includes(name);
+    const applied = fromGit
+      ? ownedByGit([addon])
+      : [...addon.objectsBefore, ...(handed.get(name)?.objects ?? []), ...addon.objects];
+    const objects = [
+      ...(isLeftToGit ? [] : applied.filter((object) => !isFromJob(name, object))),
+      ...addon.secrets.map((secret) => objectOf("v1", "Secret", secret.name, secret.namespace)),
+    ].filter(isNew);
+    const isStored = isLeftToGit || ids.has(releaseId({ name, namespace: namespace.name }));
+    const release = isStored ? undefined : releaseOf(addon);
+    const hasNewParts = release !== undefined || objects.length > 0;
+    // A further add-on in a kept namespace can need another level.
+    const isOpen = isNew(objectOf("v1", "Namespace", namespace.name)) || (hasNewParts && addon.keepNamespace);
+    const place = isOpen ? namespaceOf(addon, addons) : undefined;
+    if (!hasNewParts && !place) return [];
+    return { name, path: `addons.${name}`, delivery, fromGit, release, namespace: place, objects };
+  });
+}
+
+function namespaceOf({ namespace }: AddonPlan, addons: readonly AddonPlan[]): PlannedNamespace | undefined {
+  const { name, podSecurity: needed } = namespace;
+  const level = namespacesOf(addons).find((each) => each.name === name)?.labels[levelLabel];
+  return needed && level && { name, level, needed, isKept: isKeptNamespace(name, addons) };
+}
+
+/** A job of Sveltos' chart creates these objects too, so they belong to the owner of the chart. */
+function isFromJob(addon: string, { metadata }: KubernetesObject): boolean {
+  return addon === "sveltos" && (metadata.namespace ?? metadata.name) === managementNamespace;
+}
+
+function releaseOf({ name, namespace, chart, workloads, provides }: AddonPlan): PlannedRelease | undefined {
+  const classes = (prefix: string, apiVersion: string, kind: string): KubernetesObject[] =>
+    provides.flatMap((each) => (each.startsWith(prefix) ? objectOf(apiVersion, kind, each.slice(prefix.length)) : []));
+  return (
+    chart && {
+      ...{ name, namespace: namespace.name, chart: chart.name, version: chart.version, provides },
+      workloads: workloads.map((each) => objectOf("apps/v1", each.kind, each.name, each.namespace ?? namespace.name)),
+      others: [
+        ...classes("storage-class:", "storage.k8s.io/v1", "StorageClass"),
+        ...classes("ingress-class:", "networking.k8s.io/v1", "IngressClass"),
+        ...catalogue().flatMap(({ mainObject: main, ...addon }) => {
+          if (addon.name !== name || !main) return [];
+          return addon.movable ? objectOf(main.apiVersion, main.kind, main.metadata.name, namespace.name) : main;
+        }),
+      ],
+    }
+  );
+}

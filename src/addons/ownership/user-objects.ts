@@ -1,0 +1,139 @@
+/**
+ * Finds the user's objects in a namespace that the stack is about to delete. The answer is the same before and after its
+ * add-ons are uninstalled. Claims are left to the guard of volumes.
+ */
+
+import { catalogue } from "../../catalogue/index.ts";
+import { cli } from "../../config/command-name.ts";
+import { isProvider } from "../../model/field-managers.ts";
+import { idOfObject } from "../../operations/observed/gitops-objects.ts";
+import type { NamespaceContents } from "../../operations/observed/namespace-contents.ts";
+import { isOfAddon, isOfRelease, originOf } from "../../operations/observed/origin.ts";
+import { type ChartPlace, chartsOf, type LiveObject, managersOf } from "../../operations/observed/owner-inventory.ts";
+import { shortened } from "../plan/lost-volumes.ts";
+import { releaseId, type StoredObjects, storedIds } from "./footprints.ts";
+
+const workloadKinds = ["CronJob", "DaemonSet", "Deployment", "StatefulSet"];
+
+/** Kubernetes creates the first two in each namespace, and `render` writes the last. */
+const standardObjects = ["ConfigMap kube-root-ca.crt", "ServiceAccount default", "ConfigMap rendered-cluster"];
+
+/** Keys that encrypt an add-on's data. They leave the state before their namespace does, but stay in the cluster. */
+const retainedKeys = ["Secret openbao-unseal", "Secret zitadel-masterkey"];
+
+interface OwnParts {
+  /** IDs of the objects and Helm releases in the state. */
+  ids: ReadonlySet<string>;
+  deliverers: readonly LiveObject[];
+  /** Names of the stack's add-ons. */
+  addons: readonly string[];
+  /** Those that are not known to have their chart in another namespace. */
+  local: readonly string[];
+}
+
+/**
+ * Returns why a namespace must not be deleted, with a hint; undefined if it has no objects of the user.
+ * @param urn of the namespace
+ * @param stored from the state before this run
+ */
+export function namespaceDeletionProblem(
+  cluster: string,
+  urn: string,
+  contents: NamespaceContents,
+  stored: StoredObjects,
+): string | undefined {
+  const { namespace } = contents;
+  const found = userObjectsIn(contents, stored);
+  const recreated = recreationOf(contents);
+  if (found.length === 0 && !recreated) return undefined;
+  // Other resources are the manifests of an add-on.
+  const keep = urn.endsWith(`::${cluster}-namespace-${namespace}`)
+    ? "restore its add-on with `keepNamespace: true`, run `up`, and then remove the add-on"
+    : `run ${cli("pulumi")} state delete '${urn}' --target-dependents`;
+  if (recreated) return `cannot delete namespace ${namespace}: ${recreated}; to keep it, ${keep}`;
+  return `cannot delete namespace ${namespace}: it has objects that no add-on has created: ${shortened(found)}; delete them, or keep the namespace: ${keep}`;
+}
+
+/**
+ * Returns why a namespace in the state is no longer the stack's; undefined if it is. The API server records the managers,
+ * whereas a refresh copies the UID and the labels of any namespace with that name.
+ */
+export function recreationOf({ live, deliverers }: NamespaceContents): string | undefined {
+  if (!live) return undefined;
+  const { kind, tool } = originOf(live, deliverers);
+  if (kind === "orrery" || managersOf(live).some(isProvider)) return undefined;
+  return tool && `${tool} has created or replaced it, and not this stack`;
+}
+
+/** Returns names such as `Deployment player`. A Helm release stands for its objects. */
+export function userObjectsIn({ namespace, objects, deliverers }: NamespaceContents, stored: StoredObjects): string[] {
+  const ids = storedIds(stored);
+  const rendered = deliverers.filter((each) => originOf(each, deliverers).kind === "orrery");
+  // After a failed run, the state can have the namespace without its add-on.
+  const addons = [
+    ...stored.addons,
+    ...[...ids].flatMap((id) => (id.startsWith(`${namespace}/`) ? id.slice(namespace.length + 1) : [])),
+    ...rendered.flatMap(({ metadata: { name } }) => [name, name.replace(/-(objects|before)$/, "")]),
+    ...objects.filter(isInterruptedInstallation).flatMap((record) => originOf(record).release?.name ?? []),
+    ...catalogue().flatMap(({ name }) => (name === namespace ? name : [])),
+  ];
+  const charts = [...stored.outputs, ...rendered].flatMap((each): Partial<ChartPlace>[] =>
+    each.apiVersion ? chartsOf(each as LiveObject) : [each as Partial<ChartPlace>],
+  );
+  const local = addons.filter((name) => {
+    const places = charts.filter((chart) => chart.name === name);
+    return places.length === 0 || places.some((chart) => chart.namespace === namespace);
+  });
+  const names = objects
+    .filter((object) => !isIgnored(object) && isOfUser(object, { ids, deliverers, addons, local }))
+    .map((object) => {
+      const { release } = originOf(object);
+      return release ? `Helm release ${releaseId(release)}` : titleOf(object);
+    });
+  return [...new Set(names)].sort();
+}
+
+/** Returns whether the object's fate depends on something else, such as its owner. */
+function isIgnored(object: LiveObject): boolean {
+  const { deletionTimestamp, annotations = {} } = object.metadata;
+  return (
+    originOf(object).isDerived ||
+    deletionTimestamp !== undefined ||
+    "helm.sh/hook" in annotations ||
+    object.kind === "PersistentVolumeClaim" ||
+    standardObjects.includes(titleOf(object))
+  );
+}
+
+function isOfUser(object: LiveObject, { ids, deliverers, addons, local }: OwnParts): boolean {
+  const origin = originOf(object, deliverers);
+  if (ids.has(idOfObject(object)) || origin.kind === "orrery") return false;
+  const { namespace, labels = {} } = object.metadata;
+  if (origin.release)
+    return !ids.has(releaseId(origin.release)) && !local.some((name) => isOfRelease(origin, { name, namespace }));
+  if (origin.kind !== "user" && origin.kind !== "controller")
+    return !addons.some((name) => isOfAddon(origin, { name }));
+
+  const isAddon = (text = ""): boolean => addons.some((name) => `${text.toLowerCase()}-`.startsWith(`${name}-`));
+  // The jobs of some charts create Secrets with kubectl.
+  if (isAddon(labels["app.kubernetes.io/managed-by"])) return false;
+  if (local.includes(labels["app.kubernetes.io/instance"] ?? "")) return false;
+  if (origin.tool) return true;
+  // The controller manager writes the status of all workloads.
+  const managers = managersOf(object).filter((manager) => manager !== "kube-controller-manager");
+  // Another Pulumi program. A server-side apply has such a suffix, and the provider's Helm has none.
+  const isApplied = managers.some((manager) => manager.startsWith("pulumi-kubernetes-"));
+  if (isApplied && !retainedKeys.includes(titleOf(object))) return true;
+  // Controllers leave many Secrets and custom objects without an owner, but few workloads.
+  const isController = (manager: string): boolean => isAddon(manager) || /manager|operator|controller/.test(manager);
+  const isHelper = isAddon(object.metadata.name) || object.metadata.name.endsWith("-manager");
+  return workloadKinds.includes(object.kind) && !isHelper && !managers.some(isController);
+}
+
+function isInterruptedInstallation(record: LiveObject): boolean {
+  return record.metadata.labels?.status === "pending-install" && managersOf(record).some(isProvider);
+}
+
+function titleOf({ kind, metadata }: LiveObject): string {
+  return `${kind} ${metadata.name}`;
+}

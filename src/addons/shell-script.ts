@@ -1,0 +1,1 @@
+export { shellScript } from "../util/shell-script.ts";

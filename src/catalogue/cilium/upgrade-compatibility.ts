@@ -1,0 +1,29 @@
+/**
+ * Keeps the defaults that Cilium's chart ties to `upgradeCompatibility` through minor upgrades. Pure functions.
+ * Source: github.com/cilium/cilium: Documentation/operations/upgrade.rst, and the uses of `upgradeCompatibility` in the
+ * charts 1.18.17, 1.19.11, 1.20.2, 1.20.4 to 1.20.6 and 1.21.0-pre.5.
+ */
+import { compareVersions, minorNumber, minorOf } from "../../config/compatibility.ts";
+
+/**
+ * Returns the value of `upgradeCompatibility`. Cilium's guide asks for the first version of the cluster, but a release
+ * without the value already runs with the defaults of its own version, which an older one would revert.
+ * @returns undefined until the first minor upgrade
+ */
+export function compatibilityFor(planned: string, deployed: { version?: string; value?: unknown }): string | undefined {
+  if (typeof deployed.value === "string" && deployed.value !== "") return deployed.value;
+  const { version = planned } = deployed;
+  return minorNumber(version) < minorNumber(planned) ? minorOf(version) : undefined;
+}
+
+/** Returns whether the value makes a chart deploy something else on Talos than a new installation gets. */
+export function hasOlderDefaults(version: string, compatibility: string): boolean {
+  // 1.20.4 has taken back the only new default of 1.20, Envoy's xDS mode.
+  const isUnchanged = compareVersions(version, "1.20.0") < 0 || /^1\.20\.([4-9]|\d\d)/.test(version);
+  return minorNumber(compatibility) < (isUnchanged ? 17 : minorNumber(version));
+}
+
+/** Returns whether the chart selects the xDS mode `ads` despite the value, although the charts from 1.20.4 on set none. */
+export function changesXdsMode(version: string, compatibility: string): boolean {
+  return minorNumber(version) >= 21 && minorNumber(compatibility) === 20;
+}

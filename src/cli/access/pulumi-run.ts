@@ -1,0 +1,78 @@
+/**
+ * Gives the commands of `exec pulumi` the precautions of Orrery's own, where the program can't: a refresh comes before
+ * it. A refresh with `--target` is left as it is.
+ */
+import { cli } from "../../config/command-name.ts";
+import { requireLatestState } from "../../features/backups/cli/recovery-file/stale-state.ts";
+import { truncateList } from "../../model/truncate-list.ts";
+import { nameOf } from "../../model/urn.ts";
+import { sharedStack } from "../../program/names.ts";
+import { runCli } from "../backend/cli.ts";
+import { ConditionReader, RefusedError, requireAllowed } from "../conditions/condition-reader.ts";
+import type { Engine, EngineStack } from "../engine/engine.ts";
+import { usableFiles } from "../project/usable-files.ts";
+import { findUnreadableImages } from "../run/images/unreadable-images.ts";
+import { offlineUrns } from "../run/refresh.ts";
+import { resourcesOf } from "../state/format.ts";
+import { requireReadableHosts } from "../state-repair/endpoints.ts";
+import type { Operation } from "./pulumi-operation.ts";
+
+/** Additions to the user's command. */
+export interface Additions {
+  args: string[];
+  /** @default false */
+  runsProgram?: boolean;
+}
+
+/**
+ * Checks an operation against the state of its stack.
+ * @param named the stack in the arguments. @default the selected one
+ * @throws Error if the operation would damage the state
+ */
+export async function prepareOperation(
+  engine: Engine,
+  operation: Operation,
+  cwd: string,
+  named?: string,
+): Promise<Additions> {
+  // Without a selected stack, Pulumi asks for one.
+  const selected = named ?? (await runCli(["stack", "--show-name"], cwd, await engine.connect()).catch(() => ""));
+  const name = selected.trim().replace(/^organization\/([^/]+\/)?/, "");
+  const files = usableFiles(engine.folders);
+  if (name !== sharedStack && !files.stacks.includes(name)) return { args: [] };
+  const stack = await engine.open(name);
+  if (!stack || resourcesOf(stack.opened).length === 0) return { args: [] };
+  // The program would only see the time of the refresh.
+  if (operation.verb === "up") await requireLatestState(stack);
+  if (!operation.refreshes || operation.selects === "target" || !files.shared) return { args: [] };
+
+  const { proxmox } = files.shared;
+  if (!operation.selects) {
+    const conditions = await new ConditionReader(engine, proxmox).read(stack);
+    requireAllowed(
+      "up --refresh",
+      conditions.filter(({ kind }) => kind === "shutdown"),
+    );
+  }
+  await requireReadableHosts(stack, proxmox);
+  const images = await findUnreadableImages(stack, proxmox, operation.verb === "preview");
+  const urns = [...new Set([...(images?.urns ?? []), ...offlineUrns(stack, proxmox, files.planOf(name))])];
+  if (urns.length > 0) announceSkipped(stack, operation, urns);
+  return {
+    args: urns.flatMap((urn) => ["--exclude", urn]),
+    // Without the passphrase, Pulumi asks for it.
+    runsProgram: await stack.hasExpiredKubeconfig().catch(() => false),
+  };
+}
+
+/** @throws RefusedError for an `up`, which would also leave the resources out of its update */
+function announceSkipped({ name }: EngineStack, { verb }: Operation, urns: string[]): void {
+  const names = truncateList([...new Set(urns.map(nameOf))], 6).join(", ");
+  const reason = "a host, a storage or a node is offline";
+  if (verb === "up") {
+    throw new RefusedError(
+      `cannot refresh ${names}, because ${reason}; run \`${cli("pulumi", name)} refresh\`, which skips them, and then \`up\` without a refresh`,
+    );
+  }
+  process.stderr.write(`note: skipping ${names}, because ${reason}\n`);
+}

@@ -1,0 +1,77 @@
+/** Reads the states of several stacks. */
+import { existsSync, readdirSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { sharedStack } from "../../program/names.ts";
+import type { Engine } from "../engine/engine.ts";
+import { clusterFiles } from "./cluster-files.ts";
+import { ClusterState } from "./cluster-state.ts";
+import { runSteps } from "./schedule.ts";
+
+interface Limits {
+  /** @default none */
+  limit?: Promise<never>;
+  /** Is called if the secrets of a stack cannot be read. Its state is then returned without them. @default that is an error */
+  withoutSecrets?: (stack: string, error: unknown) => void;
+}
+
+/** Number of states that are read at the same time. */
+const parallel = 4;
+
+/** Rejects when the time is over, and does not keep the process alive. */
+export function timeLimit(seconds: number | undefined): Promise<never> {
+  if (seconds === undefined) return new Promise(() => {});
+  const limit = sleep(seconds * 1000, undefined, { ref: false }).then(() => {
+    throw new Error(`no answer in ${seconds} seconds`);
+  });
+  limit.catch(() => {});
+  return limit;
+}
+
+/** Returns the stacks of the backend. Without it, returns those whose credentials this machine has. */
+export async function listStacks(engine: Engine, limit: Promise<never>): Promise<string[]> {
+  const { folders } = engine;
+  const names = await Promise.race([limit, engine.stackNames()]).catch(() =>
+    readdirSync(folders.root).filter((name) => existsSync(clusterFiles(folders, name).talosconfig)),
+  );
+  return names.filter((name) => name !== sharedStack);
+}
+
+/**
+ * Returns the states in the order of the stacks, and saves their credentials. A stack that cannot be read does not stop
+ * the others. A stack without a cluster has neither a state nor an error.
+ */
+export async function readClusterStates(
+  engine: Engine,
+  stacks: string[],
+  { limit = timeLimit(undefined), withoutSecrets }: Limits = {},
+): Promise<Map<string, { clusterState?: ClusterState; error?: unknown }>> {
+  const results = new Map(stacks.map((name) => [name, {}]));
+  let isOver = false;
+  limit.catch(() => {
+    isOver = true;
+  });
+  const inTime = <T>(work: () => Promise<T>) => (isOver ? limit : Promise.race([limit, work()]));
+  const read = async (name: string): Promise<ClusterState | undefined> => {
+    const stack = await inTime(() => engine.open(name));
+    if (!stack || stack.deployed.clusterNames.length === 0) return undefined;
+    try {
+      const clusterState = await inTime(() => ClusterState.read(stack));
+      await inTime(() => clusterState.saveCredentials());
+      return clusterState;
+    } catch (error) {
+      if (!withoutSecrets) throw error;
+      withoutSecrets(name, error);
+      return new ClusterState(stack, stack.opened);
+    }
+  };
+  const store = async (name: string) => {
+    const result = await read(name).then(
+      (clusterState) => ({ clusterState }),
+      (error: unknown) => ({ error }),
+    );
+    results.set(name, result);
+    return true;
+  };
+  await runSteps([stacks], parallel, store, () => {});
+  return results;
+}

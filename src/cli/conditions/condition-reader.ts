@@ -1,0 +1,96 @@
+/** Collects the records of conditions for the commands: the state, the marks of the VMs, and the file of a restore. */
+
+import { join } from "node:path";
+import { orrery } from "../../config/command-name.ts";
+import type { ProxmoxServer } from "../../config/host-groups.ts";
+import { readProgress, restoreRecordIn } from "../../features/backups/operations/restore/restore-record.ts";
+import type { Deployed } from "../../model/facts.ts";
+import { messageOf } from "../../model/message.ts";
+import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
+import { describeOldMarks, vmsWithOldMarks } from "../../operations/conditions/old-marks.ts";
+import { type Action, refusalOf } from "../../operations/conditions/table.ts";
+import { withCurrentMarks } from "../../program/read/live-vms.ts";
+import { VmControl } from "../../proxmox/vms/vm-control.ts";
+import { gapIn, type Inventory, unavailableHosts } from "../../proxmox/vms/vm-inventory.ts";
+import type { Engine, EngineStack } from "../engine/engine.ts";
+import { proxmoxOf } from "../engine/proxmox.ts";
+import { resourcesOf } from "../state/format.ts";
+
+/** The table of conditions has refused a command, which has changed nothing. */
+export class RefusedError extends Error {}
+
+/** @throws RefusedError with the commands that lead out */
+export function requireAllowed(action: Action, conditions: readonly Condition[], nodes?: readonly string[]): void {
+  const refusal = refusalOf(action, conditions, nodes);
+  if (refusal) throw new RefusedError(refusal);
+}
+
+/** Reads the current conditions of one cluster. @param log receives warnings */
+export async function readConditions(
+  engine: Engine,
+  stack: string,
+  vms: VmControl,
+  log: (line: string) => void,
+): Promise<Condition[]> {
+  return new ConditionReader(engine, vms).read(await engine.open(stack), (text) => log(`warning: ${text}`));
+}
+
+/** Asks Proxmox VE once for all clusters, so a command that changes conditions needs a new reader afterwards. */
+export class ConditionReader {
+  private readonly engine: Engine;
+  private readonly server: ProxmoxServer | VmControl;
+  private inventory?: Promise<Inventory>;
+
+  /** @param server or a client for it. @default that of the environment, for an invalid file of the stack `shared` */
+  constructor(engine: Engine, server: ProxmoxServer | VmControl = { insecure: false }) {
+    this.engine = engine;
+    this.server = server;
+  }
+
+  /**
+   * Continues without Proxmox VE, because commands must also work in an outage.
+   * @param warn is called if maintenances and shutdowns are unknown
+   */
+  async read(stack: EngineStack | undefined, warn: (text: string) => void = () => {}): Promise<Condition[]> {
+    if (!stack) return [];
+    const deployed = await this.withMarks(stack, warn).catch((error: unknown) => {
+      warn(`cannot check whether cluster ${stack.name} is in maintenance or shut down: ${messageOf(error)}`);
+      return stack.deployed;
+    });
+    const progress = readProgress(restoreRecordIn(join(this.engine.folders.root, stack.name)));
+    const restore = progress?.isOutdated ? undefined : progress;
+    const records = { resources: resourcesOf(stack.opened), deployed, restore };
+    return conditionsOf(stack.name, records);
+  }
+
+  /** Returns a warning if VMs have started without `power-on`; undefined if none has, or without Proxmox VE. */
+  async oldMarksWarning(stack: EngineStack): Promise<string | undefined> {
+    const { nodes } = await this.withMarks(stack, () => {}).catch(() => stack.deployed);
+    const vms = vmsWithOldMarks(nodes);
+    if (vms.length === 0) return undefined;
+    return `${describeOldMarks(vms)}; to remove it, run ${orrery(`power-on ${stack.name}`)}`;
+  }
+
+  /** Returns whether a host is known to be offline or in maintenance. */
+  hasUnavailableHost({ name }: EngineStack): Promise<boolean> {
+    return this.connect(name).then(
+      ({ inventory }) => unavailableHosts(inventory).size > 0,
+      () => false,
+    );
+  }
+
+  private async connect(name: string): Promise<{ vms: VmControl; inventory: Inventory }> {
+    const { engine, server } = this;
+    const vms = server instanceof VmControl ? server : new VmControl(await proxmoxOf(engine, name, server));
+    this.inventory ??= vms.inventory();
+    return { vms, inventory: await this.inventory };
+  }
+
+  private async withMarks({ name, deployed }: EngineStack, warn: (text: string) => void): Promise<Deployed> {
+    if (![...deployed.nodes.values()].some(({ vmId }) => vmId !== undefined)) return deployed;
+    const { vms, inventory } = await this.connect(name);
+    const gaps = [...deployed.nodes.values()].flatMap(({ host }) => (host && gapIn(inventory, host)) || []);
+    for (const gap of new Set(gaps)) warn(gap);
+    return withCurrentMarks(deployed, vms, inventory);
+  }
+}

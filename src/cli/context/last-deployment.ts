@@ -1,0 +1,63 @@
+/** Compares the serial of a state with the one in its cluster, for commands that act before the program or without it. */
+import { readFileSync } from "node:fs";
+import { savedVersionOf, staleText } from "../../features/backups/cli/recovery-file/stale-state.ts";
+import { versionOf } from "../../features/backups/cli/recovery-file/versions.ts";
+import { requireCredential } from "../../model/credentials.ts";
+import { enforceFindings, refusals } from "../../model/findings.ts";
+import {
+  olderStateProblem,
+  readLastDeployment,
+  recordSerial,
+  type SerialAccess,
+} from "../../operations/guards/cluster-serial.ts";
+import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
+import { clusterFiles, hasClusterFiles } from "../cluster-state/cluster-files.ts";
+import { ClusterState } from "../cluster-state/cluster-state.ts";
+import { RefusedError } from "../conditions/condition-reader.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import { serialOf } from "../state/serial.ts";
+
+/**
+ * Asks the cluster, or the recovery file while Kubernetes is down.
+ * @throws RefusedError if another copy of the state has deployed the cluster since
+ */
+export async function requireLastDeployed(stack: EngineStack | undefined): Promise<void> {
+  if (!stack?.deployed.isBootstrapped) return;
+  const last = await readLastDeployment(await accessTo(stack));
+  enforceFindings("state", refusals(olderStateProblem(stack.name, serialOf(stack.opened), last)), RefusedError);
+  if (!last.isKnown) await requireSavedSerial(stack);
+}
+
+/** @throws RefusedError if the latest recovery file has a later deployment of the same stack */
+export async function requireSavedSerial({ engine, name, opened }: EngineStack): Promise<void> {
+  const { origin, serial } = versionOf(opened);
+  const saved = serial === undefined ? undefined : await savedVersionOf(engine, name);
+  const isOlder = saved?.origin === origin && (saved?.serial ?? 0) > (serial ?? 0);
+  enforceFindings("state", refusals(isOlder ? staleText(name) : undefined), RefusedError);
+}
+
+/** Returns 0 if the stack has no cluster that answers. */
+export async function clusterSerialOf(stack: EngineStack): Promise<number> {
+  const last = stack.deployed.hasSecrets ? await readLastDeployment(await accessTo(stack)) : undefined;
+  return last?.isKnown ? last.value.serial : 0;
+}
+
+/** Gives a cluster the serial that its state has now. If it does not answer, the next `up` does. */
+export async function publishSerial(stack: EngineStack): Promise<void> {
+  const serial = serialOf(await stack.state.read());
+  if (stack.deployed.hasSecrets && serial) await recordSerial(await accessTo(stack), serial);
+}
+
+/** Prefers the saved credentials, because decrypting a state takes longer than the request. */
+async function accessTo(stack: EngineStack): Promise<SerialAccess> {
+  const { name, engine, opened, deployed } = stack;
+  let decrypted: Promise<ClusterState> | undefined;
+  const read = (): Promise<ClusterState> => (decrypted ??= ClusterState.read(stack));
+  const talosconfig = async (): Promise<string> => requireCredential(await (await read()).talosconfig(), "talosconfig");
+  // The command reports a state that it cannot decrypt.
+  const stored = async () => (await read().catch(() => undefined))?.outputs.kubeconfig as string | undefined;
+  const kubeconfig = hasClusterFiles(engine.folders, name, opened)
+    ? readFileSync(clusterFiles(engine.folders, name).kubeconfig, "utf8")
+    : await stored();
+  return { kubeconfig, cluster: { ...clusterInState(deployed, name), talosconfig } };
+}

@@ -1,0 +1,82 @@
+/** Asks the DNS servers of the nodes, from this machine. They can give the nodes other answers, so findings are warnings. */
+import { cli, orrery } from "../../config/command-name.ts";
+import { offersOf } from "../../features/downstream/plan/management.ts";
+import { isInZone } from "../../model/dns-zones.ts";
+import { forwardingOf } from "../../program/plan/dns/forwarding.ts";
+import { isPrivateRange, serviceNamesOf } from "../../program/plan/dns/local-names.ts";
+import { type Lookup, nodesUser } from "../../program/plan/dns/lookups.ts";
+import { checkedLookups, circularLookups } from "../../program/plan/dns/name-problems.ts";
+import type { ClusterPlan } from "../../program/plan/plan.ts";
+import { type Diagnosis, type Planned, warning } from "./findings.ts";
+import type { Probes } from "./probes.ts";
+import { inStep } from "./steps.ts";
+
+type Ask = Probes["ask"];
+
+/** Checks the names that exist before the site is deployed, and the forwarding of the zones of PowerDNS. */
+export async function checkNames(plan: ClusterPlan, { files }: Planned, ask: Ask): Promise<Diagnosis[]> {
+  const later = Object.values(files.clusters).flatMap((config) =>
+    Object.values(serviceNamesOf(offersOf(config), config.domain)),
+  );
+  const lookups = checkedLookups(plan).filter(({ name }) => !later.includes(name));
+  const circular = circularLookups(lookups, plan).map(({ name }) => name);
+  const fix = `paste the output of \`${orrery(`network ${plan.facts.name} dns`)}\` into the router, or correct dns.servers in Pulumi.shared.yaml`;
+  const lookUp = async ({ name, user }: Lookup, server: string): Promise<Diagnosis[]> => {
+    // Public servers have the public names that every node needs.
+    if (user === nodesUser && !isPrivateRange(server)) return [];
+    const reply = await ask(server, name, "A");
+    if (reply === "found") return [];
+    if (reply === "silent") {
+      // This machine may have no route in the other address family.
+      return server.includes(":") ? [] : [inStep("router", warning(`the DNS server ${server} does not answer`, fix))];
+    }
+    const hint = circular.includes(name)
+      ? "PowerDNS cannot start without this name: forward only a zone that does not contain it"
+      : "add the record there, or use an IP address in the stack file";
+    return [inStep("router", warning(`the DNS server ${server} cannot resolve ${name} for ${user}`, hint))];
+  };
+  const distinct = new Map(lookups.toReversed().map((lookup) => [`${lookup.name} ${lookup.servers}`, lookup]));
+  const asked = [...distinct.values()].flatMap((lookup) => lookup.servers.map((server) => lookUp(lookup, server)));
+  return [...(await Promise.all(asked)).flat(), ...(await checkForwarding(plan, ask, fix))];
+}
+
+/** Works before PowerDNS runs: a server that forwards the zone fails, and any other server reports that it does not exist. */
+async function checkForwarding(plan: ClusterPlan, ask: Ask, fix: string): Promise<Diagnosis[]> {
+  const { zones, address, servers } = forwardingOf(plan);
+  const findings: Diagnosis[] = [];
+  for (const zone of address ? zones : []) {
+    const replies = await Promise.all(servers.map((server) => ask(server, zone, "SOA")));
+    for (const server of servers.filter((_, index) => replies[index] === "unknown")) {
+      const message = `the DNS server ${server} does not forward ${zone} to PowerDNS at ${address}`;
+      findings.push(inStep("router", warning(message, fix)));
+    }
+    const isForwarded = replies.includes("found") || replies.includes("failed");
+    if (isForwarded && (await ask(undefined, zone, "SOA")) === "unknown") {
+      const hint = `use ${servers[0] ?? address} as its DNS server for this zone`;
+      findings.push(inStep("machine", warning(`this machine cannot resolve the names in ${zone}`, hint)));
+    }
+  }
+  return findings;
+}
+
+/** Checks that the PowerDNS of a deployed cluster answers at its fixed address, and has the names of the services. */
+export async function checkPowerdns(plan: ClusterPlan, ask: Ask): Promise<Diagnosis[]> {
+  const { zones, address } = forwardingOf(plan);
+  const { name, domain, addresses } = plan.facts;
+  const [zone] = zones;
+  if (!address || !zone) return [];
+  if ((await ask(address, zone, "SOA")) !== "found") {
+    const message = `PowerDNS does not answer at ${address}`;
+    const pods = `check \`${cli("kubectl", name)} get pods,services -n powerdns\``;
+    if (!addresses.sdn || !addresses.bgp) return [inStep("deploy", warning(message, pods))];
+    const script = `the hosts only learn this address with the script of \`${orrery(`network ${name} hosts`)}\``;
+    return [inStep("hosts", warning(message, `${script}; if they have it, ${pods}`))];
+  }
+  const findings: Diagnosis[] = [];
+  for (const host of Object.values(serviceNamesOf(offersOf(plan.config), domain))) {
+    if (!host || !zones.some((each) => isInZone(host, each)) || (await ask(address, host, "A")) === "found") continue;
+    const fix = `check \`${cli("kubectl", name)} get gateways,certificates -A\` and the log of external-dns`;
+    findings.push(inStep("deploy", warning(`PowerDNS has no record for ${host}`, fix)));
+  }
+  return findings;
+}

@@ -1,0 +1,33 @@
+import { sharedStack } from "../../../program/names.ts";
+import type { ClusterState } from "../../cluster-state/cluster-state.ts";
+import type { Get } from "../../doctor/findings.ts";
+import { proxmoxOf } from "../../engine/proxmox.ts";
+import { clusterDetails } from "../../summary/cluster-details.ts";
+import { readDataCenter } from "../../summary/data-center.ts";
+import type { StackRun } from "../stack-run.ts";
+
+/** Adds what only the JSON document of `status` has to the outcome of a stack. */
+export async function addDetails(run: StackRun, clusterState: ClusterState | undefined): Promise<void> {
+  const { outcome, plan, context } = run;
+  if (run.stack === sharedStack) {
+    outcome.dataCenter = await readDataCenter(context.selection.files.shared, (host) => connect(run, host));
+  }
+  if (!plan) return;
+  const summary = outcome.summary?.kind === "cluster" ? outcome.summary : undefined;
+  const { after } = plan.config;
+  // The other stack reports its own failure.
+  const predecessor = after && summary ? await context.engine.open(after).catch(() => undefined) : undefined;
+  const { kubeconfig, talosconfig } = clusterState?.outputs ?? {};
+  const releases = { release: clusterState?.deployed.release, predecessor: predecessor?.deployed.release };
+  const states = { deployed: clusterState?.deployed, earlier: predecessor?.deployed };
+  outcome.details = clusterDetails(
+    plan,
+    { summary, stored: clusterState?.stored, ...releases, ...states, kubeconfig, talosconfig },
+    Date.now(),
+  );
+}
+
+export async function connect({ context: { engine, selection } }: StackRun, host?: string): Promise<Get> {
+  const api = await proxmoxOf(engine, sharedStack, selection.files.shared.proxmox);
+  return (path) => api.of(host).call("GET", path);
+}

@@ -1,0 +1,48 @@
+import { talosYaml } from "../../config/go-yaml.ts";
+import { leavesOf } from "../../config/leaf-values.ts";
+import { authorityInBundle, parseBundle, readBundle } from "../../features/downstream/operations/keys.ts";
+import { issueCertificate } from "../../operations/certificates/client-certificate.ts";
+import type { Authority } from "../../operations/certificates/rotation-record.ts";
+import { readNodeLogs } from "../../operations/nodes/node-logs.ts";
+import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
+import type { ClusterCommand, FoundDownstream } from "../cluster-state/cluster-command.ts";
+import type { EngineStack } from "../engine/engine.ts";
+import type { DeploymentResource } from "../state/format.ts";
+import { authorityIn } from "../state/key-edits.ts";
+
+const hourMs = 3_600_000;
+
+/**
+ * Reads the logs of a stack's nodes as a reader, to whom Talos shows no machine configuration. It needs no outputs,
+ * which a stack lacks after a failed first `up`.
+ * @param resources with secrets in plain text
+ */
+export async function clusterLogs(stack: EngineStack, resources: DeploymentResource[]): Promise<[string, string][]> {
+  const { name, deployed } = stack;
+  const cluster = clusterInState(deployed, name);
+  if (cluster.nodes.length === 0) return [];
+  return readAsReader(cluster, authorityIn(resources, "talos"));
+}
+
+/** Returns the logs of a downstream cluster's nodes, and the secrets that the bundle must not contain. */
+export async function downstreamLogs(
+  { management, cluster: name }: FoundDownstream,
+  cluster: ClusterCommand["cluster"],
+): Promise<{ logs: [string, string][]; secrets: string[] }> {
+  const bundle = await readBundle(management.kubectl, name);
+  const secrets = leavesOf(parseBundle(bundle, name)).flatMap(({ leaf }) => (typeof leaf === "string" && leaf) || []);
+  return { logs: await readAsReader(cluster, authorityInBundle(bundle, name, "talos")), secrets };
+}
+
+function readAsReader(cluster: ClusterCommand["cluster"], authority: Authority): Promise<[string, string][]> {
+  const { name } = cluster;
+  const reader = {
+    user: "orrery:support",
+    group: "os:reader",
+    fromMs: Date.now() - hourMs,
+    untilMs: Date.now() + hourMs,
+  };
+  const context = { ca: authority.crt, ...issueCertificate(authority, reader) };
+  const talosconfig = talosYaml({ context: name, contexts: { [name]: context } });
+  return readNodeLogs({ ...cluster, talosconfig: async () => talosconfig });
+}

@@ -1,0 +1,40 @@
+/** Reads all states of a site. */
+import { Readable } from "node:stream";
+import { backendUrl, shownUrl } from "../../../../cli/backend/login.ts";
+import type { HistoryEntry } from "../../../../cli/backend/state-folder.ts";
+import type { Engine } from "../../../../cli/engine/engine.ts";
+import { type ExportedState, resourcesOf } from "../../../../cli/state/format.ts";
+import { type Versions, versionOf } from "./versions.ts";
+
+/** By stack name, with encrypted secrets. */
+export type States = Record<string, ExportedState>;
+
+/** Number of stacks that are read at the same time. */
+const parallel = 4;
+
+/** @param wanted @default all stacks in the backend, including those without a stack file */
+export async function readStates(engine: Engine, wanted?: string[]): Promise<States> {
+  const names = wanted ?? (await engine.stackNames());
+  return mapStacks(names, async (name) => usedState(engine, name, await engine.readState(name)));
+}
+
+/** Returns no state for a stack that was only created. Only its history distinguishes it from a destroyed one. */
+export async function usedState(engine: Engine, stack: string, state: ExportedState = {}): Promise<ExportedState> {
+  if (!state.deployment || resourcesOf(state).length > 0) return state;
+  const history: HistoryEntry[] | null = JSON.parse(await engine.run(stack, ["stack", "history", "--json"]));
+  return history?.some(({ kind }) => kind === "destroy") ? state : {};
+}
+
+export function versionsOf(states: States): Versions {
+  return Object.fromEntries(Object.entries(states).map(([name, state]) => [name, versionOf(state)]));
+}
+
+/** Returns the URL of the backend without credentials and parameters. */
+export function backendName({ folders }: Engine): string {
+  return shownUrl(backendUrl(folders.work));
+}
+
+export async function mapStacks<T>(names: string[], read: (name: string) => Promise<T>): Promise<Record<string, T>> {
+  const entries = Readable.from(names).map(async (name: string) => [name, await read(name)], { concurrency: parallel });
+  return Object.fromEntries(await entries.toArray());
+}

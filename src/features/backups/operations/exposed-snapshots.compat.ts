@@ -1,0 +1,32 @@
+/** Warnings about snapshots that are encrypted with the public password. */
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { orrery } from "../../../config/command-name.ts";
+import { hasPublicPassword } from "../../../operations/snapshots/snapshot-file.ts";
+
+/** @param subject the files, as the object of a sentence */
+export function exposedWarning(stack: string, subject: string): string {
+  return (
+    `anyone can decrypt ${subject}, because an earlier version of Orrery used the same password for all clusters; ` +
+    `run ${orrery(`backup ${stack}`)}, then delete these snapshots and their copies, such as artifacts of CI`
+  );
+}
+
+/**
+ * Returns a warning if the folder has such snapshots of a cluster, or if they can be on other machines.
+ * @param isInState whether the last `up` used the public password
+ */
+export async function exposedWarnings(
+  { stack, cluster }: { stack: string; cluster: string },
+  folder: string,
+  isInState = false,
+): Promise<string[]> {
+  const own = new RegExp(`^(${cluster}-talos-v|${stack}-\\d{8}T).*\\.db\\.enc$`);
+  const exposed: string[] = [];
+  for (const name of existsSync(folder) ? readdirSync(folder).sort() : []) {
+    // A file that cannot be read must not stop a deployment.
+    if (own.test(name) && (await hasPublicPassword(join(folder, name)).catch(() => false))) exposed.push(name);
+  }
+  if (exposed.length > 0) return [exposedWarning(stack, `${exposed.join(", ")} in .orrery/snapshots`)];
+  return isInState ? [exposedWarning(stack, `the etcd snapshots from earlier upgrades of ${cluster}, if any`)] : [];
+}

@@ -1,0 +1,34 @@
+/** Takes a snapshot of etcd, with or without a quorum. */
+import { appendFileSync, chmodSync, mkdtempSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { Tools } from "../../../operations/clients/cluster-tools.ts";
+import type { NodeAddress, Talosctl } from "../../../operations/clients/talosctl.ts";
+import { hashOf } from "../../../operations/snapshots/snapshot-file.ts";
+
+/** Time for the transfer of a database, in seconds. */
+export const transferSeconds = 1800;
+
+/** Returns the control planes whose etcd has a leader. A member with an alarm is not healthy, and still lists members. */
+export async function withQuorum(controlPlanes: NodeAddress[], talosctl: Talosctl): Promise<NodeAddress[]> {
+  const hasLeader = async (node: NodeAddress) => {
+    if ((await talosctl.etcdService(node).catch(() => "")) === "Preparing") return false;
+    if (await talosctl.etcdHealthy(node).catch(() => false)) return true;
+    return (await talosctl.etcdMembers(node).catch(() => [])).length > 0;
+  };
+  const answers = await Promise.all(controlPlanes.map(hasLeader));
+  return controlPlanes.filter((_, index) => answers[index]);
+}
+
+/**
+ * Copies the database of a member without a quorum, which receives no writes, and adds the checksum that makes it a
+ * snapshot. Returns the private file.
+ * Source: Talos documentation, "Disaster recovery".
+ */
+export async function copyDatabase(node: NodeAddress, { talosctl, write }: Tools): Promise<string> {
+  const folder = mkdtempSync(join(dirname(await write("copies", "")), "copy-"));
+  await talosctl.call(node, ["copy", "/var/lib/etcd/member/snap/db", folder], { timeoutSeconds: transferSeconds });
+  const file = join(folder, "db");
+  chmodSync(file, 0o600);
+  appendFileSync(file, await hashOf(file, statSync(file).size));
+  return file;
+}

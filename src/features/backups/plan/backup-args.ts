@@ -1,0 +1,54 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { TalosCluster } from "../../../../components/talos-cluster.ts";
+import type { StoreAccess } from "../../../operations/snapshots/store.ts";
+import type { CheckedPlan } from "../../../program/cluster/checked-plan.ts";
+import { appsOf } from "../../downstream/plan/implied-addons.ts";
+import type { DownstreamPlan } from "../../downstream/resources/cluster-plan.ts";
+import type { DataStepsArgs } from "../../downstream/resources/data-steps.ts";
+import { dataAccess, dataPassword } from "../operations/data/record.ts";
+import { deployedSteps } from "../operations/data/step-record.ts";
+import { earlierPasswordsIn } from "../operations/earlier-keys.ts";
+import { backupStoreOf, downstreamBackupKeys } from "./backup-store.ts";
+
+/**
+ * Returns the arguments of the steps that restore and back up data; undefined if no data has ever had backups. The first
+ * step stays after the last item is removed, because its deletion would come too late to release an add-on that is held.
+ * @param child a downstream cluster. @default the cluster of the stack
+ */
+export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: DownstreamPlan): DataStepsArgs | undefined {
+  const { facts, deployed, deployedStack, isRefreshed = false } = plan;
+  // The first `up` after an import creates the steps.
+  if (plan.importing) return undefined;
+  const steps = deployedSteps(deployed).filter(({ downstream }) => downstream === child?.name);
+  const scheduled = steps.find(({ present }) => present);
+  const { backups: wanted } = child ?? plan;
+  // The steps of a new item would wait for a cluster that is off.
+  const backups = wanted && child?.isParked ? { ...wanted, items: scheduled?.items ?? [] } : wanted;
+  if (!backups?.items.length && steps.length === 0) return undefined;
+  const store = backupStoreOf(plan) ?? pulumi.output({} as StoreAccess);
+  const secret = child && downstreamBackupKeys(plan)[child.name];
+  const { downstream } = plan.config;
+  const own = child && downstream?.clusters[child.name];
+  return {
+    // Ending the backups of the last items needs neither a schedule nor the bucket.
+    backups: backups ?? { items: [], schedule: "", keepDays: 0, keepAtLeast: 0, maxAgeHours: 0 },
+    access: backups?.accessKeyId
+      ? store.apply((access) => pulumi.output(secret).apply((own) => dataAccess(access, backups, own)))
+      : store,
+    password: talos.snapshotPassword.apply((password) => dataPassword(password, child?.name)),
+    earlierPasswords: earlierPasswordsIn(deployed.resources?.()).map((each) => dataPassword(each, child?.name)),
+    kubeconfig: talos.kubeconfig,
+    ...(child && { downstream: { name: child.name, management: facts.name } }),
+    addons: child ? (plan.downstream?.addons[child.name] ?? []) : plan.addons,
+    hasGitApps: downstream && own && appsOf(own, downstream) !== "none",
+    deployed: deployedStack,
+    scheduled,
+    lastUid: steps[0]?.clusterUid ?? "",
+    isRefreshed,
+    comparesData: plan.comparesData,
+    acceptRisks: plan.config.acceptRisks,
+    isRepair: plan.isRepair,
+    until: plan.recovery?.until,
+    line: plan.recovery?.line,
+  };
+}

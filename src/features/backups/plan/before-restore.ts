@@ -1,0 +1,19 @@
+/** The run in which `recover` installs the lost nodes for a snapshot of etcd. It excludes all that needs Kubernetes. */
+import * as pulumi from "@pulumi/pulumi";
+import type { PlatformAddonsArgs } from "../../../../components/platform-addons/args.ts";
+import type { TalosCluster } from "../../../../components/talos-cluster.ts";
+import type { CheckedPlan } from "../../../program/cluster/checked-plan.ts";
+import { platformArgs } from "../../../program/cluster/component-args.ts";
+import { recordOf } from "../../../program/cluster/record.ts";
+import type { Outputs } from "../../../program/options.ts";
+
+export function platformBeforeRestore(plan: CheckedPlan, talos: TalosCluster): PlatformAddonsArgs {
+  return { ...platformArgs(plan, talos), addons: [], backups: undefined, ciliumObjects: undefined };
+}
+
+/** Returns the outputs of the last `up`, which the cluster keeps in this run. */
+export function outputsBeforeRestore(plan: CheckedPlan, talos: TalosCluster): Outputs {
+  const stored = plan.deployed.outputs?.() ?? {};
+  const all = Object.entries(stored).map(([name, value]) => [name, pulumi.secret(value)]);
+  return { ...Object.fromEntries(all), ...recordOf(stored), nodeChanges: talos.lifecycle.settle().then(() => ({})) };
+}

@@ -1,0 +1,23 @@
+import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
+import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
+import { queryCluster } from "../../../operations/clients/query-cluster.ts";
+import { describeMachines, type Machine, parseMachines } from "../../../operations/managed/machines.ts";
+
+/** Reads the machines of downstream clusters from a management cluster, by cluster. */
+export async function readDownstreamMachines(
+  kubeconfig: KubeconfigPath,
+  clusters: readonly string[],
+): Promise<Map<string, Machine[]> | undefined> {
+  const text = await queryCluster(kubeconfig, resourceTypes.machine, "--all-namespaces");
+  if (text === undefined) return undefined;
+  const machines = parseMachines(text);
+  return new Map(clusters.map((name) => [name, machines.filter(({ cluster }) => cluster === name)]));
+}
+
+/** Describes the state of machines: `2 of 3 machines ready (not media-workers-x7k2p (Provisioned))`. */
+export function stateOf(machines: readonly Machine[]): string {
+  if (machines.length === 0) return "no machines";
+  const missing = machines.filter(({ ready }) => !ready);
+  const ready = `${machines.length - missing.length} of ${machines.length} machines ready`;
+  return missing.length > 0 ? `${ready}, not ${describeMachines(missing)}` : ready;
+}

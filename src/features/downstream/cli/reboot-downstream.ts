@@ -1,0 +1,38 @@
+/** Reboots nodes of a downstream cluster. Cluster API is paused meanwhile, because its health check would replace them. */
+
+import { type ProjectRequest, UsageError } from "../../../cli/command-line/arguments.ts";
+import { notDeployed, withCluster } from "../../../cli/context/with-cluster.ts";
+import type { Terminal } from "../../../cli/progress/terminal.ts";
+import { type DownstreamName, fullName } from "../../../cli/project/downstream-names.ts";
+import { requireCredential } from "../../../model/credentials.ts";
+import { Reboot } from "../../../operations/gate/reboot.ts";
+import { requireKnown } from "../../hosts/cli/hosted-clusters.ts";
+import { whilePaused } from "../operations/pause.ts";
+
+export type RebootSteps = Record<"before" | "after", (node: string) => void>;
+
+export async function rebootDownstream(
+  name: DownstreamName,
+  request: ProjectRequest & { nodes: string[]; host?: string; powerCycle?: boolean },
+  terminal: Terminal,
+  steps: RebootSteps,
+): Promise<void> {
+  if (request.host !== undefined || request.powerCycle) {
+    throw new UsageError(
+      `--host and --power-cycle do not apply to the downstream cluster ${name.cluster}; only name its nodes`,
+    );
+  }
+  const isDone = await withCluster(fullName(name), { ...request, action: "reboot" }, terminal, async (found) => {
+    const { cluster, config, downstream, log } = found;
+    if (!downstream) return false;
+    const known = cluster.nodes.map((node) => node.name);
+    for (const node of request.nodes) requireKnown(`node of cluster ${cluster.name}`, node, known);
+    const endpoint = /^\s*server: (\S+)/m.exec(requireCredential(await found.kubeconfig(), "kubeconfig"))?.[1] ?? "";
+    const options = { ...config.rollout, cluster, endpoint, log, progress: (message: string) => log(`  ${message}`) };
+    await whilePaused(downstream.management.kubectl, cluster.name, "reboot", () =>
+      Reboot.onRequest(options, request.nodes, steps),
+    );
+    return true;
+  });
+  if (!isDone) notDeployed(name.cluster);
+}

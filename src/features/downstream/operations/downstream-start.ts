@@ -1,0 +1,108 @@
+/** Starts the downstream machines of a management cluster, and waits until their clusters are healthy. */
+
+import { withKubectl } from "../../../operations/clients/kubectl.ts";
+import { KubernetesNodes } from "../../../operations/clients/kubernetes-nodes.ts";
+import { reporting } from "../../../operations/clients/progress.ts";
+import { withCauses } from "../../../operations/health/wait-causes.ts";
+import { managementOf, readCredentials } from "../../../operations/managed/running-cluster.ts";
+import { gapIn, isSameVm } from "../../../proxmox/vms/vm-inventory.ts";
+import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
+import { requireWithin, tryUntil } from "../../../util/wait.ts";
+import type { HostedCluster, HostedNode } from "../../hosts/operations/hosted-cluster.ts";
+import { inventoryFor } from "../../hosts/operations/hosted-cluster.ts";
+import type { NodeFailure } from "../../hosts/operations/shutdown.ts";
+import { type DownstreamMachine, downstreamMachines, explainRefusal } from "./downstream-machines.ts";
+import { diagnoseMachines } from "./machine-causes.ts";
+import { roleHint } from "./vm-roles.ts";
+
+/** Time for which a machine that does not start delays its management cluster, in seconds. */
+const headStartSeconds = 120;
+
+type Start = (node: HostedNode, seconds: number) => Promise<void>;
+
+export class DownstreamStart {
+  private readonly hosted: HostedCluster;
+  private readonly start: Start;
+  private readonly started = new Set<number>();
+
+  /** @param start tries to start a VM for some seconds */
+  constructor(hosted: HostedCluster, start: Start) {
+    this.hosted = hosted;
+    this.start = start;
+  }
+
+  /** Never fails, because {@link finish} tries again. */
+  async begin(): Promise<void> {
+    if (!this.hosted.management) return;
+    // If only their endpoint is down, the management cluster waits no longer than for a machine.
+    const { vms, healthTimeoutSeconds } = this.hosted;
+    const machines = await requireWithin(healthTimeoutSeconds, async () => void (await vms.inventory()))
+      .then(() => this.find(Math.min(headStartSeconds, healthTimeoutSeconds)))
+      .catch(() => []);
+    await Promise.allSettled(machines.map((machine) => this.startOnce(machine, headStartSeconds)));
+  }
+
+  /** Needs the management cluster, which has the credentials. */
+  async finish(): Promise<{ healthy: string[]; failures: NodeFailure[] }> {
+    const { management, cluster: own, healthTimeoutSeconds } = this.hosted;
+    if (!management) return { healthy: [], failures: [] };
+    const failures: NodeFailure[] = [];
+    const fail = (node: string) => (error: unknown) => void failures.push({ node, error: explainRefusal(error) });
+    const found = (await this.find(healthTimeoutSeconds).catch(fail(`downstream machines of ${own.name}`))) ?? [];
+    await Promise.all(found.map((each) => this.startOnce(each, healthTimeoutSeconds).catch(fail(each.node.name))));
+    const hasStarted = ({ node, vm }: DownstreamMachine) =>
+      vm.maintainedHost !== vm.host && !failures.some((failure) => failure.node === node.name);
+    const waits = [...Map.groupBy(found.filter(hasStarted), ({ cluster }) => cluster)].map(([cluster, machines]) =>
+      this.waitFor(cluster, machines).catch((error: unknown) => machines.map(({ node }) => fail(node.name)(error))),
+    );
+    await Promise.all(waits);
+    return { healthy: found.filter(hasStarted).map(({ node }) => node.name), failures };
+  }
+
+  /** The hosts can still be starting. */
+  private async find(seconds: number): Promise<DownstreamMachine[]> {
+    let machines: DownstreamMachine[] = [];
+    await requireWithin(seconds, async () => {
+      machines = downstreamMachines(this.hosted, await this.inventory());
+    });
+    return machines;
+  }
+
+  /** @throws Error if the endpoint of the machines is down, so that the inventory would lack them */
+  private async inventory(): Promise<IdentifiedVms> {
+    const inventory = await inventoryFor([this.hosted], this.hosted.vms);
+    const gaps = this.hosted.management?.hosts.map((host) => gapIn(inventory, host)) ?? [];
+    if (gaps.length > 0 && gaps.every(Boolean)) throw new Error(gaps[0]);
+    return inventory;
+  }
+
+  private async startOnce({ node, vm }: DownstreamMachine, seconds: number): Promise<void> {
+    if (this.started.has(vm.vmId)) return;
+    const { vms } = this.hosted;
+    // Unlike a host that still boots, this does not pass with time.
+    if (!(await vms.mayStart(vm)) && !(await vms.isRunning(vm))) throw new Error(`cannot be started; ${roleHint}`);
+    await this.start(node, seconds);
+    this.started.add(vm.vmId);
+  }
+
+  /** Counts the nodes, whose names can differ from those of their VMs. Cluster API can delete a machine meanwhile. */
+  private async waitFor(cluster: string, machines: DownstreamMachine[]): Promise<void> {
+    const { progress } = this.hosted;
+    const { healthTimeoutSeconds } = this.hosted.management?.rolloutOf?.(cluster) ?? this.hosted;
+    const management = managementOf(this.hosted.cluster);
+    const diagnose = () => diagnoseMachines(management.kubectl, cluster);
+    const check = withCauses(diagnose, async () => {
+      const { guests } = await this.inventory();
+      const wanted = machines.filter(({ vm }) => guests.some((guest) => isSameVm(guest, vm))).length;
+      const kubeconfig = await readCredentials(management.kubectl, cluster, "kubeconfig");
+      const nodes = await withKubectl(kubeconfig, "cannot read its nodes", (kubectl) =>
+        new KubernetesNodes(kubectl).nodes(),
+      );
+      const ready = nodes.filter((node) => node.ready && !node.cordonedByTalos).length;
+      return ready >= wanted ? [] : [`${ready} of ${wanted} nodes are ready`];
+    });
+    const poll = reporting(`waiting for cluster ${cluster}`, progress, check);
+    const problem = (await tryUntil(poll, healthTimeoutSeconds)).join("; ");
+    if (problem) throw new Error(`cluster ${cluster} is not healthy after ${healthTimeoutSeconds} seconds: ${problem}`);
+  }
+}

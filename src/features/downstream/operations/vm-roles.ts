@@ -1,0 +1,14 @@
+import type { ListedGuest } from "../../../proxmox/vms/vm-inventory.ts";
+import { managementIdOf } from "../infrastructure/cluster-api.ts";
+
+/** Returns the role of a VM that has the ID and the tags of a downstream machine. */
+export function downstreamRoleOf({ isVm, vmId, tags }: ListedGuest): "controlplane" | "worker" | undefined {
+  // A clone keeps the tags of its template.
+  const isClone = isVm && tags.some((tag) => tag.startsWith("orrery-template"));
+  if (!isClone || managementIdOf(vmId) === undefined) return undefined;
+  if (tags.includes("control-plane")) return "controlplane";
+  return tags.includes("workers") ? "worker" : undefined;
+}
+
+export const roleHint =
+  "give the API token the role OrreryVMs on the pool of the downstream clusters, see docs/security.md#create-the-proxmox-api-tokens";

@@ -1,0 +1,41 @@
+/** Reads the states of a site for `render`. It loads the engine, and `render` also works if no state can be read. */
+
+import { ClusterState } from "../../../../cli/cluster-state/cluster-state.ts";
+import type { RenderRequest } from "../../../../cli/command-line/arguments.ts";
+import { prepare } from "../../../../cli/context/prepare.ts";
+import { withEngine } from "../../../../cli/context/with-engine.ts";
+import type { Engine } from "../../../../cli/engine/engine.ts";
+import { readStackFiles } from "../../../../config/load.ts";
+import type { Deployed } from "../../../../model/facts.ts";
+import { type Observation, observe } from "../../../../operations/observed/observation.ts";
+import { deployedIn } from "../../../../program/read/deployed.ts";
+import { deployedForms } from "../../../downstream/plan/talos-form.compat.ts";
+
+export type StateReader = (stack: string) => Promise<Deployed>;
+
+/** Runs `work` with the states of a site. */
+export type States = <T>(work: (read: StateReader) => Promise<T>) => Promise<Observation<T>>;
+
+/** Reads the Talos versions whose downstream machines keep their deployed form. */
+export async function readForms(stack: string, states: States): Promise<{ forms?: string[]; doubts?: string[] }> {
+  const seen = await states(async (read) => deployedForms(await read(stack)));
+  if (seen.isKnown) return { forms: seen.value };
+  const risk =
+    "if Orrery 1.2 or 1.3 has created its downstream machines, these files replace them; to keep them, set downstream.talosForm to release, and run `render` again";
+  return { doubts: [`cannot read the state of ${stack} (${seen.reason}): ${risk}`] };
+}
+
+export function statesOf({ folder, lab = false }: RenderRequest, project: string): States {
+  return (work) =>
+    observe(async () => {
+      if (!lab) await prepare({ folder, lab }, undefined, false);
+      return withEngine({ folder, lab }, { files: readStackFiles(project) }, (engine) => work(readerOf(engine)));
+    });
+}
+
+export function readerOf(engine: Engine): StateReader {
+  return async (name) => {
+    const opened = await engine.open(name);
+    return opened ? (await ClusterState.read(opened)).deployed : deployedIn({});
+  };
+}

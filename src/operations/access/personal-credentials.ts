@@ -1,0 +1,88 @@
+/** A kubeconfig and a talosconfig with a person's name, a role and a lifetime. */
+
+import { describeSetting } from "../../model/answers.ts";
+import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { messageOf } from "../../model/message.ts";
+import { requireWithin } from "../../util/wait.ts";
+import { credentialsIn, withCredentials } from "../certificates/certificates.ts";
+import { issueCertificate } from "../certificates/client-certificate.ts";
+import type { Api, Authority } from "../certificates/rotation-record.ts";
+import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import { fieldManager, readObject, withKubectl } from "../clients/kubectl.ts";
+import { deleteExpiredBindings } from "./bindings.ts";
+import { grantsOf, newUser, type Person, type Role } from "./roles.ts";
+
+interface Issuer {
+  cluster: RunningCluster;
+  /** Of the administrator. */
+  kubeconfig: KubeconfigText;
+  authorityOf: (api: Api) => Authority;
+  log: (message: string) => void;
+}
+
+/** The clock of this machine can be ahead of the nodes. */
+const clockSkewMs = 300_000;
+
+/** Time until all API servers use a new binding. */
+const bindingSeconds = 30;
+
+/**
+ * Issues the credentials, binds their user in Kubernetes, and tries both.
+ * @param hasTalos whether the person also gets a talosconfig, which cannot be revoked
+ * @throws Error if an API does not accept them, or a node ignores their role
+ */
+export async function issueCredentials(
+  issuer: Issuer,
+  person: Person,
+  hasTalos: boolean,
+): Promise<{ kubeconfig: KubeconfigText; talosconfig?: string }> {
+  const { cluster } = issuer;
+  const { name, role, untilMs } = person;
+  const user = newUser(person);
+  const personal = (config: string, api: Api, group: string): string => {
+    const client = { user, group, fromMs: Date.now() - clockSkewMs, untilMs };
+    return withCredentials(config, { ...credentialsIn(config), ...issueCertificate(issuer.authorityOf(api), client) });
+  };
+  const talosconfig = hasTalos ? personal(await cluster.talosconfig(), "talos", `os:${role}`) : undefined;
+  const kubeconfig = personal(issuer.kubeconfig, "kubernetes", `orrery:${role}`).replaceAll(" admin@", ` ${name}@`);
+
+  if (talosconfig) await tryOnNodes({ ...cluster, talosconfig: async () => talosconfig }, role, issuer.log);
+  await withKubectl(issuer.kubeconfig, `cannot give ${name} the role ${role}`, async (kubectl, write) => {
+    await deleteExpiredBindings(kubectl);
+    for (const object of grantsOf(user, person)) {
+      if (await readObject(kubectl, object.kind.toLowerCase(), object.metadata.name)) continue;
+      await kubectl("create", "--filename", await write("object.json", JSON.stringify(object)), fieldManager);
+    }
+  });
+  await withKubectl(kubeconfig, "Kubernetes does not accept the new credentials", (kubectl) =>
+    requireWithin(bindingSeconds, async () => void (await kubectl("get", "nodes", "--output", "name"))),
+  );
+  return { kubeconfig, talosconfig };
+}
+
+/** Only administrators can read a machine configuration, unless the node has no role-based access control. */
+function tryOnNodes(cluster: RunningCluster, role: Role, log: Issuer["log"]): Promise<void> {
+  return new ClusterTools(cluster).use(async ({ talosctl }) => {
+    const unrestricted: string[] = [];
+    const failures: string[] = [];
+    const attempts = cluster.nodes.map(async (node) => {
+      try {
+        await talosctl.machineStatus(node);
+        if (role === "admin") return;
+        const { code } = await talosctl.tryCall(node, ["get", "machineconfig", "v1alpha1", "-o", "json"]);
+        if (code === 0) unrestricted.push(node.name);
+      } catch (error) {
+        failures.push(messageOf(error));
+      }
+    });
+    await Promise.all(attempts);
+    if (failures.length === cluster.nodes.length)
+      throw new Error(`no node accepts the new credentials: ${failures[0]}`);
+    if (unrestricted.length > 0) {
+      throw new Error(
+        `every talosconfig is an administrator on ${unrestricted.sort().join(", ")}; set ${describeSetting("machine.features.rbac", true)} in a patch, and deploy the cluster first`,
+      );
+    }
+    for (const failure of failures) log(`warning: the role was not checked on one node: ${failure}`);
+  });
+}

@@ -1,0 +1,96 @@
+/**
+ * Checks that the add-ons that a run has changed work. Helm calls a release deployed while as many of its pods are
+ * missing as a rollout allows, which can be all of them.
+ * Source: github.com/helm/helm, v3.20.2: pkg/kube/ready.go (`deploymentReady`, `daemonSetReady`).
+ */
+import { throwIfStopped } from "../../util/run-tool.ts";
+import { pause, pollClock } from "../../util/wait.ts";
+import { type Cause, onDownNode, type PlatformHealth } from "../observed/platform/types.ts";
+import { progressText } from "./wait-causes.ts";
+
+/** Time for a starting pod to show a fault, and for an updated add-on to recover from one. */
+const settleSeconds = 90;
+const pollSeconds = 3;
+
+/**
+ * These depend on other services, such as an OpenBAO that a reboot has sealed. Unless the object itself changes, its
+ * error outlasts a repair: External Secrets retries after up to 7 minutes, and cert-manager after up to 32 hours.
+ * Source: github.com/external-secrets/external-secrets (`BuildRateLimiter`); github.com/cert-manager/cert-manager
+ * (`shouldBackoffReissuingOnFailure`).
+ */
+const retriedLate = /^(Certificate|(Cluster)?(Issuer|SecretStore|ExternalSecret|PushSecret)) /;
+
+const workload = /^(DaemonSet|Deployment|StatefulSet) /;
+
+export interface ChangedAddon {
+  name: string;
+  /** Whether the run has created a part of it. */
+  isNew: boolean;
+  timeoutSeconds: number;
+  /** Labels of the objects that have the annotation `pulumi.com/skipAwait`. */
+  unawaited: readonly string[];
+  /** Labels of the objects outside its chart that the run has changed. */
+  applied: readonly string[];
+}
+
+/** Waits for the add-ons, and returns their lasting failures. An add-on that is only slow or unreadable has none. */
+export async function lastingFailures(
+  changed: readonly ChangedAddon[],
+  read: () => Promise<PlatformHealth>,
+  show: (text: string) => void,
+  hasOfflineNodes: boolean,
+): Promise<Cause[]> {
+  if (changed.length === 0) return [];
+  const elapsed = pollClock();
+  let shown: string | undefined;
+  for (;;) {
+    const causes = withoutConsequences((await read()).causes, hasOfflineNodes);
+    const seconds = elapsed();
+    const awaited = causes.find((cause) =>
+      changed.some((addon) => counts(cause, addon) && seconds < limitOf(cause, addon)),
+    );
+    if (!awaited) return causes.filter((each) => each.state === "failed" && changed.some((one) => counts(each, one)));
+    const text = progressText(awaited);
+    if (text !== shown) show(text);
+    shown = text;
+    throwIfStopped();
+    await pause(pollSeconds);
+  }
+}
+
+/** Omits the pods that may only wait for an unavailable node, and the objects that may only wait for their pods. */
+function withoutConsequences(causes: readonly Cause[], hasOfflineNodes: boolean): Cause[] {
+  const lacksNode = hasOfflineNodes || causes.some(({ object }) => object.startsWith("Node "));
+  const withoutPods = causes.flatMap(({ object, addons }) => (workload.test(object) ? addons : []));
+  return causes.filter(({ object, reason, addons, [onDownNode]: isOnDownNode }) => {
+    if (!workload.test(object)) return !addons.every((name) => withoutPods.includes(name));
+    if (isOnDownNode || /^Unschedulable.*were unschedulable/.test(reason)) return false;
+    return !(lacksNode && reason.startsWith("Unschedulable"));
+  });
+}
+
+function counts(
+  { addons, object, others = [], state }: Cause,
+  { name, isNew, unawaited, applied }: ChangedAddon,
+): boolean {
+  if (!addons.includes(name)) return false;
+  return [object, ...others].some((label) => {
+    if (unawaited.includes(label)) return false;
+    if (workload.test(label)) return true;
+    if (retriedLate.test(label) && !applied.includes(label)) return false;
+    // A failed Job stays after its repair, storage recovers slowly, and a push can follow the run.
+    if (/^(Job|KopiaMaintenance|CephCluster|Volume|GitRepository|Kustomization|Application(Set)?) /.test(label))
+      return false;
+    // A new object can wait for a step of the user, such as the initialization of OpenBAO.
+    return state === "failed" && !isNew;
+  });
+}
+
+/**
+ * New pods can crash for minutes, until the services that they need have started. In a small cluster, Helm has not
+ * waited for a new DaemonSet either, whose image can take as long to arrive.
+ */
+function limitOf({ state, object }: Cause, { isNew, timeoutSeconds }: ChangedAddon): number {
+  const needsTime = state === "failed" || (state === "pending" && object.startsWith("DaemonSet "));
+  return isNew && needsTime ? timeoutSeconds : Math.min(settleSeconds, timeoutSeconds);
+}

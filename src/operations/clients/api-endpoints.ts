@@ -1,0 +1,51 @@
+import { ToolError, ToolTimeout } from "../../util/run-tool.ts";
+import { isConnectionError, reasonOf } from "../../util/tool-errors.ts";
+import type { Kubectl } from "./kubectl.ts";
+import type { NodeAddress } from "./talosctl.ts";
+
+/**
+ * Returns the flags of kubectl for the API server of one control plane.
+ * Source: github.com/siderolabs/talos, internal/app/machined/pkg/controllers/secrets/kubernetes_cert_sans.go: the
+ * certificate of the API server contains all addresses of its node.
+ */
+export function serverFlags(address: string): string[] {
+  return ["--server", `https://${address.includes(":") ? `[${address}]` : address}:6443`];
+}
+
+/**
+ * The addresses of a cluster's Kubernetes API: the endpoint in its kubeconfig, and the control planes' own. The VIP
+ * follows etcd, so it stays on a control plane whose API server is down.
+ */
+export class ApiEndpoints {
+  private readonly controlPlanes: readonly NodeAddress[];
+  /** Undefined stands for the endpoint. */
+  private lastAnswered?: NodeAddress;
+
+  /** @param controlPlanes whose addresses can change during a run */
+  constructor(controlPlanes: readonly NodeAddress[]) {
+    this.controlPlanes = controlPlanes;
+  }
+
+  /** Returns a kubectl that tries the other addresses after a connection error, unless a command names its server. */
+  withFallback(kubectl: Kubectl): Kubectl {
+    return async (...args) => {
+      if (args.includes("--server")) return kubectl(...args);
+      let first: unknown;
+      for (const node of new Set([this.lastAnswered, undefined, ...this.controlPlanes])) {
+        try {
+          const output = await kubectl(...args, ...(node ? serverFlags(node.address) : []));
+          this.lastAnswered = node;
+          return output;
+        } catch (error) {
+          if (!isUnreachable(error)) throw error;
+          first ??= error;
+        }
+      }
+      throw first;
+    };
+  }
+}
+
+function isUnreachable(error: unknown): boolean {
+  return error instanceof ToolTimeout || (error instanceof ToolError && isConnectionError(reasonOf(error.stderr)));
+}

@@ -1,0 +1,31 @@
+/** Asks control planes whether they belong to an etcd cluster. */
+import type { Unmet } from "../../util/wait.ts";
+import { unmetBy } from "./progress.ts";
+import type { NodeAddress, Talosctl } from "./talosctl.ts";
+
+type EtcdState = "has-cluster" | "empty" | "not-ready";
+
+export async function etcdState<Node extends NodeAddress>(
+  talosctl: Talosctl,
+  node: Node,
+): Promise<{ node: Node; state: EtcdState; reason: Unmet }> {
+  try {
+    const service = await talosctl.etcdService(node);
+    if (service === "Running") return { node, state: "has-cluster", reason: "" };
+    // Before etcd starts, a node with data is in the same state as an empty one.
+    if (service === "Preparing" && !(await talosctl.hasEtcdData(node))) return { node, state: "empty", reason: "" };
+    return { node, state: "not-ready", reason: `its etcd service is in state ${service}` };
+  } catch (error) {
+    return { node, state: "not-ready", reason: unmetBy(error) };
+  }
+}
+
+/**
+ * Combines the states of all control planes: one with a cluster is enough, and an unavailable one leaves the result
+ * open.
+ */
+export async function bootstrapState(controlPlanes: NodeAddress[], talosctl: Talosctl): Promise<EtcdState> {
+  const states = await Promise.all(controlPlanes.map((node) => etcdState(talosctl, node)));
+  if (states.some(({ state }) => state === "has-cluster")) return "has-cluster";
+  return states.every(({ state }) => state === "empty") ? "empty" : "not-ready";
+}

@@ -1,0 +1,48 @@
+import { homedir } from "node:os";
+import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { withPrivateFolder } from "../../util/private-folder.ts";
+import { run, toolEnvironment } from "../../util/run-tool.ts";
+
+/** The settings with which a Kubernetes provider selects its cluster. */
+export interface ProviderSettings {
+  /** Content or path. @default the user's kubeconfig */
+  kubeconfig?: string | object;
+  context?: string;
+  cluster?: string;
+  renderYamlToDirectory?: string;
+}
+
+interface Kubeconfig {
+  "current-context"?: string;
+  contexts?: { name: string; context: { cluster?: string } }[] | null;
+}
+
+/**
+ * Returns a kubeconfig whose current context is the cluster of a provider; undefined if the provider only writes files.
+ * Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/provider/util.go (`parseKubeconfigString`).
+ * @throws Error if kubectl cannot load it
+ */
+export async function kubeconfigOfProvider(settings: ProviderSettings): Promise<KubeconfigText | undefined> {
+  const { kubeconfig = "", context, cluster, renderYamlToDirectory } = settings;
+  if (renderYamlToDirectory) return undefined;
+  const given = typeof kubeconfig === "string" ? kubeconfig : JSON.stringify(kubeconfig);
+  const isContent = /^\s*\{|\n/.test(given);
+  if (isContent && !context && !cluster) return given;
+
+  const { code, stdout } = await withPrivateFolder(async ({ write }) => {
+    const path = isContent ? await write("kubeconfig", given) : given.replace(/^~(?=\/)/, homedir());
+    // Without `--minify`, a missing file of any other context is an error. With it, the other clusters are gone.
+    const scope = cluster ? [] : ["--minify", ...(context ? [`--context=${context}`] : [])];
+    const env = { ...toolEnvironment(), ...(path && { KUBECONFIG: path }) };
+    return run("kubectl", ["config", "view", "--flatten", ...scope, "--output", "json"], { env });
+  });
+  // The error can quote credentials.
+  if (code !== 0) throw new Error("kubectl cannot load the kubeconfig of its provider, or does not find the context");
+  const config: Kubeconfig = JSON.parse(stdout);
+  if (context) config["current-context"] = context;
+  const selected = config.contexts?.find(({ name }) => name === config["current-context"]);
+  // kubectl would fall back to localhost.
+  if (!selected) throw new Error("the kubeconfig of its provider has no such context");
+  if (cluster) selected.context.cluster = cluster;
+  return JSON.stringify(config);
+}

@@ -1,0 +1,47 @@
+/**
+ * Describes etcd learners and their repair. Talos only promotes a member for ten minutes, and only in the start of etcd that
+ * has added it. After that, or after a reboot, the node must join again without its data.
+ * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/system/services/etcd.go (`PreFunc`,
+ * `promoteMember`); github.com/etcd-io/etcd, v3.7.1: server/etcdserver/api/membership/cluster_opts.go (one learner at a time).
+ */
+import { cli, orrery, stackFileCommand } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
+import { shortName } from "../../model/node-names.ts";
+import { documentsOf } from "../../talos/config/configuration-diff.ts";
+import { etcdPartition } from "../../talos/nodes/system-partitions.ts";
+import type { EtcdMember, NodeAddress, Talosctl } from "../clients/talosctl.ts";
+
+/** A member that has never started has no name. */
+export function isMemberOn({ hostname, address }: EtcdMember, node: NodeAddress): boolean {
+  return hostname === shortName(node.name) || address === node.address;
+}
+
+/** Returns the repair for a planned node. */
+export function learnerHint(node: string, cluster?: string): string {
+  const stack = hintedStack(cluster);
+  const repair = stack.includes("/")
+    ? `list its machine in \`replace\` of that cluster, and run \`${orrery(`up ${stack}`)}\``
+    : `run ${stackFileCommand(`replace ${stack} ${node}`)}`;
+  return withRule(node, repair);
+}
+
+/** Like {@link learnerHint} for a first `up`, in which `replace` cannot run yet. Talos removes the old member when it joins. */
+export async function firstLearnerHint(node: NodeAddress, talosctl: Talosctl): Promise<string> {
+  const configuration = await talosctl.machineConfiguration(node).catch(() => "");
+  const label = etcdPartition(documentsOf(configuration)) === "ETCD" ? "ETCD" : "EPHEMERAL";
+  return withRule(node.name, `erase its ${label} partition with \`${wipeCommand(node, label)}\``);
+}
+
+function withRule(node: string, repair: string): string {
+  return `Talos only promotes a learner in its first ten minutes, and never after a reboot, so if ${node} stays one, ${repair}`;
+}
+
+/** Returns the command after which a control plane node joins etcd as a new member. */
+export function wipeCommand({ address }: Pick<NodeAddress, "address">, label: string): string {
+  return `${cli("talosctl")} -n ${address} -e ${address} reset --graceful=false --reboot --system-labels-to-wipe ${label}`;
+}
+
+/** Returns the repair for a learner without a working node. @param witness a voting member */
+export function strayLearnerHint(id: string, { address }: NodeAddress): string {
+  return `remove it with \`${cli("talosctl")} -n ${address} -e ${address} etcd remove-member ${id}\``;
+}

@@ -1,0 +1,132 @@
+/**
+ * Gate for all changes of a VM's disks. If any disk changes, the provider detaches all disks that are not in its
+ * arguments from the running VM, and treats an attached volume as a new disk with the same interface. The Proxmox CSI
+ * plugin attaches volumes of pods to the VMs. Therefore a node is drained before its disks change, and the plugin moves
+ * the volumes with the pods.
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmUpdate`) and disk/disk.go
+ * (`Read`, `Update`); github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/driver.go and utils.go
+ * (`attachVolume`).
+ * Ignoring `disks` would prevent growing them. Passing the volumes to the provider would still detach one that is
+ * attached between the preview and the update.
+ */
+
+import { cli } from "../../config/command-name.ts";
+import { messageOf } from "../../model/message.ts";
+import { requireWithin, tryUntil } from "../../util/wait.ts";
+import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
+import type { KubernetesNodes } from "../clients/kubernetes-nodes.ts";
+import { Lock } from "../guards/lock.ts";
+import { cordonFor, waitUntilDetached } from "./drain.ts";
+import { evictPods } from "./evict-pods.ts";
+
+const driver = "csi.proxmox.sinextra.dev";
+
+interface DiskGateOptions extends Omit<OperationOptions, "machineConfiguration" | "requireReady"> {
+  /** Restores absent nodes first. Later, it would uncordon a node whose disks are changing. */
+  rejoin: (change: "machines") => Promise<void>;
+}
+
+export class DiskGate extends Operation<DiskGateOptions> {
+  /** Nodes whose disks change; `done` starts the next change. */
+  private readonly inProgress = new Map<string, { cordoned: boolean; done: () => void }>();
+  private readonly lock = new Lock();
+
+  /**
+   * Runs before the disks of a node's VM change: ensures that no volumes of pods are attached.
+   * @throws Error if volumes stay attached or this is unknown; nothing was changed then
+   */
+  async before(name: string): Promise<void> {
+    try {
+      await this.tools.use(async ({ talosctl, kubectl }) => {
+        const api = await this.apiWithPlugin(kubectl, () => this.tools.notBootstrapped(talosctl));
+        if (!api) return;
+        await this.options.lock.hold();
+        await this.options.rejoin("machines");
+        await this.pass(name, api);
+      });
+    } catch (error) {
+      throw refusal(name, error);
+    }
+  }
+
+  /** Runs after the disks have changed or the change has failed: uncordons the node. */
+  async after(name: string): Promise<void> {
+    const update = this.inProgress.get(name);
+    if (!update) return;
+    this.inProgress.delete(name);
+    try {
+      const reasons = update.cordoned ? await this.uncordon(name) : [];
+      if (reasons.length === 0) return;
+      throw new Error(`${name} is still cordoned: ${reasons.join("; ")}; run \`${cli("kubectl")} uncordon ${name}\``);
+    } finally {
+      update.done();
+    }
+  }
+
+  /** Returns whether {@link before} can drain a node. Earlier drains can move pods with volumes to it. */
+  mayDrain(name: string): Promise<boolean> {
+    return this.tools.use(async ({ kubectl }) => {
+      const api = await kubectl();
+      if ((await api.attachedVolumes({ driver })).length > 0) return true;
+      return (await api.hasCsiDriver(driver)) && (await api.podsWithClaims(name)).length > 0;
+    });
+  }
+
+  private uncordon(name: string): Promise<string[]> {
+    return this.tools.use(({ kubectl }) =>
+      tryUntil(async () => (await kubectl()).uncordon(name), this.options.healthTimeoutSeconds),
+    );
+  }
+
+  /** Returns the API if the plugin is installed or has left volumes; undefined otherwise. */
+  private async apiWithPlugin(
+    kubectl: () => Promise<KubernetesNodes>,
+    notBootstrapped: () => Promise<boolean>,
+  ): Promise<KubernetesNodes | undefined> {
+    let found: KubernetesNodes | undefined;
+    await requireWithin(this.options.healthTimeoutSeconds, async () => {
+      try {
+        const api = await kubectl();
+        const there = (await api.hasCsiDriver(driver)) || (await api.attachedVolumes({ driver })).length > 0;
+        found = there ? api : undefined;
+        return [];
+      } catch (error) {
+        return (await notBootstrapped()) ? [] : [messageOf(error)];
+      }
+    });
+    return found;
+  }
+
+  private async pass(name: string, api: KubernetesNodes): Promise<void> {
+    const done = await this.lock.acquire();
+    try {
+      const node = (await api.nodes()).find((each) => each.name === name);
+      const cordoned = node !== undefined && (await cordonFor(node, api, this.options, () => this.drain(name, api)));
+      // A node that was deleted from Kubernetes can still have volumes, which are detached after some time.
+      if (!node) await waitUntilDetached(name, api, this.options.drainTimeoutSeconds, driver);
+      this.inProgress.set(name, { cordoned, done });
+    } catch (error) {
+      done();
+      throw error;
+    }
+  }
+
+  /** Drains a node if one of its pods can have a volume, and waits until the volumes are detached. */
+  private async drain(name: string, api: KubernetesNodes): Promise<void> {
+    if (
+      (await api.podsWithClaims(name)).length === 0 &&
+      (await api.attachedVolumes({ node: name, driver })).length === 0
+    )
+      return;
+    this.options.announce?.(`${name} is drained, because its disks change and its pods have volumes`);
+    await evictPods(name, api, this.options);
+    await waitUntilDetached(name, api, this.options.drainTimeoutSeconds, driver);
+  }
+}
+
+function refusal(name: string, error: unknown): Error {
+  return new Error(
+    `the disks of ${name} were not changed, because that would detach volumes of running pods: ` +
+      `${messageOf(error)}; fix the cause, then run \`up\` again`,
+  );
+}

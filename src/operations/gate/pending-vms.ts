@@ -1,0 +1,85 @@
+/**
+ * Finds changes that Proxmox VE has accepted for running VMs, but only applies at their next start. The provider reads
+ * them as applied, so they would take effect at some later power cycle, without the gate.
+ */
+
+import { orrery } from "../../config/command-name.ts";
+import type { Deployed } from "../../model/facts.ts";
+import { pendingKeys, shutdownSeconds, type VmAddress, type VmControl } from "../../proxmox/vms/vm-control.ts";
+import { requireUnlocked } from "../../proxmox/vms/vm-lock.ts";
+import { pendingUuidProblem } from "../../proxmox/vms/vm-uuid.ts";
+import type { Tools } from "../clients/cluster-tools.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
+import type { NodeUpdate } from "../health/rollout-state.ts";
+import { ownVmsOf } from "../observed/planned-vms.ts";
+import type { PlannedNode } from "../observed/vm-claims.ts";
+import type { Gate } from "./gate.ts";
+import { describePowerLoss, preferPowerButton } from "./stop-node.ts";
+
+interface PendingVm extends VmAddress {
+  node: string;
+  keys: string[];
+  /** Whether `up` restarts it. As for other changes of hardware, that needs a guest agent and a VM of Orrery. */
+  isRestarted: boolean;
+  /** Why it must not be restarted. @default it can be */
+  danger?: string;
+}
+
+/** Settings that follow from the stack file. Others were changed by an administrator, who also decides on the restart. */
+const ownKeys = /^(balloon|cores|cpu|memory|numa|scsihw|sockets|watchdog|(hostpci|net|scsi|usb)\d+)$/;
+
+/** Skips VMs that cannot be read, and those of hosts in maintenance. */
+export async function findPendingVms(
+  vms: VmControl,
+  nodes: readonly PlannedNode[],
+  deployed: Deployed | undefined,
+): Promise<PendingVm[]> {
+  const found = (await ownVmsOf(vms.api, nodes, deployed)).map(
+    async ({ node: { name, vm }, guest }): Promise<PendingVm[]> => {
+      const settings = await vms.settings(guest);
+      const keys = pendingKeys(settings);
+      if (keys.length === 0 || !(await vms.isRunning(guest))) return [];
+      const agent = String(settings.find(({ key }) => key === "agent")?.value);
+      const hasAgent = /(^|enabled=)1/.test(agent) && !keys.includes("agent");
+      const danger = pendingUuidProblem(guest, settings);
+      const isRestarted = hasAgent && !vm?.isImported && !danger && keys.some((key) => ownKeys.test(key));
+      return [{ node: name, vmId: guest.vmId, host: guest.host, keys, isRestarted, ...(danger && { danger }) }];
+    },
+  );
+  return (await Promise.all(found.map((each) => each.catch(() => [])))).flat();
+}
+
+export function describePending({ node, keys, isRestarted, danger }: PendingVm, stack: string): string {
+  const subject = `the VM of ${node} has pending changes (${keys.join(", ")})`;
+  if (danger) return `${subject}: ${danger}`;
+  if (isRestarted) return `${subject}: \`up\` drains and restarts it`;
+  return `${subject}, and \`up\` leaves the VM running; \`${orrery(`reboot ${stack} ${node} --power-cycle`)}\` drains and restarts it`;
+}
+
+/**
+ * Drains a node, and restarts its VM with the pending changes.
+ * @param options.cutsPower whether a node that hangs loses its power, instead of being refused
+ */
+export async function restartVm(
+  gate: Gate,
+  vms: VmControl,
+  node: string,
+  vm: VmAddress,
+  { log, cutsPower }: { log?: (message: string) => void; cutsPower: boolean },
+): Promise<void> {
+  const unlocked = () => requireUnlocked(vms.api, vm, `${node} was not restarted`, log);
+  await unlocked();
+  const danger = pendingUuidProblem(vm, await vms.settings(vm));
+  if (danger) throw new Error(`${node} was not restarted: ${danger}`);
+  const restart = async ({ talosctl }: Tools, address: NodeAddress, { isHung }: NodeUpdate) => {
+    await unlocked();
+    // A second drain by Talos would wait for pods that tolerate the cordon. A node that does not answer restarts anyway.
+    await preferPowerButton(address, talosctl, vms, vm.host).catch(() => {});
+    const located = await vms.locate(vm);
+    if (!isHung) return vms.restart(located);
+    // A reboot by Proxmox VE fails if the guest does not shut down.
+    if ((await vms.shutdown(located)) === "lost power") log?.(describePowerLoss([node], shutdownSeconds));
+    await vms.start(located);
+  };
+  return gate.restart(node, "was restarted", restart, { staysSame: true, cutsPower });
+}

@@ -1,0 +1,184 @@
+/**
+ * Allows one run at a time to change the nodes of a cluster, on any machine. Pulumi's lock only covers runs of the
+ * engine, and only those with the same backend. The lock is a Lease in the cluster, which expires if its holder is
+ * killed. Without a Kubernetes API there is no lock, so that the cluster can be repaired.
+ */
+import { randomBytes } from "node:crypto";
+import { hostname } from "node:os";
+import { HintedError } from "../../model/message.ts";
+import { stopSignal, throwIfStopped } from "../../util/run-tool.ts";
+import { waitUntil } from "../../util/wait.ts";
+import { ClusterTools, type OperationOptions } from "../clients/cluster-tools.ts";
+import { failedWith } from "../clients/errors.ts";
+import { type Lease, Leases, leaseTime } from "../clients/leases.ts";
+import { summarize, unmetBy } from "../clients/progress.ts";
+import { Lock } from "./lock.ts";
+
+const name = "orrery-maintenance";
+const durationSeconds = 60;
+const renewalMs = 15_000;
+/** Time after a renewal in which no other run can have taken the lease. */
+const certainMs = 30_000;
+/** Age of a lease that has expired although the clocks of two machines differ. */
+const abandonedMs = 900_000;
+
+/** Holders in this process, which can run several operations with the Automation API. */
+const running = new Set<string>();
+
+interface ClusterLockOptions extends Pick<OperationOptions, "cluster" | "progress"> {
+  /** Name of this run for others: `reboot`. */
+  command: string;
+}
+
+export class LockedError extends HintedError {}
+
+export class ClusterLock {
+  private readonly options: ClusterLockOptions;
+  private readonly identity: string;
+  private readonly requests = new Lock();
+  private tools: ClusterTools;
+  private renewedMs = Number.NEGATIVE_INFINITY;
+  private renewal?: NodeJS.Timeout;
+  private hasWarned = false;
+
+  constructor(options: ClusterLockOptions) {
+    this.options = options;
+    this.identity = `${options.command} on ${hostname()}, process ${process.pid}, ${randomBytes(4).toString("hex")}`;
+    this.tools = new ClusterTools(options.cluster);
+  }
+
+  /**
+   * Takes the lock, or confirms that this run still has it. Operations call it before every step that cannot be taken
+   * back, because the API can have been unavailable for longer than the lease lasts.
+   * @throws LockedError if another run has it
+   */
+  hold(): Promise<void> {
+    return this.inTurn(async () => {
+      if (Date.now() - this.renewedMs < certainMs) return;
+      // Others can read the lease before the response to its write arrives.
+      running.add(this.identity);
+      try {
+        await this.withLeases((leases) => this.take(leases));
+      } catch (error) {
+        if (!this.renewal) running.delete(this.identity);
+        if (error instanceof LockedError) throw error;
+        throwIfStopped();
+        const { cluster, progress } = this.options;
+        if (!this.hasWarned)
+          progress?.(`continuing without the lock of cluster ${cluster.name}: ${summarize(unmetBy(error))}`);
+        this.hasWarned = true;
+      }
+    });
+  }
+
+  /** False while the Kubernetes API does not answer. */
+  protected get isHeld(): boolean {
+    return this.renewal !== undefined;
+  }
+
+  /** Runs `work` with the lock. @throws LockedError if another run has it */
+  async use<T>(work: () => Promise<T>): Promise<T> {
+    await this.hold();
+    try {
+      return await work();
+    } finally {
+      await this.release();
+    }
+  }
+
+  /** Never fails: a lease that cannot be released expires. */
+  release(): Promise<void> {
+    return this.inTurn(async () => {
+      if (!this.renewal) return;
+      this.stopRenewing();
+      await this.withLeases((leases) => this.changeOwn(leases, { holderIdentity: null })).catch(() => {});
+    });
+  }
+
+  private async take(leases: Leases): Promise<void> {
+    // A failed write means that another run was faster, or that only its response was lost.
+    for (let isTaken = false; !isTaken;) {
+      let lease = await leases.read(name);
+      if (lease && this.isOfOther(lease)) lease = await this.waitForExpiry(lease, leases);
+      const [startedMs, now] = [Date.now(), leaseTime()];
+      const spec = { holderIdentity: this.identity, leaseDurationSeconds: durationSeconds, renewTime: now };
+      const own = lease?.spec?.holderIdentity === this.identity ? spec : { ...spec, acquireTime: now };
+      isTaken = await (lease ? leases.change(name, own, lease) : leases.create(name, own));
+      if (isTaken) this.renewedMs = startedMs;
+    }
+    this.renewal ??= setInterval(() => void this.renew(), renewalMs).unref();
+    stopSignal()?.addEventListener("abort", () => this.stopRenewing(), { once: true });
+  }
+
+  /**
+   * Watches a lease for its duration, because the clock of its holder can differ from this one.
+   * @throws LockedError if it is renewed
+   */
+  private async waitForExpiry(first: Lease, leases: Leases): Promise<Lease | undefined> {
+    const { holderIdentity, renewTime = "", leaseDurationSeconds = durationSeconds } = first.spec ?? {};
+    if (running.has(holderIdentity ?? "")) throw this.lockedBy(first);
+    if (Date.now() - Date.parse(renewTime) > abandonedMs) return first;
+    const waiting = `checking for ${leaseDurationSeconds} seconds whether another run has ended (${holderIdentity})`;
+    this.options.progress?.(waiting);
+    let lease: Lease | undefined;
+    const isUnchanged = () => lease?.metadata.resourceVersion === first.metadata.resourceVersion;
+    await waitUntil(async () => {
+      lease = await leases.read(name);
+      return isUnchanged() ? [waiting] : [];
+    }, leaseDurationSeconds);
+    this.options.progress?.done?.(waiting);
+    if (lease && !isUnchanged() && this.isOfOther(lease)) throw this.lockedBy(lease);
+    return lease;
+  }
+
+  /** The next {@link hold} reports a lease that was lost. */
+  private renew(): Promise<void> {
+    return this.inTurn(async () => {
+      if (!this.renewal) return;
+      const startedMs = Date.now();
+      const renewing = this.withLeases((leases) => this.changeOwn(leases, { renewTime: leaseTime() }));
+      if (await renewing.catch(() => false)) this.renewedMs = startedMs;
+    });
+  }
+
+  private async changeOwn(leases: Leases, spec: NonNullable<Lease["spec"]>): Promise<boolean> {
+    const lease = await leases.read(name);
+    return lease?.spec?.holderIdentity === this.identity && leases.change(name, spec, lease);
+  }
+
+  private stopRenewing(): void {
+    clearInterval(this.renewal);
+    this.renewal = undefined;
+    this.renewedMs = Number.NEGATIVE_INFINITY;
+    running.delete(this.identity);
+  }
+
+  private isOfOther({ spec }: Lease): boolean {
+    return Boolean(spec?.holderIdentity) && spec?.holderIdentity !== this.identity;
+  }
+
+  private lockedBy({ spec }: Lease): LockedError {
+    return new LockedError(
+      `another run is changing the nodes of cluster ${this.options.cluster.name} (${spec?.holderIdentity})`,
+      "; wait until it has ended",
+    );
+  }
+
+  private async withLeases<T>(work: (leases: Leases) => Promise<T>): Promise<T> {
+    const attempt = () =>
+      this.tools.use(async ({ kubectl, write }) => work(new Leases((await kubectl()).kubectl, write)));
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!failedWith(error, "unauthorized", "tls")) throw error;
+      // The tools keep their kubeconfig, which a rotation invalidates.
+      this.tools = new ClusterTools(this.options.cluster);
+      return attempt();
+    }
+  }
+
+  private async inTurn(work: () => Promise<void>): Promise<void> {
+    const done = await this.requests.acquire();
+    await work().finally(done);
+  }
+}

@@ -1,0 +1,91 @@
+/** A Lease in which a cluster records the serial of the state that has last deployed it. */
+import { hostname } from "node:os";
+import { cliWithoutStack, orrery } from "../../config/command-name.ts";
+import { printable } from "../../config/printable.ts";
+import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { withPrivateFolder } from "../../util/private-folder.ts";
+import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import { kubectlFor } from "../clients/kubectl.ts";
+import { type Lease, Leases, leaseTime } from "../clients/leases.ts";
+import { type Observation, observe } from "../observed/observation.ts";
+
+const name = "orrery-state";
+
+export interface SerialAccess {
+  /** Is tried first, because it needs no access to Talos. */
+  kubeconfig: KubeconfigText | undefined;
+  /** Its nodes issue another kubeconfig, which works after a rotation, and without the VIP. @default they are not asked */
+  cluster?: RunningCluster | undefined;
+  /** Time for each of the two. @default 10 */
+  timeoutSeconds?: number;
+}
+
+export interface LastDeployment {
+  /** 0 if the cluster has no record. */
+  serial: number;
+  /** Name of the machine that has deployed it. */
+  host: string;
+}
+
+export function readLastDeployment(access: SerialAccess): Promise<Observation<LastDeployment>> {
+  return withLeases(access, async (leases) => deploymentIn(await leases.read(name)));
+}
+
+/**
+ * Records a serial, unless the cluster has a higher one. The backend must already have it: otherwise, a killed run would
+ * leave no state that the cluster accepts.
+ * @returns the record from before
+ */
+export function recordSerial(access: SerialAccess, serial: number): Promise<Observation<LastDeployment>> {
+  const spec = { holderIdentity: hostname(), renewTime: leaseTime(serial) };
+  return withLeases(access, async (leases) => {
+    // A failed write means that another run was faster.
+    for (;;) {
+      const lease = await leases.read(name);
+      const last = deploymentIn(lease);
+      if (last.serial >= serial) return last;
+      if (await (lease ? leases.change(name, spec, lease) : leases.create(name, spec))) return last;
+    }
+  });
+}
+
+/**
+ * Returns why a state with this serial must not change its cluster. A cluster that does not answer allows it, because
+ * `up` can be its repair. So does a lower serial, as after a restore of etcd.
+ */
+export function olderStateProblem(
+  stack: string,
+  own: number | undefined,
+  last: Observation<LastDeployment>,
+): string | undefined {
+  if (own === undefined || !last.isKnown || last.value.serial <= own) return undefined;
+  const { host, serial } = last.value;
+  return (
+    `the state of stack ${stack} is an older copy: another one has deployed the cluster from ${printable(host)} at ${new Date(serial).toISOString()}; ` +
+    `use the backend that has it (\`${cliWithoutStack("pulumi")} whoami --verbose\` shows the one in use), or get it with ${orrery("recover --state-only --key <file>")}; ` +
+    `if it is lost, or this state is the right one, run ${orrery(`backup ${stack} --accept-states`)}`
+  );
+}
+
+function deploymentIn(lease: Lease | undefined): LastDeployment {
+  return { serial: Date.parse(lease?.spec?.renewTime ?? "") || 0, host: lease?.spec?.holderIdentity ?? "" };
+}
+
+async function withLeases<T>(
+  { kubeconfig, cluster, timeoutSeconds = 10 }: SerialAccess,
+  work: (leases: Leases) => Promise<T>,
+): Promise<Observation<T>> {
+  const limit = (): AbortSignal => AbortSignal.timeout(timeoutSeconds * 1000);
+  const direct = await observe(() =>
+    withPrivateFolder(async ({ write }) => {
+      if (!kubeconfig) throw new Error("the state has no kubeconfig");
+      return work(new Leases(kubectlFor(await write("kubeconfig", kubeconfig), limit()), write));
+    }),
+  );
+  if (direct.isKnown || !cluster) return direct;
+  return observe(() =>
+    new ClusterTools(cluster, limit()).use(async ({ kubectl, write }) =>
+      work(new Leases((await kubectl()).kubectl, write)),
+    ),
+  );
+}

@@ -1,0 +1,156 @@
+/**
+ * Asks the guards before the first change of an update. The engine only calls a hook when it reaches its step, and
+ * deletes last. A preview does not replace this: `pulumi up` continues after warnings, and the Automation API runs none.
+ */
+
+import * as pulumi from "@pulumi/pulumi";
+import { annotateErrorsIn } from "../../config/annotations.ts";
+import { isUsersUpdate } from "../../model/engine-command.ts";
+import { reasonsIn } from "../../model/guards.ts";
+import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { isOfFamily, types } from "../../model/resource-types.ts";
+import { includes, matchesAny, replaces } from "../../model/selection.ts";
+import { stopsRun, type Verdict } from "../../model/verdict.ts";
+import { whileAnswering } from "../../util/idle-timeout.ts";
+import { endsWithEngine } from "../hooks/ends-with-engine.ts";
+import { engineCommand } from "../hooks/engine-command.ts";
+import { type Guard, preflightGuardsOf, type Step, verdictOf } from "../hooks/guard-hooks.ts";
+import type { State } from "../hooks/read-state.ts";
+import { abandonRegistrations } from "../sdk-patches/whole-program.ts";
+import { keyOf, plannedStep, storedSteps } from "./expected-steps.ts";
+import { HeldResources } from "./held-resources.ts";
+import { rejectUnlessDestroyed } from "./rejection.ts";
+
+const rejection = "preflight";
+
+interface PreflightArgs {
+  state: State;
+  storedKubeconfig?: KubeconfigText;
+  /** Whether this run empties a node, which a refused `up` would leave empty. @default false */
+  isReplacing?: boolean;
+}
+
+export class Preflight {
+  private readonly args: PreflightArgs;
+  private readonly planned = new Map<string, pulumi.ResourceTransformationArgs>();
+  private readonly ofDeletions: Guard[] = [];
+  private readonly ofCreations: Guard[] = [];
+  private readonly ofTargets: (() => Promise<Verdict>)[] = [];
+  private readonly selection = engineCommand().selection;
+  private readonly needed: Promise<unknown>[] = [];
+  private readonly held = new HeldResources();
+
+  /** Must be called after the user's transformations are registered. */
+  constructor(args: PreflightArgs) {
+    this.args = args;
+    // Those of a parent and of the stack run after `hold`, and can change the inputs.
+    pulumi.runtime.registerStackTransformation((transformed) => {
+      const key = keyOf(transformed);
+      if (this.planned.get(key)?.resource === transformed.resource) this.planned.set(key, transformed);
+      return undefined;
+    });
+  }
+
+  /** Records a resource, and delays its registration until the guards have decided. The state gets no dependency. */
+  readonly hold: pulumi.ResourceTransformation = ({ resource, type, name, props, opts }) => {
+    this.planned.set(keyOf({ type, name }), { resource, type, name, props, opts });
+    // The guards need the secrets for the next machine configurations.
+    const isFree = name === rejection || type === types.secrets || isOfFamily(type, "pulumi");
+    return isFree ? undefined : this.held.hold({ resource, type, name, props, opts });
+  };
+
+  /** Resolves when changes can begin. */
+  get whenPassed(): Promise<void> {
+    return this.held.whenReleased;
+  }
+
+  /** Adds a guard for all stored resources that {@link hold} has not seen. Their hooks are only known to the engine. */
+  beforeDeletions(guard: Guard): void {
+    this.ofDeletions.push(guard);
+  }
+
+  /** Adds a guard for all new resources, if a transformation adds its hook. */
+  beforeCreations(guard: Guard): void {
+    this.ofCreations.push(guard);
+  }
+
+  /** Adds a guard for an update with `--target` as a whole. */
+  beforeTargets(guard: () => Promise<Verdict>): void {
+    if (this.selection.targets.length > 0) this.ofTargets.push(guard);
+  }
+
+  /** Names a value that guards need, and that can take longer than their time limit. It must not wait for held resources. */
+  needs(value: Promise<unknown>): void {
+    this.needed.push(value);
+  }
+
+  /** Runs a check of the resources so far once they can change. All later resources wait for it. */
+  thenRequire(check: () => Promise<void>): void {
+    this.held.thenRequire(check);
+  }
+
+  /**
+   * Must be called when all resources are constructed. Fails an update that contains a step that a guard refuses.
+   * A destroy and a refresh continue.
+   */
+  async run(): Promise<void> {
+    await Promise.all(this.needed);
+    const verdicts = await endsWithEngine(() => this.verdicts())();
+    const problems = reasonsIn(verdicts.filter(stopsRun));
+    if (problems && (this.args.isReplacing || isUsersUpdate(engineCommand()))) {
+      annotateErrorsIn(problems);
+      throw new pulumi.RunError(problems);
+    }
+    if (problems) await rejectUnlessDestroyed(rejection, problems);
+    await this.held.run();
+  }
+
+  /** Must be called if the program fails before {@link run} has returned. */
+  abandon(): void {
+    if (this.planned.size > 0) abandonRegistrations();
+  }
+
+  /** A guard that gets no answer in time decides at its step. */
+  private async verdicts(): Promise<Verdict[]> {
+    const stored = storedSteps(this.args.state);
+    const early = { storedKubeconfig: this.args.storedKubeconfig };
+    const found: Verdict[][] = [];
+    const { selection } = this;
+    // A new resource has no URN yet. If it is a target, its hooks decide.
+    const isAsked = ({ urn }: Step): boolean =>
+      selection.targets.length > 0
+        ? urn !== "" && includes(selection, urn) === true
+        : !matchesAny(selection.excludes, urn);
+    const ask = (guards: Guard[], step: Step): Promise<Verdict[]> =>
+      Promise.all(guards.filter(() => isAsked(step)).map((guard) => verdictOf(guard, { ...step, early })));
+    const changes = [...this.planned].map(([key, resource]) => async (): Promise<Verdict[]> => {
+      const { beforeCreate, beforeUpdate } = resource.opts.hooks ?? {};
+      const old = stored.get(key);
+      const isReplaced = old && replaces(selection, old.urn);
+      const ofStep = preflightGuardsOf(old && !isReplaced ? beforeUpdate : beforeCreate);
+      const guards = old ? ofStep : [...this.ofCreations, ...ofStep];
+      if (isReplaced) return ask(guards, { ...(await plannedStep(resource)), urn: old.urn });
+      return guards.length > 0 ? ask(guards, await plannedStep(resource, old)) : [];
+    });
+    // As in the engine, a chart comes before its Secrets and its namespace, so that a refusal names the add-on.
+    const isLate = (key: string): number => Number(/^(Secret|Namespace) /.test(key));
+    const deletions = [...stored]
+      .filter(([key]) => !this.planned.has(key))
+      .sort(([a], [b]) => isLate(a) - isLate(b))
+      .map(
+        ([, step]) =>
+          () =>
+            ask(this.ofDeletions, step),
+      );
+    await whileAnswering(() =>
+      Promise.all(
+        [...changes, ...deletions, ...this.ofTargets.map((guard) => async () => [await guard()])].map(
+          async (judge, index) => {
+            found[index] = await judge();
+          },
+        ),
+      ),
+    );
+    return found.flat();
+  }
+}

@@ -1,0 +1,62 @@
+/** Asks control planes whether they belong to the cluster in a state. Nodes that do not answer prove nothing. */
+
+import { messageOf } from "../../model/message.ts";
+import { ToolError } from "../../util/run-tool.ts";
+import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import { failedWith } from "../clients/errors.ts";
+import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
+
+/** Time for all answers. Previews often run without access to the nodes. */
+const answerMs = 4_000;
+
+type Access = Pick<RunningCluster, "name" | "talos" | "talosconfig">;
+
+/**
+ * `own` accepts the credentials of the state, `foreign` has those of another cluster, and `empty` has no configuration.
+ */
+export type Ownership = "own" | "foreign" | "empty" | "unknown";
+
+/** Returns the ownership of each node by its name. Once a node is `own`, the others can be `unknown`. */
+export async function ownershipOf(cluster: Access, nodes: readonly NodeAddress[]): Promise<Map<string, Ownership>> {
+  const found = new AbortController();
+  const signal = AbortSignal.any([found.signal, AbortSignal.timeout(answerMs)]);
+  const answers = await ask(cluster, signal, (talosctl) =>
+    Promise.all(
+      nodes.map(async (node) => {
+        const ownership = await ownershipOfNode(node, talosctl);
+        if (ownership === "own") found.abort();
+        return [node.name, ownership] as const;
+      }),
+    ),
+  );
+  return new Map(answers);
+}
+
+/** In maintenance mode, a machine also has an unknown certificate, but it requires none from its clients. */
+export async function ownershipOfNode(node: NodeAddress, talosctl: Talosctl): Promise<Ownership> {
+  const refusal = await talosctl.machineStatus(node).then(() => undefined, messageOf);
+  if (refusal === undefined) return "own";
+  if (!failedWith(refusal, "untrusted-server")) return "unknown";
+  return talosctl.stage(node).then(
+    (stage) => (stage === "maintenance" ? "empty" : "unknown"),
+    (error) => (failedWith(error, "untrusted-client") ? "foreign" : "unknown"),
+  );
+}
+
+/** Returns the names of the etcd members that the holder of an address reports; empty if it does not answer. */
+export async function membersAt(cluster: Access, address: string): Promise<string[]> {
+  const members = await ask(cluster, AbortSignal.timeout(answerMs), (talosctl) =>
+    talosctl.etcdMembers({ name: "the endpoint", address }).catch(() => []),
+  );
+  return members.map(({ hostname }) => hostname);
+}
+
+/** Returns nothing without talosctl: a run without changes to nodes does not need it. */
+async function ask<T>(cluster: Access, signal: AbortSignal, work: (talosctl: Talosctl) => Promise<T[]>): Promise<T[]> {
+  try {
+    return await new ClusterTools({ ...cluster, nodes: [] }, signal).use(({ talosctl }) => work(talosctl));
+  } catch (error) {
+    if (error instanceof ToolError) return [];
+    throw error;
+  }
+}

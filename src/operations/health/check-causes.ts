@@ -1,0 +1,26 @@
+import type { HealthCheck } from "../../config/health-check.ts";
+import type { KubeconfigPath } from "../../model/kubeconfig.ts";
+import { describeUnmet } from "../../util/wait.ts";
+import { quickRequests } from "../clients/query-cluster.ts";
+import { observe } from "../observed/observation.ts";
+import { foreignText } from "../observed/platform/foreign-text.ts";
+import type { Cause } from "../observed/platform/types.ts";
+import { Recovery } from "./recovery.ts";
+
+/** Returns the failures of the user's health checks as a cause. @param kubeconfig path of the file */
+export async function checkCauses(
+  kubeconfig: KubeconfigPath,
+  healthChecks: readonly HealthCheck[],
+  secrets: () => Promise<readonly string[]>,
+): Promise<Cause[]> {
+  const seen = await observe(async () => {
+    const kubectl = quickRequests(kubeconfig);
+    const reasons = (await new Recovery({ healthChecks, cluster: {} }).reasons(kubectl)).map(describeUnmet);
+    return reasons.length > 0 ? foreignText(await secrets()).line(reasons.join("; ")) : "";
+  });
+  const reason = seen.isKnown ? seen.value : foreignText().line(seen.reason);
+  const next = "repair these objects, or correct `rollout.healthChecks`";
+  return reason
+    ? [{ object: "health checks", reason, next, state: seen.isKnown ? "failed" : "unknown", addons: [] }]
+    : [];
+}

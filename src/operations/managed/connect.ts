@@ -1,0 +1,46 @@
+/** Finds a downstream cluster through its management cluster, also while it is being created. `management` is a kubeconfig. */
+
+import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { requireWithin } from "../../util/wait.ts";
+import { withKubectl } from "../clients/kubectl.ts";
+import { findObject } from "../clients/write-objects.ts";
+import { readCredentials } from "./running-cluster.ts";
+
+/** Time for Git to create a cluster, or for its first control plane to start, in seconds. */
+const startSeconds = 1800;
+
+/** Returns the UID of the `Cluster`, which changes when the cluster is created again; undefined if there is none. */
+export async function readClusterUid(management: KubeconfigText, name: string): Promise<string | undefined> {
+  const place = ["clusters.cluster.x-k8s.io", name, "--namespace", name];
+  const found = await withKubectl(management, "cannot find it", (kubectl) =>
+    findObject<{ metadata: { uid: string } }>(kubectl, ...place),
+  );
+  return found?.metadata.uid;
+}
+
+/** @param hint for a cluster that does not appear */
+export async function waitForClusterUid(management: KubeconfigText, name: string, hint: string): Promise<string> {
+  let uid: string | undefined;
+  await requireWithin(startSeconds, async () => {
+    uid = await readClusterUid(management, name);
+    return uid ? [] : ["it does not exist", hint];
+  });
+  return uid ?? "";
+}
+
+export function readKubeconfig(management: KubeconfigText, name: string): Promise<KubeconfigText> {
+  return withKubectl(management, "cannot reach it", (kubectl) => readCredentials(kubectl, name, "kubeconfig"));
+}
+
+/** Returns the kubeconfig of a cluster as soon as its API answers; undefined if the cluster does not exist. */
+export async function waitForApi(management: KubeconfigText, name: string): Promise<string | undefined> {
+  if (!(await readClusterUid(management, name))) return undefined;
+  let kubeconfig = "";
+  await requireWithin(startSeconds, async () => {
+    kubeconfig = await readKubeconfig(management, name);
+    await withKubectl(kubeconfig, "its Kubernetes API does not answer", (kubectl) =>
+      kubectl("get", "namespaces", "--output", "name"),
+    );
+  });
+  return kubeconfig;
+}

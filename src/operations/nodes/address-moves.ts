@@ -1,0 +1,124 @@
+/**
+ * Gives running nodes their new addresses. The provider only connects to the new one, so the node first boots with its
+ * new configuration. Talos then updates the peer URL of its member, for which etcd needs its quorum.
+ * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/etcd/advertised_peer.go.
+ */
+
+import { cli } from "../../config/command-name.ts";
+import { shortName } from "../../model/node-names.ts";
+import type { MaybeObserved } from "../../model/observed.ts";
+import { requireWithin } from "../../util/wait.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
+import { Operation, type OperationOptions, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import { configurationProblem, linkProblem } from "../configuration/configuration-problem.ts";
+import type { Gate } from "../gate/gate.ts";
+import type { NodeChanges } from "../gate/node-changes.ts";
+import { rebootNode } from "../gate/reboot-node.ts";
+import { stageOf } from "../health/absence.ts";
+import { runsAt } from "../observed/addresses.ts";
+import { sameVersions, versionsIn } from "../observed/configured-versions.ts";
+import { secondMachineProblem } from "../observed/find-machine.ts";
+import { answerOf, isFaulty } from "../observed/liveness/talos-probe.ts";
+
+/**
+ * Sets the address of each node that has not moved yet to the one at which it runs. All operations of a run share these
+ * objects, so they reach the node before and after its move.
+ */
+export async function locateNodes(
+  cluster: RunningCluster,
+  { nodes, talosconfig }: MaybeObserved,
+): Promise<RunningCluster> {
+  const locate = async (node: GateNode) => {
+    const { foundAt, address: stored = node.address } = nodes.get(node.name) ?? {};
+    const address = foundAt ?? stored;
+    if (address === node.address || !talosconfig) return;
+    const isBehind = foundAt !== undefined || (await runsAt(address, cluster.talos, talosconfig));
+    if (isBehind) Object.assign(node, { address, nextAddress: node.address });
+  };
+  await Promise.all(cluster.nodes.map(locate));
+  return cluster;
+}
+
+interface MoveOptions extends OperationOptions {
+  deployed: MaybeObserved;
+  gate: Gate;
+  changes: NodeChanges;
+  /** Nodes that Pulumi's flags leave out. @default none */
+  spared?: ReadonlySet<string>;
+  /** Restores absent nodes first. */
+  rejoin: (change: "configurations") => Promise<void>;
+}
+
+export class AddressMoves extends Operation<MoveOptions> {
+  private displaced?: Promise<void>;
+
+  /**
+   * Moves the nodes at their `maintenanceAddress`, once in a run and before other nodes change, whose gate can wait for
+   * them. Skips those whose configuration would still select no port.
+   */
+  moveDisplaced(): Promise<void> {
+    const { cluster, deployed, machineConfiguration, spared } = this.options;
+    this.displaced ??= this.tools.use(async ({ talosctl }) => {
+      for (const node of cluster.nodes.filter(({ name }) => deployed.nodes.get(name)?.foundAt && !spared?.has(name))) {
+        if (!(await linkProblem(node, "", await machineConfiguration(node.name), talosctl))) await this.move(node.name);
+      }
+    });
+    return this.displaced;
+  }
+
+  /** Runs before a node gets another configuration, and does nothing if it has had its planned address all along. */
+  async move(name: string): Promise<void> {
+    const { cluster, deployed, gate, changes, healthTimeoutSeconds } = this.options;
+    const node = cluster.nodes.find((each) => each.name === name);
+    const address = node?.nextAddress ?? node?.address;
+    const { foundAt, address: stored = address } = deployed.nodes.get(name) ?? {};
+    const before = foundAt ?? stored;
+    if (!node || !address || address === before) return;
+    const configuration = await this.options.machineConfiguration(name);
+    const move = { configuration, address, progress: this.options.progress };
+    await this.tools.use(async (tools) => {
+      const isBehind = node.nextAddress !== undefined;
+      const problem = isBehind && (await this.problemOf(node, address, configuration, tools));
+      if (problem) throw new Error(`${name} was not changed: ${problem}`);
+      if (cluster.isNew)
+        return isBehind ? rebootNode(node, tools, { ...move, skipsGate: "not-in-kubernetes" }) : undefined;
+      await this.options.lock.hold();
+      // The machine at the new address can be empty, as all of them are in another subnet.
+      await this.options.rejoin("configurations");
+      if (isBehind) {
+        // Once the node has its configuration, nothing would show that it still needs other extensions.
+        const running = await tools.talosctl.machineConfiguration(node);
+        if (!sameVersions(versionsIn(running), versionsIn(configuration))) await changes.beforeJoin();
+        await gate.restart(name, `was moved from ${before} to ${address}`, (own, _, update) =>
+          rebootNode(node, own, { ...move, update }),
+        );
+      } else if (!(await stageOf(node, tools.talosctl, healthTimeoutSeconds))) {
+        throw new Error(
+          `${name} answers neither at ${before} nor at ${address}; check its console, then run \`up\` again`,
+        );
+      }
+      if (node.role === "worker") return;
+      await requireWithin(healthTimeoutSeconds, () => peerReasons(node, tools));
+    });
+  }
+
+  private async problemOf(node: GateNode, address: string, next: string, { talosctl }: Tools) {
+    const second = await secondMachineProblem(node, { talosctl });
+    if (second) return second;
+    const answer = await answerOf({ name: node.name, address }, talosctl);
+    if (answer.kind === "empty" || isFaulty(answer))
+      return `another machine answers at ${address}; choose a free address`;
+    return configurationProblem(node, await talosctl.machineConfiguration(node), next, this.options.cluster, talosctl);
+  }
+}
+
+/** A member is healthy as soon as it reaches the others. They must also reach it before the next one moves. */
+async function peerReasons(node: GateNode, { talosctl }: Tools): Promise<string[]> {
+  const [members, own] = await Promise.all([talosctl.etcdMembers(node), talosctl.addresses(node)]);
+  return members
+    .filter(({ hostname, address }) => hostname === shortName(node.name) && !own.includes(address))
+    .map(
+      ({ address }) =>
+        `etcd still has ${node.name} at ${address}; check \`${cli("talosctl")} -n ${node.address} logs etcd\``,
+    );
+}

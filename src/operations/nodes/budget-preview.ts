@@ -1,0 +1,53 @@
+import { rolloutSetting } from "../../config/rollout.ts";
+import { meaningOf } from "../../model/effects.ts";
+import { whileAnswering } from "../../util/idle-timeout.ts";
+import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
+import {
+  type Budget,
+  isOverridden,
+  lastingBudgets,
+  overrideHint,
+  splitByProtection,
+} from "../gate/blocking-budgets.ts";
+
+/** Names in a preview the disruption budgets that drains would wait for, each one once. */
+export class BudgetPreview extends Operation<Pick<OperationOptions, "cluster" | "overrideBudgets" | "log">> {
+  private budgets?: Promise<Budget[] | undefined>;
+  private readonly named = new Set<Budget>();
+
+  /** @param drained names of nodes that `up` drains */
+  async warn(drained: readonly string[]): Promise<void> {
+    if (drained.length === 0) return;
+    // Previews often run without access to the cluster.
+    this.budgets ??= whileAnswering(() =>
+      this.tools.use(async ({ kubectl }) => lastingBudgets((await kubectl()).kubectl)),
+    ).catch(() => []);
+    const found = ((await this.budgets) ?? []).filter(
+      (budget) => !this.named.has(budget) && budget.nodes.some((node) => drained.includes(node)),
+    );
+    for (const budget of found) this.named.add(budget);
+    warnOfBudgets(found, this.options);
+  }
+}
+
+export function warnOfBudgets(
+  found: Budget[],
+  { overrideBudgets, log }: Pick<OperationOptions, "overrideBudgets" | "log">,
+  prefix = "",
+): void {
+  const listed = found.filter(({ name }) => isOverridden(name, overrideBudgets));
+  const { protections, ordinary: kept } = splitByProtection(found.filter((budget) => !listed.includes(budget)));
+  if (listed.length > 0) {
+    const risks = splitByProtection(listed).protections.map((protection) => `, although ${protection}`);
+    const text = `${prefix}${describeBudgets(listed)}; \`up\` deletes the pods, as ${rolloutSetting("overrideBudgets")} allows${risks.join("")}`;
+    log(text, meaningOf({ kind: "overridden", setting: "rollout.overrideBudgets", text }));
+  }
+  for (const protection of protections) log(`${prefix}expect a blocked drain, because ${protection}`);
+  if (kept.length > 0)
+    log(`${prefix}${describeBudgets(kept)}; \`up\` stops unless that changes during the drain; ${overrideHint(kept)}`);
+}
+
+export function describeBudgets(budgets: Budget[]): string {
+  const names = budgets.map(({ name, nodes }) => `${name} (on ${nodes.join(", ")})`).join(", ");
+  return `the disruption ${budgets.length > 1 ? `budgets ${names} allow` : `budget ${names} allows`} no eviction now`;
+}

@@ -1,0 +1,81 @@
+/**
+ * Takes a control plane out of etcd.
+ * Source: github.com/siderolabs/talos, v1.13.9: internal/pkg/etcd/etcd.go (`LeaveCluster` removes the member, and only
+ * then stops etcd and deletes its data) and internal/app/machined/pkg/controllers/network/operator/vip.go.
+ */
+
+import { messageOf } from "../../../model/message.ts";
+import { pause, requireWithin, tryUntil } from "../../../util/wait.ts";
+import type { OperationOptions } from "../../clients/cluster-tools.ts";
+import { type NodeAddress, problemOf, type Talosctl } from "../../clients/talosctl.ts";
+import { endpointHostIn, vipsIn } from "../../health/vip.ts";
+
+/** Time for which a former member keeps its place in the election for the VIP. */
+const leaseSeconds = 60;
+const handOverSeconds = 60;
+
+interface MemberRemoval {
+  node: NodeAddress;
+  /** ID of its member. */
+  id: string;
+  /** A learner cannot leave etcd by itself, because Talos waits until the member is healthy. @default false */
+  isLearner?: boolean;
+  /** A remaining control plane with a healthy member. */
+  witness: NodeAddress;
+  /** Name of the planned node that has its address now. @default none */
+  replacement?: string;
+}
+
+/** Removes members one after another. */
+export class MemberRemovals {
+  private readonly options: Pick<OperationOptions, "healthTimeoutSeconds" | "log">;
+  private lastLeftMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: MemberRemovals["options"]) {
+    this.options = options;
+  }
+
+  /** Removes a node from etcd, by itself or through the witness if it is not available. */
+  async leave({ node, id, isLearner = false, witness, replacement }: MemberRemoval, talosctl: Talosctl): Promise<void> {
+    const { healthTimeoutSeconds, log } = this.options;
+    let mustRemove = isLearner;
+    try {
+      if (replacement) throw new Error(`its address now belongs to ${replacement}`);
+      if (!isLearner) await talosctl.leaveEtcd(node);
+    } catch (error) {
+      log(`${node.name} could not leave etcd, so ${witness.name} removes it: ${problemOf(error)}`);
+      mustRemove = true;
+    }
+    const isMember = async () => (await talosctl.etcdMembers(witness)).some((member) => member.id === id);
+    // A failed request can have removed the member, and etcd refuses removals for some seconds after an election.
+    await requireWithin(healthTimeoutSeconds, async () => {
+      if (!(await isMember())) return [];
+      if (mustRemove) await talosctl.removeEtcdMember(witness, id);
+      return (await isMember()) ? [`${node.name} is still an etcd member`] : [];
+    });
+    this.lastLeftMs = performance.now();
+  }
+
+  /**
+   * Makes a node give up the VIP, which it does when its kubelet restarts. After it has left etcd, it cannot resign, and
+   * the endpoint is down until its lease ends. Its own request to leave also hangs, if the VIP is the source address.
+   * A node that does not answer has no VIP to give up.
+   */
+  handOverVip(node: NodeAddress, talosctl: Talosctl): Promise<void> {
+    return this.releaseVip(node, talosctl).catch((error: unknown) => this.options.log(messageOf(error)));
+  }
+
+  private async releaseVip(node: NodeAddress, talosctl: Talosctl): Promise<void> {
+    const running = await talosctl.machineConfiguration(node, { timeoutSeconds: 10 }).catch(() => "");
+    // Without a VIP, the endpoint can be the node's own address.
+    const vips = [endpointHostIn(running), ...vipsIn(running)].filter((vip) => vip && vip !== node.address);
+    if (vips.length === 0) return;
+    const holdsVip = async () => (await talosctl.addresses(node)).some((address) => vips.includes(address));
+    if (!(await holdsVip())) return;
+    // The previous node can be the next in the election.
+    const left = leaseSeconds - (performance.now() - this.lastLeftMs) / 1000;
+    if (left > 0) await pause(left);
+    await talosctl.call(node, ["service", "kubelet", "restart"]);
+    await tryUntil(async () => ((await holdsVip()) ? [`${node.name} has the VIP`] : []), handOverSeconds);
+  }
+}

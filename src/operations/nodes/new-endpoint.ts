@@ -1,0 +1,53 @@
+import type { AddressPlan } from "../../model/facts.ts";
+import { tryUntil } from "../../util/wait.ts";
+import { controlPlanesOf } from "../clients/cluster-nodes.ts";
+import { Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+
+/** Time for a VIP to be elected, or for a load balancer to notice an API server. */
+const answerSeconds = 90;
+
+interface EndpointOptions extends OperationOptions, Pick<AddressPlan, "endpoint" | "vip"> {
+  /** Rejects runs that are not updates, such as a destroy. */
+  beforeRepair: (nodes: readonly string[]) => Promise<void>;
+}
+
+/** Checks that a changed endpoint leads to the cluster. Other checks would fall back to the control planes' own addresses. */
+export class NewEndpoint extends Operation<EndpointOptions> {
+  private hasAnswered = false;
+
+  /** Runs before a node changes. A new VIP cannot answer before the first control plane has it. */
+  async before(name: string): Promise<void> {
+    const { cluster, vip } = this.options;
+    if (this.hasAnswered) return;
+    await this.tools.use(async (tools) => {
+      const held = controlPlanesOf(cluster.nodes).map(
+        async (node) =>
+          (await tools.talosctl.addresses(node)).includes(vip) && (await (await tools.kubectl()).ready(node.address)),
+      );
+      const answers = await Promise.all(held.map((each) => each.catch(() => false)));
+      if (answers.includes(true)) await this.require(`${name} was not changed, because`, tools);
+    });
+  }
+
+  /** Runs after the rollout. */
+  async after(): Promise<void> {
+    await this.options.beforeRepair([]);
+    await this.tools.use((tools) => this.require("the rollout has ended, but", tools));
+  }
+
+  private async require(result: string, { kubectl }: Tools): Promise<void> {
+    const { endpoint } = this.options;
+    const ask = async (...flags: string[]) =>
+      (await kubectl()).kubectl("get", "--raw", "/readyz", "--server", endpoint, "--request-timeout=10s", ...flags);
+    const reasons = await tryUntil(async () => {
+      // A certificate only gets the new name with the configuration, but a proxy can route by that name.
+      await ask().catch(() => ask("--tls-server-name", "kubernetes"));
+    }, answerSeconds);
+    this.hasAnswered = reasons.length === 0;
+    if (this.hasAnswered) return;
+    throw new Error(
+      `${result} the Kubernetes API does not answer at the new endpoint ${endpoint}: ${reasons.join("; ")}; ` +
+        "make its DNS record or load balancer point to the cluster, or restore the previous endpoint, then run `up` again",
+    );
+  }
+}

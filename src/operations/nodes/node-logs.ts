@@ -1,0 +1,34 @@
+/** Reads the status and the system logs of nodes, for a bug report. It reads no logs of workloads. */
+
+import { messageOf } from "../../model/message.ts";
+import { withPrivateFolder } from "../../util/private-folder.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
+import type { RunningCluster } from "../clients/cluster-tools.ts";
+import { Talosctl } from "../clients/talosctl.ts";
+
+const lines = 500;
+const timeoutSeconds = 20;
+const services = ["machined", "controller-runtime", "cri", "kubelet"];
+
+/** Returns titles and texts. The text of a request that has failed is its error. */
+export function readNodeLogs({ talos, nodes, talosconfig }: RunningCluster): Promise<[string, string][]> {
+  return withPrivateFolder(async ({ write }) => {
+    const talosctl = new Talosctl(talos, await write("talosconfig", await talosconfig()));
+    return (await Promise.all(nodes.map((node) => logsOf(node, talosctl)))).flat();
+  });
+}
+
+async function logsOf(node: GateNode, talosctl: Talosctl): Promise<[string, string][]> {
+  const found: [string, string][] = [];
+  try {
+    found.push([`${node.name}: status`, JSON.stringify(await talosctl.anyStatus(node))]);
+  } catch (error) {
+    return [[`${node.name}: status`, messageOf(error)]];
+  }
+  const logs = (node.role === "worker" ? services : [...services, "etcd"]).map((service) => ["logs", service]);
+  for (const args of [["version"], ["dmesg"], ...logs]) {
+    const text = await talosctl.call(node, args, { timeoutSeconds }).then(({ stdout }) => stdout, messageOf);
+    found.push([`${node.name}: ${args.join(" ")}`, text.split("\n").slice(-lines).join("\n")]);
+  }
+  return found;
+}

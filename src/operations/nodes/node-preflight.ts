@@ -1,0 +1,53 @@
+/** The guards that the preflight asks about changed, renamed and removed nodes. */
+import type * as pulumi from "@pulumi/pulumi";
+import { type PlannedChange, verdictOfChange } from "../../model/effects.ts";
+import type { Deployed } from "../../model/facts.ts";
+import { decided } from "../../model/guards.ts";
+import { types } from "../../model/resource-types.ts";
+import { isPartOf } from "../../model/urn.ts";
+import { allowed, type Verdict } from "../../model/verdict.ts";
+import { sha256 } from "../../util/checksums.ts";
+import type { DeployedStack } from "../guards/deployed-stack.ts";
+import { requireKnown } from "../hooks/after-up.ts";
+import { withPreflight } from "../hooks/guard-hooks.ts";
+import type { NodeOperations } from "./node-operations.ts";
+
+interface Nodes {
+  deployed: Deployed;
+  configurations: Map<string, pulumi.Output<string>>;
+  deployedStack: DeployedStack;
+}
+
+/** @param hooks of configurations, before an update and before a creation */
+export function addNodeGuards(
+  hooks: Record<"before" | "rename", pulumi.ResourceHook>,
+  { deployed, configurations, deployedStack: { preflight } }: Nodes,
+  operations: () => Promise<NodeOperations>,
+  removalVerdict: (node: string) => Promise<Verdict>,
+): void {
+  if (!preflight) return;
+  // A configuration waits for the build of its installer, and stays unknown if `--target` or a destroy skips that.
+  const texts = new Map([...configurations].map(([node, text]) => [node, requireKnown(text, node).catch(() => "")]));
+  preflight.needs(Promise.all(texts.values()));
+  withPreflight(hooks.before, async ({ name }) => {
+    const [next, stored] = [await texts.get(name), deployed.nodes.get(name)];
+    if (!next || stored?.isOff || sha256(next) === stored?.configurationHash) return allowed;
+    const {
+      created,
+      configurations: { preview },
+    } = await operations();
+    return created.machines.has(name) ? allowed : verdictOn(name, await preview.check(name));
+  });
+  withPreflight(hooks.rename, async ({ name }) =>
+    verdictOn(name, await (await operations()).configurations.renaming(name)?.describe()),
+  );
+  preflight.beforeDeletions(async ({ urn, name }) =>
+    isPartOf(urn, types.talosCluster, types.configurationApply)
+      ? decided("node-removal", await removalVerdict(name))
+      : allowed,
+  );
+}
+
+function verdictOn(node: string, change: PlannedChange | undefined): Verdict {
+  return decided("node-configuration", (change && verdictOfChange(node, change)) ?? allowed);
+}

@@ -1,0 +1,97 @@
+/** Keeps the boot image in the drive of a node's VM only for as long as the node needs it. */
+
+import type { Deployed } from "../../../model/facts.ts";
+import { messageOf } from "../../../model/message.ts";
+import type { ProxmoxApi } from "../../../proxmox/api.ts";
+import type { VmAddress } from "../../../proxmox/vms/vm-control.ts";
+import { isBootImage, noImage, VmDrives } from "../../../proxmox/vms/vm-drive.ts";
+import { waitUntil } from "../../../util/wait.ts";
+import { Operation, type OperationOptions } from "../../clients/cluster-tools.ts";
+import { ownVmsOf } from "../../observed/planned-vms.ts";
+import type { PlannedNode } from "../../observed/vm-claims.ts";
+
+interface BootImagesOptions extends Pick<OperationOptions, "cluster" | "log"> {
+  api: Pick<ProxmoxApi, "call" | "run">;
+  nodes: readonly PlannedNode[];
+  /** Has the records of the VMs. */
+  deployed: Deployed | undefined;
+  /** The boot image of the cluster's release, by host. */
+  fileIds: Record<string, string>;
+}
+
+interface NodeVm extends VmAddress {
+  node: string;
+}
+
+/** Talos only reaches these stages with a configuration, and passes `installing` before. */
+const installedStages = ["booting", "running"];
+
+export class BootImages extends Operation<BootImagesOptions> {
+  private readonly drives = new VmDrives(this.options.api);
+
+  /** Returns the VMs that have installed Talos, but still have a boot image. Skips those that cannot be asked. */
+  async findNeedless(): Promise<NodeVm[]> {
+    const vms = await this.ownVms();
+    const files = await Promise.all(vms.map((vm) => this.drives.read(vm).catch(() => undefined)));
+    const loaded = vms.filter((_, index) => isBootImage(files[index]));
+    if (loaded.length === 0) return [];
+    const installed = this.tools.use(async ({ talosctl }) => {
+      const found = this.options.cluster.nodes.map(async (node) => {
+        const vm = loaded.find((each) => each.node === node.name);
+        const status = vm && (await talosctl.machineStatus(node).catch(() => undefined));
+        return vm && installedStages.includes(status?.stage ?? "") ? [vm] : [];
+      });
+      return (await Promise.all(found)).flat();
+    });
+    return installed.catch(() => []);
+  }
+
+  /** Only warns about a failure, for example during a backup, because the node works. */
+  async eject(vms: readonly NodeVm[]): Promise<void> {
+    const warn = (node: string, error: unknown) =>
+      this.options.log(
+        `cannot empty the CD drive of ${node}: ${messageOf(error)}; \`up\` leaves the VM as it is; run it again`,
+        { reason: "postponed" },
+      );
+    await Promise.all(vms.map((vm) => this.drives.eject(vm).catch((error: unknown) => warn(vm.node, error))));
+  }
+
+  /**
+   * Returns the VM of a node if it runs no system, because its firmware has found none. Talos writes logs and sends
+   * packets even if it is cut off from the network, so this never returns a node that only cannot be reached.
+   * @param seconds for which the guest must neither use a disk nor send a packet
+   */
+  async findIdle(node: string, seconds: number): Promise<NodeVm | undefined> {
+    const vm = (await this.ownVms()).find((each) => each.node === node);
+    const file = vm && (await this.drives.read(vm).catch(() => undefined));
+    // An interrupted run can have inserted the image. Another one is a system that an administrator has started.
+    if (!vm || !(file === noImage || isBootImage(file))) return undefined;
+    const samples: (number | undefined)[] = [];
+    const idle = await waitUntil(async () => {
+      const activity = await this.drives.activity(vm).catch(() => undefined);
+      if (!Number.isNaN(activity)) samples.push(activity);
+      return samples.every((each) => each !== undefined && each === samples[0]) ? ["idle"] : [];
+    }, seconds);
+    // Without answers for most of the time, nothing is known. A poll takes at most five seconds.
+    return idle.length > 0 && samples.length >= seconds / 10 ? vm : undefined;
+  }
+
+  /** Restarts a VM with the boot image. If its system disk has Talos after all, it boots that. */
+  async boot(vm: NodeVm): Promise<void> {
+    const fileId = this.options.fileIds[vm.host];
+    if (!fileId)
+      throw new Error(`its host ${vm.host} has no boot image, because the stack file of \`shared\` lacks it`);
+    await this.drives.boot(vm, fileId);
+  }
+
+  /** Leaves out imported VMs, those that `maintain` holds, and those of offline hosts. */
+  private async ownVms(): Promise<NodeVm[]> {
+    const { api, nodes, deployed } = this.options;
+    const own = await ownVmsOf(
+      api,
+      nodes.filter(({ vm }) => !vm?.isImported),
+      deployed,
+    );
+    return own.map(({ node, guest: { vmId, host } }) => ({ node: node.name, vmId, host }));
+  }
+}

@@ -1,0 +1,68 @@
+/**
+ * Marks the PVCs of a node before its lost VM is created again, so that no application writes to them first. A VM that
+ * exists needs no marks, because `replace` refuses to erase the only copy of a volume.
+ */
+import type * as pulumi from "@pulumi/pulumi";
+import { noteErasure, recordErasure, through } from "../../../features/backups/operations/data/erasures.ts";
+import { describeUnmarked } from "../../../features/backups/operations/data/mark-erased.ts";
+import type { Deployed } from "../../../model/facts.ts";
+import { messageOf } from "../../../model/message.ts";
+import { hasStatus } from "../../../model/request-error.ts";
+import type { ProxmoxApi } from "../../../proxmox/api.ts";
+import { proxmoxFailedWith } from "../../../proxmox/errors.ts";
+import { addressOf } from "../../../proxmox/vms/vm-volumes.ts";
+import { ClusterTools } from "../../clients/cluster-tools.ts";
+import { hookLog, resourceHook } from "../../hooks/hooks.ts";
+import { clusterInState } from "../../observed/deployed-nodes.ts";
+import { type Erasure, erasureOf, outlivesVm } from "../../observed/storage/erased-claims.ts";
+import { observeConfig } from "../../observed/vm-devices.ts";
+
+interface Sources {
+  api: ProxmoxApi;
+  deployed: Deployed;
+  talos: string;
+  /** File that lists the nodes with erased disks. */
+  erasures: string;
+  isImported: (node: string) => boolean;
+  configurationOf: (node: string) => Promise<string>;
+}
+
+const answerMs = 120_000;
+
+export function withErasureMarks(
+  name: string,
+  hooks: pulumi.ResourceHookBinding,
+  { api, deployed, talos, erasures, isImported, configurationOf }: Sources,
+): pulumi.ResourceHookBinding {
+  const warn = hookLog("warn");
+  const warnUnmarked = (node: string, reason: string): void => warn(describeUnmarked(node, reason));
+  const mark = async (node: string, keepsDisks: Erasure["keepsDisks"]): Promise<void> => {
+    // A saved plan does not know the configuration yet. Without it, a folder in `/var/mnt` can be a share.
+    const erasure = await configurationOf(node).then(
+      (configuration) => erasureOf(keepsDisks, configuration),
+      () => erasureOf("unknown", ""),
+    );
+    const cluster = clusterInState(deployed, name);
+    const nodes = cluster.nodes.filter((each) => each.name !== node);
+    if (!nodes.some(({ role }) => role === "controlplane")) return void noteErasure(erasures, node, erasure);
+    const tools = new ClusterTools({ ...cluster, talos, nodes }, AbortSignal.timeout(answerMs));
+    // A failure only warns, because Kubernetes can need this node to answer again.
+    await recordErasure(erasures, node, erasure, {
+      withKubectl: (work) => tools.use((each) => through(each)(work)),
+      warn,
+    });
+  };
+  const created = resourceHook(`${name}-new-disks`, async ({ name: node, newInputs = {} }) => {
+    const [before, record] = [deployed.nodes.get(node), deployed.vmRecords?.vms[node]];
+    if ((before?.vmId ?? before?.formerVm ?? record) === undefined) return;
+    const seen = await observeConfig(api, addressOf(newInputs));
+    // A VM that exists is adopted with its disks.
+    if (seen.isKnown) return;
+    // A token that is limited to its pool has no permission for a missing VM.
+    const isMissing = proxmoxFailedWith(seen.reason, "missing-object") || hasStatus(seen.cause, 403);
+    if (!isMissing) return warnUnmarked(node, seen.reason);
+    const keepsDisks = (isImported(node) || outlivesVm(newInputs, record?.devices)) && "unknown";
+    await mark(node, keepsDisks).catch((error: unknown) => warnUnmarked(node, messageOf(error)));
+  });
+  return { ...hooks, beforeCreate: [...(hooks.beforeCreate ?? []), created] };
+}

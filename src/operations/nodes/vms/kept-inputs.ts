@@ -1,0 +1,87 @@
+/** Changes the final inputs of an existing VM, so that an update keeps what Orrery does not manage. */
+import * as pulumi from "@pulumi/pulumi";
+import { needsRealCluster, settingsPlace } from "../../../config/command-name.ts";
+import type { VmRecord } from "../../../model/vm-record.ts";
+import {
+  describeDevice,
+  deviceEntries,
+  foreignDevices,
+  hardware,
+  inConfig,
+  kindsToKeep,
+  undeletedDevices,
+} from "../../../proxmox/vms/host-devices.ts";
+import type { VmConfig } from "../../../proxmox/vms/vm-control.ts";
+import type { VmValues } from "../../../proxmox/vms/vm-volumes.ts";
+
+type Registration = Pick<pulumi.ResourceTransformationArgs, "name" | "props" | "opts">;
+
+interface ExistingVm {
+  /** @default the VM is new, or was never read */
+  record?: VmRecord;
+  /** At the start of the run. @default it was not read */
+  config?: VmConfig;
+  /** @default the state lacks it */
+  stored?: VmValues;
+  /** Whether an earlier run has recorded its devices. */
+  hasDeviceRecord: boolean;
+}
+
+export class KeptInputs {
+  /** The inputs that the provider ignores because of devices that were added by hand or that it cannot read, by the name of the VM. */
+  readonly ignored = new Map<string, readonly string[]>();
+  /** The devices that the program gives each VM, as its record lists them. */
+  readonly devices = new Map<string, readonly string[]>();
+
+  apply(registration: Registration, vm: ExistingVm, warn: (message: string) => void): Registration {
+    const { name, props, opts } = registration;
+    const { record, config = {}, stored, hasDeviceRecord } = vm;
+    const own = record?.devices ?? [];
+    const kinds = (record && stored ? kindsToKeep(vm.config, stored, own, props) : []).filter(
+      ({ input }) => !opts.ignoreChanges?.includes(input),
+    );
+    const inputs = kinds.map(({ input }) => input);
+    this.ignored.set(name, inputs);
+    this.devices.set(name, deviceEntries(props));
+    // Without a record, it can also be a device that has just left the stack file.
+    for (const kind of hasDeviceRecord ? [] : kinds) {
+      for (const device of foreignDevices(kind, inConfig(kind, config), own, props))
+        warn(
+          `the VM of ${name} keeps ${describeDevice(kind, device)}, which ${settingsPlace()} does not name; if it does not need it, remove it in Proxmox VE`,
+        );
+    }
+    for (const kind of hardware) {
+      for (const device of undeletedDevices(kind, config, own, props))
+        warn(
+          `the VM of ${name} keeps ${describeDevice(kind, device)}, because the provider cannot remove it; on its host, run \`${needsRealCluster(`qm set ${record?.vmId} --delete ${device.slot}`)}\``,
+        );
+    }
+    // A VM that takes the place of a lost one must not pass for it.
+    const uuid = record?.mayBeReplaced ? undefined : record?.uuid;
+    return keepingUuid({ name, props, opts: ignoring(opts, inputs) }, uuid, warn);
+  }
+}
+
+/**
+ * Sets the UUID in any SMBIOS settings of a transform, and otherwise ignores these settings. The input is set in that case
+ * too, because one of Pulumi's own `transforms` can replace the ignored paths later.
+ */
+function keepingUuid(
+  { name, props, opts }: Registration,
+  uuid: string | undefined,
+  warn: (message: string) => void,
+): Registration {
+  if (uuid === undefined) return { name, props, opts: ignoring(opts, ["smbios"]) };
+  if (props.smbios === undefined)
+    return { name, props: { ...props, smbios: { uuid } }, opts: ignoring(opts, ["smbios"]) };
+  const smbios = pulumi.output<{ uuid?: string } | undefined>(props.smbios).apply((given) => {
+    if (given?.uuid?.toLowerCase() === uuid) return given;
+    if (given?.uuid) warn(`the VM of ${name} keeps its UUID ${uuid}; \`smbios.uuid\` only applies to new VMs`);
+    return { ...given, uuid };
+  });
+  return { name, props: { ...props, smbios }, opts };
+}
+
+function ignoring(opts: pulumi.ResourceOptions, inputs: readonly string[]): pulumi.ResourceOptions {
+  return { ...opts, ignoreChanges: [...(opts.ignoreChanges ?? []), ...inputs] };
+}

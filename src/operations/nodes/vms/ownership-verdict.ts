@@ -1,0 +1,30 @@
+/** Decides whether the engine may take a step on a VM ID. Pure functions. */
+import { correctionHint } from "../../../config/command-name.ts";
+import { hintedStack } from "../../../config/hint-context.ts";
+import { types } from "../../../model/resource-types.ts";
+import { allowed, refused, refusedIf, unknown, type Verdict } from "../../../model/verdict.ts";
+import { describeGuest, foreignGuestIn } from "../../../proxmox/vms/vm-ownership.ts";
+import { type OwnedVm, unprovenProblem } from "../../observed/owned-vms.ts";
+
+export type Verb = "created" | "changed" | "deleted";
+
+/** @param type of the resource: the VM, a part of its firewall, or its HA resource */
+export function stepVerdict(vm: OwnedVm, type: string, verb: Verb): Verdict {
+  const { claim, ownership } = vm;
+  const { name, vmId } = claim;
+  const isVm = type === types.vm;
+  const createsVm = isVm && verb === "created";
+  const refusal = `the ${isVm ? "VM" : type === types.haResource ? "HA resource" : "firewall"} of ${name} was not ${verb}`;
+  if (ownership.kind === "own") return allowed;
+  if (ownership.kind === "unproven") return refusedIf(unprovenProblem(vm, verb === "deleted" ? verb : "changed"));
+  if (ownership.kind === "unknown") {
+    // The plan has found the ID free in the provider's own list of guests, and a new node can have no twin.
+    if (createsVm && claim.isNew && !ownership.guest) return allowed;
+    return unknown(`${refusal}, because VM ${vmId} cannot be identified: ${ownership.reason}`);
+  }
+  const hint = correctionHint(hintedStack());
+  const other = foreignGuestIn(ownership);
+  if (other) return refused(`${refusal}, because its ID ${vmId} is used by ${describeGuest(other)}; ${hint}`);
+  if (!createsVm || ownership.kind === "lost") return allowed;
+  return refused(`${refusal}, because it would be a twin of VM ${ownership.guest.vmId}; ${hint}`);
+}

@@ -1,0 +1,28 @@
+/**
+ * Stops the VM of a node that is replaced. The provider cannot do that: it stops waiting at the moment when Proxmox VE cuts
+ * the power of a slow guest, and fails. The guest is always slow, because Talos waits a minute to cordon its deleted node.
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmShutdown`);
+ * siderolabs/talos, v1.14.1: internal/app/machined/pkg/runtime/v1alpha1/v1alpha1_sequencer_tasks.go (`waitForNodeCordoned`).
+ */
+import type { ProxmoxApi } from "../../../proxmox/api.ts";
+import { shutdownSeconds, VmControl } from "../../../proxmox/vms/vm-control.ts";
+import { requireUnlocked } from "../../../proxmox/vms/vm-lock.ts";
+import { ClusterTools, type OperationOptions } from "../../clients/cluster-tools.ts";
+import type { NodeAddress } from "../../clients/talosctl.ts";
+import { describePowerLoss, stopVm } from "../../gate/stop-node.ts";
+
+export async function stopEmptied(
+  node: NodeAddress,
+  vmId: number,
+  api: ProxmoxApi,
+  { cluster, log }: Pick<OperationOptions, "cluster" | "log">,
+): Promise<void> {
+  const vms = new VmControl(api);
+  // A backup can have begun during the drain.
+  await requireUnlocked(api, await vms.locate({ vmId }), `${node.name} was not replaced`, log);
+  // A node that is replaced often does not answer, and has nothing left to drain.
+  const options = { tools: new ClusterTools(cluster), vms, timeoutSeconds: shutdownSeconds, log: () => {} };
+  await vms.disableAfterHaError({ vmId });
+  if ((await stopVm(node, await vms.locate({ vmId }), options)) === "clean") return;
+  log(describePowerLoss([node.name], shutdownSeconds));
+}

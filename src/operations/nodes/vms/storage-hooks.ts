@@ -1,0 +1,69 @@
+/** Hooks of all VMs of a stack: they wait for their storages, and name the volumes that a deletion has left. */
+import * as pulumi from "@pulumi/pulumi";
+import { types } from "../../../model/resource-types.ts";
+import type { ProxmoxApi } from "../../../proxmox/api.ts";
+import { blockingVolume, freeingHint, undeletedVolumes } from "../../../proxmox/leftover-volumes.ts";
+import { devicesDiffer } from "../../../proxmox/vms/vm-changes.ts";
+import { requireDeletable } from "../../../proxmox/vms/vm-lock.ts";
+import { addressOf, cloudInit, storagesOf } from "../../../proxmox/vms/vm-volumes.ts";
+import { endsWithEngine } from "../../hooks/ends-with-engine.ts";
+import { hookLog, resourceHook } from "../../hooks/hooks.ts";
+import { observeConfig } from "../../observed/vm-devices.ts";
+import { StorageQueue } from "./storage-queue.ts";
+
+/**
+ * Must be called after all other hooks of VMs were added, because no hook runs after one has failed.
+ * @returns the last step before a deletion. The engine only calls the hooks that the state has for a removed VM, so a hook
+ * that every state has must run it
+ */
+export function registerStorageHooks(
+  api: ProxmoxApi,
+  storages: Record<string, { shared: boolean }>,
+): pulumi.ResourceHookFunction {
+  const queue = new StorageQueue(api, storages);
+  const [warn, report] = [hookLog("warn"), hookLog("info")];
+  const create = resourceHook("storage-create", ({ urn, newInputs = {} }) =>
+    // The start of the VM needs no lock of a storage.
+    queue.enter(urn, newInputs, async () => {
+      const config = await observeConfig(api, addressOf(newInputs));
+      return config.isKnown && !config.value.lock;
+    }),
+  );
+  const update = resourceHook("storage-update", async ({ urn, oldOutputs = {}, newInputs = {} }) => {
+    if (devicesDiffer(oldOutputs.disks, newInputs.disks)) await queue.enter(urn, newInputs);
+  });
+  const done = resourceHook("storage-done", ({ urn }) => queue.leave(urn));
+  const deleted = resourceHook("storage-deleted", async ({ urn, name, oldOutputs }) => {
+    queue.leave(urn);
+    const vm = addressOf(oldOutputs);
+    // The VM is deleted in any case, and a later creation names the volume that blocks it.
+    const left = await undeletedVolumes(api, vm).catch(() => []);
+    if (left.length > 0) warn(`Proxmox VE could not delete all volumes of ${name}; ${freeingHint(left, vm.host)}`);
+  });
+  const failed = new pulumi.ErrorHook("storage-failed", ({ urn, name, newInputs, errors }) => {
+    queue.leave(urn);
+    const { vmId, host } = addressOf(newInputs);
+    const volume = blockingVolume(vmId, storagesOf(newInputs).get(cloudInit) ?? "", errors.join());
+    if (volume) warn(`a leftover volume blocks the VM of ${name}; ${freeingHint([volume], host)}`);
+    return false;
+  });
+  pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {
+    if (type !== types.vm) return undefined;
+    const { hooks: others = {} } = opts;
+    const hooks: pulumi.ResourceHookBinding = {
+      ...others,
+      beforeCreate: [...(others.beforeCreate ?? []), create],
+      beforeUpdate: [...(others.beforeUpdate ?? []), update],
+      afterCreate: [done, ...(others.afterCreate ?? [])],
+      afterUpdate: [done, ...(others.afterUpdate ?? [])],
+      afterDelete: [deleted, ...(others.afterDelete ?? [])],
+      onError: [failed, ...(others.onError ?? [])],
+    };
+    return { props, opts: { ...opts, hooks } };
+  });
+  return endsWithEngine(async ({ urn, name, oldOutputs = {} }) => {
+    const vm = addressOf(oldOutputs);
+    await requireDeletable(api, vm, `${name} was not deleted`, report);
+    await queue.enter(urn, oldOutputs, async () => !(await observeConfig(api, vm)).isKnown);
+  });
+}

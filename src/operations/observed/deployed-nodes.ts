@@ -1,0 +1,111 @@
+/** Queries the nodes in the state of a stack, before the program registers resources. */
+import { compareVersions } from "../../config/compatibility.ts";
+import { requireCredential } from "../../model/credentials.ts";
+import type { Deployed, NodePlan, Versions } from "../../model/facts.ts";
+import { messageOf } from "../../model/message.ts";
+import type { MaybeObserved } from "../../model/observed.ts";
+import { splitOffline } from "../../model/offline.ts";
+import { ToolError } from "../../util/run-tool.ts";
+import { waitUntil } from "../../util/wait.ts";
+import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import { failedWith } from "../clients/errors.ts";
+import type { Talosctl } from "../clients/talosctl.ts";
+import { storedNodes } from "./stored-state.ts";
+
+/** Time for a VM of an interrupted `up` to boot. */
+const bootSeconds = 120;
+
+const healthTimeoutMs = 15_000;
+
+/** Returns the cluster in a state, with its configured nodes. One whose role is unknown counts as a control plane. */
+export function clusterInState(deployed: MaybeObserved, name = ""): RunningCluster {
+  const { release, talosconfig } = deployed;
+  const configured = storedNodes(deployed).flatMap(({ name: node, address, role = "controlplane", isOffline }) =>
+    address
+      ? { name: node, address: deployed.nodes.get(node)?.foundAt ?? address, role, ...(isOffline && { isOffline }) }
+      : [],
+  );
+  return {
+    name,
+    talos: release?.talos ?? "",
+    ...splitOffline(configured),
+    talosconfig: async () => requireCredential(talosconfig?.(), "talosconfig"),
+  };
+}
+
+/** @param otherwise result of a preview without talosctl */
+export function withTalosctl<T>(
+  talos: string,
+  { talosconfig }: Deployed,
+  work: (talosctl: Talosctl) => Promise<T>,
+  otherwise?: T,
+): Promise<T> {
+  const cluster = {
+    name: "",
+    talos,
+    nodes: [],
+    talosconfig: async () => requireCredential(talosconfig?.(), "talosconfig"),
+  };
+  const result = new ClusterTools(cluster).use(({ talosctl }) => work(talosctl));
+  return result.catch((error: unknown) => {
+    if (otherwise !== undefined && error instanceof ToolError) return otherwise;
+    throw error;
+  });
+}
+
+/**
+ * Finds VMs that do not belong to this cluster. Its own VMs have no configuration, because an `up` was interrupted, or
+ * accept the credentials in the state. A preview, which can have no access to them, asks once and only judges those
+ * that answer.
+ * @param start starts the VMs that are off; undefined in a preview
+ * @returns null in a preview without talosctl
+ */
+export function classifyNodes(talos: string, deployed: Deployed, nodes: NodePlan[], start?: () => Promise<unknown>) {
+  const work = async (talosctl: Talosctl) => {
+    await start?.();
+    return classify(nodes, talosctl, start === undefined);
+  };
+  return withTalosctl(talos, deployed, work, start ? undefined : null);
+}
+
+async function classify(nodes: NodePlan[], talosctl: Talosctl, isPreview: boolean) {
+  const stages = new Map<string, string>();
+  const ask = async ({ name, addresses: [address = ""] }: NodePlan) => {
+    const stage = await talosctl.stage({ name, address }).catch((error: unknown) => {
+      return isPreview && !failedWith(error, "tls") ? "unreachable" : undefined;
+    });
+    if (stage !== undefined) stages.set(name, stage);
+  };
+  const poll = async () => {
+    const waiting = nodes.filter(({ name }) => !stages.has(name));
+    await Promise.all(waiting.map(ask));
+    return waiting.flatMap(({ name }) => (stages.has(name) ? [] : name));
+  };
+  return { foreign: await waitUntil(poll, isPreview ? 0 : bootSeconds), stages };
+}
+
+/**
+ * Returns why a cluster is not healthy; undefined if all its nodes are ready.
+ * @param atLeast versions that its nodes must run; they can have been rolled back by hand
+ */
+export async function healthProblem(
+  name: string,
+  deployed: Deployed,
+  atLeast: Partial<Versions> = {},
+): Promise<string | undefined> {
+  try {
+    const tools = new ClusterTools(clusterInState(deployed, name), AbortSignal.timeout(healthTimeoutMs));
+    const all = await tools.use(async ({ kubectl }) => (await kubectl()).nodes());
+    const nodes = all.filter((node) => !deployed.nodes.get(node.name)?.isOffline);
+    const unready = nodes.filter((node) => !node.ready).map((node) => node.name);
+    if (unready.length > 0) return `nodes of cluster ${name} are not ready: ${unready.join(", ")}`;
+    const older = nodes.flatMap(({ name: node, versions }) =>
+      (["talos", "kubernetes"] as const).flatMap((part) =>
+        versions && compareVersions(versions[part], atLeast[part] ?? "") < 0 ? `${node} has ${versions[part]}` : [],
+      ),
+    );
+    return older.length === 0 ? undefined : `nodes of cluster ${name} do not run the new release: ${older.join(", ")}`;
+  } catch (error) {
+    return `cluster ${name} is not available: ${messageOf(error)}`;
+  }
+}

@@ -1,0 +1,186 @@
+/**
+ * Finds the machine of a node. Bare metal can be at its `maintenanceAddress`: without a configuration, or with one that
+ * selects none of its ports, because Talos then falls back to DHCP.
+ * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/network/operator_config.go.
+ */
+
+import { stackFileCommand } from "../../config/command-name.ts";
+import { hintedStack } from "../../config/hint-context.ts";
+import { newHardwareHint } from "../../talos/config/disk-key.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
+import type { RunningCluster, Tools } from "../clients/cluster-tools.ts";
+import type { MachineStatus, NodeAddress } from "../clients/talosctl.ts";
+import { unfitProblem } from "./hardware-requirements.ts";
+import { withStoredAccess } from "./liveness/cluster-access.ts";
+import { lifeOf, signsOfLife } from "./liveness/liveness.ts";
+import { answerOf, isFaulty } from "./liveness/talos-probe.ts";
+
+export interface Machine {
+  at: NodeAddress;
+  status: MachineStatus;
+}
+
+type Asking = Pick<Tools, "talosctl">;
+
+type Sought = Pick<GateNode, "name" | "address" | "leasedAddress" | "maintenanceAddress" | "macAddresses">;
+
+/** Asks a node at its address, and then at its `maintenanceAddress`. Returns undefined if it is at neither. */
+export async function findMachine(node: Sought, tools: Asking): Promise<Machine | undefined> {
+  const answer = await answerOf(node, tools.talosctl);
+  if ("status" in answer) return { at: node, status: answer.status };
+  // The waiting machine would get an address that is in use.
+  if (isFaulty(answer) || node.maintenanceAddress === undefined) return undefined;
+  const found = await machineAt({ name: node.name, address: node.maintenanceAddress }, tools);
+  return found && (await isMachineOf(node, found, tools).catch(() => false)) ? found : undefined;
+}
+
+/**
+ * Identifies the machine at `maintenanceAddress`, which DHCP can have given to any other one. An empty machine needs a
+ * MAC address of the node. A configured one has accepted the cluster's credentials, and needs the node's name.
+ */
+async function isMachineOf(node: Sought, { at, status }: Machine, tools: Asking): Promise<boolean> {
+  const { talosctl } = tools;
+  if (status.stage === "maintenance")
+    return Boolean(node.macAddresses?.length) && hasMacOf(node, await talosctl.links(at));
+  // A node with a second NIC can have both addresses, and has then only missed a request.
+  return !(await otherNodeProblem(at, tools)) && !(await talosctl.addresses(at)).includes(node.address);
+}
+
+/** Returns the `maintenanceAddress` of a node that runs there with its configuration, instead of at its own address. */
+export async function displacedTo(node: Sought, tools: Asking): Promise<string | undefined> {
+  const { name, address, maintenanceAddress = address } = node;
+  if (maintenanceAddress === address) return undefined;
+  const found = await findMachine({ name, address, maintenanceAddress }, tools);
+  return found?.at.address === maintenanceAddress ? maintenanceAddress : undefined;
+}
+
+/** Returns whether a node without a finished installation must get its configuration at its own address. */
+export async function hasLeftMaintenance(
+  node: NodeAddress & Pick<GateNode, "role"> & { maintenanceAddress: string; isRecorded: boolean },
+  { talosctl }: Asking,
+): Promise<boolean> {
+  const { name, address, maintenanceAddress, role, isRecorded } = node;
+  const answer = await answerOf({ name, address }, talosctl);
+  if (answer.kind === "running") {
+    const { stage } = answer.status;
+    // A changed configuration must wait for the result of the installation.
+    return stage !== "resetting" && !(isRecorded && stage === "installing");
+  }
+  // A worker only opens its API once the cluster has issued a certificate, which can be after the bootstrap of this run.
+  if (answer.kind !== "closed" || role !== "worker" || isRecorded) return false;
+  return (await answerOf({ name, address: maintenanceAddress }, talosctl)).kind === "silent";
+}
+
+/** Describes a node that {@link displacedTo} has found. */
+export function describeDisplaced({ name, address }: NodeAddress, foundAt: string): string {
+  return (
+    `${name} runs at ${foundAt} instead of ${address}, as it does after a change of its NIC; ` +
+    "`up` moves it back with its data once `macAddress`, `interface` or `bond` selects the new port"
+  );
+}
+
+/** Returns why the configured machine at an address is not the node. @throws Error if it does not report its name */
+export async function otherNodeProblem(at: NodeAddress, { talosctl }: Asking): Promise<string | undefined> {
+  const name = await talosctl.nodeName(at);
+  return name === at.name ? undefined : `the machine at ${at.address} is the node ${name}`;
+}
+
+/** Returns why an empty machine must not take the place of a node: its old machine can still run. */
+export async function oldMachineProblem(
+  node: NodeAddress,
+  cluster: RunningCluster,
+  tools: Tools,
+  isPreview = false,
+): Promise<string | undefined> {
+  const signs = signsOfLife(await lifeOf([node], cluster, withStoredAccess(tools, cluster), isPreview));
+  return (
+    signs &&
+    `the old machine can still be running: ${signs}; restore access to it, or back up its volumes and power it off`
+  );
+}
+
+/** Returns the machine at `maintenanceAddress`, if it has no configuration and a MAC address of the node. */
+export async function findWaiting(node: GateNode, tools: Asking): Promise<Machine | undefined> {
+  const waiting = node.macAddresses?.length ? await anyWaiting(node, tools) : undefined;
+  return waiting && (await isMachineOf(node, waiting, tools).catch(() => false)) ? waiting : undefined;
+}
+
+export function hasMacOf({ macAddresses = [] }: Sought, links: string[][]): boolean {
+  return macAddresses.some((address) => links.flat().includes(address.toLowerCase()));
+}
+
+async function machineAt(at: NodeAddress, { talosctl }: Asking): Promise<Machine | undefined> {
+  const answer = await answerOf(at, talosctl);
+  return "status" in answer ? { at, status: answer.status } : undefined;
+}
+
+async function anyWaiting(
+  { name, maintenanceAddress: address }: GateNode,
+  tools: Asking,
+): Promise<Machine | undefined> {
+  const found = address === undefined ? undefined : await machineAt({ name, address }, tools);
+  return found?.status.stage === "maintenance" ? found : undefined;
+}
+
+/** Returns why the empty machine at an address of a bare-metal node must not be installed; undefined if there is none. */
+export async function unknownMachineProblem(node: GateNode, tools: Asking): Promise<string | undefined> {
+  if (!node.macAddresses) return undefined;
+  const own = await machineAt(node, tools);
+  if (own && own.status.stage !== "maintenance") return undefined;
+  // Without a MAC address, only the node's own address identifies its machine.
+  if (own && node.macAddresses.length === 0) return unfitProblem(node, own.at, tools.talosctl);
+  const { at } = own ?? (await anyWaiting(node, tools)) ?? {};
+  if (!at) return undefined;
+  const links = await tools.talosctl.links(at);
+  if (hasMacOf(node, links)) return unfitProblem(node, at, tools.talosctl);
+  return otherMachineProblem(node, at, links);
+}
+
+/** Describes an empty machine that has no MAC address of the node. */
+export function otherMachineProblem(node: GateNode, at: NodeAddress, links: string[][]): string {
+  const own = at.address === node.address;
+  return (
+    `the machine in maintenance mode at ${at.leasedAddress ?? at.address} is not known as ${node.name}; ` +
+    `to erase and install it, set \`macAddress\` to that of its port (${links.map((link) => link.slice(0, 2).join(" ")).join(", ")}); ` +
+    `otherwise ${own ? "power it off or give it another address" : "correct or remove `maintenanceAddress`"}`
+  );
+}
+
+/** Describes a bare-metal node whose machine was not found, and the steps that replace it. */
+export async function describeMissing(node: GateNode, { talosctl }: Asking): Promise<string> {
+  const { name, address, maintenanceAddress } = node;
+  const answer = await answerOf(node, talosctl);
+  if (isFaulty(answer)) return `${name} answers with an error (${answer.reason}); check its console`;
+  const second = maintenanceAddress ? `, and does not wait in maintenance mode at ${maintenanceAddress}` : "";
+  return (
+    `${name} does not answer at ${address}${second}; power it on, or boot an empty machine from the Talos image ` +
+    "and set `macAddress` and `maintenanceAddress` to what its console shows; " +
+    newHardwareHint(node.diskEncryption)
+  );
+}
+
+/** Returns why a node cannot get the configuration of a new machine: its old one still runs. */
+export async function secondMachineProblem(node: GateNode, tools: Asking): Promise<string | undefined> {
+  const old = (await findWaiting(node, tools)) && (await machineAt(node, tools));
+  if (!old || old.status.stage === "maintenance") return undefined;
+  return (
+    `its new machine waits at ${node.maintenanceAddress}, but the old one still runs at ${node.address}; ` +
+    `${stackFileCommand(`replace ${hintedStack("<cluster>")} ${node.name}`)} drains and erases the old one, and installs the new one`
+  );
+}
+
+/**
+ * Returns why a node of an unfinished cluster cannot get a configuration that the provider sends to its
+ * `maintenanceAddress`. Returns undefined if its installation has failed, so that it waits there again.
+ */
+export async function movedProblem(node: GateNode, tools: Asking): Promise<string | undefined> {
+  const found = await findMachine(node, tools);
+  if (found && found.at.address === node.maintenanceAddress) return undefined;
+  const stage = found?.status.stage;
+  if (stage === "installing") return "it is still installing Talos; wait until that has succeeded or failed";
+  if (stage !== undefined) return `it has only just appeared at ${node.address}; wait until it has booted`;
+  return (
+    `it does not answer at ${node.address}; if it is installed, wait until it has booted; ` +
+    `if it is in maintenance mode at ${node.maintenanceAddress}, set its \`macAddress\`, by which it is recognized there`
+  );
+}

@@ -1,0 +1,93 @@
+/** Answers "is this machine really gone?" before another one takes its name and address. */
+import { waitUntil } from "../../../util/wait.ts";
+import { controlPlanesOf } from "../../clients/cluster-nodes.ts";
+import type { RunningCluster, Tools } from "../../clients/cluster-tools.ts";
+import { listObjects } from "../../clients/kubectl.ts";
+import type { NodeObject } from "../../clients/objects.ts";
+import type { NodeAddress } from "../../clients/talosctl.ts";
+import { type Observation, observe } from "../observation.ts";
+import { type Answer, answerOf, isFaulty } from "./talos-probe.ts";
+
+/** Whether a machine still runs. Only `gone` permits a destructive step. */
+export interface Life {
+  /** `gone`: the node's kubelet does not report, and its address is silent or has a machine without a configuration. */
+  state: "alive" | "gone" | "unknown";
+  /** The evidence, as a clause that names the node. */
+  reason: string;
+}
+
+type Asking = Pick<Tools, "talosctl" | "kubectl">;
+type Cluster = Pick<RunningCluster, "nodes" | "isNew">;
+/** Whether each node is ready, for the nodes whose kubelets report. */
+type Kubelets = Observation<ReadonlyMap<string, boolean>>;
+
+/** Kubernetes notices a lost node after 50 seconds, and later if the leading controller manager was lost with it. */
+const noticedSeconds = 120;
+
+/**
+ * Returns the life of each node, in their order.
+ * @param isPreview does not wait, so a node that was lost in the last minute is still alive. @default false
+ */
+export async function lifeOf(
+  nodes: readonly NodeAddress[],
+  cluster: Cluster,
+  tools: Asking,
+  isPreview = false,
+): Promise<Life[]> {
+  const asked = await Promise.all(
+    nodes.map(async (node) => ({ node, answer: await answerOf(node, tools.talosctl, !isPreview) })),
+  );
+  const quiet = asked.flatMap(({ node, answer }) => (answer.kind === "running" || isFaulty(answer) ? [] : node.name));
+  const kubelets = await watchKubelets(quiet, cluster, tools, isPreview ? 0 : noticedSeconds);
+  return asked.map(({ node, answer }) => judge(node, answer, kubelets));
+}
+
+/** Returns why nodes do not count as gone; undefined if all do. */
+export function signsOfLife(lives: readonly Life[]): string | undefined {
+  return lives.flatMap(({ state, reason }) => (state === "gone" ? [] : reason)).join(", ") || undefined;
+}
+
+function judge({ name, address }: NodeAddress, answer: Answer, kubelets: Kubelets): Life {
+  const alive = (reason: string): Life => ({ state: "alive", reason });
+  const unknown = (cause: string): Life => ({ state: "unknown", reason: `${name} cannot be checked (${cause})` });
+  if (answer.kind === "running") return alive(`${name} answers`);
+  if (isFaulty(answer)) return alive(`a machine answers at ${address} with an error (${answer.reason})`);
+  if (!kubelets.isKnown) return unknown(kubelets.reason);
+  if (kubelets.value.get(name)) return alive(`${name} is ready in Kubernetes`);
+  if (kubelets.value.has(name)) return alive(`the kubelet of ${name} reports to Kubernetes`);
+  return answer.kind === "unknown" ? unknown(answer.reason) : { state: "gone", reason: `${name} does not answer` };
+}
+
+/** Polls until none of the named kubelets reports. */
+async function watchKubelets(names: string[], cluster: Cluster, tools: Asking, seconds: number): Promise<Kubelets> {
+  const none: Kubelets = { isKnown: true, value: new Map() };
+  let found: Kubelets = none;
+  if (names.length === 0 || cluster.isNew) return found;
+  await waitUntil(async () => {
+    const read = await observe(() => readKubelets(tools));
+    // Without a quorum, no kubelet can report, and the recovery must be possible.
+    if (!read.isKnown && !(await hasQuorum(cluster, tools))) {
+      if (!found.isKnown) found = none;
+      return [];
+    }
+    found = read;
+    return read.isKnown ? names.filter((name) => read.value.has(name)) : names;
+  }, seconds);
+  return found;
+}
+
+/** The status of a member can still name a leader that is lost. */
+async function hasQuorum({ nodes }: Cluster, { talosctl }: Asking): Promise<boolean> {
+  const lists = controlPlanesOf(nodes).map((node) => talosctl.etcdMembers(node));
+  return (await observe(() => Promise.any(lists))).isKnown;
+}
+
+/** A kubelet sets `Ready` to true or false. Kubernetes sets it to unknown when the kubelet has stopped. */
+async function readKubelets({ kubectl }: Asking): Promise<Map<string, boolean>> {
+  const reporting = new Map<string, boolean>();
+  for (const { metadata, status } of await listObjects<NodeObject>((await kubectl()).kubectl, "nodes")) {
+    const ready = status?.conditions?.find(({ type }) => type === "Ready")?.status ?? "Unknown";
+    if (ready !== "Unknown") reporting.set(metadata.name, ready === "True");
+  }
+  return reporting;
+}

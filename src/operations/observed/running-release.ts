@@ -1,0 +1,102 @@
+/** Asks the nodes in the state of a stack what they run, before the program registers resources. */
+import { compareVersions, minorNumber } from "../../config/compatibility.ts";
+import type { ClusterConfig } from "../../config/index.ts";
+import type { Deployed, Versions } from "../../model/facts.ts";
+import type { RunningRelease } from "../../model/observed.ts";
+import { whileAnswering } from "../../util/idle-timeout.ts";
+import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import type { Talosctl } from "../clients/talosctl.ts";
+import { clusterInState, withTalosctl } from "./deployed-nodes.ts";
+import { observe } from "./observation.ts";
+import { imageDifference, storedSystem } from "./running-differences.ts";
+import { observeEach, type RunningSystem, readRunning, readRunningImage } from "./running-system.ts";
+
+/**
+ * Returns the systems of the nodes that answer, by name. Those of the others are unknown.
+ * @param talos version that determines the `talosctl`
+ * @param isOptional whether `talosctl` can be missing, as in a preview
+ */
+export async function runningSystems(
+  deployed: Deployed,
+  talos: string,
+  isOptional: boolean,
+): Promise<Map<string, RunningSystem>> {
+  const { nodes } = clusterInState(deployed);
+  const systems = new Map<string, RunningSystem>();
+  const read = async (talosctl: Talosctl) =>
+    observeEach(nodes, async (node) => systems.set(node.name, await readRunning(node, talosctl)));
+  if (nodes.length > 0)
+    await whileAnswering(() => withTalosctl(talos, deployed, read, isOptional ? new Map() : undefined));
+  return systems;
+}
+
+/** Describes the nodes whose image is not the deployed one, with one request for each. Kubelets only report versions. */
+export async function otherImages(
+  deployed: Deployed,
+  cluster: RunningCluster,
+  config?: ClusterConfig,
+): Promise<string[]> {
+  const nodes = cluster.nodes.filter(({ name }) => storedSystem(deployed, name));
+  if (nodes.length === 0) return [];
+  const ask = ({ talosctl }: Tools) => observeEach(nodes, (node) => readRunningImage(node, talosctl));
+  const answers = await whileAnswering(() => observe(() => new ClusterTools(cluster).use(ask)));
+  if (!answers?.isKnown) return [`the extensions of the nodes are unknown: ${answers?.reason ?? "no node answers"}`];
+  return [...answers.value].flatMap(([name, answer]) => {
+    if (!answer.isKnown) return `the extensions of ${name} are unknown: ${answer.reason}`;
+    const stored = storedSystem(deployed, name, config);
+    const difference = stored && imageDifference(answer.value, stored);
+    return difference ? `${name} does not run its deployed image: it ${difference.text}` : [];
+  });
+}
+
+/** Returns whether it depends on the nodes if a cluster can get the next versions. */
+export function dependsOnNodes({ release, upgradingTo }: Deployed, next: Versions): boolean {
+  if (!release) return false;
+  const parts = ["talos", "kubernetes"] as const;
+  const steps = parts.map((part) => minorNumber(next[part]) - minorNumber(release[part]));
+  if (!upgradingTo) return steps.some((step) => step !== 0);
+  return parts.some((part) => upgradingTo[part] !== next[part]) || steps.some((step) => step < 0 || step > 1);
+}
+
+/**
+ * Returns the deployed cluster with the versions of its nodes that are farthest from the next ones: no node can be
+ * downgraded, and none must skip a version. Returns the same object if the state is right, or if no node answers.
+ * The upgrade itself waits for all nodes, and checks each one again.
+ */
+export async function withRunningVersions<T extends Deployed>(
+  deployed: T,
+  next?: Versions,
+  isOptional = false,
+): Promise<T & { release?: RunningRelease }> {
+  const { release, upgradingTo, canaries } = deployed;
+  if (!release || !next || !dependsOnNodes(deployed, next)) return deployed;
+  const systems = await runningSystems(deployed, next.talos, isOptional);
+  if (systems.size === 0) return deployed;
+  const versions = clusterInState(deployed).nodes.flatMap(({ name }): Versions[] => {
+    const system = systems.get(name);
+    // An interrupted upgrade may not have reached a silent node.
+    if (upgradingTo) return [system ?? release];
+    if (!system) return [];
+    const isCanary = canaries?.nodes.includes(name) && system.talos === canaries.release.talos;
+    return [isCanary ? { ...system, talos: release.talos } : system];
+  });
+  const farthest = (part: keyof Versions) => {
+    const sorted = versions.flatMap((each) => each[part] || []).sort(compareVersions);
+    const [oldest = release[part]] = sorted;
+    const newest = sorted.at(-1) ?? oldest;
+    return minorNumber(next[part]) < minorNumber(newest) ? newest : oldest;
+  };
+  const [talos, kubernetes] = [farthest("talos"), farthest("kubernetes")];
+  // Returns the nodes that no single release fits together with the newest one.
+  const behind = (part: keyof Versions): string[] => {
+    const newest = Math.max(...versions.map((each) => minorNumber(each[part])));
+    return [...systems]
+      .flatMap(([name, system]) => (system[part] && minorNumber(system[part]) < newest - 1 ? name : []))
+      .sort();
+  };
+  const farBehind = { talos: behind("talos"), kubernetes: behind("kubernetes") };
+  if (Object.values(farBehind).flat().length > 0)
+    return { ...deployed, release: { ...release, talos, kubernetes, farBehind } };
+  if (!upgradingTo && talos === release.talos && kubernetes === release.kubernetes) return deployed;
+  return { ...deployed, release: { ...release, talos, kubernetes } };
+}

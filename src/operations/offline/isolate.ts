@@ -1,0 +1,116 @@
+/**
+ * Keeps Kubernetes from using or waiting for offline nodes. Their objects stay, because storage drivers release the
+ * volumes of a deleted node, and its kubelet would register it again without a cordon.
+ *
+ * A node whose kubelet is silent also loses what makes other programs wait for it. The kubelet restores all of it:
+ * - The label of its operating system, which DaemonSets select that tolerate an unreachable node.
+ * - The pods of DaemonSets. Even a terminating one uses up `maxUnavailable`, and so stops a rolling update and Helm.
+ * - Its addresses and mirror pods, from which `talosctl upgrade-k8s` takes the nodes and their lowest version.
+ * Source: github.com/kubernetes/kubernetes, pkg/controller/daemon/update.go (`rollingUpdate`); github.com/siderolabs/talos,
+ * v1.14.1: pkg/kubernetes/kubernetes.go (`NodeIPs`) and pkg/cluster/kubernetes/detect.go.
+ */
+import { tryUntil } from "../../util/wait.ts";
+import {
+  ClusterTools,
+  Operation,
+  type OperationOptions,
+  type RunningCluster,
+  type Tools,
+} from "../clients/cluster-tools.ts";
+import { type Kubectl, listObjects } from "../clients/kubectl.ts";
+import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
+import type { PodObject } from "../clients/objects.ts";
+import { lifeOf } from "../observed/liveness/liveness.ts";
+
+const systemLabel = "kubernetes.io/os";
+/** Time for the controller of DaemonSets to notice the changed node. */
+const controllerSeconds = 10;
+
+/** Returns the offline nodes that {@link SetAside} still has to change. */
+export function dueNodes({ offline = [] }: RunningCluster, seen: readonly KubernetesNode[]): KubernetesNode[] {
+  return seen
+    .filter((node) => offline.some(({ name }) => name === node.name))
+    .filter(({ beforeOffline, cordoned, silence }) => !beforeOffline || !cordoned || silence?.hasAddresses);
+}
+
+export class SetAside extends Operation<Pick<OperationOptions, "cluster" | "log">> {
+  private due?: Promise<KubernetesNode[]>;
+  private done?: Promise<void>;
+
+  /**
+   * Changes the nodes once in a run. Does nothing while Kubernetes is down, because the run can be its repair.
+   * @param beforeChange is called if this run changes or has changed a node, and can reject that. @default nothing
+   */
+  async run(beforeChange?: () => Promise<void>): Promise<void> {
+    const { cluster } = this.options;
+    if (!cluster.offline || cluster.isNew) return;
+    this.due ??= this.tools.use(async (tools) => dueNodes(cluster, await settledNodes(cluster, tools)));
+    const due = await this.due.catch(() => {
+      this.due = undefined;
+      return [];
+    });
+    if (due.length === 0) return;
+    await beforeChange?.();
+    this.done ??= this.tools.use(async ({ kubectl }) => {
+      const api = await kubectl();
+      for (const node of due) {
+        await api.markOffline(node);
+        if (node.silence) await this.hide(node.name, api.kubectl);
+      }
+    });
+    return this.done;
+  }
+
+  /** The addresses are removed last, so that the next run repeats interrupted steps. */
+  private async hide(node: string, kubectl: Kubectl): Promise<void> {
+    await kubectl("label", "node", node, `${systemLabel}-`);
+    await tryUntil(() => deleteBoundPods(node, kubectl), controllerSeconds);
+    const owners = await deleteBoundPods(node, kubectl);
+    if (owners.length > 0) {
+      this.options.log(
+        `updates of these DaemonSets can wait for the offline node ${node}: ${owners.join(", ")}; ` +
+          `give their pods the node selector \`${systemLabel}: linux\`, then delete those on ${node} with --force`,
+      );
+    }
+    const patch = JSON.stringify({ status: { addresses: null } });
+    await kubectl("patch", "node", node, "--subresource=status", "--type", "merge", "--patch", patch);
+  }
+}
+
+/** Deletes the pods that no other node takes over, and returns their owners. Others can still use their volumes. */
+async function deleteBoundPods(node: string, kubectl: Kubectl): Promise<string[]> {
+  const pods = await listObjects<PodObject>(
+    kubectl,
+    "pods",
+    "--all-namespaces",
+    "--field-selector",
+    `spec.nodeName=${node}`,
+  );
+  const deletions = pods.map(async ({ metadata: { name, namespace, ownerReferences = [] } }) => {
+    const owner = ownerReferences.find(({ kind }) => kind === "DaemonSet" || kind === "Node");
+    if (!owner) return [];
+    await kubectl("delete", `pod/${name}`, "--namespace", namespace, "--force", "--wait=false", "--ignore-not-found");
+    return `${namespace}/${owner.name}`;
+  });
+  return (await Promise.all(deletions)).flat();
+}
+
+/** Returns the offline nodes whose kubelets run, and would undo {@link SetAside}. Empty if Kubernetes is down. */
+export async function reportingNodes(cluster: RunningCluster, isPreview: boolean): Promise<string[]> {
+  const reading = new ClusterTools(cluster).use((tools) => settledNodes(cluster, tools, isPreview));
+  return reportingIn(cluster, await reading.catch(() => [])).map(({ name }) => name);
+}
+
+/** Reads the nodes once Kubernetes has noticed offline machines that have just failed. A preview does not wait. */
+async function settledNodes(cluster: RunningCluster, tools: Tools, isPreview = false): Promise<KubernetesNode[]> {
+  const api = await tools.kubectl();
+  const seen = await api.nodes();
+  const reporting = reportingIn(cluster, seen);
+  if (isPreview || reporting.length === 0) return seen;
+  await lifeOf(reporting, cluster, tools);
+  return api.nodes();
+}
+
+function reportingIn({ offline = [] }: RunningCluster, seen: KubernetesNode[]): RunningCluster["nodes"] {
+  return offline.filter((node) => seen.some(({ name, silence }) => name === node.name && !silence));
+}

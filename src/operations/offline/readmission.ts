@@ -1,0 +1,55 @@
+/**
+ * Ends the cordon of nodes that are no longer offline. The rollout upgrades and configures them like all others, and
+ * keeps that cordon like a user's. Their mark in Kubernetes is removed last, so the next run continues an interrupted one.
+ */
+import { RunError } from "@pulumi/pulumi";
+import { messageOf } from "../../model/message.ts";
+import { changedPathsOf } from "../../talos/config/configuration-diff.ts";
+import { requireWithin } from "../../util/wait.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
+import { nodeOf, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
+import type { KubernetesNode } from "../clients/kubernetes-nodes.ts";
+import { nodeReasons } from "../health/node-health.ts";
+import { waitingFor } from "../health/wait-causes.ts";
+import { systemDifference } from "../observed/running-differences.ts";
+import { readRunning } from "../observed/running-system.ts";
+import { applyThroughGate } from "../upgrade/apply-through-gate.ts";
+import type { PlannedSystems } from "../upgrade/catch-up.ts";
+
+export class Readmission extends Operation<OperationOptions & { systems?: PlannedSystems }> {
+  find(seen: readonly KubernetesNode[]): KubernetesNode[] {
+    const { nodes } = this.options.cluster;
+    return seen.filter(({ name, beforeOffline }) => beforeOffline && nodes.some((node) => node.name === name));
+  }
+
+  /** @throws RunError if the node is behind its cluster, or does not become healthy */
+  async run(seen: KubernetesNode): Promise<void> {
+    const { cluster, lock, healthTimeoutSeconds, progress } = this.options;
+    const node = nodeOf(cluster, seen.name);
+    try {
+      await lock.hold();
+      await this.tools.use(async (tools) => {
+        await this.complete(node, tools);
+        const api = await tools.kubectl();
+        const health = () => nodeReasons(node, tools.talosctl, api);
+        await requireWithin(healthTimeoutSeconds, waitingFor(node, tools.talosctl, progress, health));
+        await api.unmarkOffline(seen);
+      });
+    } catch (error) {
+      throw new RunError(
+        `${node.name} stays cordoned: ${messageOf(error)}; fix the cause or set its \`offline: true\` again, then run \`up\``,
+      );
+    }
+  }
+
+  /** A repair can bring back an older disk than the state describes, and `up --target` can skip the node. */
+  private async complete(node: GateNode, tools: Tools): Promise<void> {
+    const running = await readRunning(node, tools.talosctl);
+    const expected = this.options.systems?.nodes.get(node.name);
+    const difference = expected && systemDifference(running, expected);
+    if (difference?.isBehind) throw new Error(`it ${difference.text}`);
+    const configuration = await this.options.machineConfiguration(node.name);
+    if (changedPathsOf(running.configuration(), configuration).length === 0) return;
+    await applyThroughGate([{ node, configuration, reason: "applying its configuration again" }], this.options, tools);
+  }
+}

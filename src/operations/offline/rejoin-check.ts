@@ -1,0 +1,59 @@
+/** Asks a node that was offline whether `up` can bring it to the state of its cluster. */
+
+import type { Versions } from "../../model/facts.ts";
+import { waitUntil } from "../../util/wait.ts";
+import { issuerIn } from "../certificates/authority-changes.ts";
+import type { Api } from "../certificates/rotation-record.ts";
+import { controlPlanesOf, type GateNode, queryControlPlanes } from "../clients/cluster-nodes.ts";
+import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
+import { ownershipOfNode } from "../guards/state-owner.ts";
+import { findMachine } from "../observed/find-machine.ts";
+import { observe } from "../observed/observation.ts";
+import { readRunning } from "../observed/running-system.ts";
+import { isOneUpgrade } from "../upgrade/upgrade-order.ts";
+
+export type ReturnObstacle =
+  { kind: "silent" } | { kind: "authority"; api: Api } | { kind: "versions"; running: Versions };
+
+/**
+ * Returns why an offline node cannot rejoin its cluster. An empty machine has no obstacle, because `Rejoin` installs it.
+ * `Rejoin` also finds a control plane with data from before a restore of etcd.
+ * @param timeoutSeconds time for the machine to boot
+ */
+export function returnObstacle(
+  node: GateNode,
+  next: Versions,
+  cluster: RunningCluster,
+  timeoutSeconds: number,
+): Promise<ReturnObstacle | undefined> {
+  return new ClusterTools(cluster).use(async (tools) => {
+    let found: ReturnObstacle | undefined;
+    await waitUntil(async () => {
+      found = await inspect(node, next, cluster, tools);
+      return found?.kind === "silent" ? [node.name] : [];
+    }, timeoutSeconds);
+    return found;
+  });
+}
+
+async function inspect(
+  node: GateNode,
+  next: Versions,
+  { nodes }: RunningCluster,
+  { talosctl }: Tools,
+): Promise<ReturnObstacle | undefined> {
+  const stage = (await findMachine(node, { talosctl }))?.status.stage;
+  if (stage === "maintenance" || stage === "installing") return undefined;
+  const answer = stage === undefined ? undefined : await observe(() => readRunning(node, talosctl));
+  if (!answer?.isKnown) {
+    const isForeign = (await ownershipOfNode(node, talosctl)) === "foreign";
+    return isForeign ? { kind: "authority", api: "talos" } : { kind: "silent" };
+  }
+  const running = answer.value;
+  const others = controlPlanesOf(nodes).filter(({ name }) => name !== node.name);
+  const current = await observe(() => queryControlPlanes(others, (other) => talosctl.machineConfiguration(other)));
+  if (current.isKnown && issuerIn(current.value, "kubernetes") !== issuerIn(running.configuration(), "kubernetes")) {
+    return { kind: "authority", api: "kubernetes" };
+  }
+  return isOneUpgrade(running, next, node.role === "worker") ? undefined : { kind: "versions", running };
+}

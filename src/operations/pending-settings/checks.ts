@@ -1,0 +1,99 @@
+/**
+ * The list of all checks for settings that are not in effect, except those that add-ons declare in `remaining`. Every
+ * command shows what a check returns, for own and downstream clusters.
+ */
+
+import { orrery } from "../../config/command-name.ts";
+import type { Deployed } from "../../model/facts.ts";
+import { removalSteps } from "../../model/removal-hints.ts";
+import type { VmControl } from "../../proxmox/vms/vm-control.ts";
+import type { RunningCluster } from "../clients/cluster-tools.ts";
+import { namingOf } from "../configuration/host-name.ts";
+import { findPendingVms } from "../gate/pending-vms.ts";
+import { datapathFindings } from "./cilium-datapath.ts";
+import type { AddonCheck, ClusterView, NodeView, PlannedNode } from "./cluster-view.ts";
+import type { Finding, Remaining } from "./finding.ts";
+import { type AddonWithObjects, idleAddonFindings } from "./idle-addons.ts";
+import { configurationFindings } from "./machine-configuration.ts";
+import { metadataFindings } from "./metadata.ts";
+import { nameServerFindings } from "./name-servers.ts";
+import { kubeProxyFindings, networkPluginFindings, podRangeFindings } from "./network-plugin.ts";
+import { secureBootFindings } from "./secure-boot.ts";
+import { strandedFindings } from "./stranded-claims.ts";
+import { diskFindings } from "./volumes.ts";
+
+export interface RemainingOptions {
+  /** Has the records of the VMs. @default they are identified by their MAC addresses */
+  deployed?: Deployed;
+  /** Has the configurations that the nodes were given. @default these are not compared */
+  state?: Deployed;
+  /** Returns the configuration that a node must have. Only called if its hash differs. @default the one in `state` */
+  configurationOf?: (node: string) => Promise<string | undefined>;
+  /** `sol/media` for a downstream cluster. */
+  stack: string;
+  cluster: RunningCluster;
+  /** @default VMs and install disks are not checked */
+  planned?: readonly PlannedNode[];
+  /** @default pending changes of VMs are not reported */
+  vms?: VmControl;
+  /** Whether the stack file has `allowNetworkPluginChange`. @default false */
+  allowsPluginChange?: boolean;
+  /** @default none */
+  addons?: readonly (AddonWithObjects & { checks: readonly AddonCheck[] })[];
+}
+
+type NodeCheck = (node: NodeView, cluster: ClusterView, options: RemainingOptions) => Finding[] | Promise<Finding[]>;
+
+/** Checks that compare each ready node with the configuration that it runs. */
+export const nodeChecks: readonly NodeCheck[] = [
+  ({ object, configuration }, { stack }) => metadataFindings(stack, object, configuration),
+  ({ node, plan, configuration, talosctl }, { stack }) =>
+    diskFindings(stack, { ...node, hasInstallDisk: Boolean(plan?.metal && !plan.isKept) }, configuration, talosctl),
+  (node, { stack }, { state, configurationOf }) =>
+    state ? configurationFindings(stack, node, state, configurationOf) : [],
+  hostNameFindings,
+  secureBootFindings,
+  nameServerFindings,
+  kubeProxyFindings,
+  podRangeFindings,
+];
+
+/** Checks that run once for each cluster. */
+export const clusterChecks: readonly ((cluster: ClusterView, options: RemainingOptions) => Promise<Finding[]>)[] = [
+  (view, { allowsPluginChange }) => networkPluginFindings(view, allowsPluginChange),
+  async (view, { allowsPluginChange }) => (allowsPluginChange ? datapathFindings(view) : []),
+  strandedFindings,
+  (view, { addons = [] }) => idleAddonFindings(view, addons),
+];
+
+/** Checks of the VMs on their hosts, which also run while the cluster does not answer. */
+export const hostChecks: readonly ((options: RemainingOptions) => Promise<Finding[]>)[] = [vmFindings];
+
+/** Returns whether a step of the program has its own warning about an entry. */
+export function isWarnedByProgram({ kind, addon }: Remaining): boolean {
+  return kind === "vm" || kind === "host-name" || (kind === "disk-name" && addon !== undefined);
+}
+
+/** No `up` gives a deployed node its first domain. */
+function hostNameFindings({ node: { name, role }, plan, configuration }: NodeView): Finding[] {
+  const wanted = plan?.isKept ? undefined : plan?.hostName;
+  if (!wanted || namingOf(configuration).hostName !== name || wanted === name) return [];
+  return [
+    {
+      node: name,
+      kind: "host-name",
+      reason: `the host name lacks the domain ${wanted.slice(name.length + 1)}`,
+      next: () => `remove it from \`name\`, or ${removalSteps(role)}, then add it again`,
+    },
+  ];
+}
+
+async function vmFindings({ stack, cluster, planned = [], vms, deployed }: RemainingOptions): Promise<Finding[]> {
+  const online = planned.filter(({ name }) => cluster.nodes.some((node) => node.name === name));
+  return (vms ? await findPendingVms(vms, online, deployed) : []).map(({ node, keys, danger }) => ({
+    node,
+    kind: "vm",
+    reason: `the VM has pending changes (${keys.join(", ")})`,
+    next: (nodes) => danger ?? `run \`${orrery(`reboot ${stack} ${nodes.join(" ")} --power-cycle`)}\``,
+  }));
+}

@@ -1,0 +1,77 @@
+/** Reads the objects that the rules of references judge. */
+import { messageOf } from "../../model/message.ts";
+import { mapConcurrently } from "../../model/worker-pool.ts";
+import type { GateNode } from "../clients/cluster-nodes.ts";
+import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
+import { failedWith } from "../clients/errors.ts";
+import { type Kubectl, listObjects } from "../clients/kubectl.ts";
+import { inDownstream, NoCredentialsError } from "../managed/running-cluster.ts";
+import type { LiveObject } from "../observed/owner-inventory.ts";
+
+const typesAtOnce = 4;
+const timeoutSeconds = 60;
+
+/** Objects by resource type. */
+export type Live = ReadonlyMap<string, readonly LiveObject[]>;
+
+/** Lists objects in a cluster, or in one of its downstream clusters. Throws if that does not answer. */
+export type LiveReader = (types: readonly string[], downstream: string | undefined) => Promise<Live>;
+
+/**
+ * Also tries the planned addresses of control plane nodes. After a move to another subnet, the state still has the old ones.
+ * @param cluster as the state has it
+ */
+export function liveReader(
+  cluster: RunningCluster,
+  planned: readonly GateNode[],
+  connect: (cluster: RunningCluster) => LiveReader = readerOf,
+): LiveReader {
+  const nodes = cluster.nodes.map((node) => ({ ...node, ...planned.find(({ name }) => name === node.name) }));
+  const hasMoved = nodes.some(
+    ({ role, address }, index) => role === "controlplane" && address !== cluster.nodes[index]?.address,
+  );
+  if (!hasMoved) return connect(cluster);
+  const hint = "if you have reset a machine for another subnet, set its `maintenanceAddress`";
+  return (...request) =>
+    connect(cluster)(...request).catch((atOld: unknown) =>
+      connect({ ...cluster, nodes })(...request).catch((atNew: unknown) => {
+        throw new Error(`${messageOf(atOld)}; at the planned address: ${messageOf(atNew)}; ${hint}`);
+      }),
+    );
+}
+
+function readerOf(cluster: RunningCluster): LiveReader {
+  return (types, downstream) =>
+    new ClusterTools(cluster, AbortSignal.timeout(timeoutSeconds * 1000)).use(async (tools) => {
+      return readCluster((await tools.kubectl()).kubectl, types, downstream);
+    });
+}
+
+/** A downstream cluster that Cluster API has not created yet has no objects. */
+export async function readCluster(kubectl: Kubectl, types: readonly string[], downstream?: string): Promise<Live> {
+  if (!downstream) return readTypes(kubectl, types);
+  return inDownstream(kubectl, downstream, (inside) => readTypes(inside, types)).catch((error: unknown): Live => {
+    if (error instanceof NoCredentialsError) return new Map();
+    throw error;
+  });
+}
+
+/**
+ * Returns the objects of each resource type, except those that are being deleted.
+ * @throws Error if a request fails
+ */
+export async function readTypes(kubectl: Kubectl, types: readonly string[]): Promise<Live> {
+  const read = async (type: string): Promise<[string, LiveObject[]]> => {
+    const objects = await listObjects<LiveObject>(kubectl, type, "--all-namespaces", "--show-managed-fields").catch(
+      (error: unknown) => {
+        // kubectl also reports a missing type if it could not read the list of types. Every cluster has namespaces.
+        if (type === "namespaces" || !failedWith(error, "missing-type")) throw error;
+        return [];
+      },
+    );
+    return [type, objects.filter(({ metadata }) => metadata.deletionTimestamp === undefined)];
+  };
+  const first = await read("namespaces");
+  const others = [...new Set(types)].filter((type) => type !== "namespaces");
+  return new Map([first, ...(await mapConcurrently(others, typesAtOnce, read))]);
+}

@@ -1,0 +1,45 @@
+/**
+ * Reports a failed call of the program, such as a function of a provider, once and without a stack trace.
+ * Pulumi has no public way to set how a rejected output is reported. It prints a stack trace, and repeats the error
+ * for the outputs that depend on it.
+ * Delete this file when the SDK reports such a failure once, as a message.
+ * Upstream: https://github.com/pulumi/pulumi/issues/8236
+ */
+import { RunError, runtime } from "@pulumi/pulumi";
+import { messageOf } from "../../model/message.ts";
+import { withSourcePositions } from "../../util/source-positions.ts";
+import { hideStatusCode, isOfConnection } from "./lost-engine.ts";
+
+/** Turns an error into one that Pulumi reports as a message. Programming errors keep their stack trace. */
+export function withoutStackTrace(reason: unknown, message = causeOf(reason)): unknown {
+  if (!(reason instanceof Error) || [TypeError, ReferenceError, RangeError].some((type) => reason instanceof type)) {
+    return withSourcePositions(reason);
+  }
+  if (!isOfConnection(reason)) hideStatusCode(reason);
+  // Pulumi reports each error object once, and has already got this one if it was an unhandled rejection.
+  return Object.assign(reason, new RunError(message), { message });
+}
+
+/** The SDK adds a prefix for each resource that a rejected output has reached. */
+function causeOf(reason: unknown): string {
+  return messageOf(reason).replace(/^(error serializing property "[^"]*": )+/, "");
+}
+
+/**
+ * Must be called before an inline program throws. The engine reports its error, and the SDK would also log it, because it
+ * rejects two private promises of the stack's outputs.
+ * @param others promises that the error rejects too
+ */
+export function reportOnce(...others: Promise<unknown>[]): void {
+  const stack = runtime.getStackResource() as { outputs?: Partial<Record<"isKnown" | "isSecret", Promise<unknown>>> };
+  for (const rejected of [stack?.outputs?.isKnown, stack?.outputs?.isSecret, ...others]) rejected?.catch(() => {});
+}
+
+/**
+ * Hides all further unhandled rejections of a process whose program has failed. One cause usually rejects many outputs,
+ * such as the configurations of all nodes.
+ */
+export function hideLaterRejections(): void {
+  process.removeAllListeners("unhandledRejection");
+  process.on("unhandledRejection", () => {});
+}

@@ -1,0 +1,34 @@
+/**
+ * Files in `/etc` that services of extensions wait for from Talos 1.14 on. Talos 1.13 rejects their documents, even for
+ * its next boot, so a node gets them while the new version boots.
+ * Source: github.com/siderolabs/talos, v1.14.0: hack/release.toml, "Multipath Configuration".
+ */
+
+import { talosHas } from "../../config/talos-versions.ts";
+import { documentsOf } from "../../talos/config/configuration-diff.ts";
+import { multipath } from "../../talos/nodes/extension-services.ts";
+import type { Tools } from "../clients/cluster-tools.ts";
+import type { NodeAddress } from "../clients/talosctl.ts";
+import { configurationText } from "../configuration/configuration-text.ts";
+
+type Document = Record<string, unknown>;
+
+const isFile = ({ kind, name }: Document) => kind === "EtcFileConfig" && name === multipath.file;
+const isFormerFile = ({ kind, name }: Document) => kind === "ExtensionServiceConfig" && name === multipath.service;
+
+function hasExtensionFile(configuration: string): boolean {
+  return documentsOf(configuration).some(isFile);
+}
+
+/** Adds the file of its next configuration to a node that lacks it, if its Talos version accepts it. Nothing restarts. */
+export async function supplyExtensionFile(node: NodeAddress, next: string, { talosctl, write }: Tools): Promise<void> {
+  if (!hasExtensionFile(next) || !talosHas(await talosctl.version(node), "multipathFile")) return;
+  const running = await talosctl.machineConfiguration(node);
+  if (hasExtensionFile(running)) return;
+  const documents = [
+    ...documentsOf(running).filter((each) => !isFormerFile(each)),
+    ...documentsOf(next).filter(isFile),
+  ];
+  const file = await write(`${node.name}-files.yaml`, configurationText(documents));
+  await talosctl.call(node, ["apply-config", "--mode", "auto", "--file", file]);
+}

@@ -1,0 +1,50 @@
+/**
+ * Removes the taint that Orrery 1.3 gave to nodes that waited for their upgrade. An interrupted upgrade can have left it.
+ * It must not stay, because Rook neither creates nor updates OSDs on a node with any taint that it does not tolerate.
+ * Source: github.com/rook/rook, v1.19.8: pkg/operator/k8sutil/node.go (`NodeIsTolerable`).
+ */
+
+import pRetry from "p-retry";
+import { messageOf } from "../../model/message.ts";
+import { stopSignal } from "../../util/run-tool.ts";
+import type { Tools } from "../clients/cluster-tools.ts";
+import { failedWith } from "../clients/errors.ts";
+import { outdatedTaint } from "../clients/kubernetes-nodes.ts";
+import type { NodeObject } from "../clients/objects.ts";
+
+/** Kubelets and controllers change their nodes too, so a write can meet a conflict. */
+const attempts = 4;
+
+/** Number of nodes that are changed together. Each change starts `kubectl`. */
+const writesAtOnce = 10;
+
+/** @throws Error if a node keeps the taint. After a successful run, the next `up` would skip the unchanged stack */
+export async function requireUntainted(tools: Tools): Promise<void> {
+  await pRetry(() => (stopSignal()?.aborted ? undefined : removeFromNodes(tools)), {
+    retries: attempts - 1,
+    minTimeout: 0,
+    shouldRetry: ({ error }) => failedWith(error, "conflict"),
+  }).catch((error: unknown) => {
+    throw new Error(`cannot remove the taint ${outdatedTaint} from the nodes: ${messageOf(error)}; run \`up\` again`);
+  });
+}
+
+async function removeFromNodes({ kubectl }: Tools): Promise<void> {
+  const api = await kubectl();
+  const changed = (await api.objects()).flatMap((node) => withoutTaint(node) ?? []);
+  const results: PromiseSettledResult<void>[] = [];
+  for (let done = 0; done < changed.length; done += writesAtOnce) {
+    results.push(
+      ...(await Promise.allSettled(changed.slice(done, done + writesAtOnce).map((node) => api.saveTaints(node)))),
+    );
+  }
+  const failure = results.find((result) => result.status === "rejected");
+  if (failure) throw failure.reason;
+}
+
+/** Returns undefined if the node needs no change. */
+function withoutTaint(node: NodeObject): NodeObject | undefined {
+  const { taints = [] } = node.spec ?? {};
+  const others = taints.filter(({ key }) => key !== outdatedTaint);
+  return others.length === taints.length ? undefined : { ...node, spec: { ...node.spec, taints: others } };
+}

@@ -1,0 +1,100 @@
+/**
+ * Decides what a run records about add-ons. A value that cannot change stays as recorded. Without a record, it comes from
+ * the plan for a new add-on, and needs proof for a deployed one, because a state can already be wrong. Pure functions.
+ */
+import type { AddonPlan, Values } from "../../addons/addon.ts";
+import { deployedValue } from "../../addons/delivery/deployed-values.ts";
+import { entryOf } from "../../addons/versions/upgrade-rules.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import { deployedDownstream } from "../../features/downstream/resources/deployed.ts";
+import { type AddonRecord, type AddonRecords, fixedDownstreamKeys } from "../../model/addon-records.ts";
+import type { Deployed, DeployedChart } from "../../model/facts.ts";
+import { isProvider, managersAt } from "../../model/field-managers.ts";
+import { types } from "../../model/resource-types.ts";
+import { userTools } from "../../operations/charts/merge.ts";
+import { storedObjects } from "../read/stored-objects.ts";
+import { gitChartStates } from "./changed-releases.ts";
+import { downstreamChart } from "./delivered-addons.ts";
+import { type ChartsPlan, chartKey } from "./planned-charts.ts";
+import { finishedCharts } from "./stored-charts.ts";
+
+type Charts = Pick<AddonRecords, "addons" | "values">;
+
+export function chartsToRecord(plan: ChartsPlan, deployed: Deployed): Charts {
+  const stored: Charts = deployed.records?.() ?? { addons: {}, values: {} };
+  const [gitStateOf, finished] = [gitChartStates(plan, deployed), finishedCharts(deployed)];
+  // A removal can fail or be refused. After a successful one, the record no longer counts.
+  const isOwn = ([key]: [string, unknown]): boolean => !key.includes("/");
+  const addons = Object.fromEntries(Object.entries(stored.addons).filter(isOwn));
+  const values = Object.fromEntries(Object.entries(stored.values).filter(isOwn));
+
+  for (const addon of plan.addons) {
+    const { name, namespace, delivery, fromGit } = addon;
+    const [record, chart] = [stored.addons[name], deployed.chartOf?.(name)];
+    // The record of a dropped resource stays until the state has that again.
+    if (!addon.chart || (chart?.isDropped && !fromGit)) continue;
+    const isNew = !chart && finished({ addon: name }) === undefined;
+    const fixed = fixedValues(addon, record, chart, () => isNew || gitStateOf(name) === "unchanged");
+    const found = deployed.namespaceOf?.(name) ?? (isNew ? namespace.name : undefined);
+    const place = record?.namespace ?? (entryOf(name)?.movable && found === namespace.name ? found : undefined);
+    addons[name] = { ...fixed, ...(!fromGit && { delivery, ...(place && { namespace: place }) }) };
+    if (fromGit) delete values[name];
+    else values[name] = addon.values;
+  }
+
+  const { outputs } = storedObjects(deployed, types.downstreamClusters);
+  for (const [cluster, all] of Object.entries(plan.downstream?.addons ?? {})) {
+    for (const addon of all) {
+      const key = chartKey({ addon: addon.name, cluster });
+      if (addon.name === "cilium") values[key] = { bpf: addon.values.bpf };
+      if (!entryOf(addon.name)?.fixedSettings) continue;
+      const chart = downstreamChart(outputs, cluster, addon.name);
+      addons[key] = fixedValues(addon, stored.addons[key], chart, () => !chart && gitStateOf(key) !== "changed");
+    }
+  }
+  const hasContent = ([, record]: [string, AddonRecord]): boolean => Object.keys(record).length > 0;
+  return { addons: Object.fromEntries(Object.entries(addons).filter(hasContent)), values };
+}
+
+/** @param isPlanProof whether the add-on is new, or is known to have the planned values */
+function fixedValues(
+  { name, values }: AddonPlan,
+  record: AddonRecord | undefined,
+  chart: Pick<DeployedChart, "values" | "resource"> | undefined,
+  isPlanProof: () => boolean,
+): Pick<AddonRecord, "fixed"> {
+  const entries = Object.values(entryOf(name)?.fixedSettings ?? {}).flatMap(({ value: path }) => {
+    const { value, editedIn } = deployedValue(path, record, chart) ?? {
+      value: isPlanProof() ? valueAt(values, path) : null,
+    };
+    return value == null || editedIn ? [] : [[path.join("."), value]];
+  });
+  return entries.length > 0 ? { fixed: Object.fromEntries(entries) as Values } : {};
+}
+
+/**
+ * Returns the settings of downstream clusters that this run records in the state. A deployed cluster gets the settings on
+ * which its objects and the stack file agree, unless a user has edited the objects.
+ */
+export function downstreamToRecord({ downstream }: ChartsPlan, deployed: Deployed): AddonRecords["downstream"] {
+  const records = { ...deployed.records?.().downstream };
+  const { outputs } = storedObjects(deployed, types.downstreamClusters);
+  for (const { name, cluster, steps, tenant, fromGit } of downstream?.clusters ?? []) {
+    const objects = tenant ? [tenant, ...(downstream?.interfaces ?? [])] : [cluster, ...steps.flat()];
+    const [planned, running] = [deployedDownstream(objects).get(name), deployed.downstream?.get(name)];
+    if (fromGit || !planned) continue;
+    const isEdited = outputs.some((each) => valueAt(each, ["metadata", "namespace"]) === name && hasManualEdit(each));
+    const proven = fixedDownstreamKeys.flatMap((key) =>
+      planned[key] !== undefined && (!running || (!isEdited && running[key] === planned[key]))
+        ? [[key, planned[key]]]
+        : [],
+    );
+    records[name] = { ...Object.fromEntries(proven), ...records[name] };
+  }
+  return records;
+}
+
+/** Controllers also write into these objects, so only the tools of users count. */
+function hasManualEdit(object: object): boolean {
+  return managersAt(object, ["spec"]).some((each) => userTools.test(each) && !isProvider(each) && each !== "orrery");
+}

@@ -1,0 +1,76 @@
+/**
+ * Finds the images of Orrery 1.3 and earlier that a cluster still runs. It only reads what Orrery itself has set: the
+ * user's own workloads can have the same images.
+ */
+
+import { earlierCharts, earlierImages } from "../../addons/versions/earlier-versions.compat.ts";
+import type { ClusterConfig } from "../../config/index.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import { servicesNamespace } from "../../features/downstream/resources/services/objects.ts";
+import { imageParts } from "../../model/defaults/images.ts";
+import { type Objects, objectsOfAddon, tagIn, valuesIn } from "./delivered-addons.ts";
+import { chartKey } from "./planned-charts.ts";
+import { isSameVersion, type VersionOf } from "./stored-charts.ts";
+
+type EarlierImage = keyof typeof earlierImages;
+
+/** Returns the tags by image, or by `<downstream cluster>/<image>`. @param objects of a state or of rendered files */
+export function earlierImagesIn(config: ClusterConfig, versionOf: VersionOf, objects: Objects): [string, string][] {
+  const jobs = objects.filter(({ kind, metadata }) => kind === "CronJob" && metadata?.namespace === servicesNamespace);
+  return [undefined, ...Object.keys(config.downstream?.clusters ?? {})].flatMap((cluster) => {
+    const objectsOf = (addon: string): Objects => objectsOfAddon(objects, { addon, cluster }, "-objects");
+    const values = objectsOfAddon(objects, { addon: "openbao", cluster }, "-values")
+      .map(valuesIn)
+      .find((each) => valueAt(each, ["server"]));
+    const isEarlier: Record<EarlierImage, boolean | undefined> = {
+      // The server decides first, because it must not be downgraded.
+      openbao:
+        lacksPatch(values, versionOf({ addon: "openbao", cluster }), ownValues(config, cluster)) ??
+        hasEarlierTag("openbao", objectsOf("openbao-injector")) ??
+        hasEarlierTag("openbao", cluster === undefined ? jobs : []),
+      "postgres-client": hasEarlierTag("postgres-client", objectsOf("powerdns")),
+    };
+    return Object.entries(earlierImages)
+      .filter(([name]) => isEarlier[name as EarlierImage])
+      .map(([name, tag]): [string, string] => [chartKey({ addon: name, cluster }), tag]);
+  });
+}
+
+/**
+ * Returns an object for each chart in which Argo CD gets the objects of a downstream add-on. Its template is not YAML.
+ * @param files rendered text by path
+ */
+export function generatedChartsIn(files: Readonly<Record<string, string>>): Objects {
+  return Object.entries(files).flatMap(([path, text]) => {
+    const [, name] = /([^/]+)\/templates\/objects\.yaml$/.exec(path) ?? [];
+    return name ? { kind: "ConfigMap", metadata: { name: `${name}-objects` }, data: { text } } : [];
+  });
+}
+
+function ownValues(config: ClusterConfig, cluster: string | undefined): unknown[] {
+  const places = cluster === undefined ? [config] : [config.downstream, config.downstream?.clusters[cluster]];
+  return places.map((place) => valueAt(place, ["addons", "openbao", "values"]));
+}
+
+/**
+ * Returns whether OpenBAO's values name no image where 1.4 would have set a tag; undefined if they do not show that.
+ * @param own the values in the stack file
+ */
+function lacksPatch(values: unknown, chartVersion: string | undefined, own: readonly unknown[]): boolean | undefined {
+  const namesImage = (each: unknown, path: string[]): boolean =>
+    ["registry", "repository", "tag"].some((part) => valueAt(each, [...path, part]) !== undefined);
+  // An injector that only the user's values enable has never had a tag.
+  const hasInjector =
+    valueAt(values, ["injector", "enabled"]) && !own.some((each) => valueAt(each, ["injector", "enabled"]));
+  const paths = [["server", "image"], ...(hasInjector ? [["injector", "agentImage"]] : [])];
+  const path = paths.find((candidate) => !own.some((each) => namesImage(each, candidate)));
+  if (!values || !path) return undefined;
+  if (namesImage(values, path)) return false;
+  return isSameVersion(chartVersion, earlierCharts.openbao?.replacedBy ?? "") || undefined;
+}
+
+/** Returns undefined if the objects do not have the image. */
+function hasEarlierTag(name: EarlierImage, objects: Objects): boolean | undefined {
+  const tag = tagIn(objects, imageParts(name, { release: {} }).repository);
+  return tag === undefined ? undefined : tag === earlierImages[name];
+}

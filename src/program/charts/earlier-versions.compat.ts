@@ -1,0 +1,62 @@
+/** Finds the default versions of Orrery 1.3 and earlier that a cluster still runs. */
+import { earlierCharts } from "../../addons/versions/earlier-versions.compat.ts";
+import { versionGroup } from "../../addons/versions/upgrade-rules.ts";
+import { oldestDefaults } from "../../config/defaults.ts";
+import type { ClusterConfig } from "../../config/index.ts";
+import { defaultsOf } from "../../model/defaults/defaults.ts";
+import type { ClusterFacts, Deployed, KubernetesObject } from "../../model/facts.ts";
+import { deliveredIn } from "../read/delivered.ts";
+import { earlierImagesIn } from "./earlier-images.compat.ts";
+import { type ChartsPlan, chartKey, plannedCharts } from "./planned-charts.ts";
+import { isSameVersion, storedCharts, type VersionOf } from "./stored-charts.ts";
+
+type Earlier = Pick<ClusterFacts, "earlierVersions">;
+type Objects = readonly Partial<KubernetesObject>[];
+
+/** @param objects of a state or of rendered files */
+export function earlierVersionsIn(config: ClusterConfig, versionOf: VersionOf, objects: Objects): Earlier {
+  const charts = [undefined, ...Object.keys(config.downstream?.clusters ?? {})].flatMap((cluster) =>
+    Object.entries(earlierCharts).flatMap(([addon, { version }]) => {
+      const found = versionGroup(addon).flatMap((each) => versionOf({ addon: each, cluster }) ?? []);
+      const runs = found.length > 0 && found.every((each) => isSameVersion(each, version));
+      return runs ? [[chartKey({ addon, cluster }), version]] : [];
+    }),
+  );
+  const images = earlierImagesIn(config, versionOf, objects);
+  if (charts.length + images.length === 0) return {};
+  return { earlierVersions: { charts: Object.fromEntries(charts), images: Object.fromEntries(images) } };
+}
+
+/**
+ * Gives a new add-on the earlier version that the cluster in `after` still runs, so that production is not ahead of it.
+ * @param running the versions of the planned cluster
+ * @returns undefined if the plan already has the right versions
+ */
+export async function earlierVersionsOfStaging(
+  plan: ChartsPlan,
+  running: VersionOf,
+  readCluster: (stack: string) => Promise<Deployed>,
+): Promise<Earlier | undefined> {
+  const { config, facts } = plan;
+  if (config.after === undefined || defaultsOf(facts) !== oldestDefaults) return undefined;
+  const added = plannedCharts(plan).filter(
+    ({ addon, cluster, source, chart }) =>
+      source === "defaults" &&
+      earlierCharts[addon]?.replacedBy === chart.version &&
+      !versionGroup(addon).some((each) => running({ addon: each, cluster })),
+  );
+  if (added.length === 0) return undefined;
+  // An installation does not wait for the other cluster, which need not even exist.
+  const staging = await readCluster(config.after).catch(() => undefined);
+  if (!staging) return undefined;
+  const { earlierVersions } = earlierVersionsIn(config, storedCharts(staging), deliveredIn(staging)());
+  if (!earlierVersions) return undefined;
+  const [charts, images] = [{ ...facts.earlierVersions?.charts }, { ...facts.earlierVersions?.images }];
+  for (const each of added) {
+    const version = earlierVersions.charts[each.addon];
+    if (version) charts[chartKey(each)] = version;
+    if (each.addon === "openbao" && earlierVersions.images.openbao)
+      images[chartKey(each)] = earlierVersions.images.openbao;
+  }
+  return { earlierVersions: { charts, images } };
+}

@@ -1,0 +1,174 @@
+/** Lists the charts of a cluster and of its downstream clusters, with the origin of each version. Pure functions. */
+
+import type {
+  Addon,
+  AddonPlan,
+  BreakingVersions,
+  Chart,
+  ClusterFacts,
+  PlannedAddons,
+  Values,
+} from "../../addons/addon.ts";
+import {
+  defaultVersion,
+  isOtherVersion,
+  type SelectedVersion,
+  selectVersion,
+} from "../../addons/versions/chart-version.ts";
+import { breaksOf } from "../../addons/versions/limits.ts";
+import { releaseKeys } from "../../addons/versions/named-version.ts";
+import {
+  installingAddon,
+  plannedProviders,
+  providerEntry,
+  providerNamed,
+  providers,
+} from "../../addons/versions/providers.ts";
+import { versionGroup } from "../../addons/versions/upgrade-rules.ts";
+import { catalogue } from "../../catalogue/index.ts";
+import { type Defaults, newestDefaults } from "../../config/defaults.ts";
+import { type ClusterConfig, pathOf, stackFileName } from "../../config/index.ts";
+import { valueAt } from "../../config/schema-tree.ts";
+import { mergeAddons } from "../../features/downstream/plan/addons.ts";
+import type { Downstream } from "../../features/downstream/plan/downstream.ts";
+import { autoscalerChart, chartOfAutoscaler } from "../../features/downstream/resources/autoscaler.ts";
+import { defaultsOf, withDefaults } from "../../model/defaults/defaults.ts";
+import { sharedStack } from "../names.ts";
+
+export interface ChartId {
+  addon: string;
+  /** Name of the downstream cluster. @default the stack's own cluster */
+  cluster?: string;
+}
+
+export interface PlannedChart extends ChartId {
+  chart: Chart;
+  values: Values;
+  releaseName: string;
+  source: SelectedVersion["source"];
+  /** Those of its cluster. */
+  defaults: Defaults;
+  /** Whether another release can select another version. */
+  followsRelease: boolean;
+  /** Whether Orrery or the add-on's file has not been tested with the version. */
+  isUntested: boolean;
+  /** The version without a named one. */
+  usual: string;
+  /** The version in the newest defaults. */
+  newest: string;
+  /** Path of its `chart` below `orrery:cluster`. Absent for the autoscaler and providers, which only a release can change. */
+  clusterPath?: string;
+  /** Path of its version below `orrery:shared`. */
+  releasePath: string;
+  allowFrom: string[];
+  /** Version of its cluster. */
+  kubernetes: string;
+  /** Why the version does not work in its cluster, unless the stack file allows it. */
+  breaks: BreakingVersions[];
+}
+
+export interface ChartsPlan {
+  facts: ClusterFacts;
+  config: ClusterConfig;
+  addons: readonly AddonPlan[];
+  downstream?: Downstream;
+}
+
+/** Returns `cert-manager`, or `media/cert-manager` in a downstream cluster. */
+export function chartKey({ addon, cluster }: ChartId): string {
+  return cluster === undefined ? addon : `${cluster}/${addon}`;
+}
+
+/** Returns the edit that gives a chart another version: `releases.stable.charts.flux to 2.18.3 in Pulumi.shared.yaml`. */
+export function versionEdit({ source, clusterPath, releasePath }: PlannedChart, version: string): string {
+  return source === "cluster"
+    ? `${clusterPath}.version to ${version}`
+    : `${releasePath} to ${version} in ${stackFileName(sharedStack)}`;
+}
+
+/**
+ * Returns where a stack file sets the chart versions of add-ons; undefined if it sets none. The settings of a downstream
+ * cluster take precedence over those for all downstream clusters.
+ * @returns the keys above `addons`, and the whole path of each version there
+ */
+export function writtenVersions(
+  config: ClusterConfig,
+  addons: readonly string[],
+  cluster?: string,
+): { parent: string[]; paths: string[][] } | undefined {
+  const parents = cluster ? [["downstream", "clusters", cluster], ["downstream"]] : [[]];
+  for (const parent of parents) {
+    const paths = addons
+      .map((each) => [...parent, "addons", each, "chart", "version"])
+      .filter((path) => valueAt(config, path));
+    if (paths.length > 0) return { parent, paths };
+  }
+  return undefined;
+}
+
+/** Omits charts from the site's folders, which only have one version. */
+export function plannedCharts({ facts, config, addons, downstream }: ChartsPlan): PlannedChart[] {
+  const ofDownstream = (downstream?.clusters ?? []).flatMap(({ name: cluster, autoscaler }) => {
+    const own = config.downstream?.clusters[cluster]?.addons ?? {};
+    const common = config.downstream?.addons ?? {};
+    const place: Place = {
+      facts: downstream?.addonFacts[cluster] ?? facts,
+      configured: mergeAddons(common, own),
+      keysOf: (addon) => writtenVersions(config, [addon], cluster)?.parent ?? ["downstream", "clusters", cluster],
+    };
+    const scalers = autoscaler
+      ? [{ ...autoscaler, name: autoscalerChart.name, chart: chartOfAutoscaler(autoscaler), objects: [] }]
+      : [];
+    return [
+      ...chartsAt(place, downstream?.addons[cluster] ?? [], catalogue()),
+      ...chartsAt({ ...place, keysOf: undefined }, scalers, [{ name: autoscalerChart.name, chart: autoscalerChart }]),
+    ].map((chart) => ({ ...chart, cluster }));
+  });
+  const own = { facts, configured: config.addons };
+  return [
+    ...chartsAt({ ...own, keysOf: () => [] }, addons, catalogue()),
+    ...chartsAt(own, plannedProviders(addons), providers.map(providerEntry)),
+    ...ofDownstream,
+  ];
+}
+
+interface Place {
+  facts: ClusterFacts;
+  configured: ClusterConfig["addons"];
+  /** Returns the keys above `addons`. */
+  keysOf?: (addon: string) => string[];
+}
+
+function chartsAt(
+  { facts, configured, keysOf }: Place,
+  addons: PlannedAddons,
+  entries: readonly Pick<Addon, "name" | "chart" | "isTested" | "breakingVersions">[],
+): PlannedChart[] {
+  return addons.flatMap(({ name, chart, values }): PlannedChart | [] => {
+    if (!chart || chart.local) return [];
+    const entry = entries.find((each) => each.name === name);
+    const { source, addon: written } = selectVersion(entry ?? { name, chart }, facts);
+    const key = releaseKeys.get(name);
+    const ofGroup = (setting: string): unknown[] =>
+      versionGroup(name).map((addon) => valueAt(configured, [installingAddon(addon), "chart", setting]));
+    return {
+      ...{ addon: name, chart, values, source, releaseName: facts.releaseName, defaults: defaultsOf(facts) },
+      followsRelease: source === "release" || (typeof entry?.chart?.version === "function" && !providerNamed(name)),
+      isUntested: entry !== undefined && isOtherVersion(entry, facts),
+      usual: entry ? defaultVersion(entry, facts) : chart.version,
+      newest: entry ? defaultVersion(entry, withDefaults(facts, newestDefaults)) : chart.version,
+      clusterPath: keysOf && pathOf([...keysOf(written), "addons", written, "chart"]),
+      releasePath: pathOf(["releases", facts.releaseName, ...(key ? [key] : ["charts", written])]),
+      allowFrom: ofGroup("allowFrom").filter((version) => typeof version === "string"),
+      kubernetes: facts.release.kubernetes,
+      breaks:
+        entry && !ofGroup("allowBreaking").includes(true) ? breaksOf(entry, chart.version, addons, facts.release) : [],
+    };
+  });
+}
+
+/** Returns the first of the charts that have one version, in each cluster. */
+export function oneOfEachGroup<T extends ChartId>(charts: readonly T[]): T[] {
+  const groups = Map.groupBy(charts, ({ addon, cluster }) => `${cluster} ${versionGroup(addon)}`);
+  return [...groups.values()].flatMap((group) => group.slice(0, 1));
+}

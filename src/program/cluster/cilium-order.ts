@@ -1,0 +1,34 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { PlatformAddons } from "../../../components/platform-addons.ts";
+import type { TalosCluster } from "../../../components/talos-cluster.ts";
+import { isCiliumFirst } from "../../operations/upgrade/upgrade-order.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+
+/** Arguments that reverse the usual order of nodes and Cilium; empty if the nodes go first. */
+interface CiliumOrder {
+  forNodes: { cilium?: Promise<pulumi.Resource[]>; hasCilium?: () => Promise<boolean> };
+  forAddons(talos: TalosCluster): { nodes?: pulumi.Resource[] };
+  /** Passes the resources of Cilium to the nodes that wait for them. */
+  resolve(platform: PlatformAddons): void;
+}
+
+/**
+ * Decides whether the nodes wait for Cilium, or Cilium for the nodes.
+ * Cilium may need an upgrade before Kubernetes, which changes with the first configuration of a node. The run that
+ * empties a node has a target, and the engine cannot reverse dependencies of other resources.
+ */
+export function ciliumOrder({ addons, deployed, facts, emptiedNode }: CheckedPlan): CiliumOrder {
+  const isNetworkFirst =
+    addons.some((addon) => addon.name === "cilium") &&
+    (emptiedNode === undefined
+      ? deployed.release !== undefined && isCiliumFirst(deployed.release, facts.release)
+      : deployed.isCiliumFirst === true);
+  const platform = Promise.withResolvers<PlatformAddons>();
+  const cilium = platform.promise.then((each) => each.resourcesOf("cilium"));
+  const hasCilium = async () => (await platform.promise).hasCilium();
+  return {
+    forNodes: isNetworkFirst ? { cilium, hasCilium } : {},
+    forAddons: (talos) => (isNetworkFirst ? { nodes: talos.lifecycle.configurations } : {}),
+    resolve: platform.resolve,
+  };
+}

@@ -1,0 +1,144 @@
+import * as pulumi from "@pulumi/pulumi";
+import { checkChangedAddons } from "../../../components/platform-addons/final-check.ts";
+import { addonSummaries } from "../../../components/stack-plan.ts";
+import type { NodeSummary } from "../../../components/talos-cluster.ts";
+import { manifestText } from "../../addons/delivery/manifests.ts";
+import { providerVersions } from "../../addons/versions/providers.ts";
+import { ownNetworkPlugin } from "../../config/network-plugin.ts";
+import { dataPassword } from "../../features/backups/operations/data/record.ts";
+import { earlierPasswordsIn } from "../../features/backups/operations/earlier-keys.ts";
+import { backupStoreOf, downstreamBackupKeys } from "../../features/backups/plan/backup-store.ts";
+import { type Canaries, hasCanaries, unfinished } from "../../model/canaries.ts";
+import { defaultsOf } from "../../model/defaults/defaults.ts";
+import { afterUp, savesPlan } from "../../operations/hooks/after-up.ts";
+import { defaultsOutput } from "../charts/kept-defaults.ts";
+import { plannedCharts } from "../charts/planned-charts.ts";
+import { chartChanges } from "../charts/stored-charts.ts";
+import { fixesOutput } from "../fixes/pending-fixes.ts";
+import type { Outputs } from "../options.ts";
+import { isSameRelease } from "../staging/release-record.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+import type { Components } from "./component-args.ts";
+import { warnOfRemaining } from "./pending-settings.ts";
+import { warnOfFailedVolumes } from "./volume-order.ts";
+
+export interface Composed extends Components {
+  canaries?: Canaries;
+  /** Result of the function `compose`. */
+  outputs: Outputs;
+}
+
+/** Returns the outputs of a cluster stack that do not wait for changes of the nodes. */
+export function clusterOutputs(plan: CheckedPlan, { image, network, talos, outputs }: Composed): Outputs {
+  const { facts, addons, downstream, published, deployed } = plan;
+  const plugin = ownNetworkPlugin(plan.config);
+  const backupStore = backupStoreOf(plan);
+  const ownKeys = downstreamBackupKeys(plan);
+  const earlier = earlierPasswordsIn(deployed.resources?.());
+  const changes = chartChanges(plannedCharts(plan), deployed, afterUp(new Date().toISOString()));
+  const clusterApiProviders = providerVersions(addons);
+  const requests = (downstream?.clusters ?? []).flatMap(({ name, isByTenant, tenant }) =>
+    isByTenant && tenant ? [[name, manifestText([tenant])]] : [],
+  );
+  const saved = (downstream?.clusters ?? []).flatMap(({ name, backups }) => (backups ? [[name, backups]] : []));
+  return {
+    ...outputs,
+    kubeconfig: pulumi.secret(talos.kubeconfig),
+    talosconfig: pulumi.secret(talos.talosconfig),
+    snapshotPassword: talos.snapshotPassword,
+    ...(backupStore ? { backupStore } : {}),
+    ...(Object.keys(ownKeys).length > 0 ? { downstreamBackupKeys: pulumi.secret(ownKeys) } : {}),
+    ...(plan.retiredKeys?.length ? { retiredKeys: plan.retiredKeys } : {}),
+    ...(plan.backups
+      ? { backups: plan.backups, backupPassword: talos.snapshotPassword.apply((password) => dataPassword(password)) }
+      : {}),
+    ...(earlier.length > 0 ? { earlierBackupPasswords: pulumi.secret(earlier.map((each) => dataPassword(each))) } : {}),
+    purpose: facts.purpose,
+    owner: facts.owner,
+    contacts: facts.contacts,
+    endpoint: facts.addresses.endpoint,
+    ...(facts.tokenIssuer ? { tokenIssuer: facts.tokenIssuer } : {}),
+    nodes: nodeOutputs(plan),
+    release: {
+      ...facts.release,
+      name: facts.releaseName,
+      published: {
+        ...published.images[facts.releaseName],
+        ...(Object.keys(image.metalInstallers).length > 0 ? { metalInstallers: image.metalInstallers } : {}),
+        ...(Object.keys(image.vmInstallers).length > 0 ? { vmInstallers: image.vmInstallers } : {}),
+      },
+      since:
+        (isSameRelease(deployed.release, facts.release) && deployed.release?.since) ||
+        afterUp(new Date().toISOString()),
+    },
+    ...defaultsOutput(defaultsOf(facts)),
+    ...fixesOutput,
+    addons: addonSummaries(addons).map((addon) => (addon.name === plugin ? { ...addon, isCni: true } : addon)),
+    ...(Object.keys(clusterApiProviders).length > 0 ? { clusterApiProviders } : {}),
+    ...(changes ? { chartChanges: changes } : {}),
+    ...(plan.config.rollout.healthChecks.length > 0 ? { healthChecks: plan.config.rollout.healthChecks } : {}),
+    ...(plan.isReleasePaused ? { releasePaused: true } : {}),
+    routerConfiguration: network.routerConfiguration,
+    ...(requests.length > 0 ? { tenantClusters: Object.fromEntries(requests) } : {}),
+    ...(downstream
+      ? {
+          downstream: {
+            clusters: downstream.clusters.map(({ name }) => name),
+            router: downstream.router,
+            ...(downstream.keptForms ? { keptForms: downstream.keptForms } : {}),
+            ...(saved.length > 0 ? { backups: Object.fromEntries(saved) } : {}),
+          },
+        }
+      : {}),
+  };
+}
+
+export function nodeOutputs({ facts, deployed }: CheckedPlan): (NodeSummary & { offline?: boolean })[] {
+  return facts.nodes.map(({ name, role, vm, addresses, isOffline }) => ({
+    name,
+    role,
+    ...(vm ? { host: (isOffline && deployed.nodes.get(name)?.host) || vm.host, vmId: vm.vmId } : {}),
+    addresses,
+    ...(isOffline && { offline: true }),
+  }));
+}
+
+/** Returns whether a run removes or imports nodes, and so repairs none. */
+export function keepsNodes({ destroying, emptiedNode, importing }: CheckedPlan): boolean {
+  return destroying || emptiedNode !== undefined || importing !== undefined;
+}
+
+/**
+ * Waits until the engine has changed the nodes, restores absent ones, and returns the remaining outputs. Only a preview
+ * has absent and pending nodes.
+ */
+export async function outputsAfterNodes(
+  plan: CheckedPlan,
+  { talos, platform, canaries: planned }: Composed,
+): Promise<Outputs> {
+  const { lifecycle } = talos;
+  const next = plan.facts.release;
+  const { release, canaries: before } = plan.deployed;
+  const isLeaving = keepsNodes(plan);
+  const absentNodes = isLeaving ? [] : await lifecycle.settle();
+  const keepsRelease =
+    !release || (isSameRelease(release, next) && release.cilium === next.cilium && hasCanaries(before, planned));
+  const upgradeTimes =
+    keepsRelease && !savesPlan() ? lifecycle.hooks.upgradeTimes : afterUp(lifecycle.hooks.upgradeTimes);
+  const isCurrent = keepsRelease || pulumi.runtime.isDryRun();
+  // `up` would violate a saved plan with these outputs.
+  const repaired = savesPlan() ? {} : { absentNodes, pendingNodes: lifecycle.pendingNodes };
+  // The run that removes a node upgrades no other node.
+  const isUpgraded = isCurrent || (!isLeaving && (await lifecycle.hooks.isUpgraded()) && (await platform.hasCilium()));
+  const canaries = isUpgraded ? planned : unfinished(before);
+  // A recovery has further steps, and reports the add-ons at its own end.
+  if (!isLeaving && !plan.recovery) await checkChangedAddons(platform);
+  if (!isLeaving) await warnOfFailedVolumes(plan, talos);
+  if (!isLeaving) await warnOfRemaining(plan, talos);
+  return {
+    ...(canaries ? { canaries } : {}),
+    ...Object.fromEntries(Object.entries(repaired).filter(([, nodes]) => nodes.length > 0)),
+    ...(upgradeTimes ? { upgradeTimes } : {}),
+    ...(isUpgraded ? {} : { release }),
+  };
+}

@@ -1,0 +1,33 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { TalosCluster } from "../../../components/talos-cluster.ts";
+import { knownValue, requireKnown } from "../../operations/hooks/after-up.ts";
+import { hookLog } from "../../operations/hooks/hooks.ts";
+import { runningCluster } from "../../operations/nodes/running-cluster.ts";
+import { isSilent } from "../../operations/pending-settings/find-pending.ts";
+import { describeRemaining } from "../../operations/pending-settings/finding.ts";
+import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
+import { readRemaining } from "../read/pending-settings.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+
+/**
+ * Warns about settings that are deployed, but not in effect.
+ * Must be called after the nodes have changed. That step has already reported the VMs with pending changes.
+ */
+export async function warnOfRemaining(plan: CheckedPlan, talos: TalosCluster): Promise<void> {
+  if (pulumi.runtime.isDryRun() || isMocked() || plan.reportsRemaining) return;
+  // An `up --target` can skip the secrets.
+  const talosconfig = (): Promise<string> => requireKnown(talos.talosconfig, "the cluster has no secrets yet");
+  const cluster = { ...runningCluster(plan.facts, talos.talosconfig), talosconfig };
+  // The state is from before this run, so a node that it has changed matches the planned configuration instead.
+  const configurationOf = (node: string) => knownValue(talos.lifecycle.texts.get(node) ?? pulumi.output(""));
+  const remaining = await readRemaining({
+    stack: pulumi.getStack(),
+    cluster,
+    plan,
+    state: plan.deployed,
+    configurationOf,
+  });
+  // That step also reports a cluster that does not answer, or does not exist yet.
+  if (isSilent(remaining, cluster.nodes.length)) return;
+  for (const each of remaining) hookLog("warn")(describeRemaining(each));
+}

@@ -1,0 +1,32 @@
+import { installerOf } from "../../../components/talos-image/image-plan.ts";
+import type { ClusterFacts, NodePlan } from "../../model/facts.ts";
+import { isSameInstaller } from "../../operations/observed/configured-versions.ts";
+import { contentOf, type ExpectedSystem, storedSystem } from "../../operations/observed/running-differences.ts";
+import type { PlannedSystems } from "../../operations/upgrade/catch-up.ts";
+import { keptInstaller } from "../../talos/config/kept-nodes.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+import { keepsNodes } from "./outputs.ts";
+
+/** Returns the system that each node must run after this `up`. */
+export function plannedSystems(plan: CheckedPlan): PlannedSystems {
+  const { config, facts, canaries, deployed, conditions, isRefreshed = false } = plan;
+  const systemOf = ({ release }: ClusterFacts, node: NodePlan): ExpectedSystem => ({
+    talos: release.talos,
+    kubernetes: facts.release.kubernetes,
+    installer: keptInstaller(config, node.name, installerOf(release, node)),
+    content: contentOf(node.image, release),
+  });
+  // The entries of canaries replace those of the same nodes.
+  const entries = [facts, ...(canaries ? [canaries.facts] : [])].flatMap((each) =>
+    each.nodes.map((node) => {
+      const [planned, stored] = [systemOf(each, node), storedSystem(deployed, node.name, config)];
+      const isDeployed =
+        stored?.talos === planned.talos &&
+        stored.kubernetes === planned.kubernetes &&
+        isSameInstaller(stored.installer, planned.installer);
+      return [node.name, { ...planned, isDeployed }] as const;
+    }),
+  );
+  const startsNoUpgrade = keepsNodes(plan) || plan.recovery?.awaitsEtcd;
+  return { nodes: new Map(entries), isRefreshed, obstacle: conditions.upgradeProblem, startsNoUpgrade };
+}

@@ -1,0 +1,53 @@
+import type { Command } from "@pulumi/command/local/command.js";
+import * as pulumi from "@pulumi/pulumi";
+import type { TalosClusterArgs } from "../../../components/talos-cluster/args.ts";
+import type { TalosCluster } from "../../../components/talos-cluster.ts";
+import { isKubernetesReady } from "../../operations/clients/query-cluster.ts";
+import { knownValue } from "../../operations/hooks/after-up.ts";
+import { engineCommand } from "../../operations/hooks/engine-command.ts";
+import { whileAnswering } from "../../util/idle-timeout.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+import { keepsNodes } from "./outputs.ts";
+
+type ForNodes = Pick<TalosClusterArgs, "cilium" | "netboot">;
+
+export function areAddonsFirst({ cilium, netboot }: ForNodes): boolean {
+  return cilium !== undefined || Boolean(netboot?.nodes.length);
+}
+
+/**
+ * Returns what the add-ons wait for. While Kubernetes is down, that includes the repair of the nodes. A changed add-on
+ * would fail at once, and end the run before it has repaired them or has prepared them for a snapshot. A cluster that
+ * was down must also accept the state first.
+ * @param forNodes what the nodes wait for themselves
+ */
+export function beforeAddons(
+  plan: CheckedPlan,
+  talos: TalosCluster,
+  forNodes: ForNodes,
+): pulumi.Input<pulumi.Resource> {
+  const { kubeconfig } = plan.deployed;
+  if (pulumi.runtime.isDryRun() || keepsNodes(plan)) return talos.ready;
+  const { verb, continuesOnError } = engineCommand();
+  const repaired = async (): Promise<void> => {
+    if (!kubeconfig || areAddonsFirst(forNodes)) return;
+    if (!(await whileAnswering(() => isKubernetesReady(kubeconfig())))) await talos.lifecycle.whenSettled;
+  };
+  return repaired().then(async () => {
+    await plan.deployment?.retry(talos.kubeconfig);
+    if (verb === "up" && continuesOnError) await requireNodeSteps(talos);
+    return talos.ready;
+  });
+}
+
+/**
+ * Ends a run with `--continue-on-error` in which a step of the nodes has failed. The engine would skip all add-ons, but it
+ * crashes when it skips their provider.
+ * Source: github.com/pulumi/pulumi, v3.280.0: pkg/resource/deploy/step.go (`SameStep.Skip`, `dryRunOutputs`).
+ */
+async function requireNodeSteps({ ready, kubeconfig }: TalosCluster): Promise<void> {
+  // A skipped resource keeps its outputs, and only the absent ones become unknown.
+  const isDone = pulumi.all([(ready as Command).archive, kubeconfig]).apply(() => true);
+  if (!(await knownValue(pulumi.recover(isDone, () => false))))
+    throw new pulumi.RunError("the add-ons were skipped, because the nodes have not finished their changes");
+}

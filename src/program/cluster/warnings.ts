@@ -1,0 +1,128 @@
+import { deployedAddon, unprovenSettingWarnings } from "../../addons/plan/fixed-settings.ts";
+import { ineffectiveLabels } from "../../addons/plan/label-typos.ts";
+import { catalogue } from "../../catalogue/index.ts";
+import { newestDefaults, nextDefaults } from "../../config/defaults.ts";
+import { describe } from "../../config/problems.ts";
+import { bucketEndpointWarnings } from "../../features/backups/guards/bucket-endpoint.ts";
+import { bucketRegionWarnings } from "../../features/backups/guards/bucket-region.ts";
+import { disabledAddonWarnings } from "../../features/downstream/guards/disabled-addons.ts";
+import { downstreamDatapathWarnings, downstreamDataWarnings } from "../../features/downstream/guards/fixed-settings.ts";
+import { machinePlacement } from "../../features/downstream/plan/placement.ts";
+import { unstagedWarnings } from "../../features/downstream/plan/unstaged-downstream.ts";
+import { defaultsOf } from "../../model/defaults/defaults.ts";
+import type { Warning } from "../../model/effects.ts";
+import type { SharedFacts } from "../../model/facts.ts";
+import type { Observed } from "../../model/observed.ts";
+import { onlineNodes } from "../../model/offline.ts";
+import { types } from "../../model/resource-types.ts";
+import type { UnfinishedVm } from "../../proxmox/leftovers.ts";
+import { downstreamTimeoutWarnings } from "../../talos/config/boot-timeout.ts";
+import { evenCountWarnings } from "../../talos/nodes/control-plane-count.ts";
+import { ignoredDomainWarnings } from "../../talos/nodes/node-names.ts";
+import { advisoryWarnings } from "../charts/advisory-warnings.ts";
+import { limitWarnings, untestedWarnings } from "../charts/chart-warnings.ts";
+import { plannedCharts } from "../charts/planned-charts.ts";
+import { storedCharts, type VersionOf } from "../charts/stored-charts.ts";
+import { openbaoSetUpWarnings } from "../guards/addons/openbao-set-up.ts";
+import { partialLabelWarnings } from "../guards/addons/partial-labels.ts";
+import { fitWarnings } from "../guards/addons/resource-requests.ts";
+import { abandonedRecordWarnings } from "../guards/network/abandoned-records.ts";
+import { leavingPolicyWarnings } from "../guards/network/removed-policies.ts";
+import { onlyKeptWarnings } from "../guards/nodes/joining-control-planes.ts";
+import { postponedWarnings } from "../guards/proxmox/unavailable-hosts.ts";
+import { nameServerWarnings } from "../plan/dns/server-addresses.ts";
+import { receiverWarnings } from "../plan/guards/addons/alert-receivers.ts";
+import { addressChangeWarnings } from "../plan/guards/network/address-changes.ts";
+import { datapathWarnings } from "../plan/guards/network/cilium-datapath.ts";
+import { networkPluginWarnings } from "../plan/guards/network/cni-change.ts";
+import {
+  type Guest,
+  lostVmWarnings,
+  movedVmWarnings,
+  templateWarnings,
+} from "../plan/guards/proxmox/vm-id-conflicts.ts";
+import { schedulingWarnings } from "../plan/guards/settings/immutable-settings.ts";
+import { volumeOwnerWarnings } from "../plan/guards/storage/csi-vm-id.ts";
+import { kernelDiskWarnings } from "../plan/guards/storage/kernel-disk-names.ts";
+import { addonWarnings, releaseWarnings } from "../plan/guards/upgrades/version-changes.ts";
+import { networkWarnings } from "../plan/network/warnings.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+import { deliveredIn } from "../read/delivered.ts";
+import { storedObjects } from "../read/stored-objects.ts";
+
+interface Found {
+  published: SharedFacts;
+  guests: Guest[];
+  deployed: Observed;
+  unfinished: readonly UnfinishedVm[];
+  /** Why the cluster keeps its release; undefined if it gets the published one. */
+  heldBecause: Warning | undefined;
+}
+
+/** Returns the warnings that a preview and an `up` show for a cluster. */
+export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found): (string | Warning)[] {
+  const { facts, addons, downstream, config, shared } = plan;
+  const { published, guests, deployed, unfinished, heldBecause } = found;
+  const online = onlineNodes(facts.nodes);
+  return [
+    ...(plan.tolerated ?? []).filter(({ onlyWarns }) => onlyWarns).map(describe),
+    ...(heldBecause ? [heldBecause] : []),
+    ...releaseWarnings(config, shared, published, heldBecause !== undefined),
+    ...evenCountWarnings(facts.nodes),
+    ...networkWarnings(config, facts.nodes),
+    ...ignoredDomainWarnings(config, facts.nodes),
+    ...(plan.patchWarnings ?? []),
+    ...kernelDiskWarnings(config, facts.nodes, deployed),
+    ...onlyKeptWarnings(plan),
+    ...(plan.imageWarnings ?? []),
+    ...(plan.nameWarnings ?? []),
+    ...(plan.folderWarnings ?? []),
+    ...(plan.riskWarnings ?? []),
+    ...nameServerWarnings(plan),
+    ...ineffectiveLabels(config, catalogue()).map(describe),
+    ...bucketRegionWarnings(config),
+    ...bucketEndpointWarnings(config),
+    ...addonWarnings(addons),
+    ...partialLabelWarnings(config),
+    ...receiverWarnings(addons, config.provided),
+    ...fitWarnings(addons, facts),
+    ...addons.flatMap((addon) => unprovenSettingWarnings(addon, deployedAddon(deployed, addon.name))),
+    ...leavingPolicyWarnings(addons, deployed),
+    ...abandonedRecordWarnings(plan, deliveredIn(deployed)()),
+    ...openbaoSetUpWarnings(addons, deployed),
+    ...lostVmWarnings(online, guests, deployed, stack).map((text): Warning => ({ text, reason: "lost-vm" })),
+    ...movedVmWarnings(online, guests, deployed, stack),
+    ...postponedWarnings(online, deployed, stack),
+    ...(downstream && config.downstream ? machinePlacement(config.downstream, shared, deployed).warnings : []),
+    ...addressChangeWarnings(deployed, facts),
+    ...schedulingWarnings(deployed, config, facts.nodes),
+    ...networkPluginWarnings(deployed, config),
+    ...datapathWarnings(deployed, config, addons),
+    ...templateWarnings(downstream?.templates ?? [], guests, deployed),
+    ...volumeOwnerWarnings(plan, deployed),
+    ...unfinished.map(
+      ({ name }) => `the VM of ${name} was left by an interrupted \`up\` and contains no data; \`up\` creates it again`,
+    ),
+    ...(downstream ? unstagedWarnings(plan, deployed.downstream, storedCharts(deployed)) : []),
+    ...(downstream ? disabledAddonWarnings(downstream, storedObjects(deployed, types.downstreamClusters).outputs) : []),
+    ...(downstream ? downstreamDatapathWarnings(deployed, config, downstream) : []),
+    ...(downstream ? downstreamDataWarnings(deployed, downstream) : []),
+    ...downstreamTimeoutWarnings({ downstream: downstream?.settings }),
+    ...(downstream?.warnings ?? []),
+  ];
+}
+
+/**
+ * Returns the warnings about the versions of a cluster's charts, images and defaults.
+ * @param isHeld whether the cluster waits for a release, which can already have the fixes of advisories
+ */
+export function versionWarnings(plan: ClusterPlan, stored: VersionOf, isHeld = false): string[] {
+  const charts = plannedCharts(plan);
+  const ofNext = `the defaults ${nextDefaults} change with each update of Orrery; outside the lab, set released ones, such as ${newestDefaults}`;
+  return [
+    ...(defaultsOf(plan.facts) === nextDefaults ? [ofNext] : []),
+    ...untestedWarnings(charts, stored),
+    ...limitWarnings(charts),
+    ...(isHeld ? [] : advisoryWarnings(plan)),
+  ];
+}

@@ -1,0 +1,25 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import type { ProgramOptions } from "./options.ts";
+
+/** A call of `Cluster`. It is empty for one of `program`. */
+export interface ClusterCall {
+  name?: string;
+  args?: object;
+}
+
+export interface CommandRun {
+  /** Folder of the site. The options can name a copy. */
+  project: string;
+  options: ProgramOptions;
+  isStarted: boolean;
+  /** Whether the program has created a `Cluster`, and so needs to return no outputs. @default false */
+  hasCluster?: boolean;
+  /** Ends the program, because the command only wants to know its cluster. @default the program continues */
+  stopAt?: (call: ClusterCall) => never;
+}
+
+/**
+ * Passes the options of the command `orrery` through a project's `index.ts` to Orrery's program. `src/cli/engine/entry.ts`
+ * sets it. It is empty under the Pulumi CLI.
+ */
+export const commandRun = new AsyncLocalStorage<CommandRun>();

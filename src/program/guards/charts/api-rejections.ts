@@ -1,0 +1,91 @@
+/**
+ * Decides which of the cluster's objections to a chart refuse the update.
+ * An error with which the cluster has answered is a refusal, unless something earlier in the run can change the answer.
+ */
+import { waitsFor } from "../../../addons/plan/order.ts";
+import type { ChartObject } from "../../../model/chart-changes.ts";
+import { isBuiltIn } from "../../../operations/charts/manifest.ts";
+import type { PlannedRelease } from "../../charts/changed-releases.ts";
+import type { CheckedRelease, Objection } from "./release-check.ts";
+
+/** Something that a run changes, or may change. */
+export interface RunChange {
+  /** Name of the downstream cluster. @default the stack's own cluster */
+  cluster?: string;
+  /** @default it can precede every add-on */
+  addon?: string;
+  /** Its place within the add-on. A `hook` runs before Helm applies the chart. */
+  stage: "before" | "hook" | "chart" | "after";
+  /** @default it can change any object */
+  object?: ChartObject;
+  /** @default false */
+  onlyAddsKinds?: boolean;
+}
+
+/** Returns the checks with a refusal for each final objection. @param others all changes outside of charts */
+export function settled(checks: readonly CheckedRelease[], others: () => RunChange[]): CheckedRelease[] {
+  const changes = checks.some(({ objections }) => objections?.length)
+    ? [...others(), ...checks.flatMap(changesOf)]
+    : [];
+  return checks.map((check) => {
+    const { release, objections = [] } = check;
+    const final = objections.filter((each) => isFinal(each, release, changes));
+    const unchecked = check.changes?.unchecked.filter((text) => !final.some(({ doubt }) => doubt === text)) ?? [];
+    const isRendered = !final.some(({ reads }) => reads === "lookup");
+    return {
+      ...check,
+      changes: isRendered && check.changes ? { ...check.changes, unchecked } : undefined,
+      findings: [...check.findings, ...final.map(({ refusal }) => refusal)],
+    };
+  });
+}
+
+function changesOf({ release, changes, isComplete, objections = [], firstHooks = [] }: CheckedRelease): RunChange[] {
+  const place = { cluster: release.cluster, addon: release.name };
+  if (!changes || !isComplete) return [{ ...place, stage: "chart" }];
+  const accepted = [
+    ...changes.objects.filter((each) => !each.onlyVersionLabels),
+    ...(changes.regenerated ?? []),
+  ].filter(({ kind, name }) => !objections.some(({ object }) => object?.kind === kind && object.name === name));
+  return [
+    ...[...accepted, ...(changes.hooks ?? [])].map((object): RunChange => ({ ...place, stage: "chart", object })),
+    ...firstHooks.map((object): RunChange => ({ ...place, stage: "hook", object })),
+  ];
+}
+
+function isFinal(objection: Objection, release: PlannedRelease, changes: readonly RunChange[]): boolean {
+  // A commit can contain any other change. Argo CD, Flux and Sveltos also retry, so that even a deletion at the end of
+  // the run, or an object that a controller creates later, can help.
+  if (release.source === "git" || (release.source === "object" && objection.reads !== "rules")) return false;
+  return !changes.some((change) => canPrecede(change, release, objection) && canResolve(change, release, objection));
+}
+
+function canPrecede({ cluster, addon, stage }: RunChange, release: PlannedRelease, { object }: Objection): boolean {
+  if (cluster !== release.cluster) return false;
+  if (addon === undefined || release.source !== "release") return true;
+  if (addon !== release.name) return !waitsFor(addon, release.name, release.neighbors);
+  // Helm renders the chart and resolves its kinds before it applies anything.
+  return stage === "before" || (stage !== "after" && object !== undefined);
+}
+
+/** Kinds that Kubernetes' own admission reads. */
+const rules = /Class$|^(LimitRange|ResourceQuota|ServiceCIDR|Mutating\w+)$/;
+
+function canResolve(change: RunChange, release: PlannedRelease, { reads, object: rejected }: Objection): boolean {
+  if (change.onlyAddsKinds) return reads === "kinds";
+  const { addon = "", stage, object } = change;
+  const isOfChart = stage === "chart" || stage === "hook";
+  // A controller can create any object while the release waits for it.
+  const isAwaited = release.source === "release" ? waitsFor(release.name, addon, release.neighbors) : isOfChart;
+  if (reads === "anything" || (isAwaited && addon !== release.name)) return true;
+  if (reads === "lookup") {
+    const namespace = object?.namespace ?? release.neighbors.find(({ name }) => name === addon)?.namespace.name;
+    return !isOfChart || namespace === release.namespace || object?.kind === "CustomResourceDefinition";
+  }
+  if (reads === "kinds") return !object || (isOfChart && object.kind === "CustomResourceDefinition");
+  if (!object || !rejected || (stage === "hook" && /^(Job|Pod)$/.test(object.kind))) return true;
+  if (object.kind === "Namespace") return object.name === rejected.namespace;
+  // An operator can update its CRDs when it starts, which helps a delivery that retries.
+  const canRedefine = object.kind === "CustomResourceDefinition" || (isOfChart && release.source !== "release");
+  return rules.test(object.kind) || (canRedefine && !isBuiltIn({ ...rejected, metadata: rejected }));
+}

@@ -1,0 +1,309 @@
+/** The guards that compare a cluster's plan with what runs, in their order. See "Add a guard" in docs/contributing.md. */
+
+import { join } from "node:path";
+import { rehearsalProblem } from "../../features/backups/guards/rehearsal-isolation.ts";
+import { tenantDecisions } from "../../features/backups/guards/tenant-keys.ts";
+import { exposedWarnings } from "../../features/backups/operations/exposed-snapshots.compat.ts";
+import { checkUnreadDownstream } from "../../features/downstream/guards/former-downstream.compat.ts";
+import { tenantReader } from "../../features/downstream/operations/tenant-namespaces.ts";
+import { checkRepositoryMove } from "../../features/gitops/guards/repository-move.ts";
+import { checkRemovedRouters, checkRouterLines } from "../../features/router/guards/router-lines.ts";
+import type { Warning, WarningLog } from "../../model/effects.ts";
+import type { SharedFacts } from "../../model/facts.ts";
+import { type Finding, finding, refusals, warnings } from "../../model/findings.ts";
+import type { GuardName } from "../../model/guards.ts";
+import type { Confirmed, Located } from "../../model/observed.ts";
+import { onlineNodes } from "../../model/offline.ts";
+import { liveFacts } from "../../operations/guards/live-facts.ts";
+import { PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
+import { hookLog, reportFix } from "../../operations/hooks/hooks.ts";
+import { passedRefusals } from "../../operations/hooks/passed-refusals.ts";
+import { hasLostEtcd } from "../../operations/nodes/etcd/lost-etcd.ts";
+import { unprovenProblem } from "../../operations/observed/owned-vms.ts";
+import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
+import type { UnfinishedVm } from "../../proxmox/leftovers.ts";
+import type { ForcedReleases } from "../charts/changed-releases.ts";
+import { definitionWarnings, lostValueWarnings } from "../charts/chart-warnings.ts";
+import { defaultChangeWarnings } from "../charts/default-changes.ts";
+import { plannedCharts } from "../charts/planned-charts.ts";
+import { storedCharts } from "../charts/stored-charts.ts";
+import type { ClusterRun } from "../cluster/run.ts";
+import type { StackInputs } from "../cluster/stack-inputs.ts";
+import { clusterWarnings, versionWarnings } from "../cluster/warnings.ts";
+import { pendingFixes } from "../fixes/pending-fixes.ts";
+import { decisionsProblem } from "../plan/guards/open-decisions.ts";
+import { settingsRefusal } from "../plan/guards/settings/settings-verdict.ts";
+import { keptDiskWarnings } from "../plan/guards/storage/disk-changes.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+import { unstartedWarnings } from "./addons/unstarted-addons.ts";
+import { checkChartSteps } from "./charts/chart-steps.ts";
+import { provideCharts } from "./charts/missing-charts.ts";
+import { ReleaseGuard } from "./charts/release-guard.ts";
+import { checkLiveHazards } from "./live-hazards.ts";
+import { checkInstallDisks } from "./nodes/install-disks.ts";
+import { checkJoiningControlPlanes } from "./nodes/joining-control-planes.ts";
+import { talosctlProblem } from "./nodes/missing-talosctl.ts";
+import { checkOfflineNodes } from "./nodes/offline-nodes.ts";
+import { checkRunningNodes } from "./nodes/running-nodes.ts";
+import { unsignedUpgradeProblems } from "./nodes/secure-boot.ts";
+import { checkState } from "./outdated-state.ts";
+import { checkOwners } from "./owners/ownership.ts";
+import { hostDecisions } from "./proxmox/host-decisions.ts";
+import { checkHostRequirements } from "./proxmox/host-requirements.ts";
+import { droppedVmWarnings, unseenVmProblem } from "./proxmox/stale-endpoint-refresh.ts";
+import { newVmProblem, undeletableVmFindings } from "./proxmox/unavailable-hosts.ts";
+import { removedVms } from "./proxmox/vm-ownership.ts";
+import { chartReader } from "./references/chart-providers.ts";
+import { checkUsedObjects } from "./references/used-objects.ts";
+import { deletedDisks } from "./storage/disks-deleted-with-vm.ts";
+import { checkStorageFit } from "./storage/node-requirements.ts";
+import { leftDiskWarnings, observeRemovedDisks } from "./storage/removed-disk-use.ts";
+import { checkUserVolumes } from "./storage/user-volumes.ts";
+import { type PlannedCanaries, returnProblem } from "./upgrades/canaries.ts";
+import { versionsInState } from "./upgrades/irreversible-steps.ts";
+import { jobReleaseProblem } from "./upgrades/job-release.ts";
+import { checkUnpausedUpgrade } from "./upgrades/unpaused-canaries.ts";
+import { announcedSteps } from "./upgrades/upgrade-notes.ts";
+
+/** The purpose of a run, which selects its guards. A preview has the kind of the run that it previews. */
+export type RunKind = "up" | "import" | "destroy";
+
+interface CheckContext {
+  stack: string;
+  plan: ClusterPlan;
+  run: ClusterRun;
+  isPreview: boolean;
+  deployed: Located;
+  /** Like `deployed`, with the versions and the Secure Boot status that the nodes report; absent in a destroy. */
+  confirmed?: Confirmed;
+  guests: StackInputs["guests"];
+  owned: StackInputs["owned"];
+  published: SharedFacts;
+  /** The outputs of the stack `shared`. `published` differs while the cluster keeps its release. */
+  available: SharedFacts;
+  canaries?: PlannedCanaries;
+  /** Why the cluster keeps its current release. */
+  heldBecause?: Warning;
+  releases?: ForcedReleases;
+  warn: WarningLog;
+}
+
+/** A guard returns its warnings as findings. */
+type GuardContext = Omit<CheckContext, "warn">;
+
+type PlanGuard = (context: GuardContext, releases: ReleaseGuard) => Finding[] | Promise<Finding[]>;
+
+const planGuards = {
+  state: checkOwnState,
+  conditions: ({ run, plan, canaries, deployed }) => run.conditions.check({ ...plan, canaries }, deployed),
+  "open-decisions": checkDecisions,
+  rehearsal: ({ plan }) => refusals(rehearsalProblem(plan)),
+  "repository-move": ({ run, plan, deployed }) =>
+    run.checksRepository || run.recovery ? [] : checkRepositoryMove(plan, deployed),
+  canaries: ({ deployed, plan, canaries }) => refusals(returnProblem(deployed, plan.facts, canaries)),
+  hosts: (context) => refusals(placementProblem(context)),
+  "removed-vms": checkRemovedVms,
+  "unfit-hosts": ({ run, plan, deployed, guests }) =>
+    isMocked()
+      ? []
+      : checkHostRequirements(run.apiContext.api, plan.shared, onlineNodes(plan.facts.nodes), deployed, guests),
+  talosctl: ({ plan }) => {
+    const problem = isMocked() ? undefined : talosctlProblem(plan.facts.release.talos);
+    return refusals(problem && `${problem.message}; ${problem.hint}`);
+  },
+  "job-release": ({ plan, available }) => refusals(jobReleaseProblem(plan, available)),
+  "unpaused-upgrade": ({ stack, plan, deployed, published }) =>
+    checkUnpausedUpgrade(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic),
+  "offline-nodes": checkOfflineNodes,
+  "secure-boot": checkSecureBoot,
+  "router-lines": ({ plan, run }) => checkRouterLines(plan, run.apiContext.state),
+  "router-script": ({ plan, run }) => checkRemovedRouters(plan, run.apiContext.state),
+  owners: ({ stack, plan, deployed }) => checkOwners(stack, plan, deployed),
+  "joining-control-planes": ({ stack, plan, deployed, run }) =>
+    checkJoiningControlPlanes(stack, plan, deployed, run.emptiedNode),
+  "chart-versions": ({ stack, plan, deployed }) => checkChartSteps(stack, plan, deployed),
+  hazards: async ({ stack, plan, deployed, isPreview, run }) => [
+    ...(await checkLiveHazards(stack, plan, deployed, isPreview)),
+    ...(await checkUnreadDownstream(stack, plan, deployed, { isPreview, isRepair: run.isRepair })),
+  ],
+  "used-objects": checkReferences,
+  storage: checkStorage,
+  disks: checkDisks,
+  // A preview reports the disk, or this refusal, with the step of each node.
+  "install-disks": ({ plan, deployed, isPreview }) =>
+    isPreview || isMocked() ? [] : checkInstallDisks(plan.facts, deployed),
+  "user-volumes": ({ plan, deployed }) => checkUserVolumes(plan, deployed),
+  "running-nodes": findUnfinishedVms,
+  charts: ({ plan, run, deployed }) => provideCharts(plan, run.folder, storedCharts(deployed)),
+  "chart-changes": checkChartChanges,
+} satisfies Partial<Record<GuardName<"plan">, PlanGuard>>;
+
+type Name = keyof typeof planGuards;
+
+const guardsOf: Record<RunKind, Name[]> = {
+  up: Object.keys(planGuards) as Name[],
+  import: ["state", "conditions", "rehearsal", "canaries", "talosctl", "disks", "running-nodes", "charts"],
+  destroy: ["state", "conditions"],
+};
+
+/**
+ * Finishes the checks that depend on whether `compose` adds resources.
+ * Must be called after the function `compose`, and before its resources can change.
+ */
+export type ComposedCheck = (hasOwnResources: boolean) => Promise<void>;
+
+/**
+ * Asks all guards, and fails the run with all refusals.
+ * @returns the check that is left, if any
+ */
+export async function checkPlan(kind: RunKind, context: CheckContext): Promise<ComposedCheck | undefined> {
+  const verdicts = new PlanVerdicts(context.stack, context);
+  const releases = new ReleaseGuard(context.stack, context.plan, context.deployed, context.run.folder);
+  for (const name of guardsOf[kind]) {
+    // The last guards start VMs, and download and render charts. A refused update must do none of this.
+    if (name === "running-nodes" || name === "chart-changes") await verdicts.enforce();
+    await verdicts.ask(name, () => planGuards[name](context, releases));
+    // After a refusal of these two, the others would ask the wrong cluster, or one that is stopped.
+    if (name === "state" || name === "conditions")
+      await verdicts.enforce(Boolean(context.run.conditions.destroyProblem));
+  }
+  if (kind === "up") await warnOfUnstarted(context);
+  const conclude = async (): Promise<void> => {
+    await verdicts.enforce();
+    if (!context.isPreview) await releases.protect(context.warn);
+  };
+  await conclude();
+  context.run.conditions.guardResources(context.deployed);
+  if (kind !== "destroy") {
+    await warnOfSettings(context);
+    await warnOfCharts(context);
+  }
+  if (kind === "up") announceSteps(context);
+  if (kind === "up") for (const text of pendingFixes(context.plan, context.deployed)) reportFix(text);
+  warnOfDroppedVms(context);
+  const { postponed } = releases;
+  if (postponed) passedRefusals().watch();
+  return (
+    postponed && ((hasOwnResources) => verdicts.ask("chart-changes", () => postponed(hasOwnResources)).then(conclude))
+  );
+}
+
+/** The findings of the nodes say more about a state than its serial. */
+async function checkOwnState({ plan, deployed, guests, run }: GuardContext): Promise<Finding[]> {
+  const [ofNodes, ofSerial] = await Promise.all([
+    checkState(plan, deployed, guests),
+    run.deployment?.check(deployed, run.destroying) ?? [],
+  ]);
+  return ofNodes.length > 0 ? ofNodes : ofSerial;
+}
+
+/** A repair does not wait for the decisions. */
+async function checkDecisions({ stack, plan, run, deployed, isPreview }: GuardContext): Promise<Finding[]> {
+  const unknowns: Finding[] = [];
+  // A downstream cluster that is down must not block its repair. Its backup step checks again before it writes the key.
+  const warn = (text: string, downstream?: string) =>
+    unknowns.push(downstream ? finding.warning(text) : finding.unknown(text));
+  const ofHosts = await hostDecisions(run.apiContext.api, plan, warn);
+  const ask = tenantReader(plan.facts.name, deployed, isPreview ? 15 : 60);
+  const ofTenants = deployed.isBootstrapped && !run.isRepair ? await tenantDecisions(plan, ask, warn) : [];
+  const problem = decisionsProblem(stack, { decisions: [...(plan.decisions ?? []), ...ofHosts, ...ofTenants] });
+  return [...unknowns, ...(run.isRepair ? warnings(problem) : refusals(problem))];
+}
+
+function placementProblem({ run, plan, deployed }: GuardContext): string | undefined {
+  const silent = run.groups.flatMap(({ hosts, silence }) => (silence ? hosts : []));
+  const nodes = onlineNodes(plan.facts.nodes);
+  return unseenVmProblem(nodes, deployed, silent) ?? newVmProblem(nodes, deployed);
+}
+
+function checkRemovedVms({ plan, deployed, owned }: GuardContext): Finding[] {
+  const ofHosts = undeletableVmFindings(plan.facts.nodes, deployed, plan.shared.proxmox);
+  // A program can create further clusters, whose nodes are not in this plan.
+  const leaving = deployed.clusterNames.length > 1 ? [] : removedVms(owned, plan);
+  return [...ofHosts, ...refusals(...leaving.map((vm) => unprovenProblem(vm, "deleted")))];
+}
+
+async function checkSecureBoot({ stack, plan, confirmed, canaries }: GuardContext): Promise<Finding[]> {
+  if (!confirmed) return [];
+  const problems = await unsignedUpgradeProblems(plan, confirmed);
+  if (canaries) problems.push(...(await unsignedUpgradeProblems({ ...plan, facts: canaries.facts }, confirmed)));
+  return settingsRefusal(stack, problems);
+}
+
+/** Before etcd is restored, no add-on changes. The run after the restore can ask the cluster. */
+async function checkReferences({ plan, deployed, run }: GuardContext): Promise<Finding[]> {
+  if (run.recovery?.awaitsEtcd) return [];
+  const options = { isRecovery: run.recovery !== undefined, readChart: chartReader(run.folder) };
+  const findings = await checkUsedObjects(plan, deployed, options);
+  const notes = findings.filter(({ kind }) => kind === "warning");
+  return notes.length < findings.length && (await hasLostEtcd(plan.facts, deployed)) ? notes : findings;
+}
+
+function checkStorage({ plan, deployed, published, isPreview }: GuardContext): Promise<Finding[]> {
+  const live = liveFacts(plan.facts.name, deployed, isPreview ? 15 : 60);
+  return checkStorageFit(plan, deployed, published.images[plan.facts.releaseName]?.schematic, live);
+}
+
+async function warnOfUnstarted({ plan, deployed, isPreview, warn }: CheckContext): Promise<void> {
+  if (!isPreview) for (const warning of await unstartedWarnings(plan, deployed)) warn(warning);
+}
+
+async function checkDisks({ run, plan, deployed, owned }: GuardContext): Promise<Finding[]> {
+  const { api } = run.apiContext;
+  return [
+    ...warnings(...keptDiskWarnings(deployed, plan.facts.nodes), ...(await leftDiskWarnings(api, plan, deployed))),
+    ...(await deletedDisks(run.ownVms.deletions, removedVms(owned, plan), deployed, run.afterRefresh === true)),
+    ...(await observeRemovedDisks(api, plan, deployed)),
+  ];
+}
+
+/** Later checks read the result from `leftovers`. */
+async function findUnfinishedVms({ stack, plan, deployed, guests, run, isPreview }: GuardContext): Promise<Finding[]> {
+  const start = isPreview ? undefined : (vm: UnfinishedVm) => run.leftovers.start(vm);
+  const { findings, unfinished } = await checkRunningNodes(stack, plan, deployed, guests, start, run.groups);
+  run.leftovers.vms = unfinished;
+  return findings;
+}
+
+function checkChartChanges({ releases, run }: GuardContext, guard: ReleaseGuard): Promise<Finding[]> {
+  return guard.check(releases, {
+    memory: run.chartChecks,
+    hasUnknownSteps: Boolean(run.isRefreshed || run.recovery || run.own),
+    awaitsCompose: run.compose !== undefined,
+  });
+}
+
+async function warnOfSettings(context: CheckContext): Promise<void> {
+  const { stack, plan, run, published, guests, deployed, heldBecause, warn } = context;
+  const found = { published, guests, deployed, unfinished: run.leftovers.vms, heldBecause };
+  const snapshots = join(run.folder, ".orrery", "snapshots");
+  const exposed = await exposedWarnings({ stack, cluster: plan.facts.name }, snapshots, deployed.hasPublicSnapshots);
+  for (const warning of [...clusterWarnings(stack, plan, found), ...exposed]) {
+    if (typeof warning === "string") warn(warning);
+    else warn(warning.text, warning);
+  }
+}
+
+async function warnOfCharts({ plan, run, deployed, heldBecause, warn }: CheckContext): Promise<void> {
+  const charts = plannedCharts(plan);
+  const ofVersions = versionWarnings(plan, storedCharts(deployed), heldBecause !== undefined);
+  for (const warning of defaultChangeWarnings(plan, deployed)) warn(warning);
+  const ofDefinitions = definitionWarnings(plan.addons, deployed, run.folder);
+  for (const warning of [...ofVersions, ...ofDefinitions, ...(await lostValueWarnings(charts, run.folder))])
+    warn(warning);
+}
+
+/** The warnings of an update are shown at its end, which is too late for these. */
+function announceSteps({ plan, deployed, confirmed, canaries, isPreview, warn }: CheckContext): void {
+  const log = isPreview ? warn : hookLog("info");
+  for (const { kind, text } of announcedSteps(plan, versionsInState(confirmed ?? deployed), canaries)) {
+    log(text, isPreview ? { effects: [kind] } : undefined);
+    // Some of these have a step for afterwards.
+    if (!isPreview && kind === "preparation") warn(text);
+  }
+}
+
+function warnOfDroppedVms({ run, guests, deployed, warn }: CheckContext): undefined {
+  const staying = guests.filter(({ name }) => !run.leftovers.vms.some((vm) => vm.name === name));
+  for (const warning of droppedVmWarnings(deployed, staying)) warn(warning);
+}

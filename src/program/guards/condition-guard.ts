@@ -1,0 +1,140 @@
+/** Applies the table of conditions to a run of the program, whichever tool has started it. */
+
+import { isDeepStrictEqual } from "node:util";
+import * as pulumi from "@pulumi/pulumi";
+import { type Canaries, hasCanaries } from "../../model/canaries.ts";
+import type { Deployed } from "../../model/facts.ts";
+import { type Finding, refusals } from "../../model/findings.ts";
+import type { MaybeObserved, Observed } from "../../model/observed.ts";
+import { onlineNodes } from "../../model/offline.ts";
+import { failureMessage } from "../../model/reports.ts";
+import { isOfFamily, types } from "../../model/resource-types.ts";
+import { isUpgradeStep } from "../../model/urn.ts";
+import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
+import { type Action, refusalOf } from "../../operations/conditions/table.ts";
+import { refusalHook, type Step } from "../../operations/hooks/guard-hooks.ts";
+import type { VmControl } from "../../proxmox/vms/vm-control.ts";
+import { isHeld } from "../../proxmox/vms/vm-holds.ts";
+import type { Purpose } from "../options.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+import { clusterOutputsIn } from "../read/cluster-outputs.ts";
+import { deployedIn, type State } from "../read/deployed.ts";
+import { withCurrentMarks } from "../read/live-vms.ts";
+
+/** The action of a run, and the nodes whose VMs it changes. */
+type Intent = [action: Action, nodes?: string[]];
+
+type Plan = ClusterPlan & { canaries?: Canaries };
+
+/** Settings of a release whose change upgrades the nodes. */
+const systemKeys = ["talos", "kubernetes", "extensions", "kernelArguments"] as const;
+
+export class ConditionGuard {
+  private readonly stack: string;
+  private readonly state: State;
+  private readonly purpose: Purpose;
+  private conditions: Condition[] = [];
+
+  constructor(stack: string, state: State, purpose: Purpose) {
+    this.stack = stack;
+    this.state = state;
+    this.purpose = purpose;
+  }
+
+  /**
+   * Checks the conditions in the state. During a rotation, even the outputs of a run without changes would bring back
+   * the old authority. During an import, running nodes would count as new.
+   * @throws pulumi.RunError if the program must not run
+   */
+  async checkState(vms: VmControl): Promise<void> {
+    const intent: Intent = [this.purpose.destroying ? "destroy" : "up"];
+    const deployed = deployedIn(this.state);
+    this.read(deployed);
+    if (!this.problemOf(intent)) return;
+    // The refusal must also name a shutdown or a maintenance that prevents its way out.
+    const marked = vms.inventory().then((inventory) => withCurrentMarks(deployed, vms, inventory));
+    this.read(await marked.catch(() => deployed));
+    this.require(intent);
+  }
+
+  /** Plain `pulumi destroy` only shows in the hook of the first deletion, which calls this. */
+  get destroyProblem(): string | undefined {
+    return this.problemOf(["destroy"]);
+  }
+
+  /** Only the nodes show that one of them is behind the release. */
+  get upgradeProblem(): string | undefined {
+    return this.problemOf(["upgrade"]);
+  }
+
+  /** Checks what the plan shows. */
+  check(plan: Plan, deployed: Observed): Finding[] {
+    this.read(deployed);
+    const intents: Intent[] = this.purpose.destroying ? [["destroy"]] : this.intentsOf(plan, deployed);
+    const problem = intents.map((intent) => this.problemOf(intent)).find(Boolean);
+    return refusals(problem);
+  }
+
+  private read(deployed: MaybeObserved): void {
+    const resources = Object.values(this.state);
+    this.conditions = this.purpose.importing ? [] : conditionsOf(this.stack, { resources, deployed });
+  }
+
+  private problemOf([action, nodes]: Intent): string | undefined {
+    const refusal = refusalOf(action, this.conditions, nodes);
+    return refusal && failureMessage("condition", refusal);
+  }
+
+  private require(intent: Intent): void {
+    const problem = this.problemOf(intent);
+    if (problem) throw new pulumi.RunError(problem);
+  }
+
+  /** No hook can be added to a resource that leaves the plan, and an upgrade counts as begun before any hook. */
+  private intentsOf({ facts, addons, canaries }: Plan, deployed: Deployed): Intent[] {
+    const { nodes, release, upgradingTo } = deployed;
+    // A state can have only some of the settings, for example after a first `up` that has failed.
+    const differs = (key: (typeof systemKeys)[number]) =>
+      release?.[key] !== undefined && !isDeepStrictEqual(release[key], JSON.parse(JSON.stringify(facts.release[key])));
+    const isUpgrade =
+      upgradingTo !== undefined || systemKeys.some(differs) || !hasCanaries(deployed.canaries, canaries);
+    const removed = [...nodes.keys()].filter((name) => !facts.nodes.some((node) => node.name === name));
+    const added = onlineNodes(facts.nodes).filter(({ name }) => !nodes.has(name));
+    const before = (clusterOutputsIn(this.state).addons ?? []) as { name: string }[];
+    const losesAddon = before.some(({ name }) => !addons.some((addon) => addon.name === name));
+    const intents: Intent[] = [];
+    if (isUpgrade) intents.push(["upgrade"]);
+    if (removed.length > 0 || added.some(({ role }) => role !== "worker")) {
+      intents.push(["up that changes nodes", removed]);
+    }
+    if (added.length > 0 || losesAddon) intents.push(["up with changes"]);
+    return intents;
+  }
+
+  /** Adds hooks for the changes that only the engine finds. Must follow {@link check}. */
+  guardResources({ nodes }: Observed): void {
+    if (this.purpose.destroying || !this.conditions.some(({ stopped }) => stopped)) return;
+    const intentOf = ({ type, name, urn }: Step): Intent => {
+      const node = nodes.get(name);
+      if (type === types.configurationApply || isUpgradeStep(urn)) return ["up that changes nodes"];
+      if (type !== types.vm || !node) return ["up with changes"];
+      const isRepair = !isHeld(node) && (node.isOff || node.live?.isRunning === false);
+      return isRepair ? ["up with changes"] : ["up that changes nodes", [name]];
+    };
+    const hook = (operation: string, intent: (step: Step) => Intent) => {
+      const problemOf = async (step: Step) => {
+        const problem = this.problemOf(intent(step));
+        return problem && `${step.name} was not ${operation}: ${problem}`;
+      };
+      return refusalHook("conditions", `${this.stack}-may-be-${operation}`, problemOf);
+    };
+    const [create, update] = [hook("created", () => ["up with changes"]), hook("changed", intentOf)];
+    pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {
+      const isCommand = type === types.localCommand || type === types.remoteCommand;
+      if (!isCommand && !isOfFamily(type, "proxmox", "talos", "kubernetes")) return undefined;
+      const { beforeCreate = [], beforeUpdate = [], ...others } = opts.hooks ?? {};
+      const hooks = { ...others, beforeCreate: [create, ...beforeCreate], beforeUpdate: [update, ...beforeUpdate] };
+      return { props, opts: { ...opts, hooks } };
+    });
+  }
+}

@@ -1,0 +1,103 @@
+/** Changes whose harm depends on the running cluster. Each check only queries it if the plan can cause that harm. */
+
+import { isNetworkObject } from "../../addons/plan/network-installers.ts";
+import { describe } from "../../config/index.ts";
+import { appsLayoutHazards } from "../../features/downstream/guards/apps-layout.ts";
+import { renameHint } from "../../features/downstream/resources/misnamed-control-planes.ts";
+import type { Deployed } from "../../model/facts.ts";
+import { type Finding, finding, warnings } from "../../model/findings.ts";
+import { type LiveFacts, liveFacts } from "../../operations/guards/live-facts.ts";
+import { known, type Observation } from "../../operations/observed/observation.ts";
+import { releaseOf } from "../../operations/observed/storage/claimed-volumes.ts";
+import type { Objects } from "../charts/delivered-addons.ts";
+import { type Hazard, splitHazards } from "../plan/guards/hazards.ts";
+import { possiblePlugins, runningChartProblem } from "../plan/guards/network/cni-change.ts";
+import { schedulingWarnings } from "../plan/guards/settings/immutable-settings.ts";
+import { settingsRefusal } from "../plan/guards/settings/settings-verdict.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+import { dnsOwnerHazards } from "./network/dns-owner.ts";
+import { podFamilyHazards } from "./network/pod-ip-families.ts";
+
+type Check = (plan: ClusterPlan, deployed: Deployed, live: LiveFacts) => Promise<Observation<Hazard[]>>;
+
+const firstWorkerHazards: Check = async ({ config, facts }, deployed, live) => {
+  if (facts.podsOnControlPlanes || schedulingWarnings(deployed, config, facts.nodes).length === 0) return known([]);
+  const claims = await live.claimsOnControlPlanes();
+  if (!claims.isKnown) return claims;
+  const problem = {
+    path: "machine.scheduleOnControlPlanes",
+    message: `becomes false with the first workers, so the pods of ${claims.value.join(", ")} could not start again: their volumes are on control plane nodes`,
+    hint: "set it to true, or to false to confirm the change",
+  };
+  return known(claims.value.length > 0 ? [{ problem, isNew: true }] : []);
+};
+
+const renameHazards: Check = async ({ config }, { downstreamAccess }, live) => {
+  if (!downstreamAccess?.hasMachineNames || config.downstream?.proxmox?.controlPlaneNames !== "vm") return known([]);
+  const machines = await live.misnamedMachines();
+  if (!machines.isKnown) return machines;
+  const message = `would make Cluster API remove ${machines.value.join(", ")} from etcd too early, because the provider reports other names`;
+  const problem = { path: "downstream.proxmox.controlPlaneNames", message, hint: renameHint };
+  return known(machines.value.length > 0 ? [{ problem, isNew: true }] : []);
+};
+
+const unknownPluginHazards: Check = async ({ config, addons }, deployed, live) => {
+  const charts = possiblePlugins(deployed, config, addons);
+  if (charts.length === 0) return known([]);
+  const workloads = await live.workloads();
+  if (!workloads.isKnown) return workloads;
+  const plugins = workloads.value.filter((each) => isNetworkObject(each, false));
+  return known(
+    charts
+      .filter(({ addon }) => plugins.some((each) => releaseOf(each) === addon))
+      .map((chart) => ({ problem: runningChartProblem(chart), isNew: true })),
+  );
+};
+
+const layoutSubject = "whether the applications of a downstream cluster have a kustomization";
+
+const checks: Record<string, Check> = {
+  "whether a removed chart is the network plugin": unknownPluginHazards,
+  "the pod ranges of the nodes before Cilium gets another address family": podFamilyHazards,
+  "the volumes on control plane nodes before the first workers join": firstWorkerHazards,
+  "the names of downstream control plane nodes before they are replaced": renameHazards,
+  "the owner of the DNS records": dnsOwnerHazards,
+  [layoutSubject]: appsLayoutHazards,
+};
+
+export async function checkLiveHazards(
+  stack: string,
+  plan: ClusterPlan,
+  deployed: Deployed,
+  isPreview: boolean,
+  live: LiveFacts = liveFacts(plan.facts.name, deployed, isPreview ? 15 : 60),
+): Promise<Finding[]> {
+  if (!deployed.isBootstrapped) return [];
+  const found = await Promise.all(
+    Object.entries(checks).map(async ([subject, check]) => ({ subject, seen: await check(plan, deployed, live) })),
+  );
+  return findingsOf(stack, found);
+}
+
+/** Runs the checks whose earlier settings only the repository shows. @param inGit objects of the last rendering */
+export async function checkRenderedHazards(
+  plan: ClusterPlan,
+  deployed: Deployed,
+  inGit: Objects,
+  live: LiveFacts = liveFacts(plan.facts.name, deployed, 60),
+): Promise<Finding[]> {
+  if (!deployed.isBootstrapped) return [];
+  const seen = await appsLayoutHazards(plan, deployed, live, inGit);
+  return findingsOf(plan.facts.name, [{ subject: layoutSubject, seen }]);
+}
+
+function findingsOf(stack: string, found: { subject: string; seen: Observation<Hazard[]> }[]): Finding[] {
+  const { refused, tolerated } = splitHazards(found.flatMap(({ seen }) => (seen.isKnown ? seen.value : [])));
+  const hint = "make this change while the cluster is available";
+  const unknowns = found.flatMap(({ subject, seen }) =>
+    seen.isKnown
+      ? []
+      : finding.unknown(describe({ path: "", message: `cannot check ${subject}: ${seen.reason}`, hint })),
+  );
+  return [...settingsRefusal(stack, refused), ...warnings(...tolerated.map(describe)), ...unknowns];
+}

@@ -1,0 +1,64 @@
+/** Decides how a new add-on uses a namespace that the stack has not created. Pure functions. */
+
+import { type Footprint, objectOf, type Question } from "../../../addons/ownership/footprints.ts";
+import type { Owners } from "../../../addons/ownership/owners.ts";
+import { isStricter, levelLabel } from "../../../addons/plan/namespaces.ts";
+import { catalogue } from "../../../catalogue/index.ts";
+import { cli } from "../../../config/command-name.ts";
+import { type Problem, problemIf } from "../../../config/problems.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
+import { idOfObject } from "../../../operations/observed/gitops-objects.ts";
+
+interface NamespaceUse {
+  name: string;
+  /** False if the stack file allows the add-on to take it over, and it cannot run otherwise. */
+  isKept: boolean;
+  refusals: Problem[];
+  warnings: Problem[];
+}
+
+/** Returns undefined if the add-on's namespace does not exist, or is the stack's own. */
+export function namespaceUse(footprint: Footprint, owners: Owners, question: Question): NamespaceUse | undefined {
+  const { name: addon, path, namespace, delivery } = footprint;
+  const live = namespace && owners.inventory.objects.get(idOfObject(objectOf("v1", "Namespace", namespace.name)));
+  if (!live || live.metadata.deletionTimestamp) return undefined;
+  const { name } = namespace;
+  const label = live.metadata.labels?.[levelLabel];
+  // An interrupted run, or an engine with the rendered files, has created it with the planned level.
+  if (label === namespace.level && owners.owns(live, addon)) return undefined;
+
+  const setting = (key: string): unknown => valueAt(question.entries, [addon, key]);
+  // The default of Talos.
+  const level = label ?? "baseline";
+  const isTooStrict = isStricter(level, namespace.needed);
+  // Without the setting, the level of an own add-on is only a default.
+  const isNeedKnown = setting("podSecurity") !== undefined || catalogue().some((each) => each.name === addon);
+  const exists = `the namespace ${name} already exists with the pod security level ${level}`;
+  if (isTooStrict && !namespace.isKept && canTakeOver(addon, name, owners, question)) {
+    const message = `${exists}; \`up\` takes it over, and sets the level ${namespace.level}`;
+    return { name, isKept: false, refusals: [], warnings: [{ path, message }] };
+  }
+  const ofLevel = problemIf(isTooStrict, {
+    path,
+    message: `${exists}, but the add-on ${isNeedKnown ? "needs" : "may need"} ${namespace.needed}`,
+    hint: `to change the level, run ${cli("kubectl")} label namespace ${name} ${levelLabel}=${namespace.needed} --overwrite`,
+  });
+  // `render` does not ask the cluster.
+  const ofGit = problemIf(delivery !== "direct" && setting("keepNamespace") !== true, {
+    path,
+    message: `${exists}, and the files of \`render\` would change its labels`,
+    hint: `set ${path}.keepNamespace to true before you render them`,
+  });
+  const isNew = !question.stored.addons.includes(addon);
+  const refusals = [
+    ...(isNew && isNeedKnown && namespace.needed === "privileged" ? ofLevel : []),
+    ...(isNew && footprint.fromGit && level !== namespace.level ? ofGit : []),
+  ];
+  return { name, isKept: true, refusals, warnings: [...ofLevel, ...ofGit].filter((each) => !refusals.includes(each)) };
+}
+
+/** With `existingSecrets`, users create the namespace only because their Secrets need one. */
+function canTakeOver(addon: string, namespace: string, { inventory }: Owners, question: Question): boolean {
+  const isIdle = !inventory.workloads.some(({ metadata }) => metadata.namespace === namespace);
+  return question.adopt.includes(addon) || (isIdle && question.existingSecrets?.includes(addon) === true);
+}

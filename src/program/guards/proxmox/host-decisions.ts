@@ -1,0 +1,36 @@
+/** The open decisions that only Proxmox VE can reveal. */
+import { needsRealCluster } from "../../../config/command-name.ts";
+import type { Decision } from "../../../model/decisions.ts";
+import { messageOf } from "../../../model/message.ts";
+import { type Client, clientOf } from "../../../proxmox/group-access.ts";
+import { placeholderCommand, unreservedRisk, volumeOwnerId } from "../../../proxmox/pod-volumes.ts";
+import { vmIdStatus } from "../../../proxmox/vms/vm-id-status.ts";
+import type { ClusterPlan } from "../../plan/cluster-plan.ts";
+import { unlessAccepted } from "../../plan/guards/accepted-risks.ts";
+import { hasPodVolumes } from "../../plan/guards/storage/csi-vm-id.ts";
+import { ownTokenDecisions, storageDecisions } from "./storage-reach.ts";
+
+type Warn = (text: string) => void;
+
+export async function hostDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
+  const finders = [storageDecisions, ownTokenDecisions, freeVmIdDecisions];
+  return (await Promise.all(finders.map((find) => find(api, plan, warn)))).flat();
+}
+
+/**
+ * Orrery's token cannot reserve the ID, because it only creates VMs in its pool.
+ * While Proxmox VE forbids the ID, neither another guest nor the placeholder can get it.
+ */
+async function freeVmIdDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
+  const vms = plan.facts.nodes.flatMap(({ vm }) => vm ?? []);
+  const fix = `run \`${needsRealCluster(placeholderCommand)}\` on ${vms[0]?.host ?? "a host"}`;
+  const decisions = unlessAccepted(plan.config, `vm-${volumeOwnerId}-free`, unreservedRisk, fix);
+  if (decisions.length === 0 || !hasPodVolumes(plan) || vms.some(({ vmId }) => vmId === volumeOwnerId)) return [];
+  try {
+    const { kind } = await vmIdStatus(clientOf(api, vms[0]?.host), volumeOwnerId);
+    return kind === "free" ? decisions : [];
+  } catch (error) {
+    warn(`cannot check whether the VM ID ${volumeOwnerId} is reserved for proxmox-csi: ${messageOf(error)}`);
+    return [];
+  }
+}

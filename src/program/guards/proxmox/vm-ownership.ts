@@ -1,0 +1,56 @@
+/** The steps of a cluster's program that compare its VMs with their records. */
+
+import { RunError } from "@pulumi/pulumi";
+import type { Deployed } from "../../../model/facts.ts";
+import { enforceFindings, refusals } from "../../../model/findings.ts";
+import { enforceOnPlan } from "../../../operations/guards/plan-verdicts.ts";
+import { sendReport } from "../../../operations/hooks/hooks.ts";
+import type { OwnVms } from "../../../operations/nodes/vms/own-vms.ts";
+import type { OwnedVm } from "../../../operations/observed/owned-vms.ts";
+import type { StackClaim } from "../../../operations/observed/vm-claims.ts";
+import { type PlannedVm, recordsAtStart } from "../../../operations/observed/vm-records.ts";
+import { deviceEntries } from "../../../proxmox/vms/host-devices.ts";
+import { hostDevices } from "../../../proxmox/vms/vm-arguments.ts";
+import { templateDisk } from "../../../proxmox/vms/vm-template.ts";
+import type { ClusterPlan } from "../../plan/plan.ts";
+import { earlierClusterProblem } from "../outdated-state.ts";
+import { decideVm, reusedIdProblem, twinProblem } from "./reused-vms.ts";
+
+type Owned = readonly OwnedVm<StackClaim>[];
+
+/** @throws RunError if the state acts on another guest's ID, or if `up` would create a twin */
+export async function guardLostVms(stack: string, deployed: Deployed, owned: Owned, isDestroy: boolean): Promise<void> {
+  const decisions = owned.map((vm) => decideVm(vm, stack, isDestroy));
+  if (decisions.some(({ action }) => action !== "keep"))
+    enforceFindings("state", refusals(await earlierClusterProblem(deployed, stack)), RunError);
+  enforceFindings("reused-vms", refusals(reusedIdProblem(decisions, stack)), RunError);
+  await enforceOnPlan(stack, "lost-vms", refusals(twinProblem(decisions)));
+}
+
+/** Returns the cluster with the records that this run stores first, and that its guards use. */
+export function withVmRecords<T extends Deployed>(deployed: T, ownVms: OwnVms, owned: Owned, plan: ClusterPlan): T {
+  const planned = plannedVms(plan);
+  const vmRecords = recordsAtStart(deployed, owned, planned);
+  ownVms.begin(vmRecords, planned, owned);
+  if (vmRecords.revision === 0) return deployed;
+  // Records alone change no resource, so `orrery up` would end after its preview.
+  if (vmRecords !== deployed.vmRecords) sendReport({ kind: "outdated-records" });
+  return { ...deployed, vmRecords };
+}
+
+/** Returns the VMs in the state that the plan no longer has. */
+export function removedVms(owned: Owned, plan: ClusterPlan): Owned {
+  const planned = plannedVms(plan);
+  return owned.filter(({ claim }) => claim.isStored && !planned.has(claim.name));
+}
+
+function plannedVms({ facts, downstream }: ClusterPlan): Map<string, PlannedVm> {
+  const nodes = facts.nodes.flatMap((node): [string, PlannedVm][] =>
+    node.vm ? [[node.name, { ...node.vm, devices: deviceEntries(hostDevices(node)) }]] : [],
+  );
+  const templates = (downstream?.templates ?? []).map(({ name, host, storage }): [string, PlannedVm] => [
+    `${facts.name}-template-${name}`,
+    { disks: [{ ...templateDisk, storage }], fixedHost: host },
+  ]);
+  return new Map([...nodes, ...templates]);
+}

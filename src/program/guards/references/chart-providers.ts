@@ -1,0 +1,73 @@
+/** Finds the providers in the templates of planned charts, which the plan itself does not show. */
+import { provideArchives } from "../../../addons/charts/provide-archives.ts";
+import { entryOf } from "../../../addons/versions/upgrade-rules.ts";
+import type { KubernetesObject } from "../../../model/facts.ts";
+import { mapConcurrently } from "../../../model/worker-pool.ts";
+import { hookEvents, objectsIn } from "../../../operations/charts/manifest.ts";
+import { idOfObject } from "../../../operations/observed/gitops-objects.ts";
+import { isMocked } from "../../../operations/sdk-patches/mock-monitor.ts";
+import { findHelm } from "../../../util/helm.ts";
+import type { PlannedRelease } from "../../charts/changed-releases.ts";
+import { realArchiveOf, renderRelease } from "../../charts/render-release.ts";
+import type { PlatformChange } from "./deliveries.ts";
+import { providersOf, withdrawalsOf } from "./withdrawals.ts";
+
+const chartsAtOnce = 4;
+
+/** Returns the objects of a release; none if they are unknown. */
+export type ChartReader = (release: PlannedRelease) => Promise<KubernetesObject[]>;
+
+/**
+ * Renders without a cluster, and with references in the place of secrets. The check of charts reports what fails here.
+ * @param folder of the project
+ */
+export function chartReader(folder: string): ChartReader {
+  const render: ChartReader = async (release) => {
+    const { chart, name, values } = release;
+    if (chart.local) await provideArchives([{ usedBy: name, chart }], folder);
+    const archive = await realArchiveOf(chart, folder);
+    const helm = archive && (await findHelm()).program;
+    if (!archive || !helm) return [];
+    const { output } = await renderRelease(release, values, { helm, archive, isUpgrade: false });
+    return output.error === undefined ? objectsIn(output.manifest) : [];
+  };
+  return async (release) => (isMocked() ? [] : render(release).catch(() => []));
+}
+
+/**
+ * Adds the providers of the planned charts to a change. Skips the catalogue's unchanged charts, whose objects are live.
+ * @param releases of all clusters
+ * @param owners Helm releases that have already adopted a withdrawn object, as after a run that has stopped
+ */
+export async function withChartProviders(
+  change: PlatformChange,
+  releases: readonly PlannedRelease[],
+  owners: readonly string[],
+  read: ChartReader,
+): Promise<PlatformChange> {
+  const { before, cluster, hasNewChart } = change;
+  const withdrawn = new Map(withdrawalsOf(change).map((each) => [idOfObject(each.object), each]));
+  // Only a manifest in the state has a hook that keeps it once a Helm release has adopted it. Git prunes the object, and
+  // Helm deletes it with its old release.
+  const survives = (object: KubernetesObject, { source, application }: PlannedRelease): boolean => {
+    const old = withdrawn.get(idOfObject(object));
+    if (!old) return true;
+    const hasHook = !old.isDeclared && !before.find(({ name }) => name === old.addon)?.hasNoHooks;
+    return hasHook && old.isRemoved && source !== "git" && !application;
+  };
+  const after = await mapConcurrently(change.after, chartsAtOnce, async (addon) => {
+    const { name } = addon;
+    const release = releases.find((each) => each.name === name && each.cluster === cluster);
+    const isUnchanged = entryOf(name) && before.some((each) => each.name === name) && !hasNewChart(name);
+    if (!release || (isUnchanged && !owners.includes(name))) return addon;
+    const objects = (await read(release))
+      .filter((each) => hookEvents(each).length === 0)
+      .map((each) => ({
+        ...each,
+        metadata: { ...each.metadata, namespace: each.metadata.namespace || release.namespace },
+      }));
+    const provided = providersOf([{ name, objects }]).map(({ object }) => object);
+    return { ...addon, objects: [...addon.objects, ...provided.filter((each) => survives(each, release))] };
+  });
+  return { ...change, after };
+}

@@ -1,0 +1,146 @@
+/** Reads what the add-ons of a stack's own cluster deliver before and after a change. Pure functions. */
+import type { AddonPlan, NodePlan, Values } from "../../../addons/addon.ts";
+import { archivePath } from "../../../addons/charts/archive.ts";
+import { addonOfResource } from "../../../addons/delivery/object-names.ts";
+import { hasSameValues, inputsField } from "../../../addons/delivery/stored-inputs.ts";
+import { entryOf } from "../../../addons/versions/upgrade-rules.ts";
+import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
+import { isOfFamily, types } from "../../../model/resource-types.ts";
+import { isPartOf } from "../../../model/urn.ts";
+import { idOfObject, isPruneDisabled } from "../../../operations/observed/gitops-objects.ts";
+import { chartsOf } from "../../../operations/observed/owner-inventory.ts";
+import { gitChartStates } from "../../charts/changed-releases.ts";
+import { chartIn } from "../../charts/delivered-addons.ts";
+import { isSameVersion, storedCharts } from "../../charts/stored-charts.ts";
+import type { ClusterPlan } from "../../plan/plan.ts";
+import { storedObjects } from "../../read/stored-objects.ts";
+
+/** One add-on in one cluster. */
+export interface Delivered {
+  name: string;
+  /** @default unknown */
+  namespace?: string | undefined;
+  /** Version of its chart. @default unknown */
+  version?: string | undefined;
+  /** @default it has no chart, or the values are unknown */
+  values?: Values | undefined;
+  objects: readonly KubernetesObject[];
+  /** True if its chart changes without a step of Pulumi for that cluster. @default false */
+  hasNoHooks?: true;
+  /** The objects of its Helm release, as Pulumi's provider lists them. @default unknown */
+  resourceNames?: Record<string, string[]> | undefined;
+}
+
+/** The add-ons of a cluster before and after a run or a commit. */
+export interface PlatformChange {
+  /** Name of a downstream cluster. @default the stack's own cluster */
+  cluster?: string;
+  before: readonly Delivered[];
+  after: readonly Delivered[];
+  /** The planned nodes. */
+  nodes: readonly NodePlan[];
+  /** Capabilities that other tools and the planned add-ons provide. */
+  provided: readonly string[];
+  /** Returns whether the chart of a planned add-on gets other values, or is another one of the user's charts. */
+  hasNewChart: (addon: string) => boolean;
+  /** IDs of the stack's other objects: those of Orrery's components, and those of the user's program. @default none */
+  stored?: { ofOrrery: ReadonlySet<string>; ofProgram: ReadonlySet<string> };
+}
+
+/** The objects of the last rendering. The state has nothing of what only Git manages. */
+export interface InGit {
+  /** For Argo CD and Flux in the stack's own cluster, by add-on. */
+  addons: ReadonlyMap<string, readonly KubernetesObject[]>;
+  downstream: readonly Partial<KubernetesObject>[];
+}
+
+type Plan = Pick<ClusterPlan, "addons" | "config" | "facts" | "downstream">;
+
+export function ownChange(plan: Plan, deployed: Deployed, inGit?: InGit): PlatformChange {
+  const after = plan.addons.map(planned);
+  const inState = storedDeliveries(plan.facts.name, deployed);
+  const rendered = [...(inGit?.addons ?? [])].map(([name, objects]) => renderedDelivery(name, objects, after));
+  const isStored = ({ name }: Delivered): boolean =>
+    inState.some((each) => each.name === name && (each.values !== undefined || each.objects.length > 0));
+  const onlyInGit = rendered.filter((each) => !isStored(each));
+  const before = [...inState.filter(({ name }) => !onlyInGit.some((each) => each.name === name)), ...onlyInGit];
+  return {
+    before,
+    after,
+    nodes: plan.facts.nodes,
+    provided: [...plan.config.provided, ...plan.addons.flatMap(({ provides }) => provides)],
+    hasNewChart(addon) {
+      if (isOtherChart(plan, deployed, addon)) return true;
+      const [old, next] = [before, after].map((all) => all.find(({ name }) => name === addon)?.values);
+      if (old === undefined) return gitChartStates(plan, deployed)(addon) === "changed";
+      // Unlike the chart's resource, the record has no secrets and no template expressions.
+      return ![old, deployed.records?.().values[addon]].some((each) => each && hasSameValues(each, next));
+    },
+    get stored() {
+      const ids = (objects: readonly Record<string, unknown>[]): Set<string> =>
+        new Set(objects.filter(isObject).map(idOfObject));
+      const all = (deployed.resources?.() ?? []).filter(({ type }) => isOfFamily(type, "kubernetes"));
+      return {
+        ofOrrery: ids(storedObjects(deployed, types.platformAddons, types.downstreamClusters).outputs),
+        ofProgram: ids(all.map(({ outputs }) => outputs)),
+      };
+    },
+  };
+}
+
+/** The user's own charts can have routes and addresses in their templates. Those of the catalogue take them from values. */
+function isOtherChart({ addons }: Plan, deployed: Deployed, addon: string): boolean {
+  const { chart } = addons.find(({ name }) => name === addon) ?? {};
+  if (!chart || entryOf(addon)) return false;
+  const archive = deployed.chartOf?.(addon)?.resource?.chart;
+  if (chart.local && typeof archive === "string") return archive !== archivePath(chart);
+  const version = storedCharts(deployed)({ addon });
+  return version !== undefined && !isSameVersion(version, chart.version);
+}
+
+export function isObject(value: unknown): value is KubernetesObject {
+  const { apiVersion, kind, metadata } = Object(value);
+  return [apiVersion, kind, metadata?.name].every((each) => typeof each === "string");
+}
+
+function planned({ name, namespace, chart, values, objectsBefore, objects }: AddonPlan): Delivered {
+  const ofChart = chart && { version: chart.version, values };
+  return { name, namespace: namespace.name, ...ofChart, objects: [...objectsBefore, ...objects] };
+}
+
+function storedDeliveries(cluster: string, deployed: Deployed): Delivered[] {
+  const resources = (deployed.resources?.() ?? []).filter(({ urn }) => isPartOf(urn, types.platformAddons));
+  const objects = resources.flatMap(({ name, outputs }) => {
+    // The outputs also have the defaults of the API server.
+    const object = [outputs[inputsField], outputs].find(isObject);
+    const addon = object && addonOfResource(cluster, name, { kind: object.kind, ...object.metadata });
+    return addon ? { addon, object } : [];
+  });
+  const releases = resources.flatMap(({ type, outputs }) => (type === types.helmRelease ? [outputs] : []));
+  const names = [
+    ...storedObjects(deployed).addons,
+    ...objects.map(({ addon }) => addon),
+    ...releases.map(({ name }) => String(name)),
+  ];
+  return [...new Set(names)].map((name) => ({
+    name,
+    namespace: deployed.namespaceOf?.(name),
+    values: deployed.chartOf?.(name)?.values,
+    objects: objects.flatMap(({ addon, object }) => (addon === name ? object : [])),
+    resourceNames: releases.find((each) => each.name === name)?.resourceNames as Delivered["resourceNames"],
+  }));
+}
+
+/** An object that Git does not prune stays as it is when it leaves the files. */
+function renderedDelivery(name: string, all: readonly KubernetesObject[], after: readonly Delivered[]): Delivered {
+  const plannedIds = new Set(after.flatMap(({ objects }) => objects).map(idOfObject));
+  const stays = (object: KubernetesObject): boolean =>
+    !plannedIds.has(idOfObject(object)) && (isPruneDisabled("argocd", object) || isPruneDisabled("flux", object));
+  return {
+    name,
+    namespace: all.flatMap(chartsOf)[0]?.namespace,
+    values: chartIn(all, { addon: name }).values,
+    objects: all.filter((object) => !stays(object)),
+    hasNoHooks: true,
+  };
+}

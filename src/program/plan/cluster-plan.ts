@@ -1,0 +1,32 @@
+import type { AddonPlan } from "../../addons/plan/addon-plan.ts";
+import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
+import type { Problem } from "../../config/problems.ts";
+import type { DataBackups } from "../../features/backups/operations/data/record.ts";
+import type { Downstream } from "../../features/downstream/plan/downstream.ts";
+import type { Decision } from "../../model/decisions.ts";
+import type { ClusterFacts } from "../../model/facts.ts";
+
+export interface ClusterPlan {
+  facts: ClusterFacts;
+  /** In the order of their installation. */
+  addons: AddonPlan[];
+  downstream?: Downstream;
+  /** @default only etcd can have backups */
+  backups?: DataBackups;
+  config: ClusterConfig;
+  shared: SharedConfig;
+  /** Warnings about the patches of the nodes. @default none */
+  patchWarnings?: string[];
+  /** Warnings about the extensions of the nodes. @default none */
+  imageWarnings?: string[];
+  /** Warnings about names that cannot be resolved. For a cluster that is known to be new, they are problems. @default none */
+  nameWarnings?: string[];
+  /** Warnings about add-ons that can already have their data on the system disk. @default none */
+  folderWarnings?: string[];
+  /** Keys of `acceptRisks` that accept nothing. @default none */
+  riskWarnings?: string[];
+  /** Harmful settings that the cluster already has, or whose state is unknown. @default none */
+  tolerated?: (Problem & { onlyWarns?: true })[];
+  /** Risks that the stack file neither fixes nor accepts. Only `up` waits for them. @default none */
+  decisions?: Decision[];
+}

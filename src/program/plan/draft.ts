@@ -1,0 +1,84 @@
+/** The inputs that all steps of a plan share, and the problems that the steps have found. */
+
+import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
+import type { Problem } from "../../config/problems.ts";
+import { withBackupAddons } from "../../features/backups/plan/settings.ts";
+import type { ClusterFacts, Deployed, SharedFacts } from "../../model/facts.ts";
+import type { MaybeObserved } from "../../model/observed.ts";
+import { types } from "../../model/resource-types.ts";
+import { fullTypeOf } from "../../model/urn.ts";
+import type { WithGroups } from "../../proxmox/group-providers.ts";
+import { withPatchedScheduling } from "../../talos/config/patches/patched-scheduling.ts";
+import type { KeptDefaults } from "../charts/kept-defaults.ts";
+import { type Delivered, deliveredIn } from "../read/delivered.ts";
+import type { Guest } from "./guards/proxmox/vm-id-conflicts.ts";
+import { SettingsGuards } from "./guards/settings/settings-verdict.ts";
+import type { Site } from "./site.ts";
+
+/** Facts that a plan is compared with, in addition to the stack files. Missing ones are not compared. */
+export interface Existing extends WithGroups {
+  /** Outputs of the stack `shared`. Their releases override those of the file, because images exist for them. */
+  published?: SharedFacts;
+  /** Whether the published release is the one that the cluster runs, because it waits for another cluster. @default false */
+  isHeld?: boolean;
+  heldCharts?: ClusterFacts["heldCharts"];
+  /** Defaults for a release that names none. @default those in `deployed`, or else in `published` */
+  kept?: KeptDefaults;
+  /** Whether backups of databases must not bring the Barman Cloud plugin. @default false */
+  keepsBuiltInBarman?: boolean;
+  /** Installers with digests for downstream clusters. @default those that were published */
+  installers?: readonly string[];
+  /** VMs and containers on the hosts. Without them, the hosts of nodes are unknown. */
+  guests?: Guest[];
+  /** A destroy creates no VM, so other guests can have the IDs of VMs that it has already deleted. @default false */
+  destroying?: boolean;
+  deployed?: MaybeObserved;
+  /** The same as in `deployed`, for a plan without a state. */
+  downstreamAccess?: Deployed["downstreamAccess"];
+  /** The objects in the repository, for a plan without a state. @default those in `deployed` */
+  delivered?: Delivered;
+  /** Talos versions whose downstream machines have their own form. @default those in `deployed` */
+  forms?: () => string[];
+  /** Purpose of the plan: the stack, or the Git repository that an engine in the cluster reads. @default cluster */
+  target?: "cluster" | "repository";
+}
+
+export interface Draft {
+  stack: string;
+  site: Site;
+  existing: Existing;
+  /** The stack file, with the settings that follow from its patches and backups. */
+  config: ClusterConfig;
+  /** As deployed. `site.shared` is the file. */
+  shared: SharedConfig;
+  /** `existing.deployed`, except during an import: the state does not show yet which settings the cluster already has. */
+  known: MaybeObserved | undefined;
+  /** The objects that are deployed, or in the repository. */
+  delivered: ReturnType<typeof deliveredIn>;
+  /** Each step adds its own. The user sees them in this order. */
+  problems: Problem[];
+  guards: SettingsGuards;
+}
+
+export function draftOf(stack: string, written: ClusterConfig, site: Site, existing: Existing): Draft {
+  const { published, deployed, delivered = deliveredIn(deployed) } = existing;
+  const isImporting = deployed?.urns?.some((urn) => fullTypeOf(urn) === types.unfinishedImport);
+  return {
+    stack,
+    site,
+    existing,
+    config: withBackupAddons(withPatchedScheduling(written, stack), site.shared),
+    shared: published ? withPublished(site.shared, published) : site.shared,
+    known: isImporting ? undefined : deployed,
+    delivered,
+    problems: [],
+    guards: new SettingsGuards(stack),
+  };
+}
+
+/**
+ * Returns the shared configuration as deployed. Proxmox rejects network devices with a larger MTU than their bridge.
+ */
+function withPublished(shared: SharedConfig, { releases, sdn }: SharedFacts): SharedConfig {
+  return { ...shared, releases, ...(shared.sdn && sdn ? { sdn: { ...shared.sdn, mtu: sdn.mtu } } : {}) };
+}

@@ -1,0 +1,18 @@
+/** Compares the hazards that add-ons report with the deployed cluster. */
+import type { AddonPlan } from "../../../../addons/addon.ts";
+import { leavesOf } from "../../../../config/leaf-values.ts";
+import type { Deployed } from "../../../../model/facts.ts";
+
+/**
+ * Returns whether the state shows that an add-on does not have a value yet. It does not show what Git delivers.
+ * @param value undefined for a hazard of the add-on as a whole
+ */
+export function isNewValue({ name, values, fromGit }: AddonPlan, value: unknown, deployed?: Deployed): boolean {
+  if (!deployed) return false;
+  if (deployed.nodes.size === 0) return true;
+  const isIn = (tree: unknown) => leavesOf(tree).some(({ leaf }) => leaf === value);
+  if (fromGit || (value !== undefined && !isIn(values))) return false;
+  const running = deployed.chartOf?.(name);
+  if (running) return value !== undefined && running.values !== undefined && !isIn(running.values);
+  return !deployed.urns?.some((urn) => urn.includes(name));
+}

@@ -1,0 +1,39 @@
+/**
+ * Keys of `acceptRisks` that consent to one run. The state only records a key when a run has succeeded, so an interrupted
+ * one can still use it. Pure functions.
+ */
+import type { ClusterConfig } from "../../../config/index.ts";
+import type { GuardSettings } from "../../../config/overrides.ts";
+import { appsLayoutOf } from "../../../features/downstream/plan/implied-addons.ts";
+
+export const layoutRisk = (cluster: string): string => `kustomization-${cluster}`;
+
+/** Returns whether a successful `up` has had the key. @param stored settings of the last one */
+export function isUsedUp(key: string, stored: GuardSettings | undefined): boolean {
+  const isStored = stored?.overrides.some(({ setting }) => setting === `acceptRisks.${key}`) ?? false;
+  return isStored && !stored?.pendingRisks?.includes(key);
+}
+
+/** Returns the key that the stack file must get for this run; undefined if it has one. */
+export function missingConsent(
+  name: string,
+  { acceptRisks }: Pick<ClusterConfig, "acceptRisks">,
+  stored: GuardSettings | undefined,
+): string | undefined {
+  if (keysFor(name, acceptRisks).some((key) => !isUsedUp(key, stored))) return undefined;
+  let key = name;
+  for (let run = 2; isUsedUp(key, stored); run++) key = `${name}-run${run}`;
+  return key;
+}
+
+/** Returns the keys that an `up` does not use up, because their change only happens with a push, which can follow it. */
+export function pendingRisks({ acceptRisks, downstream }: ClusterConfig): string[] {
+  if (downstream?.delivery !== "git") return [];
+  return Object.entries(downstream.clusters).flatMap(([name, cluster]) =>
+    appsLayoutOf(cluster, downstream) === "workloads" ? keysFor(layoutRisk(name), acceptRisks) : [],
+  );
+}
+
+function keysFor(name: string, acceptRisks: ClusterConfig["acceptRisks"] = {}): string[] {
+  return Object.keys(acceptRisks).filter((key) => acceptRisks[key] && key.replace(/-run\d+$/, "") === name);
+}

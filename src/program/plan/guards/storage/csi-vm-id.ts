@@ -1,0 +1,61 @@
+/** Reports guests with the VM ID that the volumes of proxmox-csi belong to. */
+import type { AddonPlan, ClusterFacts } from "../../../../addons/addon.ts";
+import type { ClusterConfig } from "../../../../config/index.ts";
+import type { Problem } from "../../../../config/problems.ts";
+import type { Decision } from "../../../../model/decisions.ts";
+import type { Deployed } from "../../../../model/facts.ts";
+import { lostGrantHint, volumeOwnerId as ownerId, placeholderName } from "../../../../proxmox/pod-volumes.ts";
+import { unlessAccepted } from "../accepted-risks.ts";
+import type { Guest } from "../proxmox/vm-id-conflicts.ts";
+
+interface Planned {
+  facts: ClusterFacts;
+  addons: readonly AddonPlan[];
+  downstream?: { addons: Record<string, readonly AddonPlan[]> };
+}
+
+const danger = `has the VM ID ${ownerId}, so its deletion can delete all volumes of proxmox-csi`;
+const byHand =
+  'only delete the original by hand, without "Destroy unreferenced disks", and while it has no volume of a pod';
+
+/** Returns the node with the ID. An existing one is safe as long as only Orrery deletes it. */
+export function volumeOwnerHazards(
+  plan: Planned,
+  deployed?: Deployed,
+): { problem: Problem; isNew: boolean; onlyWarns: true }[] {
+  const node = plan.facts.nodes.find(({ vm }) => vm?.vmId === ownerId);
+  if (!node || !hasPodVolumes(plan)) return [];
+  const isNew = deployed !== undefined && !node.isKept && deployed.nodes.get(node.name)?.vmId !== ownerId;
+  const hint = isNew
+    ? "choose another vmId"
+    : "if the VM exists, run `up` once before you remove the node, so that its removal keeps them; otherwise, choose another vmId";
+  return [{ problem: { path: "", message: `${node.name} ${danger}`, hint }, isNew, onlyWarns: true }];
+}
+
+/** Warns if this run removes the node with the ID. */
+export function volumeOwnerWarnings(plan: Planned, deployed: Deployed): string[] {
+  const isRemoved = isNode(deployed) && volumeOwnerHazards(plan).length === 0;
+  return isRemoved && hasPodVolumes(plan) ? [`the node with the VM ID ${ownerId} is removed; ${lostGrantHint()}`] : [];
+}
+
+/** Refuses volumes while any other guest has the ID, which can be a node of another stack. */
+export function volumeOwnerDecisions(
+  plan: Planned & { config: ClusterConfig },
+  deployed: Deployed | undefined,
+  guests: readonly Guest[],
+): Decision[] {
+  // A host that is down reports no names, and repairs must not wait for it.
+  const canBePlaceholder = ({ kind, name }: Guest): boolean => kind === "VM" && [placeholderName, ""].includes(name);
+  const guest = guests.find((each) => each.vmId === ownerId && !canBePlaceholder(each));
+  if (!guest || !deployed || !hasPodVolumes(plan) || isNode(deployed) || volumeOwnerHazards(plan).length > 0) return [];
+  const risk = `the ${guest.kind} "${guest.name}" on host ${guest.host} ${danger}`;
+  return unlessAccepted(plan.config, `vm-${ownerId}`, risk, `clone it to another ID; ${byHand}; ${lostGrantHint()}`);
+}
+
+function isNode({ nodes }: Deployed): boolean {
+  return [...nodes.values()].some(({ vmId }) => vmId === ownerId);
+}
+
+export function hasPodVolumes({ addons, downstream }: Planned): boolean {
+  return [addons, ...Object.values(downstream?.addons ?? {})].flat().some(({ name }) => name === "proxmox-csi");
+}

@@ -1,0 +1,55 @@
+/** A deployed Spegel keeps its login, or the lack of one, until `settings.login` decides. Pure functions. */
+
+import { openSpegelRisk } from "../../../addons/plan/spegel-login.ts";
+import { loginSecret } from "../../../catalogue/spegel.ts";
+import type { ClusterConfig } from "../../../config/index.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
+import type { Deployed } from "../../../model/facts.ts";
+import { chartIn, downstreamChart } from "../../charts/delivered-addons.ts";
+import type { Delivered } from "../../read/delivered.ts";
+
+const addon = "spegel";
+
+interface Place {
+  /** A downstream cluster. @default the cluster of the stack */
+  cluster?: string;
+  /** Whether the stack can create a Secret in the cluster. @default true */
+  getsSecrets?: boolean;
+}
+
+/** Returns the settings to plan the add-ons with. Decisions must use those of the stack file. */
+export function withDeployedLogin(
+  config: ClusterConfig,
+  delivered: Delivered,
+  deployed: Deployed | undefined,
+  { cluster, getsSecrets = true }: Place = {},
+): ClusterConfig {
+  const cannotGetOne = !getsSecrets && !valueAt(config.addons, [addon, "existingSecrets"]);
+  const isOpen = runsOpen(delivered, deployed, cluster) ?? (cannotGetOne || config.adopt?.includes(addon) || undefined);
+  return isOpen === undefined
+    ? config
+    : { ...config, acceptRisks: { ...config.acceptRisks, [openSpegelRisk]: isOpen } };
+}
+
+/** Returns undefined if Spegel is new, or has a login of the user. */
+function runsOpen(
+  delivered: Delivered,
+  deployed: Deployed | undefined,
+  cluster: string | undefined,
+): boolean | undefined {
+  const { values } = (cluster ? downstreamChart(delivered(), cluster, addon) : chartIn(delivered(), { addon })) ?? {};
+  if (values) return values.basicAuthSecretName === loginSecret ? false : !values.basicAuthSecretName || undefined;
+  // Only Git, or a cluster that was lost, has the values.
+  const {
+    addons = [],
+    downstream,
+    orreryFixes,
+  } = (deployed?.outputs?.() ?? {}) as {
+    addons?: { name: string }[];
+    downstream?: { clusters?: string[] };
+    orreryFixes?: string[];
+  };
+  // Since this fix, the stack file of an open Spegel has accepted the risk.
+  if (orreryFixes?.includes("privateImages")) return undefined;
+  return (cluster ? downstream?.clusters?.includes(cluster) : addons.some(({ name }) => name === addon)) || undefined;
+}

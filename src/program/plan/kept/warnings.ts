@@ -1,0 +1,28 @@
+/** Warnings that an add-on keeps something of its deployment that does not follow from the stack file. */
+import type { AddonPlan } from "../../../addons/addon.ts";
+
+/** A downstream cluster's name, and the paths of its add-ons in the stack file. */
+export interface DownstreamPlace {
+  name: string;
+  pathOfAddon: (addon: string) => string;
+}
+
+export function withKeptWarnings(addons: readonly AddonPlan[], name: string, texts: readonly string[]): AddonPlan[] {
+  return addons.map((addon) => {
+    if (addon.name !== name || texts.length === 0) return addon;
+    const { warnings = [], keptWarnings = [] } = addon;
+    return { ...addon, warnings: [...warnings, ...texts], keptWarnings: [...keptWarnings, ...texts] };
+  });
+}
+
+/** For `render`, which prints no other warnings of add-ons. */
+export function keptWarningsOf(
+  addons: readonly AddonPlan[],
+  downstream: Readonly<Record<string, readonly AddonPlan[]>> = {},
+): string[] {
+  return [[undefined, addons] as const, ...Object.entries(downstream)].flatMap(([cluster, all]) =>
+    all.flatMap(({ name, keptWarnings = [] }) =>
+      keptWarnings.map((text) => `add-on ${cluster ? `${cluster}/` : ""}${name}: ${text}`),
+    ),
+  );
+}

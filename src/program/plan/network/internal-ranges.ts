@@ -1,0 +1,51 @@
+/** Finds the pod and Service ranges that nothing outside their cluster has a route to. Pure functions. */
+
+import { selectAddons } from "../../../addons/plan/addon-selection.ts";
+import { catalogue } from "../../../catalogue/index.ts";
+import { type ClusterConfig, type SharedConfig, stackFileName } from "../../../config/index.ts";
+import { hasOtherCni } from "../../../config/network-plugin.ts";
+import { valueAt } from "../../../config/schema-tree.ts";
+import { describeSetting } from "../../../model/answers.ts";
+import { plannedOnce } from "../site.ts";
+
+type RangeKey = "podSubnets" | "serviceSubnets";
+
+/** The user's own BGP advertisements can include cluster IPs. */
+const ownBgp = "bgpControlPlane.enabled";
+
+/** Returns the keys of the ranges that other clusters can use too, if those don't route theirs either. */
+export function internalRanges(stack: string, config: ClusterConfig, shared: SharedConfig): RangeKey[] {
+  // Orrery doesn't know what another network plugin announces.
+  if (hasOtherCni(config)) return ["podSubnets", "serviceSubnets"];
+  const edits = routingEdits(stack, config, shared);
+  if (edits.some(({ routesServices }) => routesServices)) return [];
+  // In the other modes, the hosts or the router have routes and firewall rules for the pods.
+  return config.network.mode === "external" && edits.length === 0
+    ? ["podSubnets", "serviceSubnets"]
+    : ["serviceSubnets"];
+}
+
+/** Returns how a cluster can stop routing its pods, because a running one cannot change their range. */
+export function unroutingHint(stack: string, config: ClusterConfig, shared: SharedConfig): string | undefined {
+  const edits = routingEdits(stack, config, shared).map(({ edit }) => edit);
+  if (config.network.mode !== "external" || edits.length === 0) return undefined;
+  return `${edits.join(" and ")} in ${stackFileName(stack)}`;
+}
+
+/** Returns the edit that undoes each setting of Cilium with which other networks see the addresses of pods. */
+const routingEdits = plannedOnce((_, config): { edit: string; routesServices?: boolean }[] => {
+  const entries = catalogue().filter(({ name }) => name === "cilium");
+  const { settings, values } = selectAddons(config, entries).selected[0] ?? {};
+  const chartValue = (path: string) => valueAt(values, path.split("."));
+  const announces = valueAt(settings, ["router"]) !== undefined && valueAt(settings, ["announcePods"]) !== false;
+  const paths = [
+    // Without masquerading, replies need a route to the pods.
+    ...["enableIPv4Masquerade", "enableIPv6Masquerade"].filter((path) => chartValue(path) === false),
+    ...["ipv4NativeRoutingCIDR", "ipv6NativeRoutingCIDR"].filter((path) => chartValue(path) !== undefined),
+    ...["ipMasqAgent.enabled", "clustermesh.useAPIServer", "clustermesh.config.enabled", ownBgp].filter(chartValue),
+  ];
+  return [
+    ...(announces ? [{ edit: `set ${describeSetting("addons.cilium.settings.announcePods", false)}` }] : []),
+    ...paths.map((path) => ({ edit: `remove addons.cilium.values.${path}`, routesServices: path === ownBgp })),
+  ];
+});

@@ -1,0 +1,126 @@
+import { z } from "zod";
+import { secretKeysOf } from "../../addons/plan/own-secrets.ts";
+import { backupSecretKey, downstreamSecretKey } from "../../catalogue/talos-backup/backup-store.ts";
+import { exposedSecret } from "../../config/check-file.ts";
+import { cliWithoutStack } from "../../config/command-name.ts";
+import { isObject } from "../../config/is-object.ts";
+import { clusterKey, stackFileName } from "../../config/load.ts";
+import { secretReferences } from "../../config/plain-secrets.ts";
+import type { Problem } from "../../config/problems.ts";
+import { referenceTo } from "../../config/secret-text.ts";
+import { usesSiteBucket } from "../../features/backups/plan/settings.ts";
+import { routerKey } from "../../features/router/plan/router-access.ts";
+import type { ExpectedSecret } from "../../model/facts.ts";
+import { sharedStack } from "../names.ts";
+import type { ClusterPlan } from "./plan.ts";
+
+export interface Expected extends Pick<ExpectedSecret, "configKey" | "description"> {
+  /** The component that requires it: `the add-on proxmox-csi`. */
+  neededBy: string;
+  /** The Secret that receives the value. @default none */
+  secret?: ExpectedSecret;
+  /** Whether the value must be in base64. @default false */
+  isBase64?: boolean;
+}
+
+export function expectedSecrets(plan: Pick<ClusterPlan, "addons" | "downstream" | "config">): Expected[] {
+  const { addons, downstream, config } = plan;
+  const own = config.network.mode === "external" ? undefined : config.network.router;
+  const ofDownstream = downstream && config.downstream?.network.router;
+  const routers = new Set([own, ofDownstream].filter((router) => router !== undefined));
+  const key = { configKey: routerKey, description: "private SSH key of the router's user" };
+  return [
+    ...[...secretReferences(withoutManifests(config))].map(([configKey, path]) => ({
+      configKey,
+      description: `the text that replaces ${referenceTo(configKey)}`,
+      neededBy: `${clusterKey}.${path}`,
+    })),
+    ...[...routers].map((router) => ({ ...key, neededBy: `the router ${router}` })),
+    ...addons.flatMap(({ name, secrets }) => neededBy(`the add-on ${name}`, secrets)),
+    ...neededBy("the management of downstream clusters", downstream?.services?.secrets ?? []),
+    ...(downstream?.clusters ?? []).flatMap(({ name, secrets }) => neededBy(`the downstream cluster ${name}`, secrets)),
+    ...(downstream?.clusters ?? []).flatMap(({ name, backups }) =>
+      backups?.accessKeyId
+        ? {
+            configKey: downstreamSecretKey(name),
+            description: `secret of the access key ${backups.accessKeyId} for the bucket with backups`,
+            neededBy: `the downstream cluster ${name}`,
+          }
+        : [],
+    ),
+  ];
+}
+
+/** Omits the add-ons' manifests, because the planned Secrets already list the secret keys that those refer to. */
+function withoutManifests(config: ClusterPlan["config"]): object {
+  const addons = Object.entries(config.addons).map(([name, addon]) => [
+    name,
+    typeof addon === "object" ? { ...addon, manifests: [], manifestFiles: {} } : addon,
+  ]);
+  return { ...config, addons: Object.fromEntries(addons) };
+}
+
+function neededBy(user: string, secrets: readonly ExpectedSecret[]): Expected[] {
+  return secrets.flatMap((secret): Expected[] => {
+    const { configKey, description, manifest } = secret;
+    if (!manifest) return [{ configKey, description, neededBy: user, secret }];
+    return secretKeysOf(manifest).map((key) => {
+      const isBase64 = secretReferences(manifest.data).has(key);
+      return { configKey: key, description: description + (isBase64 ? ", in base64" : ""), neededBy: user, isBase64 };
+    });
+  });
+}
+
+/** Reports the values that Kubernetes would refuse in `data` of a Secret. */
+export function encodingProblems(
+  expected: Expected[],
+  stack: string,
+  read: (key: string) => string | undefined,
+): Problem[] {
+  return expected
+    .filter(
+      ({ configKey, isBase64 }) => isBase64 && !z.base64().safeParse(read(configKey)?.replace(/\s/g, "") ?? "").success,
+    )
+    .map(({ configKey, description }) => ({
+      file: stackFileName(stack),
+      path: `orrery:${configKey}`,
+      message: "is not in base64",
+      allowed: description,
+      hint: `move ${referenceTo(configKey)} from data to stringData`,
+    }));
+}
+
+/** Finds secrets that the stack file has in plain text. @param written `config` of the stack file */
+export function exposedSecrets(expected: Expected[], stack: string, written: Record<string, unknown>): Problem[] {
+  return [...new Set(expected.map(({ configKey }) => `orrery:${configKey}`))]
+    .filter((key) => key in written && !(isObject(written[key]) && Object.keys(written[key]).join() === "secure"))
+    .map((key) => exposedSecret(key, stackFileName(stack)));
+}
+
+/** Returns the keys whose values a cluster takes from the stack `shared`, unless it has its own. */
+export function inheritedKeys({ config, shared }: Pick<ClusterPlan, "config" | "shared">): string[] {
+  return usesSiteBucket(config, shared) ? [backupSecretKey] : [];
+}
+
+/** @param inherited keys that belong into the stack `shared` */
+export function missingSecrets(
+  expected: Expected[],
+  stack: string,
+  present: string[],
+  inherited: string[] = [],
+): Problem[] {
+  const missing = new Map<string, { description: string; neededBy: string[] }>();
+  for (const { configKey, description, neededBy } of expected) {
+    if (present.includes(configKey)) continue;
+    const others = missing.get(configKey)?.neededBy ?? [];
+    missing.set(configKey, { description, neededBy: [...others, neededBy] });
+  }
+  return [...missing].map(([configKey, { description, neededBy }]) => ({
+    file: stackFileName(inherited.includes(configKey) ? sharedStack : stack),
+    path: `orrery:${configKey}`,
+    message: `is missing, and ${neededBy.join(" and ")} ${neededBy.length > 1 ? "need" : "needs"} it`,
+    allowed: description,
+    hint: `${cliWithoutStack("pulumi")} config set --secret orrery:${configKey} --stack ${inherited.includes(configKey) ? `${sharedStack}, then deploy that stack` : stack}`,
+    isCommand: true,
+  }));
+}

@@ -1,0 +1,64 @@
+/** Connects a stack to each group of hosts, after it has checked that no endpoint leads to the wrong hosts. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { hostGroups } from "../config/host-groups.ts";
+import { type SharedConfig, usesProxmox } from "../config/index.ts";
+import { enforceFindings } from "../model/findings.ts";
+import { verdictLog } from "../operations/hooks/guard-hooks.ts";
+import type { State } from "../operations/hooks/read-state.ts";
+import { ProxmoxApi } from "../proxmox/api.ts";
+import { checkEndpoints } from "../proxmox/group-access.ts";
+import type { GroupProvider } from "../proxmox/group-providers.ts";
+import { hostOf, nameGroups, type StoredGroup, storedGroups, suffixOf } from "../proxmox/stored-groups.ts";
+import { checkFormerGroup, endpointFindings, type Resource } from "./guards/proxmox/endpoints.ts";
+import { groupProvider } from "./proxmox-provider.ts";
+
+export interface ConnectedGroup extends GroupProvider {
+  /** Error of its endpoint, if that is down. @default none */
+  silence?: string;
+}
+
+export interface ProxmoxGroups {
+  /** Their hosts include those that have left the stack file, but still have resources. Empty without hosts. */
+  groups: ConnectedGroup[];
+  /** Groups that have left the stack file. The engine deletes their resources with the providers in the state. */
+  former: { suffix: string; api: ProxmoxApi }[];
+}
+
+/** @throws pulumi.RunError before the state gets a wrong endpoint */
+export async function connectGroups(shared: SharedConfig, state: State): Promise<ProxmoxGroups> {
+  const resources = Object.entries(state).map(([urn, resource]) => ({ ...resource, urn }));
+  const stored = storedGroups(resources);
+  const named = usesProxmox(shared) ? nameGroups(hostGroups(shared.proxmox), stored) : [];
+  if (!named.some(({ endpoint }) => endpoint) && !stored.some(({ listsHosts }) => listsHosts)) {
+    const groups = named.map((group) => ({ hosts: group.hosts, suffix: "", provider: groupProvider(shared, group) }));
+    return { groups, former: [] };
+  }
+  const check = named.length > 0 ? await checkEndpoints(new ProxmoxApi(shared.proxmox)) : undefined;
+  const verdicts = enforceFindings("endpoints", check ? endpointFindings(check, named) : [], pulumi.RunError);
+  for (const verdict of verdicts) verdictLog()(verdict);
+  const left = stored.filter((old) => !named.some(({ name }) => name === old.name));
+  const former = await Promise.all(left.map((old) => formerGroup(old, shared, resources)));
+  const removed = new Set(
+    resources.flatMap((each) => hostOf(each) ?? []).filter((host) => !shared.proxmox.hosts[host]),
+  );
+  const groups = named.map((group) => {
+    const before = stored.find(({ name }) => name === group.name);
+    // High availability can also have moved a VM to a member that the stack file has never had.
+    const members = [...(before?.hosts ?? []), ...(check?.members.get(group.hosts[0] ?? "") ?? [])];
+    const hosts = [...new Set([...group.hosts, ...members.filter((host) => removed.has(host))])];
+    const silence = check?.silent.get(hosts[0] ?? "");
+    return { hosts, suffix: suffixOf(group), provider: groupProvider(shared, group, hosts), silence };
+  });
+  return { groups, former };
+}
+
+/**
+ * Connects to a group of hosts that has left the stack file, so that its resources can be deleted.
+ * @throws pulumi.RunError if the resources of the group cannot be deleted in order
+ */
+export async function formerGroup(old: StoredGroup, shared: SharedConfig, resources: Resource[]) {
+  const api = new ProxmoxApi({ insecure: old.insecure }, undefined, [old]);
+  enforceFindings("former-endpoints", await checkFormerGroup(old, shared, resources, api), pulumi.RunError);
+  return { suffix: suffixOf(old), api };
+}

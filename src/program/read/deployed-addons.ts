@@ -1,0 +1,70 @@
+/** Reads from a state which add-ons and downstream clusters are deployed. Pure functions. */
+
+import type { StoredResource } from "../../../components/talos-cluster/deployed-cluster.ts";
+import { releaseIn } from "../../addons/delivery/release-inputs.ts";
+import { deployedNamespaces } from "../../addons/plan/addon-namespaces.ts";
+import { deployedAccess } from "../../features/downstream/infrastructure/cluster-api-access.compat.ts";
+import { deployedDownstream } from "../../features/downstream/resources/deployed.ts";
+import type { AddonRecords } from "../../model/addon-records.ts";
+import type { Deployed, DeployedChart, DeployedDownstream, KubernetesObject } from "../../model/facts.ts";
+import { types } from "../../model/resource-types.ts";
+import { isPartOf } from "../../model/urn.ts";
+import { deliveredAddons } from "../charts/delivered-addons.ts";
+import { recordOutputsIn, recordsIn } from "./addon-records.ts";
+
+type Outputs = Record<string, unknown>;
+
+/** @param stack outputs of the last successful `up` */
+export function deployedAddons(all: readonly StoredResource[], stack: Outputs): Partial<Deployed> {
+  const partOf = (component: string): Outputs[] =>
+    all.filter(({ urn }) => isPartOf(urn, component)).map(({ outputs }) => outputs);
+  const [objects, platform] = [all.map(({ outputs }) => outputs), partOf(types.platformAddons)];
+  const [found, outputs] = [deployedDownstream(objects), recordOutputsIn(all)];
+  const charts = platform.map((resource) => ({ resource, release: releaseIn(resource) }));
+
+  let counted: AddonRecords | undefined;
+  const records = (): AddonRecords =>
+    (counted ??= recordsIn(outputs, stack, {
+      hasAddon: (name) => charts.some(({ release }) => release.name === name && release.values),
+      hasSecret: (place) => platform.some((each) => placeOfSecret(each) === place),
+      hasCluster: (name) => found.has(name),
+      hasDownstreamAddon: (cluster, name) => deliveredAddons(cluster, partOf(types.downstreamClusters)).includes(name),
+    }));
+  const hasAddons = platform.length > 0 || outputs.addonRecords !== undefined;
+  const withRecord = ([name, each]: [string, DeployedDownstream]): [string, DeployedDownstream] => [
+    name,
+    { ...each, ...(outputs.downstreamRecords?.[name] as Partial<DeployedDownstream>) },
+  ];
+  return {
+    hasOtherCni: (Array.isArray(stack.addons) && !stack.addons.some(({ name }) => name === "cilium")) || undefined,
+    cniAddon: Array.isArray(stack.addons) ? stack.addons.find(({ isCni }) => isCni)?.name : undefined,
+    chartOf: hasAddons ? (addon) => storedChart(charts, addon) ?? droppedChart(records(), addon) : undefined,
+    namespaceOf: hasAddons
+      ? (addon) => records().addons[addon]?.namespace ?? deployedNamespaces(platform).get(addon)
+      : undefined,
+    records: outputs.addonRecords || outputs.keyRecords ? records : undefined,
+    downstream: found.size > 0 ? new Map([...found].map(withRecord)) : undefined,
+    downstreamAccess: deployedAccess(objects, stack),
+  };
+}
+
+function storedChart(
+  charts: readonly { resource: Outputs; release: ReturnType<typeof releaseIn> }[],
+  addon: string,
+): DeployedChart | undefined {
+  const { resource, release } = charts.find(({ release }) => release.name === addon && release.values) ?? {};
+  if (!release) return undefined;
+  const { delivery, values = {} } = release;
+  // An import that could not read a release has stored it with empty values. They are unknown, and not absent.
+  return { delivery, values: Object.keys(values).length > 0 ? values : undefined, resource };
+}
+
+/** A refresh drops a Helm release without records, and a deleted object of an engine. The add-on's data is still there. */
+function droppedChart({ addons, values }: AddonRecords, addon: string): DeployedChart | undefined {
+  const { delivery } = addons[addon] ?? {};
+  return delivery === undefined ? undefined : { delivery, values: values[addon], isDropped: true };
+}
+
+function placeOfSecret({ kind, metadata }: Partial<KubernetesObject>): string | undefined {
+  return kind === "Secret" ? `${metadata?.namespace}/${metadata?.name}` : undefined;
+}

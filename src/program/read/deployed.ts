@@ -1,0 +1,186 @@
+/** Reads from the state of a stack what is deployed. Pure functions. */
+
+import {
+  isOfCluster,
+  nodesIn,
+  resourcesIn,
+  type StoredResource,
+} from "../../../components/talos-cluster/deployed-cluster.ts";
+import { earlierKeysIn } from "../../features/backups/operations/earlier-keys.ts";
+import { settingsIn } from "../../model/api-settings.ts";
+import { deployedCanaries } from "../../model/canaries.ts";
+import { endpointIn, withEndpoint } from "../../model/endpoint.ts";
+import type { Deployed, DeployedNode, KubernetesObject, NodePlan } from "../../model/facts.ts";
+import { isOfFamily, types } from "../../model/resource-types.ts";
+import { isPartOf, nameOf } from "../../model/urn.ts";
+import { newestVmRecords, type VmRecords } from "../../model/vm-record.ts";
+import { validCredentials } from "../../operations/certificates/valid-credentials.ts";
+import type { State } from "../../operations/hooks/read-state.ts";
+import { repairedKey, revertsKey } from "../../operations/nodes/bootstrap-request.ts";
+import { publicPassword } from "../../operations/snapshots/identity.ts";
+import { clusterOutputsIn } from "./cluster-outputs.ts";
+import { deployedAddons } from "./deployed-addons.ts";
+
+export type { State };
+
+/** Returns whether a state contains only the stack itself, its providers, and the `Cluster` of a refused run. */
+export function isEmpty(state: State): boolean {
+  return Object.values(state).every(({ type }) => isOfFamily(type, "pulumi") || type === types.cluster);
+}
+
+export function scriptsIn(state: State): Record<string, string> {
+  const commands = Object.entries(state).filter(([, { type }]) => type === types.localCommand);
+  return Object.fromEntries(commands.map(([urn, { outputs }]) => [nameOf(urn), String(outputs.create)]));
+}
+
+/** The parts of a state that describe its cluster. */
+interface Records {
+  all: StoredResource[];
+  /** Resources of the `TalosCluster`. */
+  own: StoredResource[];
+  /** Outputs of the stack. They only change with a successful `up`. */
+  stack: Record<string, unknown>;
+  /** Outputs of the `TalosCluster`, which a failed `up` can also have changed. */
+  cluster: Record<string, unknown> | undefined;
+  /** Outputs of the cluster's secrets. */
+  keys: Record<string, unknown> | undefined;
+}
+
+export function deployedIn(state: State): Deployed {
+  const all = resourcesIn(state);
+  const own = all.filter(isOfCluster);
+  const [cluster, keys] = [lastOutputs(own, types.talosCluster), lastOutputs(own, types.secrets)];
+  const records: Records = { all, own, stack: clusterOutputsIn(state), cluster, keys };
+  const nodes = recordedNodes(records);
+  const bootstrap = recordedBootstrap(records);
+  // Nodes without a configuration do not run a release yet.
+  const hasRelease = bootstrap.isBootstrapped ?? [...nodes.values()].some(({ address }) => address !== undefined);
+  const unrecorded = Object.keys(cluster?.nodes ?? {}).filter((name) => !nodes.has(name));
+  const optional: Partial<Deployed> = {
+    unrecordedNodes: unrecorded.length > 0 ? unrecorded : undefined,
+    ...bootstrap,
+    ...recordedRelease(records, hasRelease),
+    ...recordedAccess(records),
+    vmRecords: recordedVms(records),
+    ...deployedAddons(all, records.stack),
+    ciliumObjects: ciliumObjectsIn(state),
+    resources: all.length > 0 ? () => all : undefined,
+    outputs: "nodes" in records.stack ? () => records.stack : undefined,
+  };
+  return {
+    ...Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== undefined)),
+    nodes,
+    clusterNames: [...new Set(ofType(own, types.talosCluster).map(({ name }) => name))],
+    hasSecrets: keys !== undefined,
+    urns: Object.keys(state),
+  };
+}
+
+type ListedNode = Pick<NodePlan, "name" | "role"> & { vmId?: number; host?: string; offline?: true };
+
+/** The resources decide which nodes exist. The outputs of the stack, and then those of the cluster, add details. */
+function recordedNodes({ own, stack, cluster }: Records): Map<string, DeployedNode> {
+  const nodes = nodesIn(own);
+  for (const listed of (stack.nodes ?? []) as ListedNode[]) {
+    const node = nodes.get(listed.name);
+    if (node) nodes.set(listed.name, withListed(node, listed));
+  }
+  for (const [name, record] of Object.entries((cluster?.nodes ?? {}) as Record<string, DeployedNode>)) {
+    const node = nodes.get(name);
+    if (node) nodes.set(name, { ...node, ...record });
+  }
+  return nodes;
+}
+
+function withListed(node: DeployedNode, { role, vmId, host, offline }: ListedNode): DeployedNode {
+  const moved = host && node.host && host !== node.host ? { plannedHost: host } : {};
+  const dropped = vmId && host && node.vmId === undefined ? { formerVm: { vmId, host } } : {};
+  return { ...node, role, isMetal: vmId === undefined, ...moved, ...dropped, ...(offline && { wasOffline: offline }) };
+}
+
+function recordedVms({ all }: Records): VmRecords | undefined {
+  const holders = [...ofType(all, types.talosCluster), ...ofType(all, types.deletionGuard)];
+  return newestVmRecords(holders.map(({ outputs }) => outputs.vmRecords as VmRecords | undefined));
+}
+
+/** Returns how the cluster was created, and how it was repaired since. */
+function recordedBootstrap({ all, own, stack, cluster, keys }: Records): Partial<Deployed> {
+  const commands = ofType(own, types.localCommand).filter(({ outputs }) => !settingsIn(outputs));
+  const variable = (key: string): string | undefined =>
+    commands.map(({ outputs }) => (outputs.environment as Record<string, string> | undefined)?.[key]).find(Boolean);
+  return {
+    firstTalos: (keys?.talosVersion as string | undefined) ?? earlierKeysIn(all)?.firstTalos,
+    isBootstrapped: commands.some(({ name }) => !/-(repairs|upgrade)$/.test(name)) || undefined,
+    isRebuilt: (Array.isArray(stack.addons) && !stack.release) || undefined,
+    isCiliumFirst: cluster?.isCiliumFirst as true | undefined,
+    reverts: Number(variable(revertsKey) ?? 0) || undefined,
+    lastRepair: variable(repairedKey),
+  };
+}
+
+/** The release that the last `up` has begun to deploy. */
+type StartedRelease = NonNullable<Deployed["release"]> & { schematic?: string };
+
+/** Returns the release that the nodes run, and the progress of an upgrade. */
+function recordedRelease({ stack, cluster }: Records, hasRelease: boolean): Partial<Deployed> {
+  const started = cluster?.release as StartedRelease | undefined;
+  const release = hasRelease ? ((stack.release as Deployed["release"]) ?? started) : undefined;
+  const canaries = deployedCanaries(cluster?.canaries as Deployed["canaries"], stack.canaries as Deployed["canaries"]);
+  // As after a reverted upgrade, nodes can run another system than their configurations name.
+  const unsettled = canaries?.isUnfinished && release && { talos: release.talos, kubernetes: release.kubernetes };
+  return {
+    release,
+    upgradingTo: unfinishedUpgrade(release, started) ?? unsettled,
+    canaries,
+    isReleasePaused: stack.releasePaused === true || undefined,
+    upgradeTimes: stack.upgradeTimes as Deployed["upgradeTimes"],
+  };
+}
+
+function unfinishedUpgrade(release: Deployed["release"], started?: StartedRelease): Deployed["upgradingTo"] {
+  if (!started || !release) return undefined;
+  const { talos, kubernetes, schematic } = started;
+  const hasOtherImage = schematic !== undefined && schematic !== (release.published?.schematic ?? schematic);
+  const isUpgrading = talos !== release.talos || kubernetes !== release.kubernetes || hasOtherImage;
+  return isUpgrading ? { talos, kubernetes, ...(schematic ? { schematic } : {}) } : undefined;
+}
+
+/** Returns the endpoint and the credentials. */
+function recordedAccess({ own, stack, cluster, keys }: Records): Partial<Deployed> {
+  const access = lastOutputs(own, types.kubeconfig);
+  const talosconfig = cluster?.talosconfig;
+  // Pods can have tokens although the first `up` has failed.
+  const endpoint = typeof stack.endpoint === "string" ? stack.endpoint : endpointIn(String(access?.kubeconfigRaw));
+  const storedKubeconfig = (): string =>
+    withEndpoint(String(access?.kubeconfigRaw), cluster?.tokenIssuer ? endpoint : undefined);
+  return {
+    endpoint,
+    tokenIssuer: cluster?.tokenIssuer as string | undefined,
+    talosconfig: typeof talosconfig === "string" ? () => validCredentials(talosconfig, "talos", keys) : undefined,
+    kubeconfig: access && (() => validCredentials(storedKubeconfig(), "kubernetes", keys)),
+    hasPublicSnapshots: stack.snapshotPassword === publicPassword || undefined,
+  };
+}
+
+function ofType(resources: StoredResource[], wanted: string): StoredResource[] {
+  return resources.filter(({ type }) => type === wanted);
+}
+
+function lastOutputs(resources: StoredResource[], type: string): Record<string, unknown> | undefined {
+  return ofType(resources, type).at(-1)?.outputs;
+}
+
+function ciliumObjectsIn(state: State): KubernetesObject[] | undefined {
+  const platform = Object.entries(state).filter(([urn]) => isPartOf(urn, types.platformAddons));
+  const [release] =
+    platform.find(([, { type, outputs }]) => type === types.helmRelease && outputs.name === "cilium") ?? [];
+  if (release === undefined) return undefined;
+  return platform.flatMap(([urn, { outputs }]) => {
+    const { apiVersion, kind, metadata } = outputs as Partial<KubernetesObject>;
+    const isOwn = nameOf(urn) === `${nameOf(release)}-${kind?.toLowerCase()}-${metadata?.name}`;
+    // Other objects are from `manifests`, and are deleted with that key.
+    return isOwn && apiVersion?.startsWith("cilium.io/") && kind && metadata
+      ? [{ apiVersion, kind, metadata: { name: metadata.name } }]
+      : [];
+  });
+}

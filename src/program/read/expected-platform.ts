@@ -1,0 +1,110 @@
+/** Reads from a state what should run in its cluster. Changes of the stack file that are not deployed do not count. */
+
+import type { AddonPlan, Workload } from "../../addons/addon.ts";
+import { engineReports, expectedAddon, knownWorkloads, workloadNames } from "../../addons/delivery/expected-addons.ts";
+import { addonOfResource } from "../../addons/delivery/object-names.ts";
+import { entryOf } from "../../addons/versions/upgrade-rules.ts";
+import { builtInFiles } from "../../catalogue/index.ts";
+import type { Deployed } from "../../model/facts.ts";
+import { types } from "../../model/resource-types.ts";
+import { isPartOf } from "../../model/urn.ts";
+import type { ExpectedAddon, ExpectedPlatform, ObjectName } from "../../operations/observed/platform/types.ts";
+
+type Resource = ReturnType<NonNullable<Deployed["resources"]>>[number];
+type Listed = { name: string; version: string; delivery: string };
+
+const deliveries: Record<string, string> = { Application: "argocd", HelmRelease: "flux", ClusterProfile: "sveltos" };
+
+/** @param plans supply what the state lacks: the objects that only Git manages, and which add-ons are base add-ons */
+export function expectedPlatform(deployed: Deployed, plans: readonly AddonPlan[] = []): ExpectedPlatform {
+  const resources = deployed.resources?.() ?? [];
+  const [cluster = ""] = deployed.clusterNames;
+  const byAddon = Map.groupBy(
+    resources.filter(({ urn, name }) => isPartOf(urn, types.platformAddons) && name.startsWith(`${cluster}-`)),
+    (resource) => addonOf(resource, cluster),
+  );
+  const listed = new Map(((deployed.outputs?.().addons ?? []) as Listed[]).map((each) => [each.name, each]));
+  // A failed `up` does not update the output `addons`, so also take names from the resources.
+  const names = [...new Set([...listed.keys(), ...byAddon.keys()])].filter(Boolean);
+  const addons = names.flatMap((name): ExpectedAddon | [] => {
+    const plan = plans.find((each) => each.name === name);
+    const stored = storedAddon(name, listed.get(name), byAddon.get(name) ?? [], deployed);
+    // Skip an add-on from Git that has no chart and no plan, because it is unknown which objects to check.
+    if (!plan) return stored.fromGit && !stored.chart ? [] : stored;
+    const planned = expectedAddon(plan);
+    const chart = stored.chart && { ...stored.chart, name: plan.chart?.name };
+    return stored.fromGit && plan.fromGit
+      ? { ...planned, chart, plannedVersion: plan.chart?.version }
+      : { ...stored, chart, isBase: planned.isBase, workloads: chart && planned.workloads };
+  });
+  const services = resources
+    .filter(
+      ({ urn, outputs }) => isPartOf(urn, types.downstreamClusters) && /^(apps|batch)\//.test(`${outputs.apiVersion}`),
+    )
+    .flatMap(objectsOf);
+  if (services.length > 0)
+    addons.push({ name: "downstream-services", delivery: "direct", objects: services, isBuiltIn: true });
+  return {
+    addons,
+    withCharts: true,
+    absentNodes: [...deployed.nodes].flatMap(([name, { isOffline }]) => (isOffline ? name : [])),
+  };
+}
+
+function storedAddon(name: string, listed: Listed | undefined, own: Resource[], deployed: Deployed): ExpectedAddon {
+  const release = own.find(isRelease)?.outputs;
+  const handed = own.find(
+    (each) => each.name.endsWith(`-${name}-${kindOf(each)}`) && deliveries[`${each.outputs.kind}`],
+  );
+  const delivery = release ? "direct" : (deliveries[`${handed?.outputs.kind}`] ?? listed?.delivery ?? "direct");
+  const hasChart = Boolean(release ?? handed ?? listed?.version);
+  const entry = entryOf(name);
+  const namespace = deployed.namespaceOf?.(name) ?? entry?.namespace.name;
+  const usual = hasChart ? (entry?.workloads?.(deployed.chartOf?.(name)?.values ?? {}) ?? []) : [];
+  return {
+    name,
+    delivery,
+    namespace,
+    chart: hasChart ? { name: entry?.chart?.name, version: listed?.version ?? "" } : undefined,
+    isBuiltIn: builtInFiles().has(name),
+    fromGit: ["argocd", "flux"].includes(delivery) && own.length === 0,
+    workloads: workloadNames(knownWorkloads(name, usual), namespace),
+    rendered: workloadNames(renderedWorkloads(release?.resourceNames), namespace),
+    objects: [
+      ...(hasChart && (!handed || delivery === "sveltos") ? engineReports(name, delivery) : []),
+      ...own.flatMap(objectsOf),
+    ],
+  };
+}
+
+/** The provider lists the objects of a release as `{ "Deployment.apps/apps/v1": ["<namespace>/<name>", "<name>"] }`. */
+function renderedWorkloads(resourceNames: unknown): Workload[] {
+  return (["DaemonSet", "Deployment", "StatefulSet"] as const).flatMap((kind) => {
+    const places = (resourceNames as Record<string, string[]> | undefined)?.[`${kind}.apps/apps/v1`] ?? [];
+    return places.map((place) => {
+      const [name = "", namespace] = place.split("/").reverse();
+      return { kind, name, namespace };
+    });
+  });
+}
+
+/** Returns the add-on in the name of a resource; empty text for namespaces, Secrets and steps. */
+function addonOf(resource: Resource, cluster: string): string {
+  const [object] = objectsOf(resource);
+  if (!isRelease(resource) && (!object || ["Namespace", "Secret"].includes(object.kind))) return "";
+  return addonOfResource(cluster, resource.name, { kind: object?.kind, ...object?.metadata }) ?? "";
+}
+
+function objectsOf({ outputs }: Resource): ObjectName[] {
+  const { apiVersion, kind, metadata } = outputs as Partial<ObjectName>;
+  if (typeof apiVersion !== "string" || !kind || !metadata?.name) return [];
+  return [{ apiVersion, kind, metadata: { name: metadata.name, namespace: metadata.namespace } }];
+}
+
+function kindOf({ outputs }: Resource): string {
+  return `${outputs.kind}`.toLowerCase();
+}
+
+function isRelease({ type }: Resource): boolean {
+  return type === types.helmRelease;
+}

@@ -1,0 +1,71 @@
+import type { StackFiles } from "../../config/index.ts";
+import type { NodePlan } from "../../model/facts.ts";
+import type { Located, Observed, ObservedNode } from "../../model/observed.ts";
+import { runsAt } from "../../operations/observed/addresses.ts";
+import { withTalosctl } from "../../operations/observed/deployed-nodes.ts";
+import { displacedTo, hasLeftMaintenance } from "../../operations/observed/find-machine.ts";
+import { answerOf } from "../../operations/observed/liveness/talos-probe.ts";
+import { planNodes } from "../../talos/nodes/node-plan.ts";
+import { subnetWith } from "../plan/guards/network/address-changes.ts";
+import { planAddresses } from "../plan/network/addresses.ts";
+
+/**
+ * Asks bare-metal machines where they run, if they have a `maintenanceAddress`, are outside the planned subnets, or
+ * their move was interrupted.
+ */
+export async function withLocatedMachines(deployed: Observed, stack: string, files: StackFiles): Promise<Located> {
+  const config = files.clusters[stack];
+  const { talosconfig } = deployed;
+  const talos = (deployed.release ?? files.shared.releases[config?.release ?? ""])?.talos;
+  const machines = [...deployed.nodes].filter(([, { vmId }]) => vmId === undefined);
+  if (!config || !talos || !talosconfig || machines.length + config.metal.length === 0)
+    return { ...deployed, isLocated: true };
+  const { plan } = planAddresses(config, files.shared, stack);
+  const planned = planNodes(config, files.shared, plan, deployed.nodes).nodes;
+  const ask = <T>(work: Parameters<typeof withTalosctl<T>>[2]) => withTalosctl<T | null>(talos, deployed, work, null);
+
+  const locate = async (name: string, node: ObservedNode): Promise<Partial<ObservedNode>> => {
+    const { address, nextAddress = address } = node;
+    if (!address || !nextAddress) return {};
+    const isInSubnet = subnetWith(plan, address);
+    if (isInSubnet && nextAddress !== address && (await runsAt(nextAddress, talos, talosconfig)))
+      return { hasMoved: true };
+    // A node that has left the stack file only has its record.
+    const own = planned.find((each) => each.name === name);
+    const { maintenanceAddress = address } = own?.metal ?? node;
+    const isElsewhere = ![address, own?.addresses[0]].includes(maintenanceAddress) && !own?.isOffline;
+    const foundAt =
+      isElsewhere && (await ask((talosctl) => displacedTo({ name, address, maintenanceAddress }, { talosctl })));
+    if (foundAt) return { foundAt };
+    if (isInSubnet) return {};
+    // The old subnet often has no route, or belongs to other machines, which have no Talos API.
+    const { kind } = await withTalosctl(talos, deployed, (talosctl) => answerOf({ name, address }, talosctl));
+    return kind === "running" || kind === "error" ? {} : { isReset: true };
+  };
+
+  /** The hook of its configuration checks that the machine is this node. */
+  const hasArrived = async ({
+    name,
+    role,
+    metal,
+    addresses: [address = ""],
+    isOffline,
+  }: NodePlan): Promise<boolean> => {
+    const isRecorded = deployed.nodes.get(name)?.address !== undefined;
+    if (!metal || metal.maintenanceAddress === address || isOffline || (isRecorded && deployed.isBootstrapped))
+      return false;
+    const node = { name, address, maintenanceAddress: metal.maintenanceAddress, role, isRecorded };
+    return (await ask((talosctl) => hasLeftMaintenance(node, { talosctl }))) ?? false;
+  };
+
+  const [located, arrivals] = await Promise.all([
+    Promise.all(machines.map(async ([name, node]) => [name, { ...node, ...(await locate(name, node)) }] as const)),
+    Promise.all(planned.map(async (node) => ((await hasArrived(node)) ? [node.name] : []))),
+  ]);
+  return {
+    ...deployed,
+    nodes: new Map([...deployed.nodes, ...located]),
+    arrived: new Set(arrivals.flat()),
+    isLocated: true,
+  };
+}

@@ -1,0 +1,69 @@
+/**
+ * Reads the settings of VMs that users change in Proxmox VE before they change the stack file. A preview does not save its
+ * refresh, so the program would check the plan against the state from before it.
+ */
+
+import type { Observed, ObservedNode } from "../../model/observed.ts";
+import type { OwnedVm } from "../../operations/observed/owned-vms.ts";
+import { attachedDisks, storageOf } from "../../proxmox/vms/attached-disks.ts";
+import { at, isOwnDisk } from "../../proxmox/vms/disk-ownership.ts";
+import { optionsIn, sizeGiBIn } from "../../proxmox/vms/manual-settings.ts";
+import type { VmConfig } from "../../proxmox/vms/vm-control.ts";
+
+/**
+ * Updates the nodes from the live configuration of their own VMs, as a refresh would.
+ * The refresh itself reports a VM that cannot be read.
+ */
+export function withRefreshedVms(deployed: Observed, owned: readonly OwnedVm[]): Observed {
+  const nodes = [...deployed.nodes].map(([name, node]): [string, ObservedNode] => {
+    const { ownership } = owned.find(({ claim }) => claim.name === name && claim.vmId === node.vmId) ?? {};
+    return [name, ownership?.kind === "own" ? refreshed(node, ownership.guest.config) : node];
+  });
+  return { ...deployed, nodes: new Map(nodes) };
+}
+
+/**
+ * Compares the stored disks of each node with its record and its VM. A refresh can have stored a disk that someone else had
+ * attached in the place of ours, and a failed update stores the size that it has planned.
+ */
+export function withRecordedDisks(deployed: Observed, owned: readonly OwnedVm[]): Observed {
+  const nodes = [...deployed.nodes].map(([name, node]): [string, ObservedNode] => {
+    const { claim, ownership } = owned.find((each) => each.claim.name === name && each.claim.vmId === node.vmId) ?? {};
+    const recorded = claim?.record?.disks?.filter(({ volume }) => volume);
+    if (ownership?.kind !== "own" || !recorded || !node.disks) return [name, node];
+    const attached = attachedDisks(ownership.guest.config).filter((disk) => isOwnDisk(disk, recorded));
+    const disks = node.disks.map((disk) => {
+      const [own, live] = [at(recorded, disk), at(attached, disk)];
+      if (live) return { ...disk, sizeGiB: Math.min(disk.sizeGiB, live.sizeGiB) };
+      return own ? { ...disk, storage: own.storage, sizeGiB: own.sizeGiB } : disk;
+    });
+    const formerDisks = recorded
+      .filter((disk) => at(attached, disk))
+      .map(({ planned, volume: _, ...disk }) => ({ ...disk, ...planned }));
+    const unprovenDisks = node.disks.filter((disk) => at(recorded, disk) && !at(attached, disk));
+    return [name, { ...node, disks, formerDisks, unprovenDisks }];
+  });
+  return { ...deployed, nodes: new Map(nodes) };
+}
+
+function refreshed(node: ObservedNode, config: VmConfig): ObservedNode {
+  const disks = node.disks?.flatMap((disk) => {
+    const { file, size = "" } = optionsIn(String(config[disk.interface] ?? ""), "file");
+    const sizeGiB = sizeGiBIn(size) || disk.sizeGiB;
+    return file ? { ...disk, storage: file.replace(/:.*/, ""), sizeGiB } : [];
+  });
+  const { bridge, tag } = optionsIn(String(config.net0 ?? ""), "model");
+  const network = bridge ? { bridge, vlanId: Number(tag) || undefined } : node.network;
+  const [, storage, format] = /^([^:]+):[^,]*-cloudinit\.(\w+)/.exec(String(config.ide2)) ?? [];
+  const [efiDisk, tpmState, cloudInit] = [config.efidisk0, config.tpmstate0, config.ide2].map((line) =>
+    storageOf(String(line)),
+  );
+  const smallVolumes = efiDisk ? { smallVolumes: { efiDisk, tpmState, cloudInit } } : {};
+  return {
+    ...node,
+    ...smallVolumes,
+    disks,
+    network,
+    cloudInitFile: storage && format ? { storage, format } : undefined,
+  };
+}

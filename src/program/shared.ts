@@ -1,0 +1,195 @@
+/** The stack `shared`. */
+
+import { Command } from "@pulumi/command/local/command.js";
+import * as pulumi from "@pulumi/pulumi";
+import type { ApiContext } from "../../components/network/api-resources.ts";
+import type { TalosImageArgs } from "../../components/talos-image/args.ts";
+import { uploadGuard } from "../../components/talos-image/existing-upload.ts";
+import { type DeployedImages, ImageRecords } from "../../components/talos-image/image-checksums.ts";
+import { ImageFiles } from "../../components/talos-image/image-files.ts";
+import { TalosImage } from "../../components/talos-image.ts";
+import { backupSecretKey } from "../catalogue/talos-backup/backup-store.ts";
+import type { SharedConfig } from "../config/index.ts";
+import { clusterStacksIn, type StackFiles } from "../config/load.ts";
+import { RecoveryFileSaver } from "../features/backups/operations/recovery-file.ts";
+import type { PublishedImage } from "../model/facts.ts";
+import { types } from "../model/resource-types.ts";
+import { DeployedStack } from "../operations/guards/deployed-stack.ts";
+import { engineCommand } from "../operations/hooks/engine-command.ts";
+import { fullStackName } from "../operations/hooks/read-state.ts";
+import { isMocked } from "../operations/sdk-patches/mock-monitor.ts";
+import { ProxmoxApi } from "../proxmox/api.ts";
+import { defaultsOutput, siteDefaults } from "./charts/kept-defaults.ts";
+import { keepUnknownImages, neededFiles, problemOfUsers } from "./guards/shared/dependent-clusters.ts";
+import { foreignUsersProblem } from "./guards/shared/foreign-users.ts";
+import { checkRepeatedEntries, checkSharedPlan } from "./guards/shared-guards.ts";
+import { guardStack } from "./guards/stack-guard.ts";
+import { mockedHosts } from "./mocked-stack.ts";
+import { openStack } from "./open-stack.ts";
+import type { Outputs, ProgramOptions } from "./options.ts";
+import { registerOutputChanges, registerReleases } from "./output-changes.ts";
+import { connectGroups, type ProxmoxGroups } from "./proxmox-groups.ts";
+import { isEmpty, scriptsIn } from "./read/deployed.ts";
+import { warnOfClusters } from "./shared/cluster-warnings.ts";
+import { runningPeers } from "./shared/evpn-routing.ts";
+import { clusterFirewall } from "./shared/firewall.ts";
+import { hardwareMappings } from "./shared/hardware-mappings.ts";
+import { imagesToKeep, otherFactories, type PreviousImages } from "./shared/images.ts";
+import { keyOutputs } from "./shared/key-outputs.ts";
+import { pinnedImages } from "./shared/published-images.ts";
+import { evpnZone } from "./shared/sdn.ts";
+import { StateSerial } from "./state-serial.ts";
+
+/** All outputs except the secret of the bucket, which has its own resource. */
+const plainOutputs = ["releases", "retiredReleases", "images", "sdn", "orreryDefaults", "publicKeys", "retiredKeys"];
+
+/** Registers the resources of the stack `shared`, and returns its outputs. */
+export async function runShared(stack: string, files: StackFiles, options: ProgramOptions): Promise<Outputs> {
+  if (isMocked()) {
+    const { groups, apiContext } = mockedHosts(files.shared);
+    return shared(files.shared, { groups, former: [] }, undefined, apiContext);
+  }
+  const { folder, destroying = false, importing } = options;
+
+  // Read the state.
+  const recoveryFile = await RecoveryFileSaver.open(stack, files, options);
+  const opened = await openStack(stack, files, options);
+  const { state, proxmox } = opened;
+  const storedOutputs = Object.values(state).find(({ type }) => type === types.stack)?.outputs ?? {};
+  const destroyProblem = async () =>
+    (await problemOfUsers(files.clusters, proxmox)) ?? foreignUsersProblem(files.shared, { api: proxmox.api, state });
+  const guard = await guardStack(opened, {
+    destroyProblem,
+    protect: () => false,
+    record: () => ({}),
+    keptOutputs: () => {
+      const { [backupSecretKey]: secret, ...plain } = storedOutputs;
+      return { ...plain, ...(secret !== undefined && { [backupSecretKey]: pulumi.secret(secret) }) };
+    },
+    isIndivisible: false,
+    isRunning: !isEmpty(state),
+    storedKubeconfig: undefined,
+    // This stack has no VM of Orrery.
+    beforeVmDeletion: () => {},
+  });
+  return guard.around(async () => {
+    // Check the stack file against the hosts and the clusters.
+    const stacks = clusterStacksIn(folder);
+    await checkSharedPlan(files, stacks, proxmox, guard.apiContext, options);
+    if (!destroying) await warnOfClusters(files, state);
+    recoveryFile?.begin(false);
+
+    // Plan which images stay, because clusters still use them.
+    const config = await keepUnknownImages(files, proxmox, stacks);
+    const usedFiles = config.retiredImages === "remove" ? await neededFiles(files.clusters, proxmox, stacks) : [];
+
+    // Build the resources.
+    const keys = destroying ? {} : await keyOutputs(state, files);
+    const serial = new StateSerial(state, guard.apiContext.deployed);
+    // An older copy must not overtake the current state while the bucket cannot tell them apart.
+    const isUncompared = options.isUncompared || recoveryFile?.isUncompared;
+    const keepsSerial = destroying || importing || isUncompared || engineCommand().verb === "refresh";
+    const recordDeployment = (): Promise<void> => (keepsSerial ? serial.keep() : serial.raise());
+    const { preflight } = guard.apiContext.deployed;
+    if (preflight) preflight.thenRequire(recordDeployment);
+    else await recordDeployment();
+    const stored = { urns: Object.keys(state), builds: scriptsIn(state) };
+    const project = { ...stored, folder, destroying, usedFiles, isImport: importing !== undefined };
+    const outputs = { ...(await shared(config, proxmox, project, guard.apiContext)), ...keys };
+    if (!destroying) {
+      registerReleases(config.releases);
+      const next = Object.fromEntries(plainOutputs.map((name) => [name, outputs[name]]));
+      registerOutputChanges(state, next, storedOutputs);
+    }
+    return outputs;
+  });
+}
+
+/**
+ * Creates the resources that all clusters share: boot images of all releases, SDN zone, firewall of the data center,
+ * PCI mappings.
+ * @param project folder of the project, its state, and files in the drives of VMs. Without it, images are not verified
+ */
+export async function shared(
+  config: SharedConfig,
+  connected?: ProxmoxGroups,
+  project?: Omit<DeployedImages, "installers"> & { folder: string; usedFiles: readonly string[]; isImport?: boolean },
+  context: ApiContext = { api: new ProxmoxApi(config.proxmox), state: {}, deployed: new DeployedStack() },
+): Promise<Outputs> {
+  const { groups, former } = connected ?? (await connectGroups(config, context.state));
+  const opts = { provider: groups[0]?.provider };
+
+  const previous = await previousImages();
+  // An import rebuilds a lost state, so clusters already run these releases.
+  const running = project?.isImport ? config.releases : (previous.releases as SharedConfig["releases"] | undefined);
+  if (!project?.destroying) await checkRepeatedEntries(config, running);
+  const peers = project?.isImport ? await runningPeers(config, context.api) : undefined;
+  const { current, retired } = imagesToKeep(config, previous, project?.usedFiles);
+  const published = Object.values((previous.images ?? {}) as Record<string, PublishedImage>);
+  const installers = published.map(({ installer }) => installer);
+  const records = project && new ImageRecords(project.folder, { ...project, installers });
+  const beforeUpload = project && [uploadGuard(context.api, project.folder)];
+  const apiOf = (host: string) => former.find(({ api }) => api.hosts.includes(host))?.api ?? context.api;
+  const imageFiles = project && new ImageFiles(context, config, apiOf);
+  const { preflight } = context.deployed;
+  if (preflight) pulumi.runtime.registerStackTransformation(preflight.hold);
+  const images = publishImages(config, { current, retired }, { groups, records, beforeUpload, imageFiles });
+  const zone = evpnZone(config, context, opts, peers);
+  for (const group of groups.length + former.length > 0 ? groups : [{ hosts: [], suffix: "" }]) {
+    clusterFirewall(config, { ...context, api: context.api.of(group.hosts[0]) }, group);
+    hardwareMappings(config, group);
+  }
+  const disabled = { ...config, firewall: { ...config.firewall, enabled: false } };
+  for (const { api, suffix } of former) clusterFirewall(disabled, { ...context, api }, { hosts: [], suffix });
+
+  await preflight?.run();
+
+  // The output only exists once all images do, because other stacks use them.
+  const pinned = pulumi.all(images).apply(() => pinnedImages(config, published, records));
+  const retiredReleases = Object.fromEntries(
+    Object.values(retired).map(({ releaseName, release }) => [releaseName, release]),
+  );
+  // Clusters read it from here, so that it is set once.
+  const secret = config.backup && new pulumi.Config("orrery").getSecret(backupSecretKey);
+  // The events of a preview hide a change of a secret output, but not that of a resource.
+  if (secret) new Command("backup-secret", { environment: { ORRERY_SECRET: secret }, addPreviousOutputInEnv: false });
+  return {
+    releases: config.releases,
+    ...defaultsOutput(siteDefaults({ ...previous, releases: running })),
+    images: pinned,
+    ...(zone ? { sdn: zone } : {}),
+    retiredReleases,
+    ...(secret ? { [backupSecretKey]: secret } : {}),
+  };
+}
+
+/** Creates a `TalosImage` for each release, and returns outputs that resolve when they exist. */
+function publishImages(
+  config: SharedConfig,
+  { current, retired }: ReturnType<typeof imagesToKeep>,
+  common: { [Key in "groups" | "records" | "beforeUpload" | "imageFiles"]: TalosImageArgs[Key] },
+): pulumi.Output<PublishedImage>[] {
+  const publish = (name: string, args: Omit<TalosImageArgs, "use">) =>
+    new TalosImage(`talos-${name}`, { ...args, use: "publish" }).ready;
+  // Without hosts, an image only registers its schematic.
+  const noHosts = { ...config.proxmox, hosts: {}, storages: {} };
+  return [
+    ...Object.entries({ ...current, ...retired }).map(([name, { releaseName, release }]) =>
+      publish(name, { ...common, releaseName, release, proxmox: config.proxmox }),
+    ),
+    ...Object.entries(otherFactories(config, current)).map(([name, image]) =>
+      publish(name, { ...image, proxmox: noHosts }),
+    ),
+  ];
+}
+
+/** Returns the previous outputs of this stack, which can read itself. */
+async function previousImages(): Promise<PreviousImages & { orreryDefaults: unknown }> {
+  const self = new pulumi.StackReference("previous", { name: fullStackName(pulumi.getStack()) });
+  const [releases, retiredReleases, images, orreryDefaults] = await Promise.all(
+    ["releases", "retiredReleases", "images", "orreryDefaults"].map(
+      async (output) => (await self.getOutputDetails(output)).value,
+    ),
+  );
+  return { releases, retiredReleases, images, orreryDefaults };
+}

@@ -1,0 +1,49 @@
+/**
+ * The provider's firewall resources, which earlier releases have stored. Deleting them would delete the whole IP set,
+ * and rules by their former position. The engine only skips that if the state has `retainOnDelete`, so they are
+ * registered again before they can be dropped.
+ * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall (`ipSetDelete`, `RulesDelete`).
+ */
+import { FirewallLegacy } from "@muhlba91/pulumi-proxmoxve/cluster/firewallLegacy.js";
+import { IpsetLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/ipsetLegacy.js";
+import { RulesLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/rulesLegacy.js";
+import type * as pulumi from "@pulumi/pulumi";
+import { type ApiContext, outputsOf } from "../../../../components/network/api-resources.ts";
+import { types } from "../../../model/resource-types.ts";
+import type { FormerFirewall } from "./take-over.compat.ts";
+
+function storedIn(context: ApiContext) {
+  return {
+    options: outputsOf(context, types.clusterFirewall, "firewall"),
+    set: outputsOf(context, types.ipSet, "management"),
+    rules: outputsOf(context, types.firewallRules, "host-rules"),
+  };
+}
+
+/**
+ * Returns what these resources have deployed; undefined if the state has none.
+ * @param ranges of the stack file. After a refresh, the state also has the members of administrators
+ */
+export function formerFirewall(context: ApiContext, ranges: string[]): FormerFirewall | undefined {
+  const { options, set, rules } = storedIn(context);
+  if (!options && !set && !rules) return undefined;
+  // Without the options, the provider can have adopted an existing set.
+  const members = ((options && set?.cidrs) ?? []) as { name: string }[];
+  return {
+    inputPolicy: options?.inputPolicy as string | undefined,
+    ranges: ranges.filter((range) => members.some(({ name }) => name === range)),
+    hasRules: rules !== undefined,
+  };
+}
+
+/** Registers those that the state has, so that they never change or delete anything. */
+export function retainFormerResources(context: ApiContext, opts: pulumi.CustomResourceOptions): pulumi.Resource[] {
+  const { options, set, rules } = storedIn(context);
+  const retained = (...ignoreChanges: string[]) => ({ ...opts, retainOnDelete: true, ignoreChanges });
+  const policies = ["enabled", "ebtables", "logRatelimit", "inputPolicy", "outputPolicy", "forwardPolicy"];
+  return [
+    ...(options ? [new FirewallLegacy("firewall", {}, retained(...policies))] : []),
+    ...(set ? [new IpsetLegacy("management", { name: "management" }, retained("cidrs", "comment"))] : []),
+    ...(rules ? [new RulesLegacy("host-rules", {}, retained("rules"))] : []),
+  ];
+}

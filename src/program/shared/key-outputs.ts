@@ -1,0 +1,19 @@
+import type { StackFiles } from "../../config/index.ts";
+import { keysIn } from "../../config/public-keys.ts";
+import { checkRetiredKeys } from "../../features/backups/guards/retired-keys.ts";
+import { historyIn } from "../../features/backups/operations/retired-keys.ts";
+import { types } from "../../model/resource-types.ts";
+import { sharedStack } from "../names.ts";
+import type { Outputs } from "../options.ts";
+import type { State } from "../read/deployed.ts";
+import { withKeysOfClusters } from "./deployed-keys.compat.ts";
+
+/** Refuses a retired key, and returns the outputs with the current and the retired keys of the site. */
+export async function keyOutputs(state: State, files: StackFiles): Promise<Outputs> {
+  const { backup } = files.shared;
+  const before = Object.values(state).find(({ type }) => type === types.stack)?.outputs ?? {};
+  const history = await withKeysOfClusters(historyIn(before), files);
+  const retiredKeys = await checkRetiredKeys(sharedStack, history, backup);
+  const publicKeys = keysIn(backup?.publicKey ?? history.deployed);
+  return { ...(publicKeys.length > 0 && { publicKeys }), ...(retiredKeys.length > 0 && { retiredKeys }) };
+}

@@ -1,0 +1,91 @@
+/**
+ * Suspends the rule that keeps the control planes of a cluster on different hosts, while they move. Proxmox VE refuses a
+ * migration to the host of another member, and a list of hosts that is shorter than the rule. The provider can disable a
+ * rule, but not enable it again.
+ * Source: github.com/proxmox/pve-ha-manager, 5.2.0: src/PVE/API2/HA/Rules.pm (`update_rule`), src/PVE/HA/Config.pm
+ * (`get_resource_motion_info`), src/PVE/HA/Rules.pm (`check_negative_resource_affinity_node_affinity_consistency`).
+ */
+import type { NodePlan } from "../../model/facts.ts";
+import type { ProxmoxApi } from "../api.ts";
+import { proxmoxFailedWith } from "../errors.ts";
+import { readInventory } from "../vms/vm-inventory.ts";
+
+export function isManaged({ vm, settings }: NodePlan): boolean {
+  return vm !== undefined && Boolean(settings.ha);
+}
+
+/** Returns a host of the Proxmox cluster that has all nodes with `ha`. */
+export function haHost(nodes: readonly NodePlan[]): string | undefined {
+  return nodes.find(isManaged)?.vm?.host;
+}
+
+export function idOf({ vm }: NodePlan): string {
+  return `vm:${vm?.vmId}`;
+}
+
+/** Returns the comment of a cluster's HA resources and rules. */
+export function haComment(cluster: string): string {
+  return `cluster ${cluster}, managed by Orrery`;
+}
+
+export function apartRuleName(cluster: string): string {
+  return `orrery-${cluster}_apart`;
+}
+
+/** Returns one control plane of each host; none if all share one, because a rule needs two members. */
+export function keptApart(nodes: readonly NodePlan[]): NodePlan[] {
+  const controlPlanes = nodes.filter((node) => isManaged(node) && node.role === "controlplane");
+  const first = [...Map.groupBy(controlPlanes, ({ vm }) => vm?.host).values()].flatMap((each) => each.slice(0, 1));
+  return first.length > 1 ? first : [];
+}
+
+const type = "resource-affinity";
+
+export class ApartRule {
+  private readonly api: Pick<ProxmoxApi, "call">;
+  private readonly path: string;
+
+  constructor(api: ApartRule["api"], cluster: string) {
+    this.api = api;
+    this.path = `/cluster/ha/rules/${apartRuleName(cluster)}`;
+  }
+
+  async allowMove(vmId: number, target: string): Promise<void> {
+    const members = await this.enforced();
+    if (!members.includes(`vm:${vmId}`)) return;
+    const { guests } = await readInventory(this.api);
+    if (guests.some((guest) => guest.host === target && members.includes(`vm:${guest.vmId}`))) await this.suspend();
+  }
+
+  /** Must be called before the control planes prefer this number of hosts. */
+  async allowHosts(count: number): Promise<void> {
+    if ((await this.enforced()).length > count) await this.suspend();
+  }
+
+  async isSuspended(): Promise<boolean> {
+    return Boolean((await this.read())?.disable);
+  }
+
+  /** Enforces a suspended rule for its new members. */
+  async resume(members: readonly NodePlan[]): Promise<void> {
+    const rule = await this.api.call<{ disable?: number }>("GET", this.path).catch((error: unknown) => {
+      if (!proxmoxFailedWith(error, "missing-object")) throw error;
+    });
+    if (!rule?.disable) return;
+    await this.api.call("PUT", this.path, { type, resources: members.map(idOf).join(), delete: "disable" });
+  }
+
+  private suspend(): Promise<void> {
+    return this.api.call("PUT", this.path, { type, disable: "1" });
+  }
+
+  private async enforced(): Promise<string[]> {
+    const rule = await this.read();
+    return rule && !rule.disable ? rule.resources.split(",") : [];
+  }
+
+  /** Most clusters have no rule, and their token cannot read any. Proxmox VE then reports an obstacle itself. */
+  private read(): Promise<{ resources: string; disable?: number } | undefined> {
+    return this.api.call<{ resources: string }>("GET", this.path).catch(() => undefined);
+  }
+}

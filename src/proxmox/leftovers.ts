@@ -1,0 +1,198 @@
+/**
+ * Deletes objects that an interrupted `up` has created without recording them in the state. The provider would take
+ * over an unfinished VM, and refuses the others: "Existing rules detected", "already defined". This also replaces VMs
+ * that were deleted too early and the system disks of emptied nodes, and disables firewalls without rules.
+ */
+
+import * as pulumi from "@pulumi/pulumi";
+import { stackFileCommand } from "../config/command-name.ts";
+import { aboutThisStack, hintedStack } from "../config/hint-context.ts";
+import type { Deployed } from "../model/facts.ts";
+import { apiPathOf, isOwnReply } from "../model/lost-objects.ts";
+import { types } from "../model/resource-types.ts";
+import { withoutCluster } from "../model/urn.ts";
+import type { ProxmoxApi } from "./api.ts";
+import { proxmoxFailedWith } from "./errors.ts";
+import { enableVmFirewall } from "./firewall/vm-filter.ts";
+import { requireKeptVolumes } from "./pod-volumes.ts";
+import { isEmptied } from "./vms/vm-changes.ts";
+import { placeholderDescription } from "./vms/vm-ownership.ts";
+
+/** A VM without a configuration of Talos, and therefore without data. */
+export interface UnfinishedVm {
+  name: string;
+  vmId: number;
+  host: string;
+}
+
+interface VmLegacyState {
+  nodeName: string;
+  vmId: number;
+  disks?: { interface: string; datastoreId: string; size: number }[];
+}
+
+type Bag = Record<string, unknown>;
+
+/** Types of the resources whose objects are deleted. */
+const cleared: string[] = [types.vm, types.firewallRules, types.subnet, types.vnet, types.sdnZone, types.sdnController];
+
+/** Clears the way for resources that are not in the state, each before its creation, and for deletions of VMs. */
+export class Leftovers {
+  /** Set them before the first VM is registered. */
+  vms: readonly UnfinishedVm[] = [];
+  /** Nodes in the state before this run, and before its refresh. */
+  nodes: Deployed["nodes"] = new Map();
+  private readonly urns: ReadonlySet<string>;
+  private readonly api: ProxmoxApi;
+
+  /**
+   * @param urns of all resources in the state; without any, nothing is left from an interrupted run
+   * @param beforeDeletion the last step before the provider deletes a VM, which can refuse that
+   */
+  constructor(urns: readonly string[], api: ProxmoxApi, beforeDeletion: pulumi.ResourceHookFunction) {
+    this.urns = new Set(urns.map(withoutCluster));
+    this.api = api;
+    const clear = new pulumi.ResourceHook(
+      "leftovers",
+      aboutThisStack((args) => this.clear(args)),
+    );
+    const renew = new pulumi.ResourceHook(
+      "system-disk",
+      aboutThisStack(async (args) => {
+        await this.disableFirewall(args);
+        await this.renewDisk(args);
+      }),
+    );
+    const replace = new pulumi.ResourceHook(
+      "missing-vm",
+      aboutThisStack(async (args) => {
+        const { urn, name, oldOutputs = {} } = args;
+        this.requireSameGroup(name, oldOutputs);
+        await this.replaceMissing(name, oldOutputs);
+        await requireKeptVolumes(api, urn, oldOutputs);
+        await beforeDeletion(args);
+      }),
+    );
+    const filter = new pulumi.ResourceHook("vm-firewall", (args) => this.enableFirewall(args));
+    const hooksOf: Record<string, Partial<Record<"beforeUpdate" | "beforeDelete", pulumi.ResourceHook>>> = {
+      [types.vm]: { beforeUpdate: renew, beforeDelete: replace },
+      [types.firewallRules]: { beforeUpdate: filter },
+    };
+    pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {
+      if (!cleared.includes(type)) return undefined;
+      const { hooks = {} }: pulumi.CustomResourceOptions = opts;
+      const added = Object.entries({ beforeCreate: clear, ...hooksOf[type] }).map(([when, hook]) => [
+        when,
+        [...(hooks[when as "beforeCreate"] ?? []), hook],
+      ]);
+      return { props, opts: { ...opts, hooks: { ...hooks, ...Object.fromEntries(added) } } };
+    });
+  }
+
+  /** Starts a VM, so that its configuration can be read. */
+  start({ vmId, host }: UnfinishedVm): Promise<void> {
+    return this.api.run("POST", `/nodes/${host}/qemu/${vmId}/status/start`);
+  }
+
+  /** @throws Error if the refresh of this run has read a VM with the same ID at a former endpoint */
+  private requireSameGroup(node: string, { nodeName, vmId, name }: Bag): void {
+    const host = this.nodes.get(node)?.host;
+    if (host === undefined || name === node || this.api.of(host) === this.api.of(String(nodeName))) return;
+    throw new Error(
+      `VM ${vmId} "${name}" on ${nodeName} was not deleted, because a refresh has mistaken it for that of ${node} on ${host}; continue with ${stackFileCommand(`up ${hintedStack()}`)} or ${stackFileCommand(`destroy ${hintedStack()}`)}, which correct the state, and delete the VM on ${host} yourself`,
+    );
+  }
+
+  private async clear({ urn, name, type, newInputs = {} }: pulumi.ResourceHookArgs): Promise<void> {
+    // Replacements have other IDs.
+    if (this.urns.size === 0 || this.urns.has(withoutCluster(urn))) return;
+    if (type === types.vm) return this.deleteVm(name);
+    // The rules of the data center also belong to other tools.
+    if (type === types.firewallRules && newInputs.vmId === undefined) return;
+    const resource = { type, inputs: newInputs };
+    const path = apiPathOf(resource) ?? "";
+    // The provider reports objects of other tools.
+    const isOwn = (reply: unknown) => isOwnReply(resource, reply);
+    if (type === types.subnet) return this.deleteSubnets(path, (each) => each.cidr === newInputs.cidr && isOwn(each));
+    const found = await this.find<unknown>(path);
+    if (!found || !isOwn(found)) return;
+    if (type === types.firewallRules) return this.deleteRules(path, found as { pos: number }[]);
+    if (type === types.vnet) await this.deleteSubnets(`${path}/subnets`, () => true);
+    await this.api.call("DELETE", path);
+  }
+
+  /**
+   * Disables the firewall of a VM before its network devices use it again. The provider has deleted the rules but not the
+   * options, which would drop all packets until the rules exist.
+   */
+  private async disableFirewall({ oldOutputs = {}, newInputs = {} }: pulumi.ResourceHookArgs): Promise<void> {
+    const isUsed = ({ networkDevices }: Bag) =>
+      (networkDevices as { firewall?: boolean }[] | undefined)?.some(({ firewall }) => firewall) === true;
+    if (isUsed(oldOutputs) || !isUsed(newInputs)) return;
+    const { nodeName, vmId } = oldOutputs;
+    await this.api.call("PUT", `/nodes/${nodeName}/qemu/${vmId}/firewall/options`, { enable: "0" });
+  }
+
+  /** Enables the firewall of a VM before its rules change. */
+  private async enableFirewall({ newInputs: { nodeName, vmId } = {} }: pulumi.ResourceHookArgs): Promise<void> {
+    if (vmId !== undefined) await enableVmFirewall(this.api, nodeName, vmId);
+  }
+
+  /** Replaces the system disk of an emptied VM. Its options and all other disks are kept. */
+  private async renewDisk({ oldOutputs = {}, newInputs = {} }: pulumi.ResourceHookArgs): Promise<void> {
+    const { nodeName, vmId, disks } = oldOutputs as unknown as VmLegacyState;
+    // A data disk can come first, in the state and in the inputs.
+    const disk = disks?.find((each) => each.interface === "scsi0");
+    if (!disk || !isEmptied(oldOutputs) || newInputs.started === false) return;
+    const path = `/nodes/${nodeName}/qemu/${vmId}/config`;
+    const before = await this.api.call<Record<string, string>>("GET", path);
+    const [, ...options] = (before[disk.interface] ?? "")
+      .split(",")
+      .filter((option) => !/^(size|format)=/.test(option));
+    const empty = [`${disk.datastoreId}:${disk.size}`, "format=raw", ...options].join(",");
+    await this.api.run("POST", path, { [disk.interface]: empty });
+    // Proxmox VE keeps the old volume as an unused disk.
+    const after = await this.api.call<object>("GET", path);
+    const unused = Object.keys(after).find((name) => name.startsWith("unused") && !(name in before));
+    if (unused) await this.api.run("POST", path, { delete: unused });
+  }
+
+  /**
+   * Creates an empty VM in the place of a missing one. The provider fails to delete a VM that no longer exists, for
+   * example because the run that has deleted it was interrupted. The next run recognizes it by its description
+   * if this deletion fails too.
+   * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`vmDelete`).
+   */
+  private async replaceMissing(resource: string, { nodeName, vmId, name, poolId }: Bag): Promise<void> {
+    const path = `/nodes/${nodeName}/qemu`;
+    const problem = await this.api.call("GET", `${path}/${vmId}/status/current`).then(() => "", String);
+    if (!proxmoxFailedWith(problem, "missing-object")) return;
+    const vm = { vmid: String(vmId), name: String(name), description: placeholderDescription(resource) };
+    // The VM can also be on another host, which the provider then reports.
+    await this.api.run("POST", path, poolId ? { ...vm, pool: String(poolId) } : vm).catch(() => undefined);
+  }
+
+  private async deleteVm(name: string): Promise<void> {
+    const vm = this.vms.find((each) => each.name === name);
+    if (!vm) return;
+    const path = `/nodes/${vm.host}/qemu/${vm.vmId}`;
+    await this.api.run("POST", `${path}/status/stop`);
+    await this.api.run("DELETE", `${path}?purge=1`);
+  }
+
+  private async deleteRules(path: string, rules: { pos: number }[]): Promise<void> {
+    // The positions of later rules change with every deletion.
+    for (const { pos } of rules.toReversed()) await this.api.call("DELETE", `${path}/${pos}`);
+  }
+
+  private async deleteSubnets(path: string, isOwn: (subnet: Bag) => boolean): Promise<void> {
+    for (const { subnet } of (await this.find<Bag[]>(path))?.filter(isOwn) ?? []) {
+      await this.api.call("DELETE", `${path}/${subnet}`);
+    }
+  }
+
+  /** Returns undefined if the object does not exist. The provider reports other errors when it creates the object. */
+  private find<T>(path: string): Promise<T | undefined> {
+    return this.api.call<T>("GET", path).catch(() => undefined);
+  }
+}

@@ -1,0 +1,27 @@
+/** Keeps a disk as it is after someone has moved or enlarged it in Proxmox VE. Pure functions. */
+import type { DeployedNode, SmallVolumes, VmPlan } from "../../model/facts.ts";
+import { at } from "./disk-ownership.ts";
+
+/** Returns the planned disks with those changes. An edit that asks for a smaller disk, or a third storage, stays one. */
+export function keptDisks(planned: VmPlan["disks"], { disks, formerDisks }: DeployedNode = {}): VmPlan["disks"] {
+  return planned.map((disk) => {
+    const [former, present] = [at(formerDisks, disk), at(disks, disk)];
+    if (!former || !present) return disk;
+    return {
+      ...disk,
+      storage: disk.storage === former.storage ? present.storage : disk.storage,
+      sizeGiB: disk.sizeGiB >= former.sizeGiB ? Math.max(disk.sizeGiB, present.sizeGiB) : disk.sizeGiB,
+    };
+  });
+}
+
+/** The small volumes follow the planned system disk. While that is on another storage, they stay where they are. */
+export function smallVolumeStorages(planned: VmPlan["disks"], before: DeployedNode = {}): SmallVolumes {
+  const storage = planned[0]?.storage;
+  const kept = keptDisks(planned, before)[0]?.storage === storage ? undefined : before.smallVolumes;
+  return {
+    efiDisk: kept?.efiDisk || storage,
+    tpmState: kept?.tpmState || storage,
+    cloudInit: kept?.cloudInit || storage,
+  };
+}

@@ -1,0 +1,54 @@
+/** Recognizes a VM by what the stack file gives it. This is the proof for a VM whose UUID is not recorded. Pure functions. */
+import { tagPrefixes } from "../../model/machine-groups.ts";
+import { clusterInDescription } from "./vm-arguments.ts";
+import type { VmConfig } from "./vm-control.ts";
+import { tagsIn } from "./vm-marks.ts";
+
+/** The identity that the stack file gives a VM. A refresh cannot change it. */
+export interface PlannedIdentity {
+  /** Of a node, in lower case: the one in the stack file, and the one that its deployed suffix implies. @default none */
+  macAddresses?: readonly string[];
+  /** Names of the stack's clusters. A cluster of another site with the same ID has the same MAC addresses. @default any */
+  clusterNames?: readonly string[];
+  /** Name of a VM template, from which its tags follow: `v1.11.5-a1b2c3d4e5f6`. @default it is a node */
+  template?: string;
+  /** Its first tag, which tells it from the template of another management cluster. @default none fits */
+  ownerTags?: readonly string[];
+}
+
+const ownerTag = /^orrery-template(-\d+)?$/;
+
+export function hasPlannedIdentity(planned: PlannedIdentity, config: VmConfig): boolean {
+  const { macAddresses = [], template } = planned;
+  if (template !== undefined)
+    return isTemplate(config) && !hasOtherOwner(planned, config) && hasTemplateTags(template, tagsIn(config.tags));
+  return !isTemplate(config) && !hasOtherOwner(planned, config) && macAddresses.includes(macAddressIn(config) ?? "");
+}
+
+/** Returns whether another cluster of Orrery has marked a VM as its node or its template. */
+export function hasOtherOwner({ template, ownerTags = [], clusterNames }: PlannedIdentity, config: VmConfig): boolean {
+  const cluster = clusterInDescription(String(config.description));
+  if (template === undefined) return cluster !== undefined && clusterNames?.includes(cluster) === false;
+  return tagsIn(config.tags).some((tag) => ownerTag.test(tag) && !ownerTags.includes(tag));
+}
+
+/** Returns the MAC address of the first NIC, in lower case. */
+export function macAddressIn({ net0 }: VmConfig): string | undefined {
+  return /=((?:[\da-f]{2}:){5}[\da-f]{2})\b/.exec(String(net0).toLowerCase())?.[1];
+}
+
+function isTemplate({ template }: VmConfig): boolean {
+  return Number(template) === 1;
+}
+
+/**
+ * A template that an upgrade deletes is no longer planned, but its name consists of its tags: the image, and then the
+ * firewall and the host if it has them.
+ */
+function hasTemplateTags(name: string, tags: readonly string[]): boolean {
+  const others = tags.filter((tag) => !ownerTag.test(tag));
+  const rank = (tag: string): number =>
+    ["firewall-", tagPrefixes.templateHost].findIndex((each) => tag.startsWith(each));
+  const parts = others.sort((a, b) => rank(a) - rank(b)).map((tag) => tag.replace(tagPrefixes.templateHost, ""));
+  return others.length === tags.length - 1 && parts.join("-").toLowerCase() === name.toLowerCase();
+}

@@ -1,0 +1,41 @@
+/** Decides which VMs `up` leaves as they are, because of their hosts or of other commands. Pure functions. */
+import { cliWithoutStack } from "../../config/command-name.ts";
+import type { MaybeObserved, ObservedNode } from "../../model/observed.ts";
+import { offlineHint } from "../../model/offline.ts";
+
+/**
+ * Returns the inputs that `maintain` and `shutdown` change, if `up` must keep them. After `resume` has moved a VM back, the
+ * state can still have their values, and the provider cannot correct them before a refresh.
+ */
+export function heldInputs(node: ObservedNode = {}): string[] {
+  const isMoved = node.live !== undefined && node.live.host !== node.host;
+  // With `--refresh`, the program does not see the host that the engine has stored since.
+  if (isHeld(node)) return ["started", "onBoot", "tags", "nodeName"];
+  return isMoved ? ["started", "onBoot", "tags"] : [];
+}
+
+/** Returns whether `maintain` or `shutdown` has stopped or moved a VM. */
+export function isHeld({ live }: ObservedNode = {}): boolean {
+  return live?.maintainedHost !== undefined || live?.isShutDown === true;
+}
+
+/** Returns the host that a deployed node keeps if possible. A refresh during a maintenance stores a temporary one. */
+export function homeOf({ live, host, plannedHost }: ObservedNode = {}): string | undefined {
+  return live?.maintainedHost ?? (plannedHost !== undefined && live?.host === plannedHost ? plannedHost : host);
+}
+
+/** Returns the host for the provider: the planned one, unless the VM cannot move there now. */
+export function reachableHost(node: string, planned: string, deployed?: MaybeObserved): string {
+  const before = deployed?.nodes.get(node);
+  if (before?.host === undefined || !before.live) return planned;
+  const isStuck = isHeld(before) || before.live.isOffline || before.live.host !== before.host;
+  return isStuck || deployed?.unavailableHosts?.has(planned) ? before.host : planned;
+}
+
+/** Returns why the provider cannot update a VM now; undefined if it can. */
+export function obstacleOf({ live, host }: ObservedNode = {}, stack: string): string | undefined {
+  if (live?.isOffline) return `its host ${live.host} is offline; start the host first; ${offlineHint}`;
+  if (live && live.host !== host)
+    return `it was moved to ${live.host}; run \`${cliWithoutStack("pulumi")} refresh -s ${stack}\` first`;
+  return undefined;
+}

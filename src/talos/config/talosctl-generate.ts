@@ -1,0 +1,131 @@
+/**
+ * Generates and validates a machine configuration with `talosctl`, as the program and the node will.
+ * The JSON schema of Talos is not enough, because it covers neither deprecated keys, cross-field rules nor merging.
+ */
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseAllDocuments } from "yaml";
+import { talosYaml } from "../../config/go-yaml.ts";
+import { secretReference } from "../../config/secret-text.ts";
+import { sha256 } from "../../util/checksums.ts";
+import { suitableTalosctl, talosctlPath } from "../../util/required-tools.ts";
+import { canStartTools, toolEnvironment } from "../../util/run-tool.ts";
+import { translated } from "./forms/translate.ts";
+import { documentForm, hasDocuments, olderForm } from "./forms/versions.ts";
+import type { Plain } from "./patches/stack-patches.ts";
+
+/** Inputs of a configuration, except for secrets and patches. */
+export interface Generation {
+  cluster: string;
+  endpoint: string;
+  role: "controlplane" | "worker";
+  /** Version that the node runs. */
+  talos: string;
+  /** Version whose form the configuration has, see `formOf`. */
+  format: string;
+  kubernetes: string;
+}
+
+/** Has no property if no `talosctl` could generate it, and under mocks. */
+interface Generated {
+  /** The configuration, with secrets that no cluster uses, and with {@link standInFor} each referenced secret. */
+  text?: string;
+  /** Why Talos rejects the patches or the configuration. */
+  error?: string;
+  /** Whether no suitable `talosctl` has validated the text. @default false */
+  isUnchecked?: true;
+}
+
+// Cached because several plans in one process check the same configuration.
+const known = new Map<string, Generated>();
+let secrets: string | undefined;
+
+export function generate(generation: Generation, patches: readonly Plain[]): Generated {
+  return generateAsWritten(generation, inForm(generation, patches));
+}
+
+/** Returns patches in the form of the configuration. Up to Talos 1.13, there is only one. */
+export function inForm(generation: Generation, patches: readonly Plain[]): readonly Plain[] {
+  if (!hasDocuments(generation.talos) || patches.length === 0) return patches;
+  const plain = (format: string) =>
+    parseAllDocuments(generateAsWritten({ ...generation, format }, []).text ?? "").map((each) => each.toJS());
+  return translated(patches, { ...generation, plain });
+}
+
+/** Returns the arguments of `talosctl` that print a configuration. @param secrets and `patches` are paths of files */
+export function generationArguments(generation: Generation, secrets: string, patches: readonly string[]): string[] {
+  const { cluster, endpoint, role, format, kubernetes } = generation;
+  const flag = role === "worker" ? "--config-patch-worker" : "--config-patch-control-plane";
+  return [
+    ...["gen", "config", cluster, endpoint, "--with-secrets", secrets],
+    ...["--output-types", role, "--output", "-", "--with-docs=false", "--with-examples=false"],
+    ...["--talos-version", format, "--kubernetes-version", kubernetes.replace(/^v/, "")],
+    ...patches.flatMap((patch) => [flag, `@${patch}`]),
+  ];
+}
+
+export function generateAsWritten(generation: Generation, patches: readonly Plain[]): Generated {
+  if (!canStartTools()) return {};
+  const texts = patches.map(patchText);
+  const key = sha256(JSON.stringify([generation, texts]));
+  const result = known.get(key) ?? inFolder((folder) => generateIn(folder, generation, texts));
+  known.set(key, result);
+  return result;
+}
+
+/** Returns the text that `talosctl` gets for a patch. */
+export function patchText(patch: Plain): string {
+  const text = talosYaml(patch, { aliasDuplicateObjects: false });
+  return text.replace(secretReference, (_, name) => standInFor(name));
+}
+
+/** Returns a value for a secret key that is valid as a password and as a key. */
+export function standInFor(name: string): string {
+  return Buffer.from(sha256(name).slice(0, 32)).toString("base64");
+}
+
+function generateIn(folder: string, generation: Generation, patches: string[]): Generated {
+  const { talos } = generation;
+  // The release's own version, whatever else is installed. Without it, the version of the form generates the text.
+  const ofForm = talosctlPath(hasDocuments(talos) ? documentForm : olderForm);
+  // The provider generates the older form with that version too, but the newer form gets documents with each version.
+  const suitable = suitableTalosctl(talos) ?? (hasDocuments(talos) || ofForm === "talosctl" ? undefined : ofForm);
+  const program = suitable ?? ofForm;
+  const write = (name: string, text: string) => {
+    writeFileSync(join(folder, name), text, { mode: 0o600 });
+    return name;
+  };
+  // Later versions have an RSA key for service accounts, which takes seconds to generate.
+  if (!secrets && talosctl(program, ["gen", "secrets", "--talos-version", "v1.6"], folder).status !== 0) return {};
+  secrets ??= readFileSync(join(folder, "secrets.yaml"), "utf8");
+  const files = patches.map((patch, index) => write(`patch-${index}.yaml`, patch));
+  const args = generationArguments(generation, write("secrets.yaml", secrets), files);
+  const generated = talosctl(program, args, folder);
+  if (generated.status !== 0) return !generated.error && suitable ? { error: generated.stderr } : {};
+  const text = generated.stdout;
+  if (!suitable) return { text, isUnchecked: true };
+  const validated = talosctl(program, ["validate", "--mode", "metal", "--config", write("machine.yaml", text)], folder);
+  if (validated.error) return { text, isUnchecked: true };
+  return validated.status === 0 ? { text } : { text, error: validated.stderr };
+}
+
+function inFolder<T>(work: (folder: string) => T): T {
+  const folder = mkdtempSync(join(tmpdir(), "orrery-validate-"));
+  try {
+    return work(folder);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function talosctl(program: string, args: string[], cwd: string) {
+  return spawnSync(program, args, {
+    cwd,
+    encoding: "utf8",
+    timeout: 30_000,
+    maxBuffer: 2 ** 27,
+    env: toolEnvironment(),
+  });
+}

@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { mock } from "node:test";
+import { observeStaging } from "../../../../../src/features/downstream/operations/observe-staging.ts";
+import { ClusterTools } from "../../../../../src/operations/clients/cluster-tools.ts";
+import { deployedIn } from "../../../../../src/program/read/deployed.ts";
+
+describe("a downstream cluster of staging that has no resources in the state", () => {
+  const kubectl = async (...args) => (args.join().includes("media") ? assert.fail("no route") : '{"items":[]}');
+  before(() => mock.method(ClusterTools.prototype, "use", (work) => work({ kubectl: async () => ({ kubectl }) })));
+  after(() => mock.restoreAll());
+
+  async function problemWith(outputs) {
+    const deployed = { ...deployedIn({}), outputs: () => ({ downstream: { clusters: ["media"] }, ...outputs }) };
+    const problemOf = await observeStaging("luna", deployed, { addons: [] }, () => [{ name: "reloader" }]);
+    return problemOf(["reloader"]);
+  }
+
+  it("holds back production if Git creates it, and it cannot be read", async () => {
+    assert.match(await problemWith({}), /^cluster luna\/media is not available: .*no route/);
+  });
+
+  it("holds back nothing if it is left to a tenant", async () => {
+    assert.equal(await problemWith({ tenantClusters: { media: "kind: TenantCluster" } }), undefined);
+  });
+});
