@@ -59,7 +59,7 @@ describe("the inputs of a site's program", () => {
     "a package": 'import "dotenv/config";',
     "a package behind a comment": 'import a from /* b */ "c";',
     "a missing file": 'import "./missing.ts";',
-    "Orrery's internals": `import "${projectFolder}/config/load.ts";`,
+    "Orrery's internals": `import "${projectFolder}/src/config/load.ts";`,
     "a dynamic import": "await import(name);",
     "a variable": "const size = process.env.SIZE;",
     "a URL": "await fetch(url);",

@@ -1,0 +1,10 @@
+import type { CommandLines } from "../cli/dispatch/command-lines.ts";
+
+/**
+ * The default export of `feature.ts` in a feature's directory, which shows what the feature adds to a run. Each key loads
+ * one part. The entry file itself only imports types, because every command loads it.
+ */
+export interface Feature {
+  /** Its commands. */
+  commands?: () => CommandLines;
+}
