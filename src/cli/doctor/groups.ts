@@ -60,7 +60,7 @@ export function partOf({ files, plans }: Planned, { hosts }: Pick<HostGroup, "ho
     const facts = { ...plan.facts, nodes: plan.facts.nodes.filter(({ vm }) => vm && hosts.includes(vm.host)) };
     if (plan.downstream && hosts.includes(placeOf(plan).hosts[0] ?? "")) return [[stack, { ...plan, facts }]];
     const config = { ...plan.config, downstream: undefined };
-    return facts.nodes.length > 0 ? [[stack, { ...plan, facts, config, downstream: undefined }]] : [];
+    return facts.nodes.length > 0 ? [[stack, { ...plan, facts, config, downstream: undefined, managed: [] }]] : [];
   });
   return { files: { ...files, shared: { ...files.shared, proxmox: own } }, plans: Object.fromEntries(ownPlans) };
 }

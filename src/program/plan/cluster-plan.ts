@@ -5,11 +5,14 @@ import type { DataBackups } from "../../features/backups/operations/data/record.
 import type { Downstream } from "../../features/downstream/plan/downstream.ts";
 import type { Decision } from "../../model/decisions.ts";
 import type { ClusterFacts } from "../../model/facts.ts";
+import type { ManagedCluster } from "./managed-cluster.ts";
 
 export interface ClusterPlan {
   facts: ClusterFacts;
   /** In the order of their installation. */
   addons: AddonPlan[];
+  /** The other clusters that get add-ons from this stack. @default none */
+  managed?: ManagedCluster[];
   downstream?: Downstream;
   /** @default only etcd can have backups */
   backups?: DataBackups;

@@ -16,6 +16,7 @@ import { ConfigError, describe, type Problem } from "../../config/problems.ts";
 import { withWrittenIndexes } from "../../config/valid-part.ts";
 import { withPing } from "../../features/backups/plan/ping.ts";
 import { downstreamMachineProblems } from "../../features/downstream/guards/new-machines.ts";
+import { managedClusters } from "../../features/downstream/plan/managed-clusters.ts";
 import { routerAsnProblems } from "../../features/router/plan/router-asn.ts";
 import type { Decision } from "../../model/decisions.ts";
 import type { GuardName } from "../../model/guards.ts";
@@ -166,7 +167,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
   const plan: ClusterPlan = {
     facts,
     addons: withPing(addons, config, { ...facts, backups }, downstream?.clusters),
-    ...(downstream && { downstream }),
+    ...(downstream && { downstream, managed: managedClusters(downstream) }),
     config,
     shared: site.shared,
     ...withoutEmpty({ patchWarnings, imageWarnings }),

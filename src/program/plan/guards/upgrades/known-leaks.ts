@@ -26,7 +26,7 @@ function waitsForRelease({ config, facts, shared }: ClusterPlan): boolean {
 /** Covers the versions that a commit deploys. Only the state has the others. */
 export function renderedLeakDecisions(plan: ClusterPlan): Decision[] {
   const addons = plan.addons.filter(({ delivery }) => delivery !== "direct");
-  return decisionsAbout({ ...plan, addons, downstream: hasRenderedAddons(plan) ? plan.downstream : undefined });
+  return decisionsAbout({ ...plan, addons, ...(!hasRenderedAddons(plan) && { downstream: undefined, managed: [] }) });
 }
 
 /** Describes the versions that a deployed cluster would be refused. */
