@@ -549,12 +549,12 @@ export const groups: Group[] = [
     sources: [
       "src/features/gitops/delivery/left-in-git.ts",
       "src/features/gitops/delivery/deleted-with-root.ts",
-      "src/features/downstream/resources/gitops-handover.ts",
+      "src/features/gitops/resources/take-back.ts",
     ],
     tests: [
       "test/unit/features/gitops/delivery/deleted-with-root.test.ts",
       "test/unit/addons/delivery/git-hooks.test.ts",
-      "test/unit/features/downstream/resources/gitops-handover.test.ts",
+      "test/unit/features/gitops/resources/take-back.test.ts",
       "test/unit/features/gitops/delivery/left-in-git.test.ts",
     ],
   },

@@ -3,7 +3,7 @@
 import type { Decision } from "../../../model/decisions.ts";
 import type { ClusterPlan } from "../../../program/plan/cluster-plan.ts";
 import { hasCapsule } from "../../../program/plan/tenants.ts";
-import type { TenantReader } from "../../downstream/operations/tenant-namespaces.ts";
+import type { TenantReader } from "../operations/tenant-namespaces.ts";
 import { namespacesWithKey, tenantKeyDecisions } from "./backup-key.ts";
 
 /**

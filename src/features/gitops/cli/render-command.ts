@@ -7,7 +7,7 @@ import { reasonsIn } from "../../../model/guards.ts";
 import { allowed, stopsRun, type Verdict } from "../../../model/verdict.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { sharedStack } from "../../../program/names.ts";
-import { hasFirstMachines } from "../../downstream/cli/first-downstream-files.ts";
+import { hasFirstMachines } from "../../downstream/cli/render/first-files.ts";
 import { filesToKeep } from "./render/removed-files.ts";
 import { planStaged, type Rendered, type RenderPlan, renderChecked } from "./render/render-stack.ts";
 import { retainBeforeRender } from "./render/retained-volumes.ts";

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { takeBackProblem, takenBackHook } from "../../../../src/features/downstream/resources/gitops-handover.ts";
 import { cascade } from "../../../../src/features/gitops/delivery/argocd.ts";
 import { gitHooks } from "../../../../src/features/gitops/delivery/left-in-git.ts";
+import { takeBackProblem, takenBackHook } from "../../../../src/features/gitops/resources/take-back.ts";
 import { types } from "../../../../src/model/resource-types.ts";
 import { urnOf } from "../../../../src/model/urn.ts";
 import { DeployedStack } from "../../../../src/operations/guards/deployed-stack.ts";

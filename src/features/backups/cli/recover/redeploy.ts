@@ -30,7 +30,7 @@ export async function redeploy(run: StackRun, step: RecoveryStep): Promise<void>
 
   await deploy(run, stack);
   if (run.plan && !step.continues) {
-    const { finishFromGit } = await import("./recovered-git.ts");
+    const { finishFromGit } = await import("../../../gitops/cli/recovered-git.ts");
     await finishFromGit(run, stack, run.plan, (current) => deploy(run, current, false));
   }
   const { folders } = run.context.engine;

@@ -3,7 +3,7 @@
 import type { Deployed } from "../../../../model/facts.ts";
 import { allowed, refusedIf, unknown, type Verdict } from "../../../../model/verdict.ts";
 import { observe } from "../../../../operations/observed/observation.ts";
-import { readTakeBackProblem } from "../../../downstream/resources/gitops-handover.ts";
+import { readTakeBackProblem } from "../../resources/take-back.ts";
 import { objectsIn } from "./removed-files.ts";
 
 /**

@@ -27,7 +27,8 @@ import {
   hasFirstMachines,
   readStoredDownstream,
   type StoredDownstream,
-} from "../../../downstream/cli/first-downstream-files.ts";
+} from "../../../downstream/cli/render/first-files.ts";
+import { keptInstallers } from "../../../downstream/cli/render/running-installers.ts";
 import { disabledAddonWarnings } from "../../../downstream/guards/disabled-addons.ts";
 import { renderedAccess } from "../../../downstream/infrastructure/cluster-api-access.compat.ts";
 import { formsIn } from "../../../downstream/plan/talos-form.compat.ts";
@@ -40,7 +41,6 @@ import { announcedInFiles } from "./harmful-commits.ts";
 import { withEarlierRecord, withRecord } from "./recorded-defaults.ts";
 import { filesToKeep, objectsIn } from "./removed-files.ts";
 import { renderedDefaults } from "./rendered-defaults.ts";
-import { keptInstallers } from "./running-installers.ts";
 import type { States } from "./site-states.ts";
 import type { Held } from "./staged-render.ts";
 import { changesIn, manifestsOf, noLongerRendered, renderedAgain, type Written, writePart } from "./write.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { tenantDecisions } from "../../../../../src/features/backups/guards/tenant-keys.ts";
 import { requireKeyAllowed } from "../../../../../src/features/backups/operations/data/tenant-key.ts";
-import { downstreamTenants } from "../../../../../src/features/downstream/operations/tenant-namespaces.ts";
+import { downstreamTenants } from "../../../../../src/features/backups/operations/tenant-namespaces.ts";
 import { checkCluster } from "../../../../../src/program/plan/plan.ts";
 import { ownBackupSettings } from "../../../../support/backup-settings.ts";
 import { fakeKubectl } from "../../../../support/kubectl.ts";

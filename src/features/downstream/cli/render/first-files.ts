@@ -1,8 +1,8 @@
 /** Downstream clusters can already run when their files are first rendered. Only the state then shows what they have. */
-import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
-import type { ClusterPlan } from "../../../program/plan/plan.ts";
-import { deliveredIn } from "../../../program/read/delivered.ts";
-import type { States } from "../../gitops/cli/render/site-states.ts";
+import type { Deployed, KubernetesObject } from "../../../../model/facts.ts";
+import type { ClusterPlan } from "../../../../program/plan/plan.ts";
+import { deliveredIn } from "../../../../program/read/delivered.ts";
+import type { States } from "../../../gitops/cli/render/site-states.ts";
 
 export interface StoredDownstream {
   access?: Deployed["downstreamAccess"];

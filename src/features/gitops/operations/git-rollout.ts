@@ -6,10 +6,10 @@ import { type Kubectl, listType, withKubectl } from "../../../operations/clients
 import { type Machine, parseMachines } from "../../../operations/managed/machines.ts";
 import { observePlatform } from "../../../operations/observed/platform/read.ts";
 import type { ExpectedPlatform, PlatformHealth } from "../../../operations/observed/platform/types.ts";
+import { readWaits } from "../../downstream/operations/control-plane-waits.ts";
+import type { ControlPlaneObject } from "../../downstream/operations/control-planes.ts";
+import { readClusters } from "../../downstream/operations/pause.ts";
 import { type Commit, requestSync, type SyncGoal, unsynced } from "../../gitops/operations/git-sync.ts";
-import { readWaits } from "./control-plane-waits.ts";
-import type { ControlPlaneObject } from "./control-planes.ts";
-import { readClusters } from "./pause.ts";
 
 export interface Pool {
   metadata: { namespace: string; generation?: number };

@@ -6,14 +6,14 @@ import {
   clusterObjects,
   planDownstreamCluster,
 } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
-import { takeBackProblem, takenBackHook } from "../../../../../src/features/downstream/resources/gitops-handover.ts";
 import { keptFilesVerdict } from "../../../../../src/features/gitops/cli/render/gitops-handover.ts";
+import { takeBackProblem, takenBackHook } from "../../../../../src/features/gitops/resources/take-back.ts";
 import type { KubernetesObject } from "../../../../../src/model/facts.ts";
 import { reasonsIn } from "../../../../../src/model/guards.ts";
 import { readersIn } from "../../../../../src/operations/observed/gitops-objects.ts";
 import { runMocked } from "../../../../support/mocks.ts";
 import { FakeTools } from "../../../operations/fake-tools.ts";
-import { exampleCluster } from "./example.ts";
+import { exampleCluster } from "../../downstream/resources/example.ts";
 
 describe("downstream clusters that Pulumi takes over from Git", () => {
   const objects = clusterObjects(planDownstreamCluster(exampleCluster("media")));

@@ -1,18 +1,18 @@
 /** The end of a recovery, for a cluster that gets add-ons, data or downstream clusters from Git. It pushes nothing. */
 import { readFile } from "node:fs/promises";
-import { clusterFiles } from "../../../../cli/cluster-state/cluster-files.ts";
-import type { EngineStack } from "../../../../cli/engine/engine.ts";
-import { awaitsGit } from "../../../../cli/run/last-up.ts";
-import type { StackRun } from "../../../../cli/run/stack-run.ts";
-import { summaryOf } from "../../../../cli/summary/stack-summary.ts";
-import { isRehearsal } from "../../../../operations/snapshots/rehearsal.ts";
-import type { ClusterPlan } from "../../../../program/plan/plan.ts";
-import { stoppedBy } from "../../../../util/run-tool.ts";
-import { compareWithGit } from "../../../gitops/cli/git-status.ts";
-import { waitForAddons, waitForClusters } from "../../../gitops/cli/git-waits.ts";
-import { withClusterAccess } from "../../operations/data/context.ts";
-import { awaitedItems } from "../../operations/data/presence.ts";
-import { deployedSteps, missingItems } from "../../operations/data/step-record.ts";
+import { clusterFiles } from "../../../cli/cluster-state/cluster-files.ts";
+import type { EngineStack } from "../../../cli/engine/engine.ts";
+import { awaitsGit } from "../../../cli/run/last-up.ts";
+import type { StackRun } from "../../../cli/run/stack-run.ts";
+import { summaryOf } from "../../../cli/summary/stack-summary.ts";
+import { isRehearsal } from "../../../operations/snapshots/rehearsal.ts";
+import type { ClusterPlan } from "../../../program/plan/plan.ts";
+import { stoppedBy } from "../../../util/run-tool.ts";
+import { withClusterAccess } from "../../backups/operations/data/context.ts";
+import { awaitedItems } from "../../backups/operations/data/presence.ts";
+import { deployedSteps, missingItems } from "../../backups/operations/data/step-record.ts";
+import { compareWithGit } from "./git-status.ts";
+import { waitForAddons, waitForClusters } from "./git-waits.ts";
 
 /** Waits for Argo CD or Flux, and deploys again if the first deployment has missed what they create. */
 export async function finishFromGit(
