@@ -4,14 +4,14 @@
  * Source: github.com/backube/volsync, v0.16.0: internal/controller/volumehandler/volumehandler.go.
  */
 import { orrery } from "../config/command-name.ts";
+import type { ClaimObject } from "../operations/clients/objects.ts";
 import {
   classBeside,
   lacksSnapshots,
   type SnapshotClass,
   snapshotClassType,
   usableSnapshotClasses,
-} from "../features/backups/operations/data/volsync/claims.ts";
-import type { ClaimObject } from "../operations/clients/objects.ts";
+} from "../operations/observed/storage/snapshot-classes.ts";
 import type { ClusterView, Finding } from "./addon.ts";
 import type { StorageClass } from "./reclaim-policy.ts";
 

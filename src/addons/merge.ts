@@ -1,3 +1,4 @@
+import type { ClusterAddon } from "../config/addons.ts";
 import { isObject } from "../config/is-object.ts";
 import type { Values } from "./addon.ts";
 
@@ -26,4 +27,23 @@ export function withoutUndefined<T>(value: T): T {
   const kept: Values = {};
   for (const [key, item] of Object.entries(value)) if (item !== undefined) kept[key] = withoutUndefined(item);
   return kept as T;
+}
+
+type Settings = Record<string, boolean | ClusterAddon>;
+
+/** Merges the add-ons of one cluster into those that a stack file sets for several. */
+export function mergeAddons(common: Settings, own: Settings): Settings {
+  const merged = Object.entries(own).map(([name, above]) => [name, mergeSettings(common[name], above)] as const);
+  return { ...common, ...Object.fromEntries(merged) };
+}
+
+function mergeSettings(below: Settings[string] | undefined, above: Settings[string]): Settings[string] {
+  if (typeof below !== "object" || above === false) return above;
+  if (above === true) return below;
+  const merged = { ...below, ...above };
+  for (const key of ["settings", "values", "chart"] as const) {
+    if (below[key] && above[key]) merged[key] = mergeValues(below[key], above[key]);
+  }
+  if (above.manifests) merged.manifestFiles = above.manifestFiles;
+  return merged;
 }

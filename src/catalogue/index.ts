@@ -5,6 +5,7 @@ import { type Addon, deployments, isAddon } from "../addons/addon.ts";
 import { valueKeysOf } from "../addons/charts/value-keys.ts";
 import { addonFiles } from "../addons/plan/addon-folder.ts";
 import { limitsProblem } from "../addons/versions/limits.ts";
+import { featureNames } from "../features.ts";
 import { modulesIn } from "../setup/bundle.js";
 
 const require = createRequire(import.meta.url);
@@ -33,13 +34,18 @@ export function catalogue(): readonly Addon[] {
 /**
  * Returns the file of each add-on of the catalogue, by its name. Each file in this folder, except this one, is an add-on.
  * In a subfolder, the files whose names begin with the name of the subfolder are add-ons, and the others are their parts.
+ * The same holds for the folder `addons` of each feature.
  */
 export function builtInFiles(): ReadonlyMap<string, string> {
   if (filesByName) return filesByName;
-  const files = modulesIn(import.meta.dirname)
-    .filter((file) => file !== "index.ts")
-    .filter((file) => dirname(file) === "." || basename(file).startsWith(dirname(file)));
-  filesByName = new Map(files.map((file) => [basename(file, ".ts"), join(import.meta.dirname, file)]));
+  const ofFeatures = featureNames.map((name) => join(import.meta.dirname, "../features", name, "addons"));
+  const files = [import.meta.dirname, ...ofFeatures].flatMap((folder) =>
+    modulesIn(folder)
+      .filter((file) => file !== "index.ts")
+      .filter((file) => dirname(file) === "." || basename(file).startsWith(dirname(file)))
+      .map((file) => join(folder, file)),
+  );
+  filesByName = new Map(files.map((file) => [basename(file, ".ts"), file]));
   return filesByName;
 }
 

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { defineAddon, deployments } from "../addons/addon.ts";
 import { inRange } from "../addons/charts/version-range.ts";
 import { hasRemoteSchema } from "../addons/delivery/remote-schemas.ts";
-import { managementCluster, managementNamespace } from "../features/gitops/delivery/sveltos-cluster.ts";
+import { managementCluster, managementNamespace } from "../addons/sveltos-cluster.ts";
 
 const settings = z.strictObject({
   /** Sends anonymous usage data to the Sveltos project. @default false */

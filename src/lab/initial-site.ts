@@ -1,12 +1,12 @@
 import { schematicId, schematicOf } from "../../components/talos-image/schematic.ts";
 import type { Addon } from "../addons/addon.ts";
+import { mergeAddons } from "../addons/merge.ts";
 import { withOwnAddons } from "../addons/plan/own-addons.ts";
 import { withOwnVersions } from "../addons/versions/chart-version.ts";
 import { catalogue } from "../catalogue/index.ts";
 import { bridgeOn, type HostGroup, hostGroups } from "../config/host-groups.ts";
 import type { ClusterConfig, Release, SharedConfig } from "../config/index.ts";
 import { withAccess } from "../features/downstream/infrastructure/cluster-api-access.ts";
-import { mergeAddons } from "../features/downstream/plan/addons.ts";
 import type { NodePlan } from "../model/facts.ts";
 import { variantOf } from "../program/plan/images/variants.ts";
 import { planAddresses } from "../program/plan/network/addresses.ts";

@@ -5,6 +5,9 @@ import type { MachineGroup } from "./machine-groups.ts";
 /** Label that Cluster API requires on all objects of a cluster. */
 export const clusterLabel = "cluster.x-k8s.io/cluster-name";
 
+/** Namespace of the services for downstream clusters. Their credentials stay out of the clusters' namespaces, which tenants can use. */
+export const servicesNamespace = "downstream-services";
+
 /** API group of `TenantCluster` and `PlatformService`. */
 export const platformGroup = "platform.orrery";
 

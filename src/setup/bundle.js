@@ -1,5 +1,5 @@
 /** The package has all modules of Orrery in one file, which `tools/package/bundle.js` builds. */
-import { readdirSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { createRequire } from "node:module";
 import path from "node:path";
 import { isCompiled, projectFolder } from "./places.js";
@@ -9,10 +9,11 @@ export const bundleFile = path.join(projectFolder, bundleName);
 
 /**
  * Lists the TypeScript modules below one of Orrery's folders. In the package, `require` finds them, but they are not files.
- * @param {string} folder an absolute path
+ * @param {string} folder an absolute path, which need not exist
  * @returns {string[]} relative to the folder
  */
 export function modulesIn(folder) {
+  if (!isCompiled && !existsSync(folder)) return [];
   const prefix = `${path.relative(projectFolder, folder).replaceAll(path.sep, "/")}/`;
   const files = isCompiled
     ? Object.keys(createRequire(import.meta.url)(bundleFile).modules)

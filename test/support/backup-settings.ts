@@ -1,5 +1,5 @@
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
-import talosBackup from "../../src/catalogue/talos-backup/talos-backup.ts";
+import talosBackup from "../../src/features/backups/addons/talos-backup/talos-backup.ts";
 
 export const ownBackupKey: string = await generateX25519Identity();
 

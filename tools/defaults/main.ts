@@ -42,7 +42,11 @@ function main([name, ...others]: string[]): void {
   if (!name) return;
   replace("src/config/defaults.ts", `"${newestDefaults}"]`, `"${newestDefaults}", "${name}"]`);
   replace("src/model/defaults/changes.ts", `since: "${nextDefaults}"`, `since: "${name}"`);
-  replace("src/catalogue/**/*.ts", `preventedSince: "${nextDefaults}"`, `preventedSince: "${name}"`);
+  replace(
+    "src/{catalogue,features/*/addons}/**/*.ts",
+    `preventedSince: "${nextDefaults}"`,
+    `preventedSince: "${name}"`,
+  );
   replace("test/unit/catalogue/golden/*.yaml", ` with ${nextDefaults}:`, ` with ${name}:`);
   replace("{examples/*/Pulumi.shared.yaml,docs/*.md}", `  defaults: ${newestDefaults}\n`, `  defaults: ${name}\n`);
 }

@@ -2,9 +2,10 @@ import { dataRules } from "../../src/catalogue/kube-prometheus-stack/data-alerts
 import { missingClusterAlert } from "../../src/catalogue/kube-prometheus-stack/metrics-receiver.ts";
 import { syncRules } from "../../src/catalogue/kube-prometheus-stack/sync-alerts.ts";
 import { backupAddon, backupSettings } from "../../src/catalogue/talos-backup/backup-store.ts";
-import { missingRule } from "../../src/catalogue/talos-backup/snapshot-job.ts";
-import talosBackup from "../../src/catalogue/talos-backup/talos-backup.ts";
 import { valueAt } from "../../src/config/schema-tree.ts";
+import { backupAlerts } from "../../src/features/backups/addons/kube-prometheus-stack/backup-alerts.ts";
+import { missingRule } from "../../src/features/backups/addons/talos-backup/snapshot-job.ts";
+import talosBackup from "../../src/features/backups/addons/talos-backup/talos-backup.ts";
 import type { BackupItem } from "../../src/features/backups/operations/data/types.ts";
 
 interface Rule {
@@ -66,7 +67,7 @@ function rules(): Rule[] {
   );
   const all = [
     missingRule(backupAddon, backupSettings.parse(talosBackup.example)),
-    ...dataRules("luna", { items, schedule: "", keepDays: 0, keepAtLeast: 0, maxAgeHours: 49 }),
+    ...dataRules(backupAlerts("luna", { items, schedule: "", keepDays: 0, keepAtLeast: 0, maxAgeHours: 49 })),
     ...syncRules,
     valueAt(missingClusterAlert, ["cluster-reports", "groups", 0, "rules"]),
   ].flat() as Rule[];

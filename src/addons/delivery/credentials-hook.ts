@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import { managementReference } from "../../features/gitops/delivery/sveltos-cluster.ts";
 import { endTokenRenewal } from "../../features/gitops/operations/sveltos-token.compat.ts";
 import { messageOf } from "../../model/message.ts";
 import { placeOfRelease } from "../../operations/addons/helm-records.ts";
 import { dueRenewals } from "../../operations/certificates/hubble-certificates.ts";
 import { hookLog, resourceHook, valueForHook } from "../../operations/hooks/hooks.ts";
+import { managementReference } from "../sveltos-cluster.ts";
 import { releaseIn } from "./release-inputs.ts";
 
 /** Creates the `beforeUpdate` hook of Helm releases whose charts would keep credentials that expire. */

@@ -1,11 +1,11 @@
 /** Lists the objects that the health check expects in a cluster for each add-on, depending on its delivery. */
 import { isDeepStrictEqual } from "node:util";
 import { builtInFiles } from "../../catalogue/index.ts";
-import { engineNamespace } from "../../features/gitops/delivery/argocd.ts";
 import { fluxNamespaceName } from "../../features/gitops/delivery/flux.ts";
-import { managementReference } from "../../features/gitops/delivery/sveltos-cluster.ts";
 import type { ExpectedAddon, ObjectName } from "../../operations/observed/platform/types.ts";
 import { type AddonPlan, deployments, type Workload } from "../addon.ts";
+import { engineNamespace } from "../argocd.ts";
+import { managementReference } from "../sveltos-cluster.ts";
 
 export function expectedAddon(plan: AddonPlan): ExpectedAddon {
   const { name, delivery, chart, fromGit, provides } = plan;

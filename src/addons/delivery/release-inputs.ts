@@ -1,7 +1,7 @@
 import { cli } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import { valuesInTemplate } from "../../features/gitops/delivery/sveltos-templates.ts";
 import type { Delivery, KubernetesObject, Values } from "../addon.ts";
+import { valuesInTemplate } from "../template-values.ts";
 
 interface ReleaseInputs {
   name: string;

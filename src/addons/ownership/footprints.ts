@@ -2,12 +2,12 @@
 
 import { catalogue } from "../../catalogue/index.ts";
 import { ownedByGit } from "../../features/gitops/delivery/from-git.ts";
-import { managementNamespace } from "../../features/gitops/delivery/sveltos-cluster.ts";
 import { idOfObject } from "../../operations/observed/gitops-objects.ts";
 import { type ChartPlace, chartsOf } from "../../operations/observed/owner-inventory.ts";
 import type { AddonPlan, ClusterFacts, Delivery, KubernetesObject, PodSecurity } from "../addon.ts";
 import { engineObjectsOf } from "../delivery/engine-objects.ts";
 import { isKeptNamespace, levelLabel, namespacesOf } from "../plan/namespaces.ts";
+import { managementNamespace } from "../sveltos-cluster.ts";
 
 export interface Footprint {
   /** Its name in `adopt`. */

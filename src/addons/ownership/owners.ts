@@ -4,7 +4,7 @@
  * provider/pkg/version/version.go (the user agent, after which the API server names the manager of Helm's records).
  */
 
-import { restoredAnnotation } from "../../features/backups/operations/data/folders.ts";
+import { restoredAnnotation } from "../../model/annotated.ts";
 import { isProvider } from "../../model/field-managers.ts";
 import {
   type GitReader,

@@ -8,6 +8,7 @@ import {
   secretPlaceholder,
   type Values,
 } from "../../addons/addon.ts";
+import { serverSideDiff } from "../../addons/argocd.ts";
 import { embeddedYaml } from "../../addons/embedded-yaml.ts";
 import { sshProblems } from "../../addons/git-access.ts";
 import {
@@ -26,7 +27,6 @@ import { extraPathWarnings, repositoryPathWarnings } from "../../addons/url-path
 import { compareVersions } from "../../config/compatibility.ts";
 import { problemIf } from "../../config/problems.ts";
 import { dnsName } from "../../config/values.ts";
-import { serverSideDiff } from "../../features/gitops/delivery/argocd.ts";
 import type { ClusterFacts } from "../../model/facts.ts";
 import { appsApplication, platformApplication } from "../../model/git-objects.ts";
 import { clusterApps } from "./cluster-apps.ts";

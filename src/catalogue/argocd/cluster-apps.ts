@@ -7,8 +7,8 @@
  */
 
 import type { KubernetesObject } from "../../addons/addon.ts";
+import { serverSideDiff } from "../../addons/argocd.ts";
 import type { AppsLayout } from "../../config/addons.ts";
-import { serverSideDiff } from "../../features/gitops/delivery/argocd.ts";
 
 const cluster = "{{path[1]}}";
 const manifestFiles: readonly string[] = ["*.yaml", "*.yml", "*.json"];

@@ -1,12 +1,12 @@
 /** Compares the charts of a cluster and of its downstream clusters with what runs. A refresh only reads Helm's records. */
 import { readFile } from "node:fs/promises";
 import type { AddonPlan } from "../../addons/addon.ts";
+import { engineNamespace } from "../../addons/argocd.ts";
 import { orrery } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { itemId } from "../../features/backups/operations/data/record.ts";
 import type { BackupItem } from "../../features/backups/operations/data/types.ts";
 import { isOutdated, replacementSteps } from "../../features/downstream/operations/kept-secrets.ts";
-import { engineNamespace } from "../../features/gitops/delivery/argocd.ts";
 import { messageOf } from "../../model/message.ts";
 import {
   type DriftedObject,

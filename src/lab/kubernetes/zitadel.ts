@@ -1,6 +1,6 @@
 /** Source: github.com/zitadel/zitadel-charts, zitadel-9.34.0: charts/zitadel/templates/job_setup.yaml. */
 import { randomUUID } from "node:crypto";
-import { restoredAnnotation } from "../../features/backups/operations/data/folders.ts";
+import { restoredAnnotation } from "../../model/annotated.ts";
 import type { ClusterApi } from "./api.ts";
 
 const keys = { "login-client": "pat", "iam-admin": "iam-admin.json", "iam-admin-pat": "pat" };

@@ -1,8 +1,8 @@
 /** Finds the values and objects of an add-on in a state or in rendered files, with any delivery. Pure functions. */
 import { chartVersionIn, releaseIn } from "../../addons/delivery/release-inputs.ts";
+import type { ClusterSelector } from "../../addons/sveltos-cluster.ts";
+import { valuesInTemplate } from "../../addons/template-values.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import type { ClusterSelector } from "../../features/downstream/delivery/sveltos-downstream.ts";
-import { valuesInTemplate } from "../../features/gitops/delivery/sveltos-templates.ts";
 import type { DeployedChart, KubernetesObject } from "../../model/facts.ts";
 
 export type Objects = readonly Partial<KubernetesObject>[];

@@ -6,8 +6,8 @@
 import { earlierCharts, earlierImages } from "../../addons/versions/earlier-versions.compat.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import { servicesNamespace } from "../../features/downstream/resources/services/objects.ts";
 import { imageParts } from "../../model/defaults/images.ts";
+import { servicesNamespace } from "../../model/downstream-names.ts";
 import { type Objects, objectsOfAddon, tagIn, valuesIn } from "./delivered-addons.ts";
 import { chartKey } from "./planned-charts.ts";
 import { isSameVersion, type VersionOf } from "./stored-charts.ts";

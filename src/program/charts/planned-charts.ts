@@ -9,6 +9,7 @@ import type {
   PlannedAddons,
   Values,
 } from "../../addons/addon.ts";
+import { mergeAddons } from "../../addons/merge.ts";
 import {
   defaultVersion,
   isOtherVersion,
@@ -29,7 +30,6 @@ import { catalogue } from "../../catalogue/index.ts";
 import { type Defaults, newestDefaults } from "../../config/defaults.ts";
 import { type ClusterConfig, pathOf, stackFileName } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import { mergeAddons } from "../../features/downstream/plan/addons.ts";
 import type { Downstream } from "../../features/downstream/plan/downstream.ts";
 import { autoscalerChart, chartOfAutoscaler } from "../../features/downstream/resources/autoscaler.ts";
 import { defaultsOf, withDefaults } from "../../model/defaults/defaults.ts";

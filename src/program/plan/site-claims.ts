@@ -1,11 +1,11 @@
 /** Collects what the clusters of a stack file own outside themselves, without planning them. Pure functions. */
 
 import { dnsClaim, powerDnsSystem } from "../../addons/external-dns.ts";
+import { mergeAddons } from "../../addons/merge.ts";
 import type { ClaimFacts, OutsideClaim } from "../../addons/outside-claims.ts";
 import { selectAddons } from "../../addons/plan/addon-selection.ts";
 import { catalogue } from "../../catalogue/index.ts";
 import type { ClusterConfig } from "../../config/index.ts";
-import { mergeAddons } from "../../features/downstream/plan/addons.ts";
 import { plannedOnce } from "./site.ts";
 
 export interface SiteClaim extends OutsideClaim {

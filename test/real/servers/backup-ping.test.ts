@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
-import { withArchivingCheck } from "../../../src/catalogue/talos-backup/archiving-check.ts";
+import { withArchivingCheck } from "../../../src/features/backups/addons/talos-backup/archiving-check.ts";
 import type { Yaml } from "../../../src/lab/talos/interface.ts";
 import { startControlPlane } from "../kubernetes/support/control-plane.ts";
 import { sol } from "./example.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { generateHybridIdentity, generateX25519Identity, identityToRecipient } from "age-encryption";
 import { planAddons } from "../../../src/addons/plan/addon-plan.ts";
-import talosBackup from "../../../src/catalogue/talos-backup/talos-backup.ts";
 import { ConfigError } from "../../../src/config/problems.ts";
+import talosBackup from "../../../src/features/backups/addons/talos-backup/talos-backup.ts";
 import { configOf, factsOf } from "../addons/facts.ts";
 import { certificate, key as privateKey } from "../proxmox/test-certificate.ts";
 import { at, planned, refused, storage } from "./planned.ts";

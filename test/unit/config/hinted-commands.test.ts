@@ -48,7 +48,7 @@ const withoutHints = new RegExp(
   [
     "^src/operations/clients/",
     "/lifecycle/",
-    "^src/catalogue/.*alerts\\.ts",
+    "^src/(catalogue|features/backups/addons)/.*alerts\\.ts",
     "^src/features/import/cli/stack-text\\.ts",
     "^src/cli/(init/templates|report/page|review/markdown)\\.ts",
     "^src/features/gitops/plan/git-repository\\.ts",

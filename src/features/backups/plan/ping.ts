@@ -1,12 +1,12 @@
 /** Plans the job of `backup.ping`, which watches the backups of a cluster and of its downstream clusters. */
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { withContent } from "../../../addons/plan/addon-content.ts";
-import { type WatchedDatabase, withArchivingCheck } from "../../../catalogue/talos-backup/archiving-check.ts";
 import { backupAddon, maxAgeHours, snapshotPrefix } from "../../../catalogue/talos-backup/backup-store.ts";
-import { type ExpectedBackup, pingJob } from "../../../catalogue/talos-backup/ping-job.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import type { DefaultsFacts } from "../../../model/defaults/defaults.ts";
 import { downstreamPrefix } from "../../../operations/snapshots/store.ts";
+import { type WatchedDatabase, withArchivingCheck } from "../addons/talos-backup/archiving-check.ts";
+import { type ExpectedBackup, pingJob } from "../addons/talos-backup/ping-job.ts";
 import { rootOf } from "../operations/data/folders.ts";
 import { type DataBackups, dataOwner } from "../operations/data/record.ts";
 import { bucketOf } from "./settings.ts";

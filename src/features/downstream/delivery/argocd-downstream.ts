@@ -8,16 +8,16 @@
  */
 
 import type { AddonPlan, ClusterFacts, KubernetesObject } from "../../../addons/addon.ts";
+import { serverSideDiff } from "../../../addons/argocd.ts";
 import { isOci } from "../../../addons/delivery/delivered.ts";
 import { yamlText } from "../../../addons/delivery/manifests.ts";
 import { schemaOptions } from "../../../addons/delivery/remote-schemas.ts";
 import { namespacesOf } from "../../../addons/plan/namespaces.ts";
+import { type ClusterSelector, factAnnotations } from "../../../addons/sveltos-cluster.ts";
 import { partOf } from "../../../operations/observed/origin.ts";
-import { inWave, serverSideDiff } from "../../gitops/delivery/argocd.ts";
-import { factAnnotations } from "../../gitops/delivery/sveltos-cluster.ts";
+import { inWave } from "../../gitops/delivery/argocd.ts";
 import { type TemplateExpressions, textWith } from "../../gitops/delivery/sveltos-templates.ts";
 import {
-  type ClusterSelector,
   type DownstreamPlatform,
   downstreamAnnotations,
   groupByContent,

@@ -7,8 +7,8 @@
  */
 import type { AddonPlan, ClusterFacts, KubernetesObject } from "../../../addons/addon.ts";
 import { withoutUndefined } from "../../../addons/merge.ts";
+import { type ClusterSelector, onlyDownstream } from "../../../addons/sveltos-cluster.ts";
 import { addonProfiles, type ProfileSpec, sveltosAddons } from "../../gitops/delivery/sveltos.ts";
-import { onlyDownstream } from "../../gitops/delivery/sveltos-cluster.ts";
 import {
   type NamespaceProfile,
   namespaceOwners,
@@ -247,11 +247,6 @@ export function groupByContent<T extends DownstreamPlatform>(
 function largestGroup<T>(all: readonly T[], textOf: (one: T) => string): T[] {
   const groups = [...Map.groupBy(all, textOf).values()];
   return groups.reduce<T[]>((largest, group) => (group.length > largest.length ? group : largest), []);
-}
-
-export interface ClusterSelector {
-  matchLabels: Record<string, string>;
-  matchExpressions?: { key: string; operator: "NotIn"; values: string[] }[];
 }
 
 /**

@@ -6,6 +6,7 @@
  * github.com/proxmox/qemu-server: src/PVE/API2/Qemu.pm (`move_vm_disk`).
  */
 import type { AddonPlan } from "../../../addons/addon.ts";
+import { mergeAddons } from "../../../addons/merge.ts";
 import type { ClusterConfig, SharedConfig } from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Answer, Decision } from "../../../model/decisions.ts";
@@ -15,7 +16,6 @@ import { planAddresses } from "../../../program/plan/network/addresses.ts";
 import { planNodes } from "../../../talos/nodes/node-plan.ts";
 import { defaultPools } from "../infrastructure/cluster-api-access.ts";
 import { machineStorages } from "../infrastructure/cluster-api-hosts.ts";
-import { mergeAddons } from "../plan/addons.ts";
 import { offersOf } from "../plan/management.ts";
 import { unusedAddresses } from "../plan/network/downstream.ts";
 import { canHaveOwnPool, machinePoolOf } from "../plan/resource-pools.ts";

@@ -4,10 +4,9 @@
 
 import type { Addon, AddonPlan } from "../../../addons/addon.ts";
 import { partEndings } from "../../../addons/delivery/object-names.ts";
-import { mergeValues } from "../../../addons/merge.ts";
+import { mergeAddons } from "../../../addons/merge.ts";
 import { isChosen } from "../../../addons/plan/addon-selection.ts";
 import { inOrder } from "../../../addons/plan/order.ts";
-import type { ClusterAddon } from "../../../config/addons.ts";
 import {
   type DownstreamClusterConfig,
   type DownstreamConfig,
@@ -18,24 +17,6 @@ import {
 import { withEditPaths } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { type DownstreamPlatform, sharedDependencies } from "../delivery/sveltos-downstream.ts";
-
-type Settings = Record<string, boolean | ClusterAddon>;
-
-export function mergeAddons(common: Settings, own: Settings): Settings {
-  const merged = Object.entries(own).map(([name, above]) => [name, mergeSettings(common[name], above)] as const);
-  return { ...common, ...Object.fromEntries(merged) };
-}
-
-function mergeSettings(below: Settings[string] | undefined, above: Settings[string]): Settings[string] {
-  if (typeof below !== "object" || above === false) return above;
-  if (above === true) return below;
-  const merged = { ...below, ...above };
-  for (const key of ["settings", "values", "chart"] as const) {
-    if (below[key] && above[key]) merged[key] = mergeValues(below[key], above[key]);
-  }
-  if (above.manifests) merged.manifestFiles = above.manifestFiles;
-  return merged;
-}
 
 /** Rejects own add-ons whose objects in the management cluster, `<cluster>-<add-on>`, could replace those of another. */
 export function ownNameProblems(

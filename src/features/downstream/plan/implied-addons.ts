@@ -1,12 +1,12 @@
 /** Add-ons and settings of a downstream cluster that follow from other keys of the stack file, which can override them. */
 
+import { mergeAddons } from "../../../addons/merge.ts";
 import { isChosen } from "../../../addons/plan/addon-selection.ts";
 import { catalogue } from "../../../catalogue/index.ts";
 import { kubernetesLogin } from "../../../catalogue/openbao/vault-login.ts";
 import type { AppsLayout } from "../../../config/addons.ts";
 import type { DownstreamClusterConfig, DownstreamConfig } from "../../../config/index.ts";
 import { metricsPath } from "../resources/services/metrics.ts";
-import { mergeAddons } from "./addons.ts";
 import { type ManagementCluster, metricsReceiverOf } from "./management.ts";
 
 type Settings = DownstreamConfig["addons"];

@@ -6,6 +6,7 @@ import { hasAddonFile } from "../../../addons/plan/addon-folder.ts";
 import { machineRequirements, planAddons } from "../../../addons/plan/addon-plan.ts";
 import { ineffectiveLabels } from "../../../addons/plan/label-typos.ts";
 import { withSpegelMirrors } from "../../../addons/plan/spegel-mirrors.ts";
+import { managementCluster, managementReference } from "../../../addons/sveltos-cluster.ts";
 import { type VersionsByAddon, withOverrides } from "../../../addons/versions/chart-version.ts";
 import { catalogue } from "../../../catalogue/index.ts";
 import {
@@ -32,7 +33,6 @@ import { type DataBackups, withRcloneImage } from "../../backups/operations/data
 import { withAllDownstreamAlerts } from "../../backups/plan/alerts.ts";
 import { planWithBarman } from "../../backups/plan/barman-plugin.ts";
 import { withBackupAddons } from "../../backups/plan/settings.ts";
-import { managementCluster, managementReference } from "../../gitops/delivery/sveltos-cluster.ts";
 import { type ArgoPlatform, argoPlatform } from "../delivery/argocd-downstream.ts";
 import {
   type DownstreamPlatform,

@@ -5,11 +5,12 @@
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { clusterApps } from "../../../catalogue/argocd/cluster-apps.ts";
 import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
+import { servicesNamespace } from "../../../model/downstream-names.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../../model/facts.ts";
 import type { LossSettings } from "../operations/machine-loss.ts";
 import type { SharedServices } from "../resources/cluster-plan.ts";
 import { metricsRoute } from "../resources/services/metrics.ts";
-import { allowEgress, servicesNamespace } from "../resources/services/objects.ts";
+import { allowEgress } from "../resources/services/objects.ts";
 import {
   clusterAccess,
   derivedInto,

@@ -9,6 +9,7 @@ import { type SecretKeys, secretInputs } from "../../../../components/secrets/se
 import { archivePath } from "../../../addons/charts/archive.ts";
 import { backupAddon } from "../../../catalogue/talos-backup/backup-store.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
+import { servicesNamespace } from "../../../model/downstream-names.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../../model/facts.ts";
 import { types } from "../../../model/resource-types.ts";
 import { liveQuery } from "../../../operations/hooks/ends-with-engine.ts";
@@ -28,7 +29,6 @@ import { awaited, awaitedTenant } from "./readiness.ts";
 import { deletedInBackground } from "./removed-pools.ts";
 import { SavedKeys, type SavedKeysArgs } from "./saved-keys.ts";
 import { changedSourceHooks } from "./services/changed-source.ts";
-import { servicesNamespace } from "./services/objects.ts";
 
 export interface DownstreamClustersArgs
   extends DownstreamObjects,

@@ -6,10 +6,10 @@
  * github.com/cilium/cilium, v1.18: `cilium-secrets` holds the certificates of Ingress and the Gateway API.
  */
 
+import { managementNamespace } from "../../../addons/sveltos-cluster.ts";
 import { catalogue } from "../../../catalogue/index.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
-import { managementNamespace } from "../../gitops/delivery/sveltos-cluster.ts";
-import { servicesNamespace } from "./services/objects.ts";
+import { servicesNamespace } from "../../../model/downstream-names.ts";
 
 const createdNamespaces: ReadonlyMap<string, string> = new Map([
   [managementNamespace, "the add-on sveltos"],

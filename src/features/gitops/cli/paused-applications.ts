@@ -1,9 +1,10 @@
+import { engineNamespace } from "../../../addons/argocd.ts";
 import type { StackRun } from "../../../cli/run/stack-run.ts";
 import { cli } from "../../../config/command-name.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { type ApplicationObject, engineTypes } from "../../../operations/clients/custom-objects.ts";
 import { queryCluster } from "../../../operations/clients/query-cluster.ts";
-import { automated, engineNamespace } from "../delivery/argocd.ts";
+import { automated } from "../delivery/argocd.ts";
 
 /** Warns of the Applications of add-ons that a failed move to another delivery has left paused. */
 export async function reportPausedApplications({ plan, outcome: { summary, warnings } }: StackRun): Promise<void> {

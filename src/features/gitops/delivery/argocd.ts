@@ -8,13 +8,12 @@
  */
 
 import type { KubernetesObject } from "../../../addons/addon.ts";
+import { engineNamespace, serverSideDiff } from "../../../addons/argocd.ts";
 import { type DeliveredAddon, type DeliveredChart, isOci } from "../../../addons/delivery/delivered.ts";
 import { schemaOptions } from "../../../addons/delivery/remote-schemas.ts";
 import { annotated } from "../../../model/annotated.ts";
 import { isPruneDisabled } from "../../../operations/observed/gitops-objects.ts";
 import { partOf } from "../../../operations/observed/origin.ts";
-
-export const engineNamespace = "argocd";
 
 export const automated = { prune: true, selfHeal: true } as const;
 
@@ -27,14 +26,6 @@ const prune = ({ fromGit }: DeliveredAddon) => `Prune=${fromGit}`;
 
 /** Finalizer that deletes an Application's resources with the Application. */
 export const cascade = "resources-finalizer.argocd.argoproj.io";
-
-/**
- * Annotation that every Application with `ServerSideApply=true` needs. Without it, Argo CD predicts the result of an
- * apply without the defaults of custom resources, and an HTTPRoute is never in sync. Unlike the controller's global
- * setting, it also works in an Argo CD that Orrery has not installed, and does not affect other Applications.
- * Source: github.com/argoproj/argo-cd, v3.4.4: docs/user-guide/diff-strategies.md; issue 22151.
- */
-export const serverSideDiff = { "argocd.argoproj.io/compare-options": "ServerSideDiff=true" } as const;
 
 /**
  * The `Application` of an add-on. While Pulumi also applies it, it has no finalizer: a deleted Application leaves its

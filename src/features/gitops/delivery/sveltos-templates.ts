@@ -6,12 +6,12 @@
  * `Cluster` or the `SveltosCluster` under `.Cluster`, by its JSON names; an unknown key is an error; text in profiles
  * is instantiated twice, that in ConfigMaps once); libsveltos, lib/funcmap/funcmap.go (the functions of Sprig).
  */
-import { parseDocument, Scalar, visit } from "yaml";
-import type { ClusterFacts, Values } from "../../../addons/addon.ts";
+import { Scalar, visit } from "yaml";
+import type { ClusterFacts } from "../../../addons/addon.ts";
 import { documentOf } from "../../../addons/delivery/manifests.ts";
+import { factAnnotations } from "../../../addons/sveltos-cluster.ts";
 import { goText } from "../../../config/go-yaml.ts";
 import { familyOf } from "../../../model/ranges.ts";
-import { factAnnotations } from "./sveltos-cluster.ts";
 
 const placeholders = {
   name: "stand-in-of-the-cluster-name",
@@ -46,13 +46,6 @@ export function templateFacts({ dnsDomain: _, ...facts }: ClusterFacts): Cluster
       podSubnets: addresses.podSubnets.map((cidr) => `${placeholders.pods[familyOf(cidr)]}/${cidr.split("/")[1]}`),
     },
   };
-}
-
-/** Returns the values in a template, with expressions where they differ between clusters. */
-export function valuesInTemplate(text: string): Values {
-  const yaml = text.replace(/^\{\{- \$.*-\}\}\n/gm, "").replaceAll('{{ "{{" }}', "{{");
-  // An unquoted expression parses as a map with a map as its key, which the parser would print a warning for.
-  return (parseDocument(yaml, { logLevel: "error" }).toJS() as Values | null) ?? {};
 }
 
 export interface TemplateExpressions {

@@ -3,10 +3,10 @@
  * would change deployed clusters: enabling monitoring replaces downstream control planes.
  */
 
+import { mergeAddons } from "../../../addons/merge.ts";
 import { isChosen } from "../../../addons/plan/addon-selection.ts";
 import { catalogue } from "../../../catalogue/index.ts";
 import { type ClusterConfig, pathOf } from "../../../config/index.ts";
-import { mergeAddons } from "../../../features/downstream/plan/addons.ts";
 
 export function partialLabelWarnings(config: ClusterConfig): string[] {
   const { clusters = {}, addons: common = {} } = config.downstream ?? {};

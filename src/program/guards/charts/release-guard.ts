@@ -1,9 +1,9 @@
 /** Checks all new and changed releases of a stack before its first change. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { engineNamespace } from "../../../addons/argocd.ts";
 import { leavesOf } from "../../../config/leaf-values.ts";
 import { keysIn } from "../../../config/secret-text.ts";
-import { engineNamespace } from "../../../features/gitops/delivery/argocd.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { type Finding, finding, isRefusal } from "../../../model/findings.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";

@@ -1,9 +1,9 @@
 /** Messages that say why a Helm release is refused, and how the user can proceed. */
 
+import { engineNamespace } from "../../../addons/argocd.ts";
 import { pauseStep } from "../../../addons/delivery/release-inputs.ts";
 import { chartData, claimDeletionSteps, describeLoss, describeObjects } from "../../../addons/plan/lost-volumes.ts";
 import { cli } from "../../../config/command-name.ts";
-import { engineNamespace } from "../../../features/gitops/delivery/argocd.ts";
 import { groupOf, type KubernetesObject } from "../../../model/facts.ts";
 import { type Finding, finding } from "../../../model/findings.ts";
 import { shellWord } from "../../../model/shell-word.ts";

@@ -1,10 +1,10 @@
 /** Reads a release from the objects that request it from Argo CD, Flux or Sveltos, in a state or in rendered files. */
 import type { ClusterFacts, KubernetesObject, Values } from "../../../addons/addon.ts";
 import { releaseIn } from "../../../addons/delivery/release-inputs.ts";
+import { managementCluster } from "../../../addons/sveltos-cluster.ts";
+import { valuesInTemplate } from "../../../addons/template-values.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { downstreamValues } from "../../../features/downstream/delivery/sveltos-downstream.ts";
-import { managementCluster } from "../../../features/gitops/delivery/sveltos-cluster.ts";
-import { valuesInTemplate } from "../../../features/gitops/delivery/sveltos-templates.ts";
 import type { PlannedRelease } from "../../charts/changed-releases.ts";
 import type { ChartsPlan } from "../../charts/planned-charts.ts";
 import { versionsIn } from "../../charts/stored-charts.ts";

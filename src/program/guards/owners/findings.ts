@@ -1,5 +1,6 @@
 /** Compares new add-ons with the running cluster, and words the refusals. */
 
+import { engineNamespace } from "../../../addons/argocd.ts";
 import { hasCephDrivers } from "../../../addons/ceph-drivers.ts";
 import { type Footprint, objectOf, type Question, storedIds } from "../../../addons/ownership/footprints.ts";
 import { Owners } from "../../../addons/ownership/owners.ts";
@@ -8,7 +9,6 @@ import { plainVersion } from "../../../config/addons.ts";
 import { settingsPlace } from "../../../config/command-name.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
-import { engineNamespace } from "../../../features/gitops/delivery/argocd.ts";
 import { fluxNamespaceName } from "../../../features/gitops/delivery/flux.ts";
 import { truncateList } from "../../../model/truncate-list.ts";
 import { engineTypes } from "../../../operations/clients/custom-objects.ts";

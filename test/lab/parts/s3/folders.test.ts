@@ -7,7 +7,6 @@ import {
   listPoints,
   loadObjects,
   passwordOfFolder,
-  restoredAnnotation,
   saveObjects,
   warnIfUnrelated,
 } from "../../../../src/features/backups/operations/data/folders.ts";
@@ -15,6 +14,7 @@ import { linesOf } from "../../../../src/features/backups/operations/data/lines.
 import type { BackupItem, DataContext } from "../../../../src/features/backups/operations/data/types.ts";
 import { emptyWorld } from "../../../../src/lab/world/store.ts";
 import { World } from "../../../../src/lab/world/world.ts";
+import { restoredAnnotation } from "../../../../src/model/annotated.ts";
 import { openBucketRig } from "./bucket-rig.ts";
 
 const item: BackupItem = { kind: "volume", namespace: "photos", name: "library" };

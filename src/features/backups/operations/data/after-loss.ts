@@ -1,13 +1,14 @@
 /** Reads and deletes objects for `recover`, in a cluster that runs again after it has lost nodes. */
 
 import type { KubeconfigText } from "../../../../model/kubeconfig.ts";
+import { isStatic } from "../../../../operations/observed/storage/snapshot-classes.ts";
 import { withClusterAccess } from "./context.ts";
 import { readCoverage } from "./coverage.ts";
 import { hold, readHold } from "./hold.ts";
 import { isKept, isRestored, presentItems } from "./presence.ts";
 import { itemId } from "./record.ts";
 import type { BackupItem, RestorePoint } from "./types.ts";
-import { isStatic, readClaim } from "./volsync/claims.ts";
+import { readClaim } from "./volsync/claims.ts";
 
 export interface ItemObservation {
   /** `kept`: its volume had files, so it was not filled. `unrestored`: it exists, and has not got a backup. */

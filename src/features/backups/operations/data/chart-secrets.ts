@@ -6,7 +6,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../../../../config/schema-tree.ts";
-import { annotated } from "../../../../model/annotated.ts";
+import { annotated, restoredAnnotation } from "../../../../model/annotated.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
 import { type Kubectl, listObjects, readObject } from "../../../../operations/clients/kubectl.ts";
 import type { PodObject } from "../../../../operations/clients/objects.ts";
@@ -21,7 +21,7 @@ import {
   releasesIn,
   suspend,
 } from "./flux.ts";
-import { manifestOf, restoredAnnotation } from "./folders.ts";
+import { manifestOf } from "./folders.ts";
 
 /** Relates a Secret to its item while the chart is not installed yet. */
 const volumeAnnotation = "orrery/secret-of";

@@ -1,20 +1,13 @@
 /** Backups of a CloudNativePG database, whichever tool deploys it. */
 import { orrery } from "../../../../config/command-name.ts";
 import { hintedStack } from "../../../../config/hint-context.ts";
+import { restoredAnnotation } from "../../../../model/annotated.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
 import { messageOf } from "../../../../model/message.ts";
 import { createMissing, mergeInto, placeOf } from "../../../../operations/clients/write-objects.ts";
 import { isRehearsal } from "../../../../operations/snapshots/rehearsal.ts";
 import { chartSecretsIn, prepareChartOf } from "./chart-secrets.ts";
-import {
-  folderOf,
-  foldersOf,
-  listPoints,
-  loadObjects,
-  restoredAnnotation,
-  saveObjects,
-  warnIfUnrelated,
-} from "./folders.ts";
+import { folderOf, foldersOf, listPoints, loadObjects, saveObjects, warnIfUnrelated } from "./folders.ts";
 import { type Hold, hold, isHeldForRestore, readHold, release } from "./hold.ts";
 import { pointFor } from "./point-for.ts";
 import { flushWal } from "./postgres/archive-check.ts";

@@ -9,15 +9,13 @@
  * The owner is a digest of the password, because clusters of other sites can have the same name.
  */
 
+import { restoredAnnotation } from "../../../../model/annotated.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
 import { Bucket } from "../../../../operations/snapshots/bucket.ts";
 import { sha256 } from "../../../../util/checksums.ts";
 import { linesOf, linesText, markContested, readSeen, twoWritersHint, writeSeen } from "./lines.ts";
 import { itemId } from "./record.ts";
 import type { BackupItem, DataContext, RestorePoint } from "./types.ts";
-
-/** Marks an object that has the data of a backup. Its value is the backup's folder. */
-export const restoredAnnotation = "orrery/restored-from";
 
 /** An object from the API server. */
 export interface Incarnation {

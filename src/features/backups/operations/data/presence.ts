@@ -1,10 +1,10 @@
 /** Finds out which items exist in a cluster, and whether the operators that restore them run. */
 import { valueAt } from "../../../../config/schema-tree.ts";
+import { restoredAnnotation } from "../../../../model/annotated.ts";
 import { failedWith } from "../../../../operations/clients/errors.ts";
 import { type Kubectl, listType, readObject } from "../../../../operations/clients/kubectl.ts";
 import { findObject } from "../../../../operations/clients/write-objects.ts";
 import { requireWithin, tryUntil } from "../../../../util/wait.ts";
-import { restoredAnnotation } from "./folders.ts";
 import { readHold } from "./hold.ts";
 import { firstClaimName } from "./openbao/snapshots.ts";
 import { itemId } from "./record.ts";

@@ -7,7 +7,7 @@ import { basename } from "node:path/posix";
 import { isDeepStrictEqual } from "node:util";
 import { orrery } from "../../../../config/command-name.ts";
 import { hintedStack } from "../../../../config/hint-context.ts";
-import { annotated } from "../../../../model/annotated.ts";
+import { annotated, restoredAnnotation } from "../../../../model/annotated.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
 import { readObject } from "../../../../operations/clients/kubectl.ts";
 import { createMissing, mergeInto, placeOf, putObject } from "../../../../operations/clients/write-objects.ts";
@@ -21,7 +21,6 @@ import {
   listPoints,
   loadObjects,
   manifestOf,
-  restoredAnnotation,
   saveObjects,
   warnIfUnrelated,
 } from "./folders.ts";

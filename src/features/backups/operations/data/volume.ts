@@ -5,6 +5,7 @@ import { messageOf } from "../../../../model/message.ts";
 import type { ClaimObject } from "../../../../operations/clients/objects.ts";
 import { createMissing, placeOf } from "../../../../operations/clients/write-objects.ts";
 import { erasedAnnotation, isErased } from "../../../../operations/observed/storage/erased-claims.ts";
+import { classBeside, isStatic } from "../../../../operations/observed/storage/snapshot-classes.ts";
 import { returnSecrets } from "./chart-secrets.ts";
 import { keepGoodBackups, requireChosen } from "./doubt.ts";
 import { folderOf, foldersOf, listPoints, warnIfUnrelated } from "./folders.ts";
@@ -26,9 +27,7 @@ import type { BackupItem, BackupMethod, DataContext, RestorePoint, RollBackConte
 import {
   type ClaimManifest,
   claimFrom,
-  classBeside,
   discardClaim,
-  isStatic,
   originOf,
   readClaim,
   resultOf,

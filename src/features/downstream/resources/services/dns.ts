@@ -9,8 +9,9 @@ import { usualPrefix } from "../../../../addons/external-dns.ts";
 import { compareVersions } from "../../../../config/compatibility.ts";
 import type { DefaultsFacts } from "../../../../model/defaults/defaults.ts";
 import { imageOf, imageVersion } from "../../../../model/defaults/images.ts";
+import { servicesNamespace } from "../../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
-import { deployment, podSpec, servicesNamespace } from "./objects.ts";
+import { deployment, podSpec } from "./objects.ts";
 import { accessSecret } from "./secrets.ts";
 
 interface DnsServer {

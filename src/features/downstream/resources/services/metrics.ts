@@ -6,8 +6,8 @@
 
 import type { z } from "zod";
 import { type gatewayReference, httpRoute } from "../../../../addons/routes.ts";
+import { servicesNamespace as namespace } from "../../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
-import { servicesNamespace as namespace } from "./objects.ts";
 import { combined } from "./secrets.ts";
 
 const name = "downstream-metrics";

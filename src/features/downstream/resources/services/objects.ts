@@ -1,8 +1,7 @@
 /** Common parts of the services that a management cluster runs for its downstream clusters. */
-import type { KubernetesObject } from "../../../../model/facts.ts";
 
-/** Namespace of the services. Their credentials stay out of the clusters' namespaces, which tenants can use. */
-export const servicesNamespace = "downstream-services";
+import { servicesNamespace } from "../../../../model/downstream-names.ts";
+import type { KubernetesObject } from "../../../../model/facts.ts";
 
 const rbac = "rbac.authorization.k8s.io";
 

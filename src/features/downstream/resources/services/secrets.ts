@@ -8,8 +8,9 @@
  * apis/generators/v1alpha1/types_password.go.
  */
 import { valueAt } from "../../../../config/schema-tree.ts";
+import { servicesNamespace as namespace } from "../../../../model/downstream-names.ts";
 import { type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../../../model/facts.ts";
-import { grant, servicesNamespace as namespace, serviceAccount } from "./objects.ts";
+import { grant, serviceAccount } from "./objects.ts";
 
 const apiVersion = "external-secrets.io/v1";
 const account = { name: "downstream-secrets", namespace };

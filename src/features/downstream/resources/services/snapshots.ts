@@ -8,10 +8,10 @@
 
 import { shellScript } from "../../../../addons/shell-script.ts";
 import { type BackupSettings, backupAddon, snapshotPrefix } from "../../../../catalogue/talos-backup/backup-store.ts";
-import { snapshotJob } from "../../../../catalogue/talos-backup/snapshot-job.ts";
 import { imageOf } from "../../../../model/defaults/images.ts";
 import type { ClusterFacts, KubernetesObject } from "../../../../model/facts.ts";
 import { downstreamPrefix } from "../../../../operations/snapshots/store.ts";
+import { snapshotJob } from "../../../backups/addons/talos-backup/snapshot-job.ts";
 import { downstreamJob } from "../../../backups/operations/scheduled-job.ts";
 import { grant, serviceAccount } from "./objects.ts";
 

@@ -11,8 +11,9 @@ import { kubernetesLogin } from "../../../../catalogue/openbao/vault-login.ts";
 import type { DatabaseAccess } from "../../../../config/database-access.ts";
 import type { DefaultsFacts } from "../../../../model/defaults/defaults.ts";
 import { imageOf } from "../../../../model/defaults/images.ts";
+import { servicesNamespace as namespace } from "../../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
-import { cronJob, environment, servicesNamespace as namespace, podSpec, serviceAccount } from "./objects.ts";
+import { cronJob, environment, podSpec, serviceAccount } from "./objects.ts";
 import { accessSecret } from "./secrets.ts";
 
 const script = shellScript(new URL("vault.sh", import.meta.url));

@@ -1,9 +1,9 @@
 /** Asks before an add-on starts to store data on the system disks next to a disk that is meant for it. Pure functions. */
 import type { AddonPlan, NodePlan } from "../../../../addons/addon.ts";
+import { mergeAddons } from "../../../../addons/merge.ts";
 import { entryOf } from "../../../../addons/versions/upgrade-rules.ts";
 import { type ClusterConfig, type DownstreamClusterConfig, describe } from "../../../../config/index.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
-import { mergeAddons } from "../../../../features/downstream/plan/addons.ts";
 import { describeAcceptance } from "../../../../model/answers.ts";
 import { type Decision, describeFix } from "../../../../model/decisions.ts";
 import { inUse, poolsOf } from "../../../../model/machine-groups.ts";

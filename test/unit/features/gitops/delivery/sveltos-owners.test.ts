@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
 import type { KubernetesObject } from "../../../../../src/addons/addon.ts";
 import { planAddons } from "../../../../../src/addons/plan/addon-plan.ts";
+import { managementCluster } from "../../../../../src/addons/sveltos-cluster.ts";
 import { catalogue } from "../../../../../src/catalogue/index.ts";
 import {
   type DownstreamPlatform,
@@ -11,7 +12,6 @@ import {
   selectingLabels,
 } from "../../../../../src/features/downstream/delivery/sveltos-downstream.ts";
 import { addonProfiles, sveltosAddons, sveltosProfiles } from "../../../../../src/features/gitops/delivery/sveltos.ts";
-import { managementCluster } from "../../../../../src/features/gitops/delivery/sveltos-cluster.ts";
 import { profilesFor } from "../../../../../src/lab/kubernetes/engines/sveltos-profiles.ts";
 import { instantiate } from "../../../../../src/lab/kubernetes/engines/template.ts";
 import type { Yaml } from "../../../../../src/lab/talos/interface.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { managementReference } from "../../../../../src/features/gitops/delivery/sveltos-cluster.ts";
+import { managementReference } from "../../../../../src/addons/sveltos-cluster.ts";
 import { progressOf } from "../../../../../src/features/gitops/operations/sveltos-status.ts";
 import { waitForProfile } from "../../../../../src/features/gitops/operations/sveltos-wait.ts";
 import { fakeKubectl } from "../../../../support/kubectl.ts";

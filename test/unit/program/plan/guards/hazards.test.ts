@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import talosBackup from "../../../../../src/catalogue/talos-backup/talos-backup.ts";
 import { type Access, checkClusters } from "../../../../../src/cli/doctor/clusters.ts";
+import talosBackup from "../../../../../src/features/backups/addons/talos-backup/talos-backup.ts";
 import type { Deployed } from "../../../../../src/model/facts.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
 import { isMisnamedMachine, type LiveFacts } from "../../../../../src/operations/guards/live-facts.ts";

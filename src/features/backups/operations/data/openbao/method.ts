@@ -3,12 +3,13 @@
  * others join it. It needs no key and no token, and clients never reach an empty OpenBAO.
  */
 
+import { restoredAnnotation } from "../../../../../model/annotated.ts";
 import { messageOf } from "../../../../../model/message.ts";
 import { readObject } from "../../../../../operations/clients/kubectl.ts";
 import { createMissing, mergeInto, placeOf } from "../../../../../operations/clients/write-objects.ts";
 import { isRehearsal } from "../../../../../operations/snapshots/rehearsal.ts";
 import { requireWithin } from "../../../../../util/wait.ts";
-import { loadObjects, restoredAnnotation } from "../folders.ts";
+import { loadObjects } from "../folders.ts";
 import { type Hold, hold, readHold, release, stopPods } from "../hold.ts";
 import { pointFor } from "../point-for.ts";
 import { itemId } from "../record.ts";

@@ -1,8 +1,10 @@
 /** Takes snapshots of OpenBAO, on a schedule and on request. */
+
+import { restoredAnnotation } from "../../../../../model/annotated.ts";
 import type { KubernetesObject } from "../../../../../model/facts.ts";
 import { readObject } from "../../../../../operations/clients/kubectl.ts";
 import { putObject } from "../../../../../operations/clients/write-objects.ts";
-import { latestOf, manifestOf, noteReplaced, restoredAnnotation, saveObjects, unrelatedWarning } from "../folders.ts";
+import { latestOf, manifestOf, noteReplaced, saveObjects, unrelatedWarning } from "../folders.ts";
 import { readHold } from "../hold.ts";
 import { itemId } from "../record.ts";
 import type { BackupItem, DataContext } from "../types.ts";

@@ -5,11 +5,11 @@
  * internal/controller/cluster_restore.go (a new database adopts PVCs with its name instead of restoring).
  */
 
+import { restoredAnnotation } from "../../../../../model/annotated.ts";
 import type { Kubectl } from "../../../../../operations/clients/kubectl.ts";
 import type { PodObject } from "../../../../../operations/clients/objects.ts";
 import { createMissing } from "../../../../../operations/clients/write-objects.ts";
 import { requireWithin } from "../../../../../util/wait.ts";
-import { restoredAnnotation } from "../folders.ts";
 import { passLabels } from "../hold.ts";
 import type { DataContext, RestorePoint } from "../types.ts";
 import { availableArchiver, recoverySource } from "./archiver.ts";

@@ -1,25 +1,20 @@
 /** The PVCs of backups: how they are saved, copied and deleted. */
 
+import { restoredAnnotation } from "../../../../../model/annotated.ts";
 import type { KubernetesObject } from "../../../../../model/facts.ts";
 import { type Kubectl, listType, readObject } from "../../../../../operations/clients/kubectl.ts";
 import type { ClaimObject } from "../../../../../operations/clients/objects.ts";
 import { createMissing, mergeInto, placeOf } from "../../../../../operations/clients/write-objects.ts";
 import { checkedAnnotation, erasedAnnotation } from "../../../../../operations/observed/storage/erased-claims.ts";
+import {
+  classBeside,
+  isStatic,
+  type StorageClass,
+  snapshotClassType,
+  usableSnapshotClasses,
+} from "../../../../../operations/observed/storage/snapshot-classes.ts";
 import { requireWithin } from "../../../../../util/wait.ts";
-import { manifestOf, restoredAnnotation } from "../folders.ts";
-
-interface StorageClass {
-  provisioner: string;
-  reclaimPolicy?: string;
-}
-
-export const snapshotClassType = "volumesnapshotclasses.snapshot.storage.k8s.io";
-
-export interface SnapshotClass extends KubernetesObject {
-  driver: string;
-  deletionPolicy: string;
-  parameters?: { type?: string };
-}
+import { manifestOf } from "../folders.ts";
 
 const selectedNode = "volume.kubernetes.io/selected-node";
 const savedNode = "orrery/node";
@@ -99,40 +94,11 @@ export function originOf(claim: ClaimObject): string | undefined {
   return dataSourceRef && `${dataSourceRef.kind} ${dataSourceRef.name}`;
 }
 
-/** Returns the class for a cache or a copy. The default class serves a volume that was created by hand. */
-export function classBeside(claim: ClaimObject): string | undefined {
-  return isStatic(claim) ? undefined : claim.spec.storageClassName;
-}
-
 /** Returns the class for a temporary snapshot; undefined if the mover must read the volume itself. */
 export async function snapshotClassFor(claim: ClaimObject, kubectl: Kubectl): Promise<string | undefined> {
   const name = classBeside(claim);
   const storage = name && (await readObject<StorageClass>(kubectl, "storageclasses", name));
   return storage ? usableSnapshotClasses(storage, await listType(kubectl, snapshotClassType))[0] : undefined;
-}
-
-/**
- * Returns whether a driver accepts snapshot classes, but never finishes a snapshot. Proxmox CSI needs the password of
- * `root@pam` for that, and has an API token. Source: github.com/sergelogvinov/proxmox-csi-plugin: docs/volumesnapshot.md.
- */
-export function lacksSnapshots(driver: string): boolean {
-  return driver === "csi.proxmox.sinextra.dev";
-}
-
-/**
- * With `Retain`, each backup would leave a volume or a snapshot behind. Longhorn's other type of snapshots needs its own
- * backup target.
- */
-export function usableSnapshotClasses(storage: StorageClass | undefined, all: readonly SnapshotClass[]): string[] {
-  if (!storage || storage.reclaimPolicy === "Retain" || lacksSnapshots(storage.provisioner)) return [];
-  return all
-    .filter(
-      ({ driver, deletionPolicy, parameters }) =>
-        driver === storage.provisioner &&
-        deletionPolicy === "Delete" &&
-        (driver !== "driver.longhorn.io" || parameters?.type === "snap"),
-    )
-    .map(({ metadata }) => metadata.name);
 }
 
 /** Deletes a cache or a copy with its volume, also in a class with `Retain`. */
@@ -144,9 +110,4 @@ export async function discardClaim(metadata: KubernetesObject["metadata"], kubec
     await mergeInto(kubectl, ["persistentvolumes", claim.spec.volumeName], { spec });
   }
   await kubectl("delete", ...placeOf(claim), "--ignore-not-found", "--wait=false");
-}
-
-export function isStatic({ metadata: { uid, annotations }, spec: { volumeName } }: ClaimObject): boolean {
-  const isProvisioned = volumeName === `pvc-${uid}` || annotations?.["volume.kubernetes.io/storage-provisioner"];
-  return volumeName !== undefined && !isProvisioned;
 }

@@ -9,10 +9,11 @@ import { type Kubectl, listObjects } from "../../../../../operations/clients/kub
 import type { ClaimObject, ObjectCondition, PodObject } from "../../../../../operations/clients/objects.ts";
 import { reporting } from "../../../../../operations/clients/progress.ts";
 import { findObject } from "../../../../../operations/clients/write-objects.ts";
+import { classBeside } from "../../../../../operations/observed/storage/snapshot-classes.ts";
 import { sha256 } from "../../../../../util/checksums.ts";
 import { waitUntil } from "../../../../../util/wait.ts";
 import type { BackupItem, DataContext } from "../types.ts";
-import { classBeside, discardClaim } from "./claims.ts";
+import { discardClaim } from "./claims.ts";
 
 export const apiVersion = "volsync.backube/v1alpha1";
 

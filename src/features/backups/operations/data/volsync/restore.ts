@@ -3,7 +3,7 @@
  * the PVC of a chart when an installation fails, and a new PVC needs its own restore.
  */
 import { hintedStack } from "../../../../../config/hint-context.ts";
-import { annotated } from "../../../../../model/annotated.ts";
+import { annotated, restoredAnnotation } from "../../../../../model/annotated.ts";
 import { readObject } from "../../../../../operations/clients/kubectl.ts";
 import type { ApiObject, ClaimObject } from "../../../../../operations/clients/objects.ts";
 import { reporting } from "../../../../../operations/clients/progress.ts";
@@ -11,7 +11,6 @@ import { createMissing, placeOf } from "../../../../../operations/clients/write-
 import { waitUntil } from "../../../../../util/wait.ts";
 import { releasesOf, returnSecrets } from "../chart-secrets.ts";
 import { canUninstall, type HelmRelease, isAttempting, isFromFlux, releasesIn, reportOf, suspend } from "../flux.ts";
-import { restoredAnnotation } from "../folders.ts";
 import {
   admitSuccessor,
   type Hold,

@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, 
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { parse, parseAllDocuments, stringify } from "yaml";
-import talosBackup from "../../../../../../src/catalogue/talos-backup/talos-backup.ts";
+import talosBackup from "../../../../../../src/features/backups/addons/talos-backup/talos-backup.ts";
 import { objectsIn } from "../../../../../../src/features/gitops/cli/render/removed-files.ts";
 import { renderedText, renderStack } from "../../../../../../src/features/gitops/cli/render/render-stack.ts";
 import { renderCommand } from "../../../../../../src/features/gitops/cli/render-command.ts";

@@ -1,5 +1,11 @@
-import { defineAddon } from "../../addons/addon.ts";
-import { backupSettings, exampleKey, backupAddon as name, snapshotPrefix, storeSecret } from "./backup-store.ts";
+import { defineAddon } from "../../../../addons/addon.ts";
+import {
+  backupSettings,
+  exampleKey,
+  backupAddon as name,
+  snapshotPrefix,
+  storeSecret,
+} from "../../../../catalogue/talos-backup/backup-store.ts";
 import { pingSecret } from "./ping-job.ts";
 import { missingRule, snapshotJob } from "./snapshot-job.ts";
 

@@ -4,11 +4,11 @@
  * Source: github.com/cloudnative-pg/cloudnative-pg: api/v1/cluster_types.go (`ConditionContinuousArchiving`).
  */
 
-import type { KubernetesObject, Values } from "../../addons/addon.ts";
-import { mergeValues } from "../../addons/merge.ts";
-import { shellScript } from "../../addons/shell-script.ts";
-import type { DefaultsFacts } from "../../model/defaults/defaults.ts";
-import { imageOf } from "../../model/defaults/images.ts";
+import type { KubernetesObject, Values } from "../../../../addons/addon.ts";
+import { mergeValues } from "../../../../addons/merge.ts";
+import { shellScript } from "../../../../addons/shell-script.ts";
+import type { DefaultsFacts } from "../../../../model/defaults/defaults.ts";
+import { imageOf } from "../../../../model/defaults/images.ts";
 import { container } from "./snapshot-job.ts";
 
 export interface WatchedDatabase {

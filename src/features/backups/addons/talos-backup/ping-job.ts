@@ -4,13 +4,13 @@
  * Source: healthchecks.io/docs/http_api; github.com/louislam/uptime-kuma: server/routers/api-router.js (`/api/push`).
  */
 
-import { type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../addons/addon.ts";
-import { shellScript } from "../../addons/shell-script.ts";
-import { rcloneVariables } from "../../features/backups/operations/rclone.ts";
-import type { DefaultsFacts } from "../../model/defaults/defaults.ts";
-import { imageOf } from "../../model/defaults/images.ts";
-import { podTrust } from "../../operations/snapshots/authority.ts";
-import { type BackupSettings, backupAddon } from "./backup-store.ts";
+import { type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../../../addons/addon.ts";
+import { shellScript } from "../../../../addons/shell-script.ts";
+import { type BackupSettings, backupAddon } from "../../../../catalogue/talos-backup/backup-store.ts";
+import type { DefaultsFacts } from "../../../../model/defaults/defaults.ts";
+import { imageOf } from "../../../../model/defaults/images.ts";
+import { podTrust } from "../../../../operations/snapshots/authority.ts";
+import { rcloneVariables } from "../../operations/rclone.ts";
 import { container, podSettings } from "./snapshot-job.ts";
 
 export interface ExpectedBackup {

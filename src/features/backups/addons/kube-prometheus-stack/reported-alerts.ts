@@ -7,23 +7,15 @@
  * list has a series for each entry, whose labels take precedence).
  */
 
-import type { AddonPlan, Values } from "../../addons/addon.ts";
-import { mergeValues } from "../../addons/merge.ts";
-import { withContent } from "../../addons/plan/addon-content.ts";
-import { valueAt } from "../../config/schema-tree.ts";
-import { listAt } from "../../talos/config/patches/stack-patches.ts";
-import { backupAddon } from "../talos-backup/backup-store.ts";
-import {
-  backupTimes,
-  failedJob,
-  jobTimes,
-  rule,
-  type Source,
-  sourceRules,
-  withGroup,
-  withMetrics,
-} from "./data-alerts.ts";
-import { missingClusterAlert } from "./metrics-receiver.ts";
+import type { AddonPlan, Values } from "../../../../addons/addon.ts";
+import { mergeValues } from "../../../../addons/merge.ts";
+import { withContent } from "../../../../addons/plan/addon-content.ts";
+import { rule, type Source, withGroup, withMetrics } from "../../../../catalogue/kube-prometheus-stack/data-alerts.ts";
+import { missingClusterAlert } from "../../../../catalogue/kube-prometheus-stack/metrics-receiver.ts";
+import { backupAddon } from "../../../../catalogue/talos-backup/backup-store.ts";
+import { valueAt } from "../../../../config/schema-tree.ts";
+import { listAt } from "../../../../talos/config/patches/stack-patches.ts";
+import { backupTimes, failedJob, jobTimes, sourceRules } from "./backup-alerts.ts";
 
 export interface ExpectedBackup {
   /** Etcd and OpenBAO also have a `cronjob`, and etcd has no `name`. */

@@ -5,8 +5,8 @@
  * every upgrade; libsveltos, api/v1beta1/sveltoscluster_type.go.
  */
 
-import type { ClusterFacts, KubernetesObject } from "../../../addons/addon.ts";
-import { clusterLabel } from "../../../model/downstream-names.ts";
+import { clusterLabel } from "../model/downstream-names.ts";
+import type { ClusterFacts, KubernetesObject } from "./addon.ts";
 
 const managementName = "mgmt";
 export const managementNamespace = "mgmt";
@@ -18,6 +18,12 @@ const apiVersion = "lib.projectsveltos.io/v1beta1";
 const kind = "SveltosCluster";
 
 export const managementReference = { apiVersion, kind, name: managementName, namespace: managementNamespace } as const;
+
+/** Selects the clusters that get a profile. */
+export interface ClusterSelector {
+  matchLabels: Record<string, string>;
+  matchExpressions?: { key: string; operator: "NotIn"; values: string[] }[];
+}
 
 /** Condition of a selector that excludes the management cluster, which can have the same labels as its clusters. */
 export const onlyDownstream = { key: clusterLabel, operator: "Exists" } as const;

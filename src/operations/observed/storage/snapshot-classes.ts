@@ -1,0 +1,51 @@
+/** Finds the classes with which a volume can be copied. Pure functions. */
+
+import type { KubernetesObject } from "../../../model/facts.ts";
+import type { ClaimObject } from "../../clients/objects.ts";
+
+export interface StorageClass {
+  provisioner: string;
+  reclaimPolicy?: string;
+}
+
+export const snapshotClassType = "volumesnapshotclasses.snapshot.storage.k8s.io";
+
+export interface SnapshotClass extends KubernetesObject {
+  driver: string;
+  deletionPolicy: string;
+  parameters?: { type?: string };
+}
+
+/** Returns the class for a cache or a copy. The default class serves a volume that was created by hand. */
+export function classBeside(claim: ClaimObject): string | undefined {
+  return isStatic(claim) ? undefined : claim.spec.storageClassName;
+}
+
+/**
+ * Returns whether a driver accepts snapshot classes, but never finishes a snapshot. Proxmox CSI needs the password of
+ * `root@pam` for that, and has an API token. Source: github.com/sergelogvinov/proxmox-csi-plugin: docs/volumesnapshot.md.
+ */
+export function lacksSnapshots(driver: string): boolean {
+  return driver === "csi.proxmox.sinextra.dev";
+}
+
+/**
+ * With `Retain`, each backup would leave a volume or a snapshot behind. Longhorn's other type of snapshots needs its own
+ * backup target.
+ */
+export function usableSnapshotClasses(storage: StorageClass | undefined, all: readonly SnapshotClass[]): string[] {
+  if (!storage || storage.reclaimPolicy === "Retain" || lacksSnapshots(storage.provisioner)) return [];
+  return all
+    .filter(
+      ({ driver, deletionPolicy, parameters }) =>
+        driver === storage.provisioner &&
+        deletionPolicy === "Delete" &&
+        (driver !== "driver.longhorn.io" || parameters?.type === "snap"),
+    )
+    .map(({ metadata }) => metadata.name);
+}
+
+export function isStatic({ metadata: { uid, annotations }, spec: { volumeName } }: ClaimObject): boolean {
+  const isProvisioned = volumeName === `pvc-${uid}` || annotations?.["volume.kubernetes.io/storage-provisioner"];
+  return volumeName !== undefined && !isProvisioned;
+}
