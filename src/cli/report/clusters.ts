@@ -1,7 +1,8 @@
 import { backupAddon } from "../../catalogue/talos-backup/backup-store.ts";
 import { backupText } from "../../features/backups/cli/backup-status.ts";
-import { type ItemStatus, itemText } from "../../features/backups/cli/data-status.ts";
+import { itemText } from "../../features/backups/cli/data-status.ts";
 import { counted } from "../../model/counted.ts";
+import type { ItemStatus } from "../../model/reported-status.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { causeLine } from "../../operations/observed/platform/causes.ts";
 import { etcdText } from "../summary/etcd-text.ts";

@@ -4,10 +4,10 @@
  */
 import { aboutStack } from "../../config/hint-context.ts";
 import { downstreamRollout, type RolloutSource } from "../../config/rollout.ts";
-import { stateOf } from "../../features/downstream/cli/downstream-states.ts";
 import { advanceDeletions } from "../../features/downstream/operations/worker-drains.ts";
 import { messageOf } from "../../model/message.ts";
 import { quickRequests } from "../../operations/clients/query-cluster.ts";
+import { stateOf } from "../../operations/managed/machine-states.ts";
 import { machinesOf } from "../../operations/managed/machines.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
 

@@ -1,9 +1,10 @@
 import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
 import { backupText } from "../../features/backups/cli/backup-status.ts";
-import { type DataStatus, itemText } from "../../features/backups/cli/data-status.ts";
+import { itemText } from "../../features/backups/cli/data-status.ts";
 import { itemId } from "../../features/backups/operations/data/record.ts";
 import { describeCheckout } from "../../model/checkout.ts";
+import type { DataStatus } from "../../model/reported-status.ts";
 import { truncateList } from "../../model/truncate-list.ts";
 import { wrapList } from "../../model/wrap-list.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";

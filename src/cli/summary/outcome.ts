@@ -1,5 +1,5 @@
-import type { RecoveryStatus } from "../../features/backups/cli/recovery-file/status.ts";
 import type { Checkout } from "../../model/checkout.ts";
+import type { RecoveryStatus } from "../../model/reported-status.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
 import { type Plan, reported } from "../../program/summary/plan.ts";
 import { countChanges } from "../../program/summary/plan-text.ts";

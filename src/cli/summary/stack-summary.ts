@@ -1,14 +1,12 @@
 import { existsSync } from "node:fs";
 import { z } from "zod";
-import type { BackupStatus } from "../../features/backups/cli/backup-status.ts";
-import type { DataStatus } from "../../features/backups/cli/data-status.ts";
-import { readDownstreamMachines, stateOf } from "../../features/downstream/cli/downstream-states.ts";
-import type { PauseCause } from "../../features/downstream/operations/pause.ts";
 import type { Progress } from "../../features/gitops/operations/sveltos-status.ts";
 import type { Versions } from "../../model/facts.ts";
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
+import type { BackupStatus, DataStatus, PauseCause } from "../../model/reported-status.ts";
 import type { EtcdSummary } from "../../operations/etcd/summary.ts";
 import { factsOfState, type NodeState, readNodeStates } from "../../operations/health/node-states.ts";
+import { readDownstreamMachines, stateOf } from "../../operations/managed/machine-states.ts";
 import type { Machine } from "../../operations/managed/machines.ts";
 import type { PlatformHealth } from "../../operations/observed/platform/types.ts";
 import type { Remaining } from "../../operations/pending-settings/finding.ts";

@@ -7,7 +7,7 @@ import { ownJobAccount } from "../../../features/backups/operations/kept-snapsho
 import { reportDownstreamAddons } from "../../../features/downstream/cli/downstream-addons.ts";
 import { addDownstreamNodes } from "../../../features/downstream/cli/downstream-nodes.ts";
 import { reportTenantIds } from "../../../features/downstream/cli/tenant-ids.ts";
-import { dependsOnGit, reportGit } from "../../../features/gitops/cli/git-status.ts";
+import { reportGit } from "../../../features/gitops/cli/git-status.ts";
 import { reportPausedApplications } from "../../../features/gitops/cli/paused-applications.ts";
 import { clusterTimeMs } from "../../../model/cluster-time.ts";
 import { expiringCertificates } from "../../../operations/certificates/expiring-certificates.ts";
@@ -25,6 +25,7 @@ import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { knownFaults } from "../../cluster-state/vulnerabilities.ts";
 import { readDifferences } from "../../summary/differences.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
+import { dependsOnGit } from "../depends-on-git.ts";
 import type { StackRun } from "../stack-run.ts";
 import { readStackVms, reportCopiedVms, type StackVms } from "./copied-vms.ts";
 import { type LocatedCluster, locateCluster } from "./displaced-nodes.ts";

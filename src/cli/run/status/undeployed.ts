@@ -1,6 +1,6 @@
 /** Reports what a stack still needs an `up` for. */
+
 import { orrery, settingsPlace } from "../../../config/command-name.ts";
-import { dependsOnGit } from "../../../features/gitops/cli/git-status.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { isOfFamily } from "../../../model/resource-types.ts";
 import { truncateList } from "../../../model/truncate-list.ts";
@@ -8,6 +8,7 @@ import { observe } from "../../../operations/observed/observation.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { deployedOf } from "../../state/deployed.ts";
 import { hasPendingOperations, resourcesOf } from "../../state/format.ts";
+import { dependsOnGit } from "../depends-on-git.ts";
 import type { StackRun } from "../stack-run.ts";
 
 /** Number of changes that a warning names. */

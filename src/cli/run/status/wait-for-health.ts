@@ -1,6 +1,6 @@
 /** `status --wait` and `status --strict`. */
 
-import type { DataGaps } from "../../../features/backups/cli/data-status.ts";
+import type { DataGaps } from "../../../model/reported-status.ts";
 import { causeLine } from "../../../operations/observed/platform/causes.ts";
 import { sharedStack } from "../../../program/names.ts";
 import { waitUntil } from "../../../util/wait.ts";

@@ -1,16 +1,8 @@
 import { orrery } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
+import type { BackupStatus } from "../../../model/reported-status.ts";
 import { isScheduled, type Store } from "../../../operations/snapshots/store.ts";
 import { type JobAccount, onlyOthersWrite } from "../operations/kept-snapshots.ts";
-
-export interface BackupStatus {
-  /** `s3://backups/etcd/luna/` */
-  location: string;
-  /** Name, time and age of the newest snapshot. @default there is none, or the store is not available */
-  newest?: { name: string; time: string; ageSeconds: number };
-  /** Why the cluster has no current backup. @default it has one */
-  problem?: string;
-}
 
 /** @param readAccount reads the service account of the cluster's job. @default any snapshot counts as the cluster's */
 export async function backupStatus(

@@ -1,8 +1,10 @@
 /** Lists each PVC and database of a cluster, with the age of its last complete backup. */
+
 import { orrery } from "../../../config/command-name.ts";
 import { requireCredential } from "../../../model/credentials.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
+import type { DataStatus, ItemStatus } from "../../../model/reported-status.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import type { Store } from "../../../operations/snapshots/store.ts";
 import { changedObjectsAt } from "../operations/data/changed-objects.ts";
@@ -22,35 +24,6 @@ import {
 import type { BackupItem, RestorePoint } from "../operations/data/types.ts";
 import { earlierPasswordsIn } from "../operations/earlier-keys.ts";
 import { ageText, backupHint } from "./backup-status.ts";
-
-export interface ItemStatus extends Pick<BackupItem, "kind" | "namespace" | "name"> {
-  backup: "found" | "none" | "unknown";
-  /** Only with `found`. */
-  newest?: { time: string; ageSeconds: number };
-  /** Database or OpenBAO whose backups have the data of this volume. @default none */
-  partOf?: string;
-  /** True for a volume that needs no backup now. @default false */
-  hasNoData?: true | undefined;
-  /** @default none */
-  problem?: string;
-}
-
-export interface DataGaps {
-  /** IDs of the items that have no backups, and are not excluded. */
-  missing: string[];
-  /** Problems of the backups that the other items should have. */
-  failing: string[];
-}
-
-export interface DataStatus {
-  items: ItemStatus[];
-  /** @default the cluster has no bucket */
-  gaps?: DataGaps;
-  /** Why a restore would not bring back the current objects. @default it would */
-  objectProblems?: string[];
-  /** Why only the items of the setting `backup` are listed. @default all are */
-  problem?: string;
-}
 
 /** The items of the setting `backup`, whose backups are read from the bucket. */
 export interface ListedItems extends Pick<DataBackups, "items" | "maxAgeHours"> {

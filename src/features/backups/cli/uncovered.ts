@@ -1,12 +1,13 @@
 /** Finds the PVCs and databases that a cluster with a bucket would lose, for `status --strict`. */
+
 import { backupAddon } from "../../../catalogue/talos-backup/backup-store.ts";
 import { orrery, settingsPlace } from "../../../config/command-name.ts";
 import { hasArguments } from "../../../config/hint-context.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import { clusterKey } from "../../../config/load.ts";
+import type { DataGaps, DataStatus, ItemStatus } from "../../../model/reported-status.ts";
 import { itemId } from "../operations/data/record.ts";
 import type { BackupItem } from "../operations/data/types.ts";
-import type { DataGaps, DataStatus, ItemStatus } from "./data-status.ts";
 
 interface CoveredCluster {
   /** Its setting `backup`, as the user has written it. */

@@ -2,11 +2,11 @@
 import { orrery } from "../../../config/command-name.ts";
 import type { DownstreamConfig } from "../../../config/index.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
+import { readDownstreamMachines } from "../../../operations/managed/machine-states.ts";
 import { describeMachines } from "../../../operations/managed/machines.ts";
 import { quickManagement } from "../../../operations/managed/running-cluster.ts";
 import { describeWait, readWaits } from "../operations/control-plane-waits.ts";
 import { describePause, pauseOf, readClusters } from "../operations/pause.ts";
-import { readDownstreamMachines } from "./downstream-states.ts";
 
 const wayOut = "see docs/downstream-clusters.md#a-control-plane-node-is-lost";
 

@@ -2,6 +2,7 @@
 
 import type { ClusterState } from "../../../cli/cluster-state/cluster-state.ts";
 import { findDownstream, fullName } from "../../../cli/project/downstream-names.ts";
+import { dependsOnGit } from "../../../cli/run/depends-on-git.ts";
 import type { StackRun } from "../../../cli/run/stack-run.ts";
 import type { ClusterSummary } from "../../../cli/summary/stack-summary.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
@@ -27,7 +28,6 @@ import { gapsIn, missingText, nextEdit } from "../../backups/cli/uncovered.ts";
 import { coverageAt } from "../../backups/operations/data/coverage.ts";
 import { readJobAccount } from "../../backups/operations/kept-snapshots.ts";
 import { downstreamJob } from "../../backups/operations/scheduled-job.ts";
-import { dependsOnGit } from "../../gitops/cli/git-status.ts";
 import { describeWait, readWaits } from "../operations/control-plane-waits.ts";
 import { describePause, pauseOf, readClusters } from "../operations/pause.ts";
 import { downstreamBackups } from "./downstream-command.ts";

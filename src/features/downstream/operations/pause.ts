@@ -3,9 +3,11 @@
  * Pulumi nor Argo CD reverts it.
  * Source: github.com/kubernetes-sigs/cluster-api, v1.12.10: util/annotations/helpers.go (`IsPaused`).
  */
+
 import { orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import type { PauseCause } from "../../../model/reported-status.ts";
 import { refusedIf, type Verdict } from "../../../model/verdict.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
 import { fieldManager, type Kubectl, listType, withKubectl } from "../../../operations/clients/kubectl.ts";
@@ -13,15 +15,13 @@ import type { NamespacedObject } from "../../../operations/clients/objects.ts";
 
 export const pauseAnnotation = "orrery/paused-by";
 
-const causes = {
+const causes: Record<PauseCause, string> = {
   reboot: "`reboot` has not finished",
   restore: "its `restore` has not finished",
   restored: "its `restore` has started etcd, and waits for the nodes",
   "management-restore": "its management cluster was restored, and its machines can differ from its VMs",
   other: "another tool or a user has set spec.paused",
-} as const;
-
-export type PauseCause = keyof typeof causes;
+};
 
 export type ClusterObject = NamespacedObject & { spec: { paused?: boolean; infrastructureRef?: { kind: string } } };
 

@@ -5,10 +5,12 @@
  * Source: github.com/etcd-io/etcd, v3.6: api/mvccpb/kv.proto (`KeyValue`); github.com/etcd-io/bbolt: internal/common
  * (a value is contiguous); github.com/kubernetes/apiextensions-apiserver (custom objects are stored as JSON).
  */
+
 import { createReadStream } from "node:fs";
 import { open } from "node:fs/promises";
+import type { PauseCause } from "../../../model/reported-status.ts";
 import { hashOf } from "../../../operations/snapshots/snapshot-file.ts";
-import { type ClusterObject, isDownstream, type PauseCause, pauseAnnotation } from "./pause.ts";
+import { type ClusterObject, isDownstream, pauseAnnotation } from "./pause.ts";
 
 const keyPrefix = "/registry/cluster.x-k8s.io/clusters/";
 const hashBytes = 32;

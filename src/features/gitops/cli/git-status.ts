@@ -1,21 +1,16 @@
 /** Compares the repository of a cluster with its stack file. */
+
 import { shortened } from "../../../addons/plan/lost-volumes.ts";
 import type { RenderRequest } from "../../../cli/command-line/arguments.ts";
+import { dependsOnGit } from "../../../cli/run/depends-on-git.ts";
 import type { StackRun } from "../../../cli/run/stack-run.ts";
 import { orrery } from "../../../config/command-name.ts";
 import type { SharedFacts } from "../../../model/facts.ts";
 import { observe } from "../../../operations/observed/observation.ts";
-import { hasRenderedAddons } from "../../../program/charts/rendered-addons.ts";
-import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import type { StagedPlan } from "./render/render-stack.ts";
 import { type Clone, remoteOf, withClone } from "./render/repository.ts";
 import type { States } from "./render/site-states.ts";
 import { changesIn } from "./render/write.ts";
-
-/** Returns whether some changes of a stack file only reach the cluster through Git. */
-export function dependsOnGit(plan: ClusterPlan): boolean {
-  return hasRenderedAddons(plan) || plan.addons.some(({ fromGit }) => fromGit);
-}
 
 /** Plans the files of a clone, with the stack files and the states of a run. */
 export async function planClone(

@@ -1,9 +1,10 @@
 /** Opens the repository of a cluster for `--push`. */
 
+import { dependsOnGit } from "../../../cli/run/depends-on-git.ts";
 import { type RunContext, StackRun } from "../../../cli/run/stack-run.ts";
 import { messageOf } from "../../../model/message.ts";
 import { Askpass } from "../../../util/askpass.ts";
-import { dependsOnGit, outdatedFiles } from "./git-status.ts";
+import { outdatedFiles } from "./git-status.ts";
 import { type Clone, type GitUser, remoteOf, withClone } from "./render/repository.ts";
 
 /** Runs `work` with a clone, if the cluster has a repository. */

@@ -2,6 +2,7 @@
 
 import type { EngineStack } from "../../../cli/engine/engine.ts";
 import type { Tracker } from "../../../cli/progress/tracker.ts";
+import { dependsOnGit } from "../../../cli/run/depends-on-git.ts";
 import { awaitsGit, waitsOf } from "../../../cli/run/last-up.ts";
 import { previewStack } from "../../../cli/run/preview.ts";
 import type { StackRun } from "../../../cli/run/stack-run.ts";
@@ -21,7 +22,7 @@ import { gitInSite } from "../../../util/git.ts";
 import { upgradeBackupsOf } from "../../backups/cli/up/upgrade-backups.ts";
 import { backUpBeforeUpgrades } from "../../backups/guards/upgrade-backups.ts";
 import { changesSource } from "../delivery/git-source.ts";
-import { dependsOnGit, planClone } from "./git-status.ts";
+import { planClone } from "./git-status.ts";
 import { filesOnlyInGit, waitForAddons, waitForClusters, waitForSync } from "./git-waits.ts";
 import { userOf, withRepository } from "./push-access.ts";
 import { keptFilesVerdict } from "./render/gitops-handover.ts";

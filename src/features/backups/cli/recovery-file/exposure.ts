@@ -7,17 +7,11 @@ import type { Engine } from "../../../../cli/engine/engine.ts";
 import { orrery } from "../../../../config/command-name.ts";
 import { keysIn } from "../../../../config/public-keys.ts";
 import { messageOf } from "../../../../model/message.ts";
+import type { Exposure } from "../../../../model/reported-status.ts";
 import { readStates } from "./backend-states.ts";
 import { type BucketChoice, bucketUrl, type Choices, choicesOf, uncoveredStacks } from "./coverage.ts";
 import { openClusterStore } from "./destination.ts";
 import type { RecoveryStore } from "./store.ts";
-
-export interface Exposure {
-  message: string;
-  fix: string;
-  /** False if the bucket could not be read. */
-  isKnown: boolean;
-}
 
 const guide = "docs/replace-credentials.md#a-backup-key-that-opens-other-clusters";
 

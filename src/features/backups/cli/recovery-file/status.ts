@@ -6,26 +6,16 @@ import type { Engine } from "../../../../cli/engine/engine.ts";
 import type { Folders } from "../../../../cli/project/folders.ts";
 import { orrery } from "../../../../config/command-name.ts";
 import { messageOf } from "../../../../model/message.ts";
+import type { RecoveryStatus } from "../../../../model/reported-status.ts";
 import { isRehearsal, rehearsalText } from "../../../../operations/snapshots/rehearsal.ts";
 import { readStates, versionsOf } from "./backend-states.ts";
 import { choicesOf, coverageGap } from "./coverage.ts";
 import { type Destination, destinationOf, openRecoveryStore } from "./destination.ts";
-import { type Exposure, findExposures } from "./exposure.ts";
+import { findExposures } from "./exposure.ts";
 import { recipientsOf } from "./recipients.ts";
 import { parseJson, textIfAny, writePrivate } from "./records.ts";
 import { latestFile, summarySchema } from "./store.ts";
 import { beforeClosing, changedStacks, type Versions } from "./versions.ts";
-
-export interface RecoveryStatus {
-  state: "current" | "outdated" | "missing" | "unrelated" | "unknown";
-  /** Of the latest file. @default there is none */
-  location?: string;
-  time?: string;
-  /** @default the file is current */
-  problem?: { message: string; fix: string };
-  /** Files that the key of a single cluster opens. @default none */
-  exposures?: Exposure[];
-}
 
 /** The last file that `backup --to` has written on this machine. */
 const exportSchema = summarySchema.extend({ location: z.string(), time: z.string() });

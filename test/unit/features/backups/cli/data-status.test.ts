@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { backupWarning } from "../../../../../src/features/backups/cli/backup-status.ts";
 import {
-  type DataStatus,
   dataStatus,
   itemText,
   type ListedItems,
@@ -15,6 +14,7 @@ import {
   undeployedGaps,
 } from "../../../../../src/features/backups/cli/uncovered.ts";
 import { readCoverage } from "../../../../../src/features/backups/operations/data/coverage.ts";
+import type { DataStatus } from "../../../../../src/model/reported-status.ts";
 import type { Kubectl } from "../../../../../src/operations/clients/kubectl.ts";
 
 const nowMs = Date.UTC(2026, 0, 31);

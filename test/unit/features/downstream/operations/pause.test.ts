@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { type PauseCause, readPause, whilePaused } from "../../../../../src/features/downstream/operations/pause.ts";
+import { readPause, whilePaused } from "../../../../../src/features/downstream/operations/pause.ts";
+import type { PauseCause } from "../../../../../src/model/reported-status.ts";
 import type { Kubectl } from "../../../../../src/operations/clients/kubectl.ts";
 
 describe("the pause of a downstream cluster during a command", () => {

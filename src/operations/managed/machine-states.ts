@@ -1,7 +1,7 @@
-import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
-import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
-import { queryCluster } from "../../../operations/clients/query-cluster.ts";
-import { describeMachines, type Machine, parseMachines } from "../../../operations/managed/machines.ts";
+import type { KubeconfigPath } from "../../model/kubeconfig.ts";
+import { resourceTypes } from "../clients/custom-objects.ts";
+import { queryCluster } from "../clients/query-cluster.ts";
+import { describeMachines, type Machine, parseMachines } from "./machines.ts";
 
 /** Reads the machines of downstream clusters from a management cluster, by cluster. */
 export async function readDownstreamMachines(
