@@ -5,6 +5,6 @@ import type { CommandLines } from "../cli/dispatch/command-lines.ts";
  * one part. The entry file itself only imports types, because every command loads it.
  */
 export interface Feature {
-  /** Its commands. */
-  commands?: () => CommandLines;
+  /** Its commands. They are in the entry file itself, because `--help` lists them. */
+  commands?: () => CommandLines[];
 }

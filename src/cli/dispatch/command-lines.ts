@@ -4,11 +4,32 @@ import type { Command } from "../command-line/command.ts";
 /** A command's line in the help text, and the function that imports its file. */
 export type Line = [summary: string, load: () => Promise<{ default: Command }>];
 
-/** The commands of a feature, by their names. The help text has them after the core's commands under the same heading. */
-export type CommandLines = Partial<Record<Heading, Record<string, Line>>>;
+export type Heading =
+  | "Get started"
+  | "Try and set up"
+  | "Change clusters"
+  | "Inspect and connect"
+  | "Maintain nodes and hosts"
+  | "Back up and recover"
+  | "Automate with Git and CI";
 
-type Heading = "Try and set up" | "Maintain nodes and hosts" | "Back up and recover" | "Automate with Git and CI";
+/** Commands of a feature that follow each other in the help text. */
+export interface CommandLines {
+  heading: Heading;
+  /** The core's command under that heading that follows them. @default they come last */
+  before?: string;
+  /** By the name of the command. */
+  lines: Record<string, Line>;
+}
 
-export function commandsOfFeatures(): readonly CommandLines[] {
-  return featureParts("commands");
+/** Returns the core's commands under a heading together with those of the features, in the order of the help text. */
+export function withFeatureCommands(heading: string, own: Record<string, Line>): [name: string, line: Line][] {
+  const added = featureParts<CommandLines[]>("commands")
+    .flat()
+    .filter((each) => each.heading === heading);
+  const addedBefore = (name?: string): [string, Line][] =>
+    added
+      .filter(({ before = "" }) => (Object.hasOwn(own, before) ? before : undefined) === name)
+      .flatMap(({ lines }) => Object.entries(lines));
+  return [...Object.entries(own).flatMap((entry) => [...addedBefore(entry[0]), entry]), ...addedBefore()];
 }

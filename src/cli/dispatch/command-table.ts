@@ -1,5 +1,6 @@
 import type { Command } from "../command-line/command.ts";
 import type { Described } from "../command-line/completion.ts";
+import { type Heading, type Line, withFeatureCommands } from "./command-lines.ts";
 
 export interface Entry {
   /** Heading in the help text. */
@@ -9,8 +10,6 @@ export interface Entry {
   /** Imports the file on demand, so that a command does not wait for the code of the others. */
   load: () => Promise<Command>;
 }
-
-type Line = [summary: string, load: () => Promise<{ default: Command }>];
 
 const everyday: Record<string, Line> = {
   init: ["create a site with stack files", () => import("../commands/init.ts")],
@@ -22,17 +21,14 @@ const everyday: Record<string, Line> = {
 
 export const everydayCommands: readonly string[] = Object.keys(everyday);
 
-const groups: Record<string, Record<string, Line>> = {
+/** The core's commands. Those of a feature are in its `feature.ts`. */
+const groups: Record<Heading, Record<string, Line>> = {
   "Get started": everyday,
   "Try and set up": {
     start: ["try a cluster in the lab, a simulated data center", () => import("../commands/start.ts")],
     tokens: ["print a script that creates the API tokens in Proxmox VE", () => import("../commands/tokens.ts")],
     secrets: ["generate the random secrets, and prompt for the others", () => import("../commands/secrets.ts")],
     doctor: ["check tools, privileges, hosts and addresses", () => import("../commands/doctor.ts")],
-    import: [
-      "bring a running Talos cluster under Orrery's management",
-      () => import("../../features/import/cli/commands/import.ts"),
-    ],
     setup: ["install the tools that the stack files need", () => import("../commands/setup.ts")],
     completion: [
       "print the completion script for a shell",
@@ -54,53 +50,13 @@ const groups: Record<string, Record<string, Line>> = {
     network: ["print routes, a host script or a router configuration", () => import("../commands/network.ts")],
   },
   "Maintain nodes and hosts": {
-    reboot: [
-      "drain, reboot and uncordon nodes, one at a time",
-      () => import("../../features/hosts/cli/commands/reboot.ts"),
-    ],
     defragment: ["defragment etcd, and disarm its NOSPACE alarm", () => import("../commands/defragment.ts")],
-    maintain: [
-      "take the nodes of all clusters off a host",
-      () => import("../../features/hosts/cli/commands/maintain.ts"),
-    ],
-    resume: [
-      "end a host's maintenance, or a downstream cluster's pause",
-      () => import("../../features/hosts/cli/commands/resume.ts"),
-    ],
-    "update-hosts": [
-      "update and reboot all hosts, one at a time",
-      () => import("../../features/hosts/cli/commands/update-hosts.ts"),
-    ],
-    shutdown: ["stop clusters in order", () => import("../../features/hosts/cli/commands/shutdown.ts")],
-    "power-on": ["start clusters in order", () => import("../../features/hosts/cli/commands/power-on.ts")],
     images: ["show the boot images, or delete unused ones", () => import("../commands/images.ts")],
   },
   "Back up and recover": {
-    backup: [
-      "back up etcd and the data, and save the recovery file",
-      () => import("../../features/backups/cli/commands/backup.ts"),
-    ],
-    drill: [
-      "test that the latest backups can be restored",
-      () => import("../../features/backups/cli/commands/drill.ts"),
-    ],
-    recover: ["recover lost state, clusters and data", () => import("../../features/backups/cli/commands/recover.ts")],
-    restore: [
-      "restore etcd, a volume, a database or OpenBAO",
-      () => import("../../features/backups/cli/commands/restore.ts"),
-    ],
-    "forget-host": [
-      "remove a lost standalone host from the states",
-      () => import("../../features/hosts/cli/commands/forget-host.ts"),
-    ],
     replace: ["recreate a broken node", () => import("../commands/replace.ts")],
-    rotate: ["rotate the Talos or Kubernetes CA", () => import("../../features/rotation/cli/commands/rotate.ts")],
   },
   "Automate with Git and CI": {
-    render: [
-      "write the add-ons of a cluster to a Git repository",
-      () => import("../../features/gitops/cli/commands/render.ts"),
-    ],
     drift: ["detect drift between the stack files and the clusters", () => import("../commands/drift.ts")],
     stages: ["list the clusters that CI deploys before and after approval", () => import("../commands/stages.ts")],
   },
@@ -109,7 +65,7 @@ const groups: Record<string, Record<string, Line>> = {
 /** All commands by name, in the order of the help text. */
 export const commandTable: ReadonlyMap<string, Entry> = new Map(
   Object.entries(groups).flatMap(([group, lines]) =>
-    Object.entries(lines).map(([name, [summary, load]]): [string, Entry] => [
+    withFeatureCommands(group, lines).map(([name, [summary, load]]): [string, Entry] => [
       name,
       { group, summary, load: async () => (await load()).default },
     ]),

@@ -1,4 +1,17 @@
 /** Backs up etcd, the add-ons' data and the states, and recovers them. */
 import type { Feature } from "../feature.ts";
 
-export default {} satisfies Feature;
+export default {
+  commands: () => [
+    {
+      heading: "Back up and recover",
+      before: "replace",
+      lines: {
+        backup: ["back up etcd and the data, and save the recovery file", () => import("./cli/commands/backup.ts")],
+        drill: ["test that the latest backups can be restored", () => import("./cli/commands/drill.ts")],
+        recover: ["recover lost state, clusters and data", () => import("./cli/commands/recover.ts")],
+        restore: ["restore etcd, a volume, a database or OpenBAO", () => import("./cli/commands/restore.ts")],
+      },
+    },
+  ],
+} satisfies Feature;

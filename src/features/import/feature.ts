@@ -1,4 +1,14 @@
 /** Brings a running Talos cluster under Orrery's management. */
 import type { Feature } from "../feature.ts";
 
-export default {} satisfies Feature;
+export default {
+  commands: () => [
+    {
+      heading: "Try and set up",
+      before: "setup",
+      lines: {
+        import: ["bring a running Talos cluster under Orrery's management", () => import("./cli/commands/import.ts")],
+      },
+    },
+  ],
+} satisfies Feature;
