@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { appsLayout, downstreamAddon, providedElsewhere } from "./addons.ts";
+import { type AppsLayout, appsLayout, downstreamAddon, providedElsewhere } from "./addons.ts";
 import { downstreamBackup } from "./backup.ts";
 import { pemCertificate } from "./certificate.ts";
 import { databaseAccess } from "./database-access.ts";
@@ -389,3 +389,7 @@ export const downstreamSchema = z.strictObject({
 
 export type DownstreamConfig = z.output<typeof downstreamSchema>;
 export type DownstreamClusterConfig = DownstreamConfig["clusters"][string];
+
+export function appsLayoutOf({ appsLayout }: DownstreamClusterConfig, downstream: DownstreamConfig): AppsLayout {
+  return appsLayout ?? downstream.appsLayout ?? "single";
+}

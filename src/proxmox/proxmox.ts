@@ -1,19 +1,13 @@
 /** VMs on Proxmox VE. */
 import { createRequire } from "node:module";
-import {
-  controlPlaneHostname,
-  proxmoxCredentials,
-  proxmoxObjects,
-  proxmoxProblems,
-} from "../features/downstream/infrastructure/cluster-api.ts";
 import { undeletableVms } from "../model/offline.ts";
-import type { ClusterApiMachines, OwnMachines } from "../talos/infrastructure.ts";
+import type { OwnMachines } from "../talos/infrastructure.ts";
 import { hasKernelLinkNames } from "../talos/nodes/link-names.ts";
 
 const require = createRequire(import.meta.url);
 
 /** Device name of the disk scsi0, if the VM has no other one. Linux names disks in the order in which they answer. */
-const installDisk = "/dev/sda";
+export const installDisk = "/dev/sda";
 
 /**
  * Selects scsi0, which has the LUN 0: `/pci0000:00/0000:00:05.0/0000:01:01.0/virtio2/host2/target2:0:0/2:0:0:0`. Disks on
@@ -25,43 +19,19 @@ const systemDisk = { busPath: "*/virtio*:0:0:0" };
 const firstSlot = 18;
 const adjacentSlots = 6;
 
-export const proxmox: { own: OwnMachines; clusterApi: ClusterApiMachines } = {
-  own: {
-    describe: ({ vm, image, settings }, { platform, kernelArguments }) => {
-      const hasKernelNames = hasKernelLinkNames(platform, image?.kernelArguments ?? kernelArguments);
-      const nameOf = (index: number) => (hasKernelNames ? `eth${index}` : `ens${firstSlot + index}`);
-      const devices = 1 + (settings.networkDevices?.length ?? 0);
-      const named = hasKernelNames ? devices : Math.min(devices, adjacentSlots);
-      return {
-        installDisk,
-        systemDisk,
-        networkInterface: nameOf(0),
-        linkNames: Array.from({ length: named }, (_, index) => nameOf(index)),
-        labels: vm ? topology(vm.host) : {},
-      };
-    },
-  },
-  clusterApi: {
-    installDisk,
-    selfManaged: true,
-    controlPlaneHostname,
-    requiredSettings: "url and tokenId",
-    objects: proxmoxObjects,
-    credentials: proxmoxCredentials,
-    deployed: (at) => ({
-      ProxmoxMachineTemplate: {
-        vlanId: Number(at("template", "spec", "network", "networkDevices", 0, "vlan")) || false,
-        templateTag: at("template", "spec", "templateSelector", "matchTags", 0),
-        image: at("template", "spec", "templateSelector", "matchTags", 1),
-      },
-      ProxmoxCluster: {
-        vip: at("controlPlaneEndpoint", "host"),
-        nodes: at("ipv4Config", "addresses", 0),
-        gateway: at("ipv4Config", "gateway"),
-        infrastructure: "proxmox",
-      },
-    }),
-    problems: proxmoxProblems,
+export const proxmox: OwnMachines = {
+  describe: ({ vm, image, settings }, { platform, kernelArguments }) => {
+    const hasKernelNames = hasKernelLinkNames(platform, image?.kernelArguments ?? kernelArguments);
+    const nameOf = (index: number) => (hasKernelNames ? `eth${index}` : `ens${firstSlot + index}`);
+    const devices = 1 + (settings.networkDevices?.length ?? 0);
+    const named = hasKernelNames ? devices : Math.min(devices, adjacentSlots);
+    return {
+      installDisk,
+      systemDisk,
+      networkInterface: nameOf(0),
+      linkNames: Array.from({ length: named }, (_, index) => nameOf(index)),
+      labels: vm ? topology(vm.host) : {},
+    };
   },
 };
 

@@ -1,10 +1,12 @@
 /** Asks the DNS servers of the nodes, from this machine. They can give the nodes other answers, so findings are warnings. */
+
+import { offersOf } from "../../addons/plan/offers.ts";
 import { cli, orrery } from "../../config/command-name.ts";
-import { offersOf } from "../../features/downstream/plan/management.ts";
 import { isInZone } from "../../model/dns-zones.ts";
 import { forwardingOf } from "../../program/plan/dns/forwarding.ts";
 import { isPrivateRange, serviceNamesOf } from "../../program/plan/dns/local-names.ts";
-import { type Lookup, nodesUser } from "../../program/plan/dns/lookups.ts";
+import type { Lookup } from "../../program/plan/dns/lookup.ts";
+import { nodesUser } from "../../program/plan/dns/lookups.ts";
 import { checkedLookups, circularLookups } from "../../program/plan/dns/name-problems.ts";
 import type { ClusterPlan } from "../../program/plan/plan.ts";
 import { type Diagnosis, type Planned, warning } from "./findings.ts";

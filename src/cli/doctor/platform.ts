@@ -1,9 +1,10 @@
 /** Checks what a management cluster and its downstream clusters need in addition to other clusters: docs/platform.md. */
+
+import { offersOf } from "../../addons/plan/offers.ts";
 import { orrery } from "../../config/command-name.ts";
 import { leavesOf } from "../../config/leaf-values.ts";
 import { pathOf } from "../../config/problems.ts";
 import { appsOf } from "../../features/downstream/plan/implied-addons.ts";
-import { offersOf } from "../../features/downstream/plan/management.ts";
 import { isInZone } from "../../model/dns-zones.ts";
 import { messageOf } from "../../model/message.ts";
 import { serviceNamesOf } from "../../program/plan/dns/local-names.ts";

@@ -1,8 +1,8 @@
 /** Checks the access that pods have to Proxmox VE: the tokens of Cluster API and of the add-on proxmox-csi. */
 
+import { offersOf } from "../../addons/plan/offers.ts";
 import { cliWithoutStack, needsRealCluster, orrery } from "../../config/command-name.ts";
 import { withAccess } from "../../features/downstream/infrastructure/cluster-api-access.ts";
-import { offersOf } from "../../features/downstream/plan/management.ts";
 import { hasStatus } from "../../model/request-error.ts";
 import { shellWord } from "../../model/shell-word.ts";
 import type { Guest } from "../../program/plan/guards/proxmox/vm-id-conflicts.ts";

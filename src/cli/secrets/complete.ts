@@ -3,8 +3,9 @@ import { cliWithoutStack, needsRealCluster } from "../../config/command-name.ts"
 import { type ExpectedSecret, secretPlaceholder } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
 import { shellWord } from "../../model/shell-word.ts";
+import type { Expected } from "../../program/plan/expected-secret.ts";
 import type { ClusterPlan } from "../../program/plan/plan.ts";
-import { type Expected, expectedSecrets, inheritedKeys } from "../../program/plan/secrets.ts";
+import { expectedSecrets, inheritedKeys } from "../../program/plan/secrets.ts";
 import { tokensOf } from "../doctor/pod-tokens.ts";
 import { UnstoredCluster } from "./existing-cluster.ts";
 import { formats } from "./formats.ts";

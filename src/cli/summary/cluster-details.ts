@@ -1,9 +1,9 @@
 /** Facts about a cluster for `status --json` that its outputs do not have. Pure functions. */
 import { X509Certificate } from "node:crypto";
 import { parse } from "yaml";
-import { vmIdRange } from "../../features/downstream/infrastructure/cluster-api.ts";
 import { planDownstreamAddresses } from "../../features/downstream/plan/network/downstream.ts";
 import type { AddressPlan, Deployed } from "../../model/facts.ts";
+import { vmIdRange } from "../../model/reserved-vm-ids.ts";
 import type { StoredCluster } from "../../operations/observed/stored-state.ts";
 import { waitingCharts } from "../../program/charts/staged-charts.ts";
 import type { ClusterPlan } from "../../program/plan/plan.ts";

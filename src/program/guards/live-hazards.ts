@@ -6,11 +6,12 @@ import { appsLayoutHazards } from "../../features/downstream/guards/apps-layout.
 import { renameHint } from "../../features/downstream/resources/misnamed-control-planes.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { type Finding, finding, warnings } from "../../model/findings.ts";
+import type { Hazard } from "../../model/hazard.ts";
 import { type LiveFacts, liveFacts } from "../../operations/guards/live-facts.ts";
 import { known, type Observation } from "../../operations/observed/observation.ts";
 import { releaseOf } from "../../operations/observed/storage/claimed-volumes.ts";
 import type { Objects } from "../charts/delivered-addons.ts";
-import { type Hazard, splitHazards } from "../plan/guards/hazards.ts";
+import { splitHazards } from "../plan/guards/hazards.ts";
 import { possiblePlugins, runningChartProblem } from "../plan/guards/network/cni-change.ts";
 import { schedulingWarnings } from "../plan/guards/settings/immutable-settings.ts";
 import { settingsRefusal } from "../plan/guards/settings/settings-verdict.ts";

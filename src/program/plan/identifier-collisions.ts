@@ -1,6 +1,6 @@
 /** Checks for VM IDs and MAC addresses that machines of two stacks have. Pure functions. */
 import { type Problem, uniqueByPath } from "../../config/index.ts";
-import { vmIdRange } from "../../features/downstream/infrastructure/cluster-api.ts";
+import { vmIdRange } from "../../model/reserved-vm-ids.ts";
 import { type Identifier, identifiersOf } from "../../talos/nodes/node-identities.ts";
 import { planMembers } from "../../talos/nodes/node-members.ts";
 import { plannedOnce, type Side, type Site } from "./site.ts";

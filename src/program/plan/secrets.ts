@@ -1,5 +1,4 @@
 import { z } from "zod";
-import { secretKeysOf } from "../../addons/plan/own-secrets.ts";
 import { backupSecretKey, downstreamSecretKey } from "../../catalogue/talos-backup/backup-store.ts";
 import { exposedSecret } from "../../config/check-file.ts";
 import { cliWithoutStack } from "../../config/command-name.ts";
@@ -10,18 +9,9 @@ import type { Problem } from "../../config/problems.ts";
 import { referenceTo } from "../../config/secret-text.ts";
 import { usesSiteBucket } from "../../features/backups/plan/settings.ts";
 import { routerKey } from "../../features/router/plan/router-access.ts";
-import type { ExpectedSecret } from "../../model/facts.ts";
 import { sharedStack } from "../names.ts";
+import { type Expected, neededBy } from "./expected-secret.ts";
 import type { ClusterPlan } from "./plan.ts";
-
-export interface Expected extends Pick<ExpectedSecret, "configKey" | "description"> {
-  /** The component that requires it: `the add-on proxmox-csi`. */
-  neededBy: string;
-  /** The Secret that receives the value. @default none */
-  secret?: ExpectedSecret;
-  /** Whether the value must be in base64. @default false */
-  isBase64?: boolean;
-}
 
 export function expectedSecrets(plan: Pick<ClusterPlan, "addons" | "downstream" | "config">): Expected[] {
   const { addons, downstream, config } = plan;
@@ -58,17 +48,6 @@ function withoutManifests(config: ClusterPlan["config"]): object {
     typeof addon === "object" ? { ...addon, manifests: [], manifestFiles: {} } : addon,
   ]);
   return { ...config, addons: Object.fromEntries(addons) };
-}
-
-function neededBy(user: string, secrets: readonly ExpectedSecret[]): Expected[] {
-  return secrets.flatMap((secret): Expected[] => {
-    const { configKey, description, manifest } = secret;
-    if (!manifest) return [{ configKey, description, neededBy: user, secret }];
-    return secretKeysOf(manifest).map((key) => {
-      const isBase64 = secretReferences(manifest.data).has(key);
-      return { configKey: key, description: description + (isBase64 ? ", in base64" : ""), neededBy: user, isBase64 };
-    });
-  });
 }
 
 /** Reports the values that Kubernetes would refuse in `data` of a Secret. */

@@ -1,6 +1,6 @@
 /** The storages that the tokens of proxmox-csi reach. */
 
-import { offersOf } from "../../features/downstream/plan/management.ts";
+import { offersOf } from "../../addons/plan/offers.ts";
 import type { ClusterPlan } from "./cluster-plan.ts";
 
 /** Returns the storages of the cluster's own add-on proxmox-csi. */

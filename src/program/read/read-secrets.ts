@@ -1,7 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigError } from "../../config/problems.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
-import { type Expected, encodingProblems, exposedSecrets, missingSecrets } from "../plan/secrets.ts";
+import type { Expected } from "../plan/expected-secret.ts";
+import { encodingProblems, exposedSecrets, missingSecrets } from "../plan/secrets.ts";
 import { placeholderStart } from "./program-config.ts";
 
 /**

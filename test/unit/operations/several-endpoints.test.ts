@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { managementIdOf } from "../../../src/features/downstream/infrastructure/cluster-api.ts";
 import {
   DownstreamMoves,
   downstreamMachines,
@@ -10,6 +9,7 @@ import { HostUpdate } from "../../../src/features/hosts/operations/host-update.t
 import { PowerOn } from "../../../src/features/hosts/operations/power-on.ts";
 import { findStrayVms } from "../../../src/features/hosts/operations/stray-vms.ts";
 import { serveHttp } from "../../../src/lab/loopback.ts";
+import { managementIdOf } from "../../../src/model/reserved-vm-ids.ts";
 import { types } from "../../../src/model/resource-types.ts";
 import { formerGroup } from "../../../src/program/proxmox-groups.ts";
 import { checkCopy } from "../../../src/program/read/guests.ts";

@@ -1,7 +1,7 @@
+import { managementIdOf } from "../../../model/reserved-vm-ids.ts";
 import type { Observation } from "../../../operations/observed/observation.ts";
 import { gapIn, type Inventory } from "../../../proxmox/vms/vm-inventory.ts";
 import type { Circumstances } from "../../backups/cli/recover/decide.ts";
-import { managementIdOf } from "../infrastructure/cluster-api.ts";
 import { downstreamRoleOf } from "../operations/vm-roles.ts";
 
 /**

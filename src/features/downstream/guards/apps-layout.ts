@@ -2,18 +2,20 @@
  * An Application for each workload ignores the kustomization of the whole folder. The program cannot read Git, so it
  * asks Argo CD whether there is one. An agent copies its Applications to the management cluster.
  */
+
+import { appsLayoutOf } from "../../../config/downstream.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { describeAcceptance } from "../../../model/answers.ts";
 import type { Deployed } from "../../../model/facts.ts";
+import type { Hazard } from "../../../model/hazard.ts";
 import type { LiveFacts } from "../../../operations/guards/live-facts.ts";
 import { known, type Observation } from "../../../operations/observed/observation.ts";
 import { type Objects, objectsOfAddon } from "../../../program/charts/delivered-addons.ts";
 import type { ClusterPlan } from "../../../program/plan/cluster-plan.ts";
-import type { Hazard } from "../../../program/plan/guards/hazards.ts";
 import { layoutRisk, missingConsent } from "../../../program/plan/guards/one-run-risks.ts";
 import { deliveredIn } from "../../../program/read/delivered.ts";
 import { storedGuardSettings } from "../../../program/read/guard-settings.ts";
-import { appsLayoutOf, appsOf } from "../plan/implied-addons.ts";
+import { appsOf } from "../plan/implied-addons.ts";
 
 /** @param inGit the objects of the last rendering, which the state lacks. @default it has them all */
 export async function appsLayoutHazards(

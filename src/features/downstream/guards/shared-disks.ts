@@ -7,6 +7,7 @@
  */
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { mergeAddons } from "../../../addons/merge.ts";
+import { offersOf } from "../../../addons/plan/offers.ts";
 import type { ClusterConfig, SharedConfig } from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Answer, Decision } from "../../../model/decisions.ts";
@@ -16,7 +17,6 @@ import { planAddresses } from "../../../program/plan/network/addresses.ts";
 import { planNodes } from "../../../talos/nodes/node-plan.ts";
 import { defaultPools } from "../infrastructure/cluster-api-access.ts";
 import { machineStorages } from "../infrastructure/cluster-api-hosts.ts";
-import { offersOf } from "../plan/management.ts";
 import { unusedAddresses } from "../plan/network/downstream.ts";
 import { canHaveOwnPool, machinePoolOf } from "../plan/resource-pools.ts";
 

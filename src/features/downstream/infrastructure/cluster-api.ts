@@ -15,29 +15,11 @@ import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { clusterLabel, providerObjects } from "../../../model/downstream-names.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../../model/facts.ts";
 import { defaultPool, type MachineGroup, poolKey, tagPrefixes } from "../../../model/machine-groups.ts";
-import type { ClusterApiObjects } from "../../../talos/infrastructure.ts";
+import { vmIdRange } from "../../../model/reserved-vm-ids.ts";
 import { accessFields, labels } from "./cluster-api-access.ts";
+import type { ClusterApiObjects } from "./infrastructure.ts";
 
 const apiVersion = "infrastructure.cluster.x-k8s.io/v1alpha2";
-
-/** Number of VM IDs per cluster: 25 of the management cluster's 1000, from 501 on. */
-const vmIdsPerCluster = 25;
-const firstVmNumber = 501;
-
-export function vmIdRange(
-  managementId: number,
-  id: number,
-  count: number = vmIdsPerCluster,
-): { start: number; end: number } {
-  const start = managementId * 1000 + firstVmNumber + (id - 1) * vmIdsPerCluster;
-  return { start, end: start + count - 1 };
-}
-
-/** Returns the ID of the management cluster whose machines can have a VM ID; undefined if none can. */
-export function managementIdOf(vmId: number): number | undefined {
-  const id = Math.floor((vmId - firstVmNumber) / 1000);
-  return id > 0 && vmId <= (id + 1) * 1000 ? id : undefined;
-}
 
 export function proxmoxObjects(args: DownstreamCluster): ClusterApiObjects {
   const secret = proxmoxCredentials(args.name, args.downstream);

@@ -12,7 +12,7 @@ import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { clusterLabel, providerObjects } from "../../../model/downstream-names.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../../model/facts.ts";
 import type { MachineGroup } from "../../../model/machine-groups.ts";
-import type { ClusterApiMachines, ClusterApiObjects, ReleaseOf } from "../../../talos/infrastructure.ts";
+import type { ClusterApiMachines, ClusterApiObjects, ReleaseOf } from "./infrastructure.ts";
 
 const apiVersion = "infrastructure.cluster.x-k8s.io/v1beta1";
 

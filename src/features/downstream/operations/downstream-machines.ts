@@ -8,6 +8,7 @@
 import { orrery } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
 import { hasStatus } from "../../../model/request-error.ts";
+import { managementIdOf } from "../../../model/reserved-vm-ids.ts";
 import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
 import type { Control, Step } from "../../hosts/operations/evacuation.ts";
 import {
@@ -17,7 +18,6 @@ import {
   placedNodes,
 } from "../../hosts/operations/hosted-cluster.ts";
 import type { MigrationTargets } from "../../hosts/operations/migration-target.ts";
-import { managementIdOf } from "../infrastructure/cluster-api.ts";
 import { downstreamRoleOf, roleHint } from "./vm-roles.ts";
 
 export interface DownstreamMachine extends PlacedNode {

@@ -1,5 +1,5 @@
+import { managementIdOf } from "../../../model/reserved-vm-ids.ts";
 import type { ListedGuest } from "../../../proxmox/vms/vm-inventory.ts";
-import { managementIdOf } from "../infrastructure/cluster-api.ts";
 
 /** Returns the role of a VM that has the ID and the tags of a downstream machine. */
 export function downstreamRoleOf({ isVm, vmId, tags }: ListedGuest): "controlplane" | "worker" | undefined {

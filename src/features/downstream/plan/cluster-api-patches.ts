@@ -18,7 +18,7 @@ import { type PlacedPatch, type Plain, placedPatches } from "../../../talos/conf
 import { installPatch } from "../../../talos/config/system.ts";
 import type { MachinePatch, Patch } from "../../../talos/config/types.ts";
 import { keptPatchTexts } from "../../../talos/config/unquoted-patches.compat.ts";
-import type { ClusterApiMachines } from "../../../talos/infrastructure.ts";
+import type { ClusterApiMachines } from "../infrastructure/infrastructure.ts";
 
 const cloudControllerManager =
   "https://raw.githubusercontent.com/siderolabs/talos-cloud-controller-manager/v1.12.0/docs/deploy/cloud-controller-manager.yml";

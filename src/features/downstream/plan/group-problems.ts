@@ -6,9 +6,9 @@ import { describeSetting } from "../../../model/answers.ts";
 import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { groupsOf, inUse, type MachineGroup, mostMachines, poolsOf } from "../../../model/machine-groups.ts";
 import { parseRange } from "../../../model/ranges.ts";
+import { managementIdOf, vmIdRange } from "../../../model/reserved-vm-ids.ts";
 import { controlPlaneTaint, keepsPodsAway } from "../../../model/scheduling.ts";
 import { repeatedTaints, restrictedLabels } from "../../../talos/nodes/node-labels.ts";
-import { managementIdOf, vmIdRange } from "../infrastructure/cluster-api.ts";
 import { machineHosts } from "../infrastructure/cluster-api-hosts.ts";
 import { unusedAddresses } from "./network/downstream.ts";
 

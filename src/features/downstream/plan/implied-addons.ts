@@ -5,6 +5,7 @@ import { isChosen } from "../../../addons/plan/addon-selection.ts";
 import { catalogue } from "../../../catalogue/index.ts";
 import { kubernetesLogin } from "../../../catalogue/openbao/vault-login.ts";
 import type { AppsLayout } from "../../../config/addons.ts";
+import { appsLayoutOf } from "../../../config/downstream.ts";
 import type { DownstreamClusterConfig, DownstreamConfig } from "../../../config/index.ts";
 import { metricsPath } from "../resources/services/metrics.ts";
 import { type ManagementCluster, metricsReceiverOf } from "./management.ts";
@@ -44,10 +45,6 @@ export function addonsOf(name: string, site: Site): Settings {
 
 export function appsOf({ apps }: DownstreamClusterConfig, downstream: DownstreamConfig): DownstreamConfig["apps"] {
   return apps ?? downstream.apps;
-}
-
-export function appsLayoutOf({ appsLayout }: DownstreamClusterConfig, downstream: DownstreamConfig): AppsLayout {
-  return appsLayout ?? downstream.appsLayout ?? "single";
 }
 
 /** Returns the server as downstream clusters reach it. */

@@ -3,12 +3,12 @@ import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { WarningLog } from "../../../model/effects.ts";
 import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
+import { managementIdOf } from "../../../model/reserved-vm-ids.ts";
 import { types } from "../../../model/resource-types.ts";
 import type { ObjectCondition } from "../../../operations/clients/objects.ts";
 import type { Guest } from "../../../program/plan/guards/proxmox/vm-id-conflicts.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { storedObjects } from "../../../program/read/stored-objects.ts";
-import { managementIdOf } from "../infrastructure/cluster-api.ts";
 import { type DownstreamPlan, definesMachines } from "../resources/cluster-plan.ts";
 import { withoutDefaults } from "../resources/new-machines.ts";
 

@@ -10,7 +10,7 @@ import { formOf } from "../../../talos/config/forms/versions.ts";
 import { patchProblems } from "../../../talos/config/patches/patch-problems.ts";
 import { placedPatches } from "../../../talos/config/patches/stack-patches.ts";
 import { unquotedWarnings } from "../../../talos/config/unquoted-patches.compat.ts";
-import { clusterApiMachines } from "../../../talos/infrastructures.ts";
+import { clusterApiMachines } from "../infrastructure/infrastructures.ts";
 import { clusterApiPatches, mergedDownstreamPatches } from "./cluster-api-patches.ts";
 
 /** Lists that keep Orrery's entries first. Another text of a patch would replace all machines. */

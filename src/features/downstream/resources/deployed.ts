@@ -1,7 +1,7 @@
 import { valueAt } from "../../../config/schema-tree.ts";
 import { type BootstrapConfig, installedTalos } from "../../../model/downstream-talos.ts";
 import type { DeployedDownstream, KubernetesObject, Versions } from "../../../model/facts.ts";
-import { clusterApiMachines } from "../../../talos/infrastructures.ts";
+import { clusterApiMachines } from "../infrastructure/infrastructures.ts";
 import { compositionValues } from "./new-machines.ts";
 
 /** Reads clusters by name from the objects of Cluster API, or from a `TenantCluster` and the composition. */

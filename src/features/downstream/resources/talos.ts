@@ -11,7 +11,7 @@ import { clusterLabel, namedByContent } from "../../../model/downstream-names.ts
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { groupsOf, type MachineGroup } from "../../../model/machine-groups.ts";
 import { downstreamForm } from "../../../talos/config/forms/versions.ts";
-import { clusterApiMachines } from "../../../talos/infrastructures.ts";
+import { clusterApiMachines } from "../infrastructure/infrastructures.ts";
 import { clusterApiPatches } from "../plan/cluster-api-patches.ts";
 
 /**

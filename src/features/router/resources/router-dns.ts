@@ -3,16 +3,7 @@
  * router's DNS service is shared with the rest of the network.
  * Source: github.com/vyos/vyos-1x: interface-definitions/service_dns_forwarding.xml.in, data/templates/dns-forwarding.
  */
-export interface Forwarding {
-  cluster: string;
-  zones: readonly string[];
-  /** Fixed address of PowerDNS. */
-  address: string | undefined;
-  /** Addresses of the router that nodes use as nameservers. */
-  servers: readonly string[];
-  /** Ranges that can ask the router. */
-  clients: readonly string[];
-}
+import type { Forwarding } from "../../../program/plan/dns/forwarding.ts";
 
 export function dnsCommands({ cluster, zones, address, servers, clients }: Forwarding): string {
   const about = `# cluster ${cluster}`;

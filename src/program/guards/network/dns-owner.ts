@@ -4,10 +4,10 @@ import { defaultOwner } from "../../../addons/external-dns.ts";
 import { leavesOf } from "../../../config/leaf-values.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
+import type { Hazard } from "../../../model/hazard.ts";
 import type { LiveFacts } from "../../../operations/guards/live-facts.ts";
 import { known, type Observation } from "../../../operations/observed/observation.ts";
 import type { ClusterPlan } from "../../plan/cluster-plan.ts";
-import type { Hazard } from "../../plan/guards/hazards.ts";
 
 export async function dnsOwnerHazards(
   { config, facts, addons }: ClusterPlan,

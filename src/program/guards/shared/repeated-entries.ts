@@ -1,8 +1,8 @@
 import type { SharedConfig } from "../../../config/index.ts";
 import { type Problem, pathOf, problemIf } from "../../../config/problems.ts";
 import type { Release } from "../../../config/shared.ts";
+import type { Hazard } from "../../../model/hazard.ts";
 import { isSameDevice } from "../../../talos/nodes/node-devices.ts";
-import type { Hazard } from "../../plan/guards/hazards.ts";
 
 type Releases = SharedConfig["releases"];
 

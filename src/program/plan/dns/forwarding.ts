@@ -1,15 +1,27 @@
-import { offersOf } from "../../../features/downstream/plan/management.ts";
-import type { Forwarding } from "../../../features/router/resources/router-dns.ts";
+import { offersOf } from "../../../addons/plan/offers.ts";
 import { familyOf } from "../../../model/ranges.ts";
 import type { ClusterPlan } from "../plan.ts";
 import { isPrivateRange, privateRanges } from "./local-names.ts";
 import { nameServersOf } from "./lookups.ts";
 
+export interface Forwarding {
+  cluster: string;
+  zones: readonly string[];
+  /** Fixed address of PowerDNS. */
+  address: string | undefined;
+  /** Addresses of the router that nodes use as nameservers. */
+  servers: readonly string[];
+  /** Ranges that can ask the router. */
+  clients: readonly string[];
+}
+
 /** Returns what the nameserver of the nodes must forward. Hosts translate addresses, so all private ranges can ask. */
 export function forwardingOf(plan: ClusterPlan): Forwarding {
   const { zones = [], address } = offersOf(plan.config).powerdns ?? {};
   const { own, ofDownstream } = nameServersOf(plan);
-  const servers = [...new Set([...own, ...(plan.downstream ? ofDownstream : [])])].filter(isPrivateRange);
+  const servers = [...new Set([...own, ...(plan.managed && plan.config.downstream ? ofDownstream : [])])].filter(
+    isPrivateRange,
+  );
   const clients = privateRanges.filter((range) => servers.some((server) => familyOf(server) === familyOf(range)));
   return { cluster: plan.facts.name, zones, address, servers, clients };
 }

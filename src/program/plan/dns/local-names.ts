@@ -1,6 +1,7 @@
 /** Names that only a nameserver of the platform or of the local network has. */
+
+import { type Offers, offersOf } from "../../../addons/plan/offers.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
-import { type Offers, offersOf } from "../../../features/downstream/plan/management.ts";
 import { isInZone } from "../../../model/dns-zones.ts";
 import type { AddressPlan } from "../../../model/facts.ts";
 import { contains, parseRange } from "../../../model/ranges.ts";

@@ -2,16 +2,15 @@
 
 import { isIP } from "node:net";
 import type { AddonPlan } from "../../../addons/addon.ts";
+import { offersOf } from "../../../addons/plan/offers.ts";
 import type { ClusterConfig, SharedConfig } from "../../../config/index.ts";
-import { leavesOf } from "../../../config/leaf-values.ts";
 import { pathOf } from "../../../config/problems.ts";
 import type { Downstream } from "../../../features/downstream/plan/downstream.ts";
 import { addonsOf } from "../../../features/downstream/plan/implied-addons.ts";
-import { offersOf } from "../../../features/downstream/plan/management.ts";
-import { isInZone } from "../../../model/dns-zones.ts";
 import type { ClusterFacts } from "../../../model/facts.ts";
 import { resolverOf } from "../../../talos/config/network/node-network.ts";
 import { serviceNamesOf } from "./local-names.ts";
+import { asking, type Lookup, serversIn, type Target } from "./lookup.ts";
 
 export interface PlannedCluster {
   facts: ClusterFacts;
@@ -20,21 +19,6 @@ export interface PlannedCluster {
   config: ClusterConfig;
   shared: SharedConfig;
 }
-
-export interface Lookup {
-  name: string;
-  /** Setting that causes it, below `orrery:cluster`. */
-  path: string;
-  /** Client: `the nodes`, `the API server`, `the add-on argocd`, `the downstream cluster media`. */
-  user: string;
-  /** Nameservers that receive the query. Pods use those of their nodes. */
-  servers: string[];
-  /** Setting that overrides the shared nameservers for this user. */
-  serversPath: "machine.dnsServers" | "downstream.network.dnsServers";
-}
-
-/** A URL, a Git address, or a host with an optional port. */
-type Target = { target: string | undefined } & Pick<Lookup, "path" | "user">;
 
 export const nodesUser = "the nodes";
 
@@ -48,14 +32,9 @@ export function nameServersOf({ facts, config, shared }: PlannedCluster): { own:
 
 export function lookupsOf(plan: PlannedCluster): Lookup[] {
   const { own, ofDownstream } = nameServersOf(plan);
-  const asking = (servers: string[], serversPath: Lookup["serversPath"], targets: Target[]) =>
-    targets.flatMap(({ target, ...rest }): Lookup[] => {
-      const name = hostOf(target ?? "");
-      return name && !isInCluster(name, plan) ? [{ name, ...rest, servers, serversPath }] : [];
-    });
   return [
-    ...asking(own, "machine.dnsServers", [...nodeTargets(plan), ...podTargets(plan)]),
-    ...asking(ofDownstream, "downstream.network.dnsServers", downstreamTargets(plan)),
+    ...asking(plan, own, "machine.dnsServers", [...nodeTargets(plan), ...podTargets(plan)]),
+    ...asking(plan, ofDownstream, "downstream.network.dnsServers", downstreamTargets(plan)),
   ];
 }
 
@@ -107,32 +86,4 @@ function downstreamTargets({ config, shared, facts, addons, downstream: planned 
     const path = pathOf(["downstream", "clusters", name]);
     return targets.map((target) => ({ target, path, user: `the downstream cluster ${name}` }));
   });
-}
-
-/** Keys of settings that name a server for pods. `issuer` can also be the name of a ClusterIssuer. */
-const serverKeys: Record<string, RegExp> = {
-  ...Object.fromEntries(["url", "server", "endpoint", "principal", "token", "userinfo"].map((key) => [key, /./])),
-  issuer: /^https:/,
-};
-
-function serversIn(settings: unknown, at: string[] = []): Omit<Target, "user">[] {
-  return leavesOf(settings, at).flatMap(({ leaf, path }) =>
-    typeof leaf === "string" && serverKeys[String(path.at(-1))]?.test(leaf) ? { target: leaf, path: pathOf(path) } : [],
-  );
-}
-
-/** Returns undefined for addresses, and for names without a dot, which depend on the search domains. */
-function hostOf(target: string): string | undefined {
-  const [, host] = /^(?:[a-z0-9+]+:\/\/)?(?:[^@/]+@)?((?:[\w-]+\.)+[\w-]+)\.?(?:[:/]|$)/i.exec(target) ?? [];
-  return host && !isIP(host) ? host.toLowerCase() : undefined;
-}
-
-/** The DNS of the cluster resolves the names of Services, and Talos those of nodes. */
-function isInCluster(name: string, { facts, addons }: PlannedCluster): boolean {
-  const [first, ...parent] = name.split(".");
-  return (
-    ["svc", "cluster.local", facts.dnsDomain].some((zone) => zone && isInZone(name, zone)) ||
-    addons.some(({ namespace }) => namespace.name === parent.join(".")) ||
-    facts.nodes.some((node) => node.name === first)
-  );
 }

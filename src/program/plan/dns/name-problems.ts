@@ -1,12 +1,14 @@
 /** Finds host names that their users cannot resolve. Paths of problems are relative to `orrery:cluster`. */
+
+import { offersOf } from "../../../addons/plan/offers.ts";
 import type { StackFiles } from "../../../config/index.ts";
 import type { Problem } from "../../../config/problems.ts";
-import { offersOf } from "../../../features/downstream/plan/management.ts";
 import { isInZone } from "../../../model/dns-zones.ts";
 import { canonicalAddress } from "../../../model/ranges.ts";
 import { addressesOf } from "../site.ts";
 import { isPrivateName, localNamesOf } from "./local-names.ts";
-import { type Lookup, lookupsOf, nodesUser, type PlannedCluster } from "./lookups.ts";
+import type { Lookup } from "./lookup.ts";
+import { lookupsOf, nodesUser, type PlannedCluster } from "./lookups.ts";
 
 /** Cloudflare, Google, Quad9 and OpenDNS. Any other address can be a DNS server with local names. */
 const publicServers = new Set(

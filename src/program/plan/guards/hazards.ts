@@ -16,6 +16,7 @@ import { clusterApiProblems } from "../../../features/downstream/guards/cluster-
 import { newDownstreamMounts } from "../../../features/downstream/guards/system-mounts.ts";
 import { addonPaths } from "../../../features/downstream/plan/addons.ts";
 import type { Decision } from "../../../model/decisions.ts";
+import type { Hazard } from "../../../model/hazard.ts";
 import type { MaybeObserved } from "../../../model/observed.ts";
 import { types } from "../../../model/resource-types.ts";
 import { stackingEntries } from "../../../talos/config/checks/link-selectors.ts";
@@ -35,15 +36,6 @@ interface Planned {
   config: ClusterConfig;
   shared: SharedConfig;
   downstream?: { addons: Record<string, readonly AddonPlan[]>; delivery?: string };
-}
-
-export interface Hazard {
-  /** Its path is relative to `orrery:cluster`. */
-  problem: Problem;
-  /** Whether this run would cause the harm. False if the state is unknown. */
-  isNew: boolean;
-  /** Whether a cluster that already has the setting is known to work, or has its own decision. @default it needs one */
-  onlyWarns?: true;
 }
 
 type Tolerated = Problem & Pick<Hazard, "onlyWarns">;

@@ -2,9 +2,10 @@
  * Keys of `acceptRisks` that consent to one run. The state only records a key when a run has succeeded, so an interrupted
  * one can still use it. Pure functions.
  */
+
+import { appsLayoutOf } from "../../../config/downstream.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import type { GuardSettings } from "../../../config/overrides.ts";
-import { appsLayoutOf } from "../../../features/downstream/plan/implied-addons.ts";
 
 export const layoutRisk = (cluster: string): string => `kustomization-${cluster}`;
 

@@ -5,7 +5,7 @@ import { valueAt } from "../../../../config/schema-tree.ts";
 import type { DownstreamCluster } from "../../../../model/downstream-cluster.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
 import { isAutoscaled } from "../../../../model/machine-groups.ts";
-import { clusterApiMachines } from "../../../../talos/infrastructures.ts";
+import { clusterApiMachines } from "../../infrastructure/infrastructures.ts";
 import type { LossSettings } from "../../operations/machine-loss.ts";
 import {
   type MachineTask,

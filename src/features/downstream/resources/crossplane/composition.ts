@@ -11,8 +11,8 @@ import type { DownstreamCluster } from "../../../../model/downstream-cluster.ts"
 import { sorted } from "../../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
 import { defaultPool } from "../../../../model/machine-groups.ts";
+import { vmIdRange } from "../../../../model/reserved-vm-ids.ts";
 import { downstreamForm } from "../../../../talos/config/forms/versions.ts";
-import { vmIdRange } from "../../infrastructure/cluster-api.ts";
 import { planDownstreamCluster } from "../cluster-plan.ts";
 import { readinessOf } from "../readiness.ts";
 import { composition } from "./definition.ts";

@@ -2,7 +2,7 @@
 import type { Infrastructure } from "../../../../config/downstream.ts";
 import type { DownstreamCluster } from "../../../../model/downstream-cluster.ts";
 import { clusterLabel } from "../../../../model/downstream-names.ts";
-import { vmIdRange } from "../../infrastructure/cluster-api.ts";
+import { vmIdRange } from "../../../../model/reserved-vm-ids.ts";
 
 export const placeholders = {
   name: "stand-in-cluster",

@@ -7,7 +7,6 @@ import { type ProxmoxServer, separation } from "../../../../config/host-groups.t
 import type { ClusterConfig, Problem } from "../../../../config/index.ts";
 import type { Deployed, NodePlan } from "../../../../model/facts.ts";
 import type { Observed } from "../../../../model/observed.ts";
-import type { MachineTemplate } from "../../../../proxmox/vms/vm-template.ts";
 import { identifiersOf, vmIdOf } from "../../../../talos/nodes/node-identities.ts";
 import { planMembers } from "../../../../talos/nodes/node-members.ts";
 import { overrideKey } from "../../../../talos/nodes/node-settings.ts";
@@ -159,7 +158,7 @@ function hasName(node: string, { kind, name }: Guest): boolean {
 
 /** Warns of several VM templates with the same tags, for example if an interrupted `up` has left one. */
 export function templateWarnings(
-  templates: readonly Pick<MachineTemplate, "name" | "tags">[],
+  templates: readonly { name: string; tags: readonly string[] }[],
   guests: readonly Guest[],
   { urns }: Pick<Deployed, "urns">,
 ): string[] {

@@ -21,6 +21,7 @@ import {
   renderedAccess,
 } from "../../../../../src/features/downstream/infrastructure/cluster-api-access.compat.ts";
 import { labels } from "../../../../../src/features/downstream/infrastructure/cluster-api-access.ts";
+import { vmTemplateArguments } from "../../../../../src/features/downstream/infrastructure/vm-template.ts";
 import { deployedForms } from "../../../../../src/features/downstream/plan/talos-form.compat.ts";
 import { repositoryObjects } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
 import { removalHooks } from "../../../../../src/features/downstream/resources/deletion-hooks.ts";
@@ -36,7 +37,6 @@ import { planCluster } from "../../../../../src/program/plan/plan.ts";
 import { expectedSecrets } from "../../../../../src/program/plan/secrets.ts";
 import { deliveredIn } from "../../../../../src/program/read/delivered.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
-import { vmTemplateArguments } from "../../../../../src/proxmox/vms/vm-template.ts";
 import { answerDecisions } from "../../../../support/decisions.ts";
 import { fleet } from "../../../../support/fleet.ts";
 import { callHook } from "../../../../support/guards.ts";

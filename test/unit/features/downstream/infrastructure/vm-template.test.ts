@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { waitUntilListed } from "../../../../src/proxmox/vms/vm-template.ts";
+import { waitUntilListed } from "../../../../../src/features/downstream/infrastructure/vm-template.ts";
 
 describe("a new VM template", () => {
   it("is awaited until its host has reported it as a template", async () => {

@@ -1,11 +1,13 @@
 /** The VM template on Proxmox for machines of Cluster API: an empty disk, and Talos in the drive. */
+
 import type { VmLegacyArgs } from "@muhlba91/pulumi-proxmoxve/vmLegacy.js";
-import type { Release } from "../../config/index.ts";
-import type { TemplateFirewall } from "../../features/downstream/infrastructure/template-firewall.ts";
-import type { PublishedImage } from "../../model/facts.ts";
-import { tryUntil } from "../../util/wait.ts";
-import type { Client } from "../group-access.ts";
-import { hardware } from "./vm-arguments.ts";
+import type { Release } from "../../../config/index.ts";
+import type { PublishedImage } from "../../../model/facts.ts";
+import type { Client } from "../../../proxmox/group-access.ts";
+import { templateDisk } from "../../../proxmox/vms/template-disk.ts";
+import { hardware } from "../../../proxmox/vms/vm-arguments.ts";
+import { tryUntil } from "../../../util/wait.ts";
+import type { TemplateFirewall } from "./template-firewall.ts";
 
 export interface MachineTemplate {
   /** Identifies the image: `v1.11.5-a1b2c3d4e5f6`. */
@@ -20,8 +22,6 @@ export interface MachineTemplate {
   /** @default clones are not filtered */
   firewall?: TemplateFirewall;
 }
-
-export const templateDisk = { interface: "scsi0", sizeGiB: 10 };
 
 /**
  * Returns the arguments of the template. A clone boots Talos from the drive, reads its configuration from the drive
