@@ -5,8 +5,8 @@ runtime:
   options:
     # Node.js runs TypeScript directly. Nothing is compiled or type-checked at run time.
     typescript: false
-    # Saves a quarter of the memory, because most objects are short-lived, and a fifth of the start time.
-    nodeargs: --max-semi-space-size=4 --import=./tools/compile-cache.js
+    # Saves memory, because most objects are short-lived, and a fifth of the start time.
+    nodeargs: --max-semi-space-size=16 --import=./tools/compile-cache.js
 main: index.ts
 
 # Configuration in stack files. Both objects have strict schemas in src/config: errors contain the path, the value and the

@@ -5,6 +5,7 @@
  */
 import { existsSync, rmSync } from "node:fs";
 import path from "node:path";
+import { requireSupportedNode } from "../src/setup/node-features.js";
 import { projectFolder } from "../src/setup/places.js";
 
 const { npm_command: command = "", npm_config_local_prefix: installedFolder } = process.env;
@@ -21,9 +22,10 @@ else if (!(needsNoBuild && installedFolder === projectFolder)) {
 
 /** @param {string} dist */
 async function build(dist) {
+  requireSupportedNode();
   // A fresh clone has neither esbuild nor TypeScript yet.
-  const { writeDist } = await import("./package/dist.js");
-  const { writeDeclarations } = await import("./package/declarations.js");
+  const { writeDist } = await import("./package/dist.ts");
+  const { writeDeclarations } = await import("./package/declarations.ts");
   await writeDist(dist);
   writeDeclarations(path.join(dist, "types"));
 }

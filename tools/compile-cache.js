@@ -4,14 +4,10 @@
  */
 import "../src/setup/compile-cache.js";
 import { exemptLoopback } from "../src/setup/network/loopback.js";
-import { nodeProblem } from "../src/setup/node-features.js";
+import { requireSupportedNode } from "../src/setup/node-features.js";
 import { compileCacheFolder } from "../src/setup/places.js";
 
-const problem = nodeProblem();
-if (problem) {
-  console.error(`error: ${problem}`);
-  process.exit(1);
-}
+requireSupportedNode();
 
 // Pulumi's SDK connects to the engine before it loads the program.
 exemptLoopback();

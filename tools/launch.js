@@ -1,21 +1,26 @@
-/** Written in plain JavaScript without dependencies, because it runs before the packages and a supported Node.js are installed. */
+/** Starts Orrery's programs. It is JavaScript because it checks the version of Node.js, and a fresh clone has no packages yet. */
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import path from "node:path";
 import { isatty } from "node:tty";
-import { setUpNode, setUpTools } from "../src/setup/index.js";
 import { exemptLoopback } from "../src/setup/network/loopback.js";
+import { requireSupportedNode } from "../src/setup/node-features.js";
 import { isCompiled, projectFolder } from "../src/setup/places.js";
-import { SetupError } from "../src/setup/run-quietly.js";
-import { nodeFlags } from "./node-flags.js";
 
 const firstParent = process.ppid;
+
+requireSupportedNode();
+// Without the cache, Node.js would strip the types of these files again for each command.
+await import("../src/setup/compile-cache.js");
+const { setUpPackages, setUpTools } = await import("../src/setup/index.ts");
+const { SetupError } = await import("../src/setup/run-quietly.ts");
+const { nodeFlags } = await import("./node-flags.ts");
 
 /** The file of the command `orrery`, relative to Orrery's folder. */
 export const cliEntry = isCompiled ? "src/cli/main.js" : "src/cli/main.ts";
 
 /**
- * Runs a file of Orrery with the supported Node.js, which is installed first if it is missing.
+ * Runs a file of Orrery. In a clone, it first installs the npm packages if they are missing.
  * @param {string} entry relative to Orrery's folder
  * @param {string[]} args
  * @param {string[]} [stackFolders] folders whose tools are installed; without them, the file installs its own
@@ -28,9 +33,10 @@ export async function launch(entry, args, stackFolders, forLab = true, variables
   const stop = () => stopped.abort();
   process.on("SIGINT", stop).on("SIGTERM", stop);
   try {
-    const { node, env } = await setUpNode(process.env, stopped.signal);
+    const { env } = process;
+    await setUpPackages(env, stopped.signal);
     const withTools = stackFolders ? await setUpTools(env, stopped.signal, stackFolders, forLab) : env;
-    run(node, path.resolve(projectFolder, entry), args, { ...withTools, ...variables });
+    run(path.resolve(projectFolder, entry), args, { ...withTools, ...variables });
   } catch (error) {
     if (!(error instanceof SetupError)) throw error;
     console.error(stopped.signal.aborted ? "set-up: interrupted" : `set-up: ${error.message}`);
@@ -41,17 +47,16 @@ export async function launch(entry, args, stackFolders, forLab = true, variables
 }
 
 /**
- * @param {string} node
  * @param {string} file
  * @param {string[]} rest
  * @param {NodeJS.ProcessEnv} env
  */
-function run(node, file, rest, env) {
+function run(file, rest, env) {
   // Long-running tools such as Mocha are slower with a small young generation.
   const flags = path.relative(projectFolder, file).startsWith("node_modules")
     ? nodeFlags.filter((flag) => !flag.startsWith("--max-semi-space"))
     : nodeFlags;
-  const child = spawn(node, [...flags, file, ...rest], { stdio: "inherit", env });
+  const child = spawn(process.execPath, [...flags, file, ...rest], { stdio: "inherit", env });
   // A terminal also sends Ctrl-C to the child process, but the runner of a CI job only signals this one. The child gets
   // SIGTERM, because it can have got the interrupt too, and a second one would end it before it has cleaned up.
   const hasTerminal = isatty(0) || isatty(2);
@@ -59,7 +64,7 @@ function run(node, file, rest, env) {
   if (!hasTerminal) whenNpmHasEnded(() => child.kill("SIGTERM"));
   for (const signal of /** @type {const} */ (["SIGTERM", "SIGHUP"])) process.on(signal, () => child.kill(signal));
   child.on("error", (error) => {
-    console.error(`${node}: ${error.message}`);
+    console.error(`${process.execPath}: ${error.message}`);
     process.exitCode = 1;
   });
   child.on("close", (code, signal) => {

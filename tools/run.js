@@ -1,12 +1,10 @@
 #!/usr/bin/env node
-import { inTests } from "../src/setup/in-tests.js";
-import { exampleFolder, projectFolder } from "../src/setup/places.js";
 /**
- * `node tools/run.js <file> [arguments]`: installs missing tools, then runs a file of this project with the supported
- * Node.js. Without a file, it only installs. `mocha` stands for the file of Mocha.
+ * `node tools/run.js <file> [arguments]`: installs missing tools, then runs a file of this project. Without a file, it
+ * only installs. `mocha` stands for the file of Mocha.
  */
+import { exampleFolder, projectFolder } from "../src/setup/places.js";
 import { cliEntry, launch } from "./launch.js";
-import { basicTools, helmForTests, installTestTools, needsOf, olderTalosFolders } from "./test-tools.js";
 
 const [file = cliEntry, ...args] = process.argv.length > 2 ? process.argv.slice(2) : [cliEntry, "setup"];
 const aliases = new Map([
@@ -24,12 +22,15 @@ if (entry === cliEntry) {
   // They install their own tools, after the user has agreed or the machine has passed its check.
   await launch(entry, args);
 } else {
+  // Not imported statically, because the launcher must check the version of Node.js first.
+  const { inTests } = await import("../src/setup/in-tests.ts");
+  const { basicTools, helmForTests, installTestTools, needsOf, olderTalosFolders } = await import("./test-tools.ts");
   const isMocha = entry.includes("mocha");
   const needs = needsOf(isMocha ? args : []);
   for (const problem of installTestTools(needs)) console.error(`set-up: ${problem}; the tests that need it will fail`);
   const forLab = !needs.includes("talosctl for real nodes");
   const needsOlder = isMocha && needs.includes("older talosctl");
-  const isShortTest = entry === "tools/check.js" || (isMocha && !needsOlder);
+  const isShortTest = entry === "tools/check.ts" || (isMocha && !needsOlder);
   // Tests and benchmarks use the examples, in addition to the user's stack files.
   const folders = [projectFolder];
   if (isMocha || isShortTest || entry.startsWith("test/")) folders.push(exampleFolder);

@@ -35,7 +35,7 @@ jobs:
       # Without the cache of tools, so that set-up downloads the official release, which has the language host.
       - run: npm run test:real -- pulumi
 
-  # Uses the package as a new user does. An old Node.js makes the set-up install its own.
+  # Uses the package as a new user does.
   macos:
     runs-on: macos-15
     timeout-minutes: 30
@@ -43,7 +43,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version-file: .nvmrc
           cache: npm
       - run: npm ci --ignore-scripts --no-audit --no-fund
       - run: npm test

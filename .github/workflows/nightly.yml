@@ -139,7 +139,7 @@ jobs:
         if: matrix.environments
         env:
           ENVIRONMENTS: ${{ matrix.environments }}
-        run: xargs node tools/test-tools.js <<<"$ENVIRONMENTS" >>"$GITHUB_PATH"
+        run: xargs node tools/test-tools.ts <<<"$ENVIRONMENTS" >>"$GITHUB_PATH"
       - name: Run the test
         env:
           SCRIPT: ${{ matrix.script }}

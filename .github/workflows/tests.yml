@@ -31,7 +31,7 @@ jobs:
           path: |
             ~/.orrery/tools
             ~/.pulumi/versions
-          key: tools-${{ inputs.part }}-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('src/setup/pinned/**', 'src/lab/kubernetes/crossplane/functions/**', '.nvmrc', 'package.json', 'tools/test-tools.js', 'test/real/programs/**') }}
+          key: tools-${{ inputs.part }}-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('src/setup/pinned/**', 'src/lab/kubernetes/crossplane/functions/**', 'package.json', 'tools/test-tools.ts', 'test/real/programs/**') }}
       # For the tools of the long tests and of those with real servers. The part `short` runs `npm start` and `npm test` without micromamba and the cached tools.
       - uses: mamba-org/setup-micromamba@v3
       # Ubuntu restricts user namespaces, in which tests create their own networks.

@@ -6,7 +6,7 @@ import { valueKeysOf } from "../addons/charts/value-keys.ts";
 import { addonFiles } from "../addons/plan/addon-folder.ts";
 import { limitsProblem } from "../addons/versions/limits.ts";
 import { featureNames } from "../features.ts";
-import { modulesIn } from "../setup/bundle.js";
+import { modulesIn } from "../setup/bundle.ts";
 
 const require = createRequire(import.meta.url);
 

@@ -4,7 +4,7 @@ import pRetry from "p-retry";
 import { labHint } from "../config/command-name.ts";
 import type { HostGroup, ProxmoxServer } from "../config/host-groups.ts";
 import { hasStatus, RequestError, type RequestFailure } from "../model/request-error.ts";
-import { useSystemNetwork } from "../setup/network/system-network.js";
+import { useSystemNetwork } from "../setup/network/system-network.ts";
 import { accountOf, groupVariables, hasCredentials, usualTokenVariable, type Variables } from "./credentials.ts";
 import { localNetworkHint } from "./macos.ts";
 

@@ -10,5 +10,5 @@ import { compileCacheFolder } from "./places.js";
 // they reject the runner's, so in a shared folder each would overwrite the other's entries.
 const isRunner = process.argv[1]?.includes("@pulumi");
 
-// An old Node.js has no compile cache, and must get as far as the error that names it.
+// An old Node.js has no compile cache, and must get as far as the version check.
 module.enableCompileCache?.(isRunner ? path.join(compileCacheFolder, "pulumi") : compileCacheFolder);

@@ -1,40 +1,33 @@
-import { isAtLeast } from "./versions.js";
+/** The version check. It is JavaScript without imports, because it must also run on the Node.js that it refuses. */
 
 /** The oldest major version that runs Orrery. */
 export const oldestNode = 26;
 
 /**
- * Returns whether a Node.js can run Orrery. Its version is not enough, because distributions build it without TypeScript.
+ * Returns why a Node.js cannot run Orrery, with the way out. Its version is not enough, because distributions build it
+ * without TypeScript.
  * @param {{ version: string, features: { typescript?: unknown } }} [node]
+ * @returns {string | undefined}
  */
-export function isSupportedNode({ version, features } = process) {
-  return Boolean(features.typescript) && isAtLeast(version, `${oldestNode}.0.0`);
-}
-
-/**
- * Returns why a Node.js cannot run Orrery, with the way out.
- * @param {{ version: string, features: { typescript?: unknown } }} [node]
- */
-export function nodeProblem(node = process) {
-  if (isSupportedNode(node)) return undefined;
+export function nodeProblem({ version, features } = process) {
+  const found = version.slice(1);
+  if (Number.parseInt(found, 10) < oldestNode) {
+    return `Orrery needs Node.js ${oldestNode} or newer, and this is ${found}; install Node.js ${oldestNode} from nodejs.org`;
+  }
+  if (features.typescript) return undefined;
   return (
-    `Orrery needs Node.js ${oldestNode} or newer with TypeScript enabled, and this is ${node.version.slice(1)}` +
-    `${node.features.typescript ? "" : " without TypeScript"}; ` +
-    "put `npx orrery exec` before the command, or install the newest Node.js from nodejs.org"
+    `Orrery needs Node.js ${oldestNode} or newer with TypeScript enabled, and this is ${found} without TypeScript; ` +
+    "remove --no-strip-types from NODE_OPTIONS, or install the official build from nodejs.org"
   );
 }
 
-/** @param {NodeJS.ProcessEnv} env */
-export function hasProxy(env) {
-  return Boolean(env.https_proxy || env.HTTPS_PROXY || env.http_proxy || env.HTTP_PROXY);
-}
-
 /**
- * Returns the environment without the option that would disable TypeScript in every Node.js.
- * @param {NodeJS.ProcessEnv} env
- * @returns {NodeJS.ProcessEnv}
+ * Ends the process with one error if this Node.js cannot run Orrery. The caller must load TypeScript with `import()`
+ * afterwards, because a static import fails before any code runs.
  */
-export function withTypeScript(env) {
-  if (!env.NODE_OPTIONS) return env;
-  return { ...env, NODE_OPTIONS: env.NODE_OPTIONS.replace(/(^|\s)--no-(experimental-)?strip-types(?!\S)/g, "") };
+export function requireSupportedNode() {
+  const problem = nodeProblem();
+  if (!problem) return;
+  console.error(`error: ${problem}`);
+  process.exit(1);
 }

@@ -73,14 +73,6 @@ export function toolModule(name) {
 }
 
 /**
- * Returns the supported version of Node.js, from `.nvmrc`.
- * @returns {string} such as `26.15.1`
- */
-export function pinnedNode() {
-  return readFileSync(path.join(projectFolder, ".nvmrc"), "utf8").trim();
-}
-
-/**
  * Returns the tested version of Pulumi's CLI and SDK, which Orrery installs.
  * @returns {string} such as `3.259.0`
  */

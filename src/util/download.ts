@@ -1,8 +1,8 @@
 /** HTTP requests to chart repositories, registries and the Image Factory. */
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { reasonOf, rejectTransient, withRetries } from "../setup/network/retry.js";
-import { useSystemNetwork } from "../setup/network/system-network.js";
+import { reasonOf, rejectTransient, withRetries } from "../setup/network/retry.ts";
+import { useSystemNetwork } from "../setup/network/system-network.ts";
 
 /** A chart, schema or image that is not available. */
 export class Unavailable extends Error {}

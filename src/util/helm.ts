@@ -1,5 +1,5 @@
 import { orrery } from "../config/command-name.ts";
-import { fittingHelm, planHelm, recentHelmFailure } from "../setup/helm.js";
+import { fittingHelm, planHelm, recentHelmFailure } from "../setup/helm.ts";
 
 /** The path of Helm 3, or the reason why there is none, with a remedy. */
 export type HelmLookup = { program: string; reason?: undefined } | { program?: undefined; reason: string };

@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { SourceMap } from "node:module";
-import { bundleFile } from "../setup/bundle.js";
+import { bundleFile } from "../setup/bundle.ts";
 
 let map: SourceMap | undefined;
 

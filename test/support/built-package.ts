@@ -36,6 +36,6 @@ function build(folder: string): void {
     cpSync(join(projectFolder, name), join(folder, name));
   }
   for (const name of ["node_modules", "docs", "examples"]) symlinkSync(join(projectFolder, name), join(folder, name));
-  const code = 'require("./tools/package/dist.js").writeDist(process.argv[1])';
+  const code = 'require("./tools/package/dist.ts").writeDist(process.argv[1])';
   execFileSync(process.execPath, ["--eval", code, join(folder, "dist")], { cwd: projectFolder });
 }

@@ -5,7 +5,7 @@
 import { copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import type Mocha from "mocha";
-import { findOnPath } from "../../src/setup/programs.js";
+import { findOnPath } from "../../src/setup/programs.ts";
 import { runFolder } from "./run-folder.ts";
 
 /** Returns the number of runs so far, by the path of the test file. */

@@ -1,7 +1,7 @@
 import "./direct-secrets.ts";
 import "./direct-tools.ts";
 import { flushCompileCache } from "node:module";
-import { inTests } from "../../src/setup/in-tests.js";
+import { inTests } from "../../src/setup/in-tests.ts";
 
 // Even when Mocha was started without `tools/run.js`.
 process.env[inTests] = "1";

@@ -5,14 +5,14 @@
 import { createRequire, registerHooks } from "node:module";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { bundleName } from "../../src/setup/bundle.js";
+import { bundleName } from "../../src/setup/bundle.ts";
 import { projectFolder } from "../../src/setup/places.js";
 import { builtPackage, testsBundle } from "./built-package.ts";
 import { mochaGlobalSetup as createRunFolder } from "./run-folder.ts";
 
 if (testsBundle) {
   if (!process.env.MOCHA_WORKER_ID) createRunFolder();
-  const { reexports } = await import("../../tools/package/scripts.js");
+  const { reexports } = await import("../../tools/package/scripts.ts");
   const bundle = join(builtPackage(), "dist", bundleName);
   const { modules } = createRequire(import.meta.url)(bundle);
   registerHooks({

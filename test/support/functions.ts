@@ -1,5 +1,5 @@
 import { buildFunctions, hasFunctions } from "../../src/lab/kubernetes/crossplane/functions.ts";
-import { needsOf } from "../../tools/test-tools.js";
+import { needsOf } from "../../tools/test-tools.ts";
 
 /**
  * Builds the program for the tests that use the lab's Crossplane without a command line. Mocha calls it before it starts

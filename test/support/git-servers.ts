@@ -7,7 +7,7 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { testTool } from "../../tools/test-tools.js";
+import { testTool } from "../../tools/test-tools.ts";
 
 export const password = "glpat-s3cret-t0ken";
 export const passphrase = "correct $horse";

@@ -1,15 +1,15 @@
 /**
- * Makes `npx mocha` work like the npm scripts. Without files, it runs `npm test`. With a Node.js that cannot run
- * Orrery, it starts Mocha again with the one that set-up installs. Mocha loads this file first.
+ * Makes `npx mocha` work like the npm scripts. Without files, it runs `npm test`. Mocha loads this file first.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import path from "node:path";
 import { loadOptions } from "mocha/lib/cli/options.cjs";
-import { inTests } from "../../src/setup/in-tests.js";
-import { isSupportedNode } from "../../src/setup/node-features.js";
-import { npmCommand } from "../../src/setup/npm.js";
-import { projectFolder } from "../../src/setup/places.js";
+import { requireSupportedNode } from "../../src/setup/node-features.js";
+
+requireSupportedNode();
+const { inTests } = await import("../../src/setup/in-tests.ts");
+const { npmCommand } = await import("../../src/setup/npm.ts");
 
 const [, program = "", ...args] = process.argv;
 
@@ -17,13 +17,6 @@ const [, program = "", ...args] = process.argv;
 if (!process.env[inTests] && /^mocha(\.js)?$/.test(path.basename(program))) {
   const npm = npmCommand(process.env);
   if (loadOptions(args)._.length === 0) await runInstead(npm.file, [...npm.args, "test", "--", ...args]);
-  if (!isSupportedNode()) {
-    await runInstead(process.execPath, [
-      path.join(projectFolder, "tools/run.js"),
-      "node_modules/mocha/bin/mocha.js",
-      ...args,
-    ]);
-  }
 }
 
 /**

@@ -1,7 +1,7 @@
 import { relative } from "node:path";
 import Mocha from "mocha";
 import { projectFolder } from "../../src/setup/places.js";
-import { statusLine } from "../../src/setup/progress.js";
+import { statusLine } from "../../src/setup/progress.ts";
 import { engineRuns } from "./engine-runs.ts";
 
 const { Base } = Mocha.reporters;

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { testTool } from "../../tools/test-tools.js";
+import { testTool } from "../../tools/test-tools.ts";
 import { freePort } from "./ports.ts";
 
 /**

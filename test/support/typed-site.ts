@@ -6,7 +6,7 @@ import { dirname, join, relative } from "node:path";
 import ts from "typescript";
 import { typeScriptText } from "../../src/cli/init/templates.ts";
 import { projectFolder } from "../../src/setup/places.js";
-import { writeDeclarations } from "../../tools/package/declarations.js";
+import { writeDeclarations } from "../../tools/package/declarations.ts";
 
 export class TypedSite {
   readonly folder = realpathSync(mkdtempSync(join(tmpdir(), "orrery-types-")));

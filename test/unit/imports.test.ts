@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join, resolve, sep } from "node:path";
-import { nodeFlags } from "../../tools/node-flags.js";
+import { nodeFlags } from "../../tools/node-flags.ts";
 
 /** The layers of the core. A folder can only import from its own layer and from later ones. */
 const layers = [

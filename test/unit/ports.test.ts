@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { nodeFlags } from "../../tools/node-flags.js";
+import { nodeFlags } from "../../tools/node-flags.ts";
 import { freePort } from "../support/ports.ts";
 
 describe("the ports that tests choose in advance", () => {

@@ -1,4 +1,4 @@
-/** Runs the build with the supported Node.js. Unlike tools/run.js, it installs neither Pulumi nor talosctl. */
+/** Runs the build. Unlike tools/run.js, it installs neither Pulumi nor talosctl. */
 import { launch } from "../launch.js";
 
 await launch("tools/website/build.ts", process.argv.slice(2));

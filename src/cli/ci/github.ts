@@ -1,7 +1,7 @@
 /** Outputs, the job summary and pull request comments on GitHub Actions. */
 import { appendFileSync, readFileSync } from "node:fs";
-import { reasonOf } from "../../setup/network/retry.js";
-import { useSystemNetwork } from "../../setup/network/system-network.js";
+import { reasonOf } from "../../setup/network/retry.ts";
+import { useSystemNetwork } from "../../setup/network/system-network.ts";
 
 /** Ends a step. GitHub shows the message on the page of the run. */
 export class StepError extends Error {}

@@ -4,7 +4,7 @@ import { kubernetesRange, minorNumber, minorOf } from "../../config/compatibilit
 import { endOfSupport, type Project } from "../../config/end-of-support.ts";
 import { talosMinors } from "../../config/talos-versions.ts";
 import type { Versions } from "../../model/facts.ts";
-import { inTests } from "../../setup/in-tests.js";
+import { inTests } from "../../setup/in-tests.ts";
 
 const noticeDays = 60;
 const dayMs = 86_400_000;

@@ -8,7 +8,7 @@ import { readYaml } from "../../config/yaml-text.ts";
 import { pulumiArguments } from "../../model/pulumi-arguments.ts";
 import { sharedStack } from "../../program/names.ts";
 import { compileCacheFolder } from "../../setup/places.js";
-import { requiredVersions } from "../../setup/talosctl.js";
+import { requiredVersions } from "../../setup/talosctl.ts";
 import { withTemporaryFolder } from "../../util/private-folder.ts";
 import { talosctlProgram } from "../../util/required-tools.ts";
 import { clients, labProgram } from "../access/lab-programs.ts";
@@ -58,7 +58,7 @@ runs in that folder.`,
     },
     "without-setup": {
       type: "boolean",
-      description: "don't install missing tools other than Node.js, for example to run unit tests",
+      description: "don't install missing tools, for example to run unit tests",
     },
     lab: commonOptions.lab,
     folder: commonOptions.folder,

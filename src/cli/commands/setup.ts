@@ -1,5 +1,5 @@
-import { planHelm } from "../../setup/helm.js";
-import { missingPlugins } from "../../setup/plugins.js";
+import { planHelm } from "../../setup/helm.ts";
+import { missingPlugins } from "../../setup/plugins.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { installHelm } from "../context/install-tools.ts";
 

@@ -6,8 +6,8 @@ import {
   setUpPlugins,
   setUpTalosctl,
   setUpTools,
-} from "../../setup/index.js";
-import { SetupError, SetupInterrupted } from "../../setup/run-quietly.js";
+} from "../../setup/index.ts";
+import { SetupError, SetupInterrupted } from "../../setup/run-quietly.ts";
 import { fileBackend } from "../backend/cli.ts";
 import { backendUrl, hasLogin, isLoginAccepted } from "../backend/login.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";

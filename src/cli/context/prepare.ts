@@ -1,4 +1,4 @@
-import { findOnPath } from "../../setup/programs.js";
+import { findOnPath } from "../../setup/programs.ts";
 import { useLocalBackend } from "../backend/local-backend.ts";
 import { continueRehearsal } from "../backend/rehearsal-backend.ts";
 import type { Command } from "../command-line/command.ts";

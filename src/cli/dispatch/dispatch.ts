@@ -5,7 +5,7 @@ import { commandName } from "../../config/command-name.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { EncodingError } from "../../config/text-file.ts";
 import { projectFolder } from "../../setup/places.js";
-import { SetupError, SetupInterrupted } from "../../setup/run-quietly.js";
+import { SetupError, SetupInterrupted } from "../../setup/run-quietly.ts";
 import { deleteAbandonedFolders } from "../../util/abandoned-folders.ts";
 import { withSourcePositions } from "../../util/source-positions.ts";
 import { backendNote, NotDeployed } from "../backend/missing-stack.ts";

@@ -8,7 +8,7 @@ import { request } from "node:https";
 import { checkServerIdentity, type TLSSocket } from "node:tls";
 import { hostOfEndpoint } from "../../model/endpoint.ts";
 import { localNetworkHint } from "../../proxmox/macos.ts";
-import { useSystemNetwork } from "../../setup/network/system-network.js";
+import { useSystemNetwork } from "../../setup/network/system-network.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Dialog } from "../command-line/dialog.ts";
 import { agrees } from "../command-line/dialog.ts";

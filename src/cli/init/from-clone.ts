@@ -6,7 +6,7 @@ import semver from "semver";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
 import { shellWord } from "../../model/shell-word.ts";
-import { SetupInterrupted } from "../../setup/run-quietly.js";
+import { SetupInterrupted } from "../../setup/run-quietly.ts";
 import { gitInSite, hasRepository } from "../../util/git.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { exitCodes } from "../command-line/command.ts";

@@ -2,9 +2,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../../model/message.ts";
-import { npmCommand } from "../../setup/npm.js";
+import { npmCommand } from "../../setup/npm.ts";
 import { pinnedPulumi } from "../../setup/places.js";
-import { runQuietly } from "../../setup/run-quietly.js";
+import { runQuietly } from "../../setup/run-quietly.ts";
 import { manifestOf, textOf } from "./existing-project.ts";
 
 const sdk = "@pulumi/pulumi";

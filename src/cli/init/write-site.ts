@@ -3,7 +3,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { readText } from "../../config/text-file.ts";
-import { inTests } from "../../setup/in-tests.js";
+import { inTests } from "../../setup/in-tests.ts";
 import { writeAtomically } from "../../util/write-atomically.ts";
 import { fileBackend } from "../backend/cli.ts";
 import { createLocalBackend, newBackendUrl } from "../backend/local-backend.ts";

@@ -2,7 +2,7 @@
 import type { ClusterConfig } from "../../config/cluster.ts";
 import { checkStackFiles } from "../../config/load.ts";
 import { buildFunctions, hasFunctions } from "../../lab/kubernetes/crossplane/functions.ts";
-import { SetupError } from "../../setup/run-quietly.js";
+import { SetupError } from "../../setup/run-quietly.ts";
 
 /**
  * @param stacks that the command names; empty for all

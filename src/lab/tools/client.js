@@ -1,11 +1,11 @@
 /**
  * Runs a command-line tool without a running lab: `node client.js <tool> [arguments]` opens the lab's folder itself.
- * Written in plain JavaScript without dependencies, so that any version of Node.js can run it.
+ * It is JavaScript because it checks the version of Node.js.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { isSupportedNode } from "../../setup/node-features.js";
+import { nodeProblem } from "../../setup/node-features.js";
 import { siteFolder } from "../../setup/places.js";
 import { isOffline, realTalosctl } from "./offline.js";
 
@@ -27,7 +27,8 @@ function run() {
   if (!existsSync(join(folder, "world.json"))) {
     return failed(125, `${tool}: no lab in ${folder}; deploy one with "npx orrery start"\n`);
   }
-  return isSupportedNode() ? openFolder(folder) : runAgain();
+  const problem = nodeProblem();
+  return problem ? failed(125, `${tool}: ${problem}\n`) : openFolder(folder);
 }
 
 /**
@@ -41,19 +42,6 @@ async function openFolder(folder) {
   const result = await callInFolder(folder, tool, gather({ args, env: process.env, cwd }));
   placeFiles(result, cwd);
   return result;
-}
-
-/**
- * Runs this command again with the Node.js that set-up installed, because the current one cannot run Orrery.
- *
- * @returns {Promise<ToolResult>}
- */
-async function runAgain() {
-  const { planNode } = await import("../../setup/node.js");
-  const { file, task } = planNode(false, process.env);
-  if (task) return failed(125, `${tool}: this Node.js cannot run Orrery; run npx orrery setup\n`);
-  // Enables TypeScript if it is disabled by default; without the flag, this would repeat endlessly.
-  return replaceBy(file, ["--experimental-strip-types", ...process.argv.slice(1)]);
 }
 
 /**

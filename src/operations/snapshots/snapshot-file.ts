@@ -9,7 +9,7 @@ import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { createZstdDecompress } from "node:zlib";
 import { keysIn, type PublicKeys } from "../../config/public-keys.ts";
-import { fileStream } from "../../setup/network/file-stream.js";
+import { fileStream } from "../../setup/network/file-stream.ts";
 import { type ClusterIdentity, publicPassword } from "./identity.ts";
 
 /** Iterations of `openssl enc -pbkdf2`. */

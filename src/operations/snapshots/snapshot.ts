@@ -4,7 +4,7 @@ import { createReadStream, existsSync, mkdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { messageOf } from "../../model/message.ts";
-import { fileStream } from "../../setup/network/file-stream.js";
+import { fileStream } from "../../setup/network/file-stream.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import { alarmReason } from "../clients/etcd-status.ts";
 import type { NodeAddress } from "../clients/talosctl.ts";

@@ -20,7 +20,7 @@ import { encrypt } from "../../../src/operations/snapshots/snapshot-file.ts";
 import { Store, type StoreAccess, snapshotName } from "../../../src/operations/snapshots/store.ts";
 import { withPrivateFolder } from "../../../src/util/private-folder.ts";
 import { requireWithin } from "../../../src/util/wait.ts";
-import { testTool } from "../../../tools/test-tools.js";
+import { testTool } from "../../../tools/test-tools.ts";
 import { startS3 } from "../../support/s3.ts";
 import { openRig } from "../parts/talos/operations-rig.ts";
 

@@ -8,7 +8,7 @@ import { talosconfigOf } from "../../../src/lab/talos/generate.ts";
 import { runTalosctl } from "../../../src/lab/talos/real-talosctl.ts";
 import { privateKeyOf } from "../../../src/operations/certificates/client-certificate.ts";
 import { exampleFolder, frrFolder, toolModule, toolsFolder } from "../../../src/setup/places.js";
-import { planTalosctl, requiredVersions } from "../../../src/setup/talosctl.js";
+import { planTalosctl, requiredVersions } from "../../../src/setup/talosctl.ts";
 import { openTestLab, testSecrets } from "../parts/talos/helpers.ts";
 
 /** A resource of Talos' COSI API. */

@@ -9,7 +9,7 @@ import { readStackFiles } from "../../../src/config/load.ts";
 import { type Lab, openLab, siteOf } from "../../../src/lab/lab.ts";
 import { projectFolder } from "../../../src/setup/places.js";
 import { writeAtomically } from "../../../src/util/write-atomically.ts";
-import { testTool } from "../../../tools/test-tools.js";
+import { testTool } from "../../../tools/test-tools.ts";
 import { eventOf, runWorkflow, startGitHub, workflowOf } from "../../support/github.ts";
 import { startS3 } from "../../support/s3.ts";
 import { orreryCommand, Runner } from "../support/runner.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { exampleFolder } from "../../../src/setup/places.js";
-import { requiredVersions } from "../../../src/setup/talosctl.js";
+import { requiredVersions } from "../../../src/setup/talosctl.ts";
 import { talosctlPath } from "../../../src/util/required-tools.ts";
 import { awkwardId } from "../../support/chance.ts";
 import { TestSite } from "../support/site.ts";

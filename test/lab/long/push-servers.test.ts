@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readStackFiles } from "../../../src/config/load.ts";
 import { type Lab, openLab, siteOf } from "../../../src/lab/lab.ts";
-import { inTests } from "../../../src/setup/in-tests.js";
+import { inTests } from "../../../src/setup/in-tests.ts";
 import { toolsFolder } from "../../../src/setup/places.js";
 import { run } from "../../../src/util/run-tool.ts";
 import { git } from "../../support/dated-git.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { renderPage } from "../../../src/cli/report/page.ts";
-import { chromiumPath } from "../../../tools/chromium.js";
+import { chromiumPath } from "../../../tools/chromium.ts";
 import { clusterIn, now, statusOf } from "../../support/fleet-status.ts";
 import { TestSite } from "../support/site.ts";
 import { checkOutput } from "../support/unexpected-output.ts";

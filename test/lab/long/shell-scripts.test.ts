@@ -4,7 +4,7 @@ import { globSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { shellScript } from "../../../src/addons/shell-script.ts";
-import { testTool } from "../../../tools/test-tools.js";
+import { testTool } from "../../../tools/test-tools.ts";
 
 describe("shell scripts", () => {
   const cwd = join(import.meta.dirname, "../../..");

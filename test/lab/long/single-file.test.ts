@@ -8,7 +8,7 @@ import { dirname, join } from "node:path";
 import { withoutSecrets } from "../../../src/lab/kubernetes/api.ts";
 import { sha256 } from "../../../src/util/checksums.ts";
 import { run } from "../../../src/util/run-tool.ts";
-import { testTool } from "../../../tools/test-tools.js";
+import { testTool } from "../../../tools/test-tools.ts";
 import { commandsIn, sectionOf, stepsIn } from "../../support/page-commands.ts";
 import { startS3 } from "../../support/s3.ts";
 import { runCommand } from "../support/command-line.ts";

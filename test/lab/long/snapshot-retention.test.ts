@@ -16,7 +16,7 @@ import { serveHttp } from "../../../src/lab/loopback.ts";
 import type { Yaml } from "../../../src/lab/talos/interface.ts";
 import { Store } from "../../../src/operations/snapshots/store.ts";
 import { withPrivateFolder } from "../../../src/util/private-folder.ts";
-import { testTool } from "../../../tools/test-tools.js";
+import { testTool } from "../../../tools/test-tools.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { freePort } from "../../support/ports.ts";
 import { startS3 } from "../../support/s3.ts";

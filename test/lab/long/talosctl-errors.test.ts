@@ -5,7 +5,7 @@ import { type AddressInfo, createServer, type Server } from "node:net";
 import { Talosctl } from "../../../src/operations/clients/talosctl.ts";
 import { answerOf } from "../../../src/operations/observed/liveness/talos-probe.ts";
 import { exampleFolder } from "../../../src/setup/places.js";
-import { requiredVersions } from "../../../src/setup/talosctl.js";
+import { requiredVersions } from "../../../src/setup/talosctl.ts";
 import { withPrivateFolder } from "../../../src/util/private-folder.ts";
 import { freePort } from "../../support/ports.ts";
 import { certificate as cert, key } from "../../unit/proxmox/test-certificate.ts";

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectFolder } from "../../../src/setup/places.js";
-import { findOnPath } from "../../../src/setup/programs.js";
+import { findOnPath } from "../../../src/setup/programs.ts";
 import { userShell } from "../../support/package.ts";
 import { commandsOf } from "../../support/page-commands.ts";
 import { freePort } from "../../support/ports.ts";

@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { projectFolder, toolsFolder } from "../../../src/setup/places.js";
-import { nodeFlags } from "../../../tools/node-flags.js";
+import { nodeFlags } from "../../../tools/node-flags.ts";
 import { builtPackage, testsBundle } from "../../support/built-package.ts";
 import { userShell } from "../../support/package.ts";
 import { labCommandsOf } from "../../support/page-commands.ts";

@@ -9,7 +9,7 @@ import { type Lab, openLab, siteOf } from "../../../src/lab/lab.ts";
 import { LabBucket } from "../../../src/lab/s3/buckets.ts";
 import { projectFolder } from "../../../src/setup/places.js";
 import { run } from "../../../src/util/run-tool.ts";
-import { testTool } from "../../../tools/test-tools.js";
+import { testTool } from "../../../tools/test-tools.ts";
 import { linkOrrery } from "./follow-page.ts";
 import { TestSite } from "./site.ts";
 import { checkOutput } from "./unexpected-output.ts";

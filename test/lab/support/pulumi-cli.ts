@@ -7,7 +7,7 @@ import { withEngine } from "../../../src/cli/context/with-engine.ts";
 import type { Engine } from "../../../src/cli/engine/engine.ts";
 import { readStackFiles } from "../../../src/config/load.ts";
 import type { FaultRule } from "../../../src/lab/world/faults.ts";
-import { findOnPath } from "../../../src/setup/programs.js";
+import { findOnPath } from "../../../src/setup/programs.ts";
 import { testedFile } from "../../support/built-package.ts";
 import type { TestSite } from "./site.ts";
 import { checkOutput } from "./unexpected-output.ts";

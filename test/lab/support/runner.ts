@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { inTests } from "../../../src/setup/in-tests.js";
+import { inTests } from "../../../src/setup/in-tests.ts";
 import { projectFolder, toolsFolder } from "../../../src/setup/places.js";
 import { testedFile } from "../../support/built-package.ts";
 import { holds, installedCommand, interpolate } from "../../support/github.ts";

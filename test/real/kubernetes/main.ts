@@ -13,7 +13,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, delimiter, join } from "node:path";
 import { parseArgs } from "node:util";
 import { projectFolder } from "../../../src/setup/places.js";
-import { installServers, installTestTools, testTool } from "../../../tools/test-tools.js";
+import { installServers, installTestTools, testTool } from "../../../tools/test-tools.ts";
 import { kubernetesProvider } from "../programs/kubernetes-provider.ts";
 
 const pathOf = (name: string): string => join(import.meta.dirname, `${name}.test.ts`);

@@ -1,20 +1,19 @@
 /**
  * `npm run test:real -- npm` follows the README with the npm and the Node.js on the PATH. npm selects the newest SDK of
  * Pulumi, and `init` replaces it with the tested one.
- * An option stands in for a Node.js that is built without TypeScript, so set-up installs its own into a temporary folder.
  * The tarball's URL is on loopback, and the Git URL names a local folder.
  * `ORRERY_TEST_TARBALL` names a package that is already packed.
  * @slow
  */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { listenOnLoopback } from "../../../src/lab/loopback.ts";
-import { inTests } from "../../../src/setup/in-tests.js";
+import { inTests } from "../../../src/setup/in-tests.ts";
 import { pinnedPulumi, projectFolder, toolsFolder } from "../../../src/setup/places.js";
 import { copyToRepository, installArguments, npmLine, userShell } from "../../support/package.ts";
 
@@ -24,7 +23,7 @@ describe("a new site passes init, npm ci and start", () => {
   let server: Awaited<ReturnType<typeof listenOnLoopback>> | undefined;
 
   async function run(cwd: string, [file = "", ...args]: string[], more: NodeJS.ProcessEnv = {}): Promise<string> {
-    const own = { ORRERY_TOOLS: join(root, "tools"), NODE_OPTIONS: "--no-experimental-strip-types" };
+    const own = { ORRERY_TOOLS: join(root, "tools") };
     return (await promisify(execFile)(file, args, { cwd, env: { ...userShell, ...own, ...more } })).stdout;
   }
 
@@ -56,7 +55,6 @@ describe("a new site passes init, npm ci and start", () => {
       // `init` needs no tool other than Node.js.
       // This mirror lists no versions, so the site keeps those of the package.
       await run(site, [...orrery, "init", "--yes"], { [inTests]: "", ORRERY_IMAGE_MIRROR: server.url });
-      assert.ok(existsSync(join(root, "tools/node")));
       const { dependencies } = JSON.parse(readFileSync(join(site, "package.json"), "utf8"));
       assert.equal(dependencies["@pulumi/pulumi"], pinnedPulumi());
       const copies: { version: string }[] = JSON.parse(await run(site, ["npm", "query", "#@pulumi/pulumi"]));

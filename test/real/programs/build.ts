@@ -4,9 +4,9 @@ import { hash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { buildFromModule } from "../../../src/setup/go.js";
+import { buildFromModule } from "../../../src/setup/go.ts";
 import { toolsFolder } from "../../../src/setup/places.js";
-import { runTasks } from "../../../src/setup/progress.js";
+import { runTasks } from "../../../src/setup/progress.ts";
 
 /** A change to another project's code. docs/tested.md lists them. */
 export interface Patch {

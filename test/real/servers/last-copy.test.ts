@@ -12,7 +12,7 @@ import { machineLoop } from "../../../src/features/downstream/resources/services
 import { clusterLabel } from "../../../src/model/downstream-names.ts";
 import type { KubernetesObject } from "../../../src/model/facts.ts";
 import { lastCopyHook, machinesOf } from "../../../src/operations/managed/machines.ts";
-import { debianRoot } from "../../../tools/test-tools.js";
+import { debianRoot } from "../../../tools/test-tools.ts";
 import { situations, typeOf } from "../../support/volume-table.ts";
 import { containerOf, Servers } from "./servers.ts";
 import { accountKubeconfig, install } from "./support/controllers.ts";

@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { valueAt } from "../../../src/config/schema-tree.ts";
 import { listenOnLoopback } from "../../../src/lab/loopback.ts";
-import { debianRoot } from "../../../tools/test-tools.js";
+import { debianRoot } from "../../../tools/test-tools.ts";
 import { controlPlane, metalCluster, planNetboot, withTinkerbell, worker } from "../../support/netboot.ts";
 import { Servers } from "./servers.ts";
 

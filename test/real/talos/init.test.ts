@@ -6,7 +6,7 @@ import { delimiter, dirname, join } from "node:path";
 import { readStackFiles } from "../../../src/config/load.ts";
 import { messageOf } from "../../../src/model/message.ts";
 import { readEmptyMachine } from "../../../src/operations/observed/empty-machine.ts";
-import { inTests } from "../../../src/setup/in-tests.js";
+import { inTests } from "../../../src/setup/in-tests.ts";
 import { projectFolder } from "../../../src/setup/places.js";
 import { talosctlPath } from "../../../src/util/required-tools.ts";
 import { run } from "../../../src/util/run-tool.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { pause } from "../../../src/util/wait.ts";
-import { testTool } from "../../../tools/test-tools.js";
+import { testTool } from "../../../tools/test-tools.ts";
 import { stopVms } from "../../lab/support/outside-pulumi.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";
 

@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { credentialsIn, pemOf, withCredentials } from "../../../src/operations/certificates/certificates.ts";
-import { nodeFlags } from "../../../tools/node-flags.js";
+import { nodeFlags } from "../../../tools/node-flags.ts";
 import { ageCertificates } from "../../lab/support/certificates.ts";
 import { deployForSuite, realCluster, smallCluster } from "./support/suite.ts";
 import { within } from "./support/wait.ts";

@@ -14,7 +14,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { testTool } from "../../../tools/test-tools.js";
+import { testTool } from "../../../tools/test-tools.ts";
 import { type OutsideBucket, startBucketOf } from "./support/bucket.ts";
 import { serveChart } from "./support/flux-release.ts";
 import { Laptop } from "./support/laptop.ts";

@@ -9,7 +9,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, globSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { type Browser, chromium, type Page } from "playwright-core";
-import { chromiumPath } from "../../../tools/chromium.js";
+import { chromiumPath } from "../../../tools/chromium.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const dist = join(root, "tools/website/dist");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { chmodSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { installServers } from "../../../tools/test-tools.js";
+import { installServers } from "../../../tools/test-tools.ts";
 import { RealApiSite } from "../../real/kubernetes/support/real-api-site.ts";
 
 const [name, deployed, next] = ["cert-manager", "v1.20.3", "v1.21.1"];

@@ -5,7 +5,7 @@ import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { readStackFiles } from "../../../src/config/load.ts";
 import { type Lab, openLab, siteOf } from "../../../src/lab/lab.ts";
-import { hasOfficialHost } from "../../../src/setup/language-host.js";
+import { hasOfficialHost } from "../../../src/setup/language-host.ts";
 import { passphraseEnv } from "./default-site.ts";
 import { median } from "./numbers.ts";
 import { cpuTimeIn } from "./processes.ts";

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { npmCommand } from "../../../src/setup/npm.js";
+import { npmCommand } from "../../../src/setup/npm.ts";
 import { projectFolder, toolsFolder } from "../../../src/setup/places.js";
 
 /** Installs the packages of `stryker/package-lock.json` among the tools, unless they are there. Returns their folder. */

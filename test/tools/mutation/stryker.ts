@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { helmForTests } from "../../../tools/test-tools.js";
+import { helmForTests } from "../../../tools/test-tools.ts";
 import type { Group } from "./groups.ts";
 import type { MutatedFiles } from "./report.ts";
 import { fileOf, patternsOf } from "./select.ts";

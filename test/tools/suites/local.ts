@@ -7,7 +7,7 @@ import { delimiter } from "node:path";
 import { parseArgs } from "node:util";
 import { messageOf } from "../../../src/model/message.ts";
 import { projectFolder } from "../../../src/setup/places.js";
-import { installEnvironments } from "../../../tools/test-tools.js";
+import { installEnvironments } from "../../../tools/test-tools.ts";
 import { type RealFile, realFiles } from "./files.ts";
 import { environmentsOf } from "./needs.ts";
 import { type Run, runFiles } from "./run-files.ts";

@@ -1,11 +1,11 @@
 /** The words that a test file can list after `@needs`, and where each of them comes from. */
 import manifest from "../../../package.json" with { type: "json" };
-import type { installEnvironments } from "../../../tools/test-tools.js";
+import type { installEnvironments } from "../../../tools/test-tools.ts";
 
 type Environment = Parameters<typeof installEnvironments>[0][number];
 
 export interface Source {
-  /** Entry of tools/test-tools.js, which `npm run test:real` and the nightly workflow install. */
+  /** Entry of tools/test-tools.ts, which `npm run test:real` and the nightly workflow install. */
   environment?: Environment;
   /** Package of Ubuntu. Only the nightly workflow provides this and the following keys. */
   apt?: string;

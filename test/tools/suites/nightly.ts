@@ -9,7 +9,7 @@ export interface Job {
   minutes: number;
   /** Packages of Ubuntu, separated by spaces. */
   apt: string;
-  /** Entries of tools/test-tools.js, separated by spaces. */
+  /** Entries of tools/test-tools.ts, separated by spaces. */
   environments: string;
   script: string;
   asRoot: boolean;

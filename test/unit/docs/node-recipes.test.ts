@@ -7,7 +7,7 @@ import { installerOf } from "../../../components/talos-image/image-plan.ts";
 import { machineRequirements } from "../../../src/addons/plan/addon-plan.ts";
 import { planCluster } from "../../../src/program/plan/plan.ts";
 import { exampleFolder, projectFolder } from "../../../src/setup/places.js";
-import { requiredVersions } from "../../../src/setup/talosctl.js";
+import { requiredVersions } from "../../../src/setup/talosctl.ts";
 import { printedConfiguration } from "../../../src/talos/config/printed-configuration.ts";
 import { parseShared } from "../../support/parse.ts";
 import { testCluster } from "../../support/site.ts";

@@ -8,6 +8,6 @@ describe("the run of a stack", () => {
       Object.defineProperty(process, "version", { value: "v24.21.0" });
       await runInSite(async () => ({}), {}).catch((error) => console.log(error.message));`;
     const { stdout } = spawnSync(process.execPath, ["--input-type=module", "--eval", program], { encoding: "utf8" });
-    assert.match(stdout, /^Orrery needs Node\.js 26 or newer .* this is 24\.21\.0; put `npx orrery exec` before/);
+    assert.match(stdout, /^Orrery needs Node\.js 26 or newer, and this is 24\.21\.0; install Node\.js 26 from/);
   });
 });

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { ProxmoxApi } from "../../../src/proxmox/api.ts";
-import { nodeFlags } from "../../../tools/node-flags.js";
+import { nodeFlags } from "../../../tools/node-flags.ts";
 import { certificate, key } from "./test-certificate.ts";
 
 const variables = [

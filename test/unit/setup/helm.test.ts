@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { create } from "tar";
 import { checkHelm } from "../../../src/cli/doctor/workstation.ts";
 import { listenOnLoopback } from "../../../src/lab/loopback.ts";
-import { pinnedHelm, planHelm } from "../../../src/setup/helm.js";
-import { findOnPath } from "../../../src/setup/programs.js";
+import { pinnedHelm, planHelm } from "../../../src/setup/helm.ts";
+import { findOnPath } from "../../../src/setup/programs.ts";
 import { findHelm, type HelmLookup, skipHelmInstallation } from "../../../src/util/helm.ts";
 
 describe("set-up of Helm", () => {

@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { listenOnLoopback } from "../../../src/lab/loopback.ts";
-import { planKubectl } from "../../../src/setup/kubectl.js";
+import { planKubectl } from "../../../src/setup/kubectl.ts";
 
 const program = "#!/bin/sh\necho Client Version: v1.35.2\n";
 

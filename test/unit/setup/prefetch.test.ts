@@ -8,8 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { pinnedPulumi, projectFolder } from "../../../src/setup/places.js";
-import { prefetchPulumi } from "../../../src/setup/pulumi.js";
-import { isUnavailable } from "../../../src/setup/release.js";
+import { prefetchPulumi } from "../../../src/setup/pulumi.ts";
 
 describe("the Go modules of the Pulumi CLI", () => {
   const never = new AbortController().signal;
@@ -36,11 +35,12 @@ describe("the Go modules of the Pulumi CLI", () => {
   });
 
   it("are downloaded while npm installs, and no longer", async () => {
-    for (const name of ["setup", "package.json", ".nvmrc"])
+    for (const name of ["src/setup", "package.json"])
       cpSync(join(projectFolder, name), join(home, name), { recursive: true });
     go('while [ -d "$HOME" ]; do /bin/sleep 0.05; done');
     program("npm", 'while [ -d "$HOME" ] && [ ! -s "$HOME/called" ]; do /bin/sleep 0.05; done');
-    const script = 'import("./setup/index.js").then((it) => it.setUpNode(process.env, new AbortController().signal))';
+    const script =
+      'import("./src/setup/index.ts").then((it) => it.setUpPackages(process.env, new AbortController().signal))';
     const options = { cwd: home, env: { ...env, npm_lifecycle_event: "start" } };
     await promisify(execFile)(process.execPath, ["--eval", script], options);
     assert.equal(readFileSync(join(home, "called"), "utf8"), "list -deps github.com/pulumi/pulumi/pkg/v3/cmd/pulumi\n");
@@ -58,11 +58,5 @@ describe("the Go modules of the Pulumi CLI", () => {
     program("pulumi", `echo v${pinnedPulumi()}`);
     await prefetchPulumi(env, never);
     assert.equal(existsSync(join(home, "called")), false);
-  });
-
-  it("are not downloaded just because an old Node.js cannot use the proxy", async () => {
-    const asset = { repository: "example/tool", tag: "v1", checksums: "sums.txt" };
-    assert.equal(await isUnavailable(asset, env, never, false), true);
-    assert.equal(await isUnavailable(asset, { ...env, HTTPS_PROXY: env.ORRERY_GITHUB }, never, false), false);
   });
 });

@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { listenOnLoopback } from "../../../src/lab/loopback.ts";
 import { oldestPulumi, pinnedPulumi } from "../../../src/setup/places.js";
-import { planPulumi } from "../../../src/setup/pulumi.js";
-import { downloadAsset } from "../../../src/setup/release.js";
+import { planPulumi } from "../../../src/setup/pulumi.ts";
+import { downloadAsset } from "../../../src/setup/release.ts";
 import { download } from "../../../src/util/download.ts";
 
 type Fault = (response: ServerResponse) => unknown;

@@ -19,8 +19,8 @@ import type { AddressInfo } from "node:net";
 import os from "node:os";
 import path from "node:path";
 import { mock } from "node:test";
-import { dependenciesTask } from "../../../src/setup/dependencies.js";
-import { buildFromModule } from "../../../src/setup/go.js";
+import { dependenciesTask } from "../../../src/setup/dependencies.ts";
+import { buildFromModule } from "../../../src/setup/go.ts";
 import {
   exampleFolder,
   frrFolder,
@@ -29,11 +29,11 @@ import {
   projectFolder,
   toolModule,
 } from "../../../src/setup/places.js";
-import { findOnPath, versionOf } from "../../../src/setup/programs.js";
-import { duration, runTasks, statusLine } from "../../../src/setup/progress.js";
-import { planPulumi } from "../../../src/setup/pulumi.js";
-import { downloadAsset } from "../../../src/setup/release.js";
-import { planTalosctl, requiredVersions } from "../../../src/setup/talosctl.js";
+import { findOnPath, versionOf } from "../../../src/setup/programs.ts";
+import { duration, runTasks, statusLine } from "../../../src/setup/progress.ts";
+import { planPulumi } from "../../../src/setup/pulumi.ts";
+import { downloadAsset } from "../../../src/setup/release.ts";
+import { planTalosctl, requiredVersions } from "../../../src/setup/talosctl.ts";
 import { talosctlPath } from "../../../src/util/required-tools.ts";
 
 const never = new AbortController().signal;
@@ -222,7 +222,7 @@ describe("set-up", () => {
       cpSync(path.join(projectFolder, "src/setup"), path.join(folder, "package/src/setup"), { recursive: true });
       cpSync(path.join(projectFolder, "package.json"), path.join(folder, "package/package.json"));
       symlinkSync(path.join(projectFolder, "node_modules"), path.join(folder, "package/node_modules"));
-      const installed = await import(path.join(folder, "package/src/setup/talosctl.js"));
+      const installed = await import(path.join(folder, "package/src/setup/talosctl.ts"));
       mkdirSync(path.join(folder, ".orrery/tools/talosctl/v1.98.0"), { recursive: true });
       writeFileSync(path.join(folder, ".orrery/tools/talosctl/v1.98.0/talosctl"), "");
       writeFileSync(path.join(folder, "Pulumi.shared.yaml"), "talos: v1.99.0\n");

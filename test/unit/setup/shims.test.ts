@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { checkDownloads } from "../../../src/cli/doctor/workstation.ts";
-import { planKubectl } from "../../../src/setup/kubectl.js";
+import { planKubectl } from "../../../src/setup/kubectl.ts";
 import { pinnedPulumi, talosctlBinary } from "../../../src/setup/places.js";
-import { planPulumi } from "../../../src/setup/pulumi.js";
-import { planTalosctl } from "../../../src/setup/talosctl.js";
+import { planPulumi } from "../../../src/setup/pulumi.ts";
+import { planTalosctl } from "../../../src/setup/talosctl.ts";
 
 const manager = `#!/bin/sh\nread -r version <"\${0##*/}.version" && echo "$version"; exit\n${"#".repeat(2 ** 20)}\n`;
 const talosctl = "#!/bin/sh\necho Talos v1.14.1\n";

@@ -4,8 +4,8 @@ import { createServer, type ServerResponse } from "node:http";
 import { getDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { listenOnLoopback } from "../../../src/lab/loopback.ts";
-import { withRetries } from "../../../src/setup/network/retry.js";
-import { useSystemNetwork } from "../../../src/setup/network/system-network.js";
+import { withRetries } from "../../../src/setup/network/retry.ts";
+import { useSystemNetwork } from "../../../src/setup/network/system-network.ts";
 import { hashOf } from "../../../src/util/download.ts";
 
 describe("a slow download", () => {

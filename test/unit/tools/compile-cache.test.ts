@@ -9,11 +9,11 @@ describe("the compile cache, which plain pulumi loads before the program", () =>
     return `${status} ${stdout}${stderr}`;
   }
 
-  it("names exec if Node.js cannot run TypeScript", () => {
+  it("stops if Node.js cannot run TypeScript", () => {
     assert.equal(
       runWith("--no-experimental-strip-types"),
       `1 error: Orrery needs Node.js 26 or newer with TypeScript enabled, and this is ${process.versions.node} without ` +
-        "TypeScript; put `npx orrery exec` before the command, or install the newest Node.js from nodejs.org\n",
+        "TypeScript; remove --no-strip-types from NODE_OPTIONS, or install the official build from nodejs.org\n",
     );
   });
 

@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 // biome-ignore lint/correctness/noUnresolvedImports: a CommonJS module
 import messages from "@pulumi/pulumi/proto/language_pb.js";
-import { setUpTools } from "../../../src/setup/index.js";
-import { hasOfficialHost, installLanguageHost } from "../../../src/setup/language-host.js";
+import { setUpTools } from "../../../src/setup/index.ts";
+import { hasOfficialHost, installLanguageHost } from "../../../src/setup/language-host.ts";
 import { pinnedPulumi } from "../../../src/setup/places.js";
 import { runProgram } from "../../../tools/language-host/run-program.js";
 import { runtimeOptions } from "../../../tools/language-host/runtime-options.js";

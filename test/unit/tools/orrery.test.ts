@@ -39,10 +39,17 @@ describe("npx orrery", () => {
         response.writeHead(404).end("{}");
       }),
     );
-    for (const file of ["package.json", ".npmrc", "tools/orrery.js", "tools/build.js", "src/setup/places.js"]) {
+    for (const file of [
+      "package.json",
+      ".npmrc",
+      "tools/orrery.js",
+      "tools/build.js",
+      "src/setup/places.js",
+      "src/setup/node-features.js",
+    ]) {
       cpSync(join(projectFolder, file), join(root, "clone", file));
     }
-    write("clone/cli/main.ts", "");
+    write("clone/src/cli/main.ts", "");
     for (const [folder, name] of Object.entries({ clone: "sources", "clone/dist": "dist" })) {
       const launch = `(_, args) => console.log("${name}", ...args, process.env.ORRERY_COMMAND)`;
       write(`${folder}/tools/launch.js`, `export const cliEntry = "", launch = ${launch};`);
@@ -54,7 +61,7 @@ describe("npx orrery", () => {
   });
 
   it("runs the sources in each folder of a clone without packages, builds nothing, and asks no registry", async () => {
-    for (const folder of ["clone", "clone/cli"]) {
+    for (const folder of ["clone", "clone/src/cli"]) {
       assert.equal(await run(folder, ["npx", "orrery", "up", "--yes"]), "sources up --yes npx orrery\n");
     }
     assert.deepEqual(requests, []);

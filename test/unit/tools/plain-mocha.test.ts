@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { inTests } from "../../../src/setup/in-tests.js";
+import { inTests } from "../../../src/setup/in-tests.ts";
 import { projectFolder } from "../../../src/setup/places.js";
 
 describe("npx mocha", () => {
@@ -24,12 +24,8 @@ describe("npx mocha", () => {
     return `${status} ${stdout}${stderr}`;
   }
 
-  it("runs a file with a Node.js that cannot run TypeScript, and keeps its exit code", () => {
-    const file = join(folder, "a.test.mts");
-    writeFileSync(file, 'it("passes", (): void => {}); it("fails", () => { throw new Error("no"); }); it("other");');
-    const output = mocha(["--no-experimental-strip-types"], [file, "-g", "passes|fails"]);
-    assert.match(output, /^1 .* 1 passing.* 1 failing/s);
-    assert.doesNotMatch(output, /pending/);
+  it("stops with one error if Node.js cannot run TypeScript", () => {
+    assert.match(mocha(["--no-strip-types"], [join(folder, "a.test.mts")]), /^1 error: Orrery needs Node\.js 26 .*\n$/);
   });
 
   it("only names failed and skipped tests, unless it is asked for the list", () => {

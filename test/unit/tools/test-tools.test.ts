@@ -14,8 +14,8 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { exampleFolder, pinnedPulumi, projectFolder, toolModule } from "../../../src/setup/places.js";
-import { planTalosctl, requiredVersions } from "../../../src/setup/talosctl.js";
-import { basicTools, needsOf, olderTalosFolders } from "../../../tools/test-tools.js";
+import { planTalosctl, requiredVersions } from "../../../src/setup/talosctl.ts";
+import { basicTools, needsOf, olderTalosFolders } from "../../../tools/test-tools.ts";
 
 describe("the talosctl of the long tests", () => {
   it("includes Talos 1.13, the last version whose configurations the provider generates, and can be built", () => {
@@ -88,7 +88,7 @@ describe("tools while tests run", () => {
     assert.match(stderr, /^set-up: Pulumi CLI \S+ is not installed, and a test must not install it; .*\n$/);
     const [task] = planTalosctl(env, [exampleFolder]);
     await assert.rejects(task.run(assert.fail, AbortSignal.abort()), /talosctl v\S+ is not installed, and a test must/);
-    const etcd = 'import("./tools/test-tools.js").then(({ testTool }) => testTool("etcd"))';
+    const etcd = 'import("./tools/test-tools.ts").then(({ testTool }) => testTool("etcd"))';
     assert.match(node("--eval", etcd).stderr, /is not installed, and a test must not install it/);
     const query = 'import("./lab/kubernetes/crossplane/functions.ts").then(({ holds }) => holds("true", {}))';
     assert.match(

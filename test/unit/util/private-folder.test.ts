@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { deleteAbandonedFolders, folderPrefix } from "../../../src/util/abandoned-folders.ts";
 import { ownProcesses } from "../../../src/util/own-processes.ts";
-import { nodeFlags } from "../../../tools/node-flags.js";
+import { nodeFlags } from "../../../tools/node-flags.ts";
 
 const flags = [...nodeFlags, "--input-type=module", "--eval"];
 const source = pathToFileURL(join(import.meta.dirname, "../../../src/util/private-folder.ts")).href;

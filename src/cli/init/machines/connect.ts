@@ -1,7 +1,7 @@
 /** Gives this process a `talosctl` that reaches the machines, before the site has any file. */
 import { stackFileName } from "../../../config/load.ts";
 import { sharedStack } from "../../../program/names.ts";
-import { findOnPath } from "../../../setup/programs.js";
+import { findOnPath } from "../../../setup/programs.ts";
 import { withPrivateFolder } from "../../../util/private-folder.ts";
 import { talosctlProgram } from "../../../util/required-tools.ts";
 import { installTalosctl } from "../../context/install-tools.ts";

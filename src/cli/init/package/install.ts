@@ -5,7 +5,7 @@ import { join, normalize } from "node:path";
 // biome-ignore lint/correctness/noUnresolvedImports: a CommonJS module
 import semver from "semver";
 import { oldestPulumi, pinnedPulumi, projectFolder } from "../../../setup/places.js";
-import { runQuietly } from "../../../setup/run-quietly.js";
+import { runQuietly } from "../../../setup/run-quietly.ts";
 import { writeAtomically } from "../../../util/write-atomically.ts";
 import { runNpm } from "./npm.ts";
 import type { Tarball } from "./pack.ts";

@@ -1,5 +1,5 @@
-import { npmCommand } from "../../../setup/npm.js";
-import { runQuietly } from "../../../setup/run-quietly.js";
+import { npmCommand } from "../../../setup/npm.ts";
+import { runQuietly } from "../../../setup/run-quietly.ts";
 
 /** Runs a command of npm in a folder, without install scripts. It only prints something if it fails. */
 export function runNpm(cwd: string, [verb = "", ...args]: string[], signal: AbortSignal): Promise<void> {

@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, realpathSync, writeFileSync } from "node:fs";
 import { basename, join, sep } from "node:path";
 import { projectFolder } from "../../../setup/places.js";
-import { runQuietly } from "../../../setup/run-quietly.js";
+import { runQuietly } from "../../../setup/run-quietly.ts";
 import { manifestOf } from "../existing-project.ts";
 import { runNpm } from "./npm.ts";
 

@@ -7,10 +7,10 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { orrery } from "../../../config/command-name.ts";
-import { buildFromModule } from "../../../setup/go.js";
+import { buildFromModule } from "../../../setup/go.ts";
 import { toolsFolder } from "../../../setup/places.js";
 // biome-ignore lint/correctness/noUnresolvedImports: a JSDoc type
-import { runTasks, type Task } from "../../../setup/progress.js";
+import { runTasks, type Task } from "../../../setup/progress.ts";
 import { sha256 } from "../../../util/checksums.ts";
 
 const source = join(import.meta.dirname, "functions");

@@ -8,7 +8,7 @@ import { pauseOf } from "../../../../src/features/downstream/operations/pause.ts
 import { pauseInSnapshot } from "../../../../src/features/downstream/operations/paused-snapshot.ts";
 import { requireIntact } from "../../../../src/operations/snapshots/snapshot-file.ts";
 import { requireWithin } from "../../../../src/util/wait.ts";
-import { testTool } from "../../../../tools/test-tools.js";
+import { testTool } from "../../../../tools/test-tools.ts";
 
 describe("the pause inside a snapshot of real etcd", () => {
   let cwd = "";

@@ -11,7 +11,7 @@ import { parseAllDocuments, stringify } from "yaml";
 import { mergeValues } from "../../../../src/addons/merge.ts";
 import { readStackFiles } from "../../../../src/config/load.ts";
 import { planCluster } from "../../../../src/program/plan/plan.ts";
-import { testTool } from "../../../../tools/test-tools.js";
+import { testTool } from "../../../../tools/test-tools.ts";
 
 describe("the job that closes Zitadel's form for organizations, with Helm and curl", () => {
   const domain = "auth.sol.k8s.example.net";

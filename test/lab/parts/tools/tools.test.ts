@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, dirname, join, resolve } from "node:path";
+import { delimiter, join, resolve } from "node:path";
 import type { Clusters } from "../../../../src/lab/kubernetes/clusters.ts";
 import type { ClientCredentials } from "../../../../src/lab/talos/client-credentials.ts";
 import { talosconfigOf } from "../../../../src/lab/talos/generate.ts";
@@ -12,7 +12,6 @@ import { openLabTools } from "../../../../src/lab/tools/register.ts";
 import type { ToolServer } from "../../../../src/lab/tools/server.ts";
 import { bootstrapState } from "../../../../src/operations/clients/bootstrap-state.ts";
 import { Talosctl } from "../../../../src/operations/clients/talosctl.ts";
-import { planNode } from "../../../../src/setup/node.js";
 import { sha256 } from "../../../../src/util/checksums.ts";
 import {
   addNode,
@@ -489,20 +488,14 @@ describe("src/lab/tools", () => {
       assert.equal(stderr, `kubectl: no lab in ${join(folder, "none")}; deploy one with "npx orrery start"\n`);
     });
 
-    it("open the folder of a stopped lab, with a Node.js that supports TypeScript", async () => {
+    it("open the folder of a stopped lab, and refuse a Node.js without TypeScript", async () => {
       writeFileSync(join(lab.folder, "world.json"), JSON.stringify(lab.world.state));
-      const env = {
-        ORRERY_LAB: "",
-        ORRERY_LAB_FOLDER: lab.folder,
-        ORRERY_TOOLS: join(folder, "tools"),
-        NODE_OPTIONS: "--no-experimental-strip-types",
-      };
-      // Set-up only installs a Node.js for users whose own is too old.
-      const { file } = planNode(false, env);
-      mkdirSync(dirname(file), { recursive: true });
-      symlinkSync(process.execPath, file);
+      const env = { ORRERY_LAB: "", ORRERY_LAB_FOLDER: lab.folder };
       const { stdout, stderr } = await run("talosctl", ["etcd", "members"], env);
       assert.match(stdout, /node11/, stderr);
+      const refused = await run("talosctl", ["etcd", "members"], { ...env, NODE_OPTIONS: "--no-strip-types" });
+      assert.equal(refused.code, 125);
+      assert.match(refused.stderr, /^talosctl: Orrery needs Node\.js 26 or newer with TypeScript enabled, .*\n$/);
     });
 
     it("have the output that the program's own talosctl module expects", async () => {

@@ -5,7 +5,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { StackOutcome } from "../../../../src/cli/summary/outcome.ts";
 import { projectFolder } from "../../../../src/setup/places.js";
-import { nodeFlags } from "../../../../tools/node-flags.js";
+import { nodeFlags } from "../../../../tools/node-flags.ts";
 import { TestSite } from "../../../lab/support/site.ts";
 
 export interface Output {

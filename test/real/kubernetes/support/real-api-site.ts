@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Suite } from "mocha";
 import { archiveFile, chartsFolder } from "../../../../src/addons/charts/archive.ts";
 import { createPulumiHome } from "../../../../src/lab/pulumi-home.ts";
-import { kubernetesForTests, testTool } from "../../../../tools/test-tools.js";
+import { kubernetesForTests, testTool } from "../../../../tools/test-tools.ts";
 import { installKubernetesProvider } from "../../programs/kubernetes-provider.ts";
 import { Servers } from "../../servers/servers.ts";
 import { Api } from "./api.ts";

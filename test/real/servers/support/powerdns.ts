@@ -1,7 +1,7 @@
 /** The places of PowerDNS' files in Debian's unpacked packages. */
 import { globSync } from "node:fs";
 import { join } from "node:path";
-import { debianRoot } from "../../../../tools/test-tools.js";
+import { debianRoot } from "../../../../tools/test-tools.ts";
 
 const root = debianRoot("debian-servers");
 

@@ -3,9 +3,9 @@ import { hash } from "node:crypto";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { toolsFolder } from "../../../../src/setup/places.js";
-import { runTasks } from "../../../../src/setup/progress.js";
-import { runQuietly } from "../../../../src/setup/run-quietly.js";
-import { debianRoot, installTestTools } from "../../../../tools/test-tools.js";
+import { runTasks } from "../../../../src/setup/progress.ts";
+import { runQuietly } from "../../../../src/setup/run-quietly.ts";
+import { debianRoot, installTestTools } from "../../../../tools/test-tools.ts";
 
 const packages = "busybox-static clang-22 containernetworking-plugins iproute2 ipset iptables jq kmod mount runc";
 const excluded = ["/usr/share/doc/*", "/usr/share/man/*", "/usr/share/locale/*", "*.a"];

@@ -2,8 +2,8 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
-import { findOnPath } from "../../../../src/setup/programs.js";
-import { SetupError } from "../../../../src/setup/run-quietly.js";
+import { findOnPath } from "../../../../src/setup/programs.ts";
+import { SetupError } from "../../../../src/setup/run-quietly.ts";
 
 const programs = ["apt-get", "flock", "go", "ip", "nsenter", "perl", "pivot_root", "setpriv", "tar", "tc", "unshare"];
 

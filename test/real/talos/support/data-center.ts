@@ -11,7 +11,7 @@ import { readStackFiles } from "../../../../src/config/load.ts";
 import { openCommand } from "../../../../src/lab/command/index.ts";
 import { openLab, siteOf } from "../../../../src/lab/lab.ts";
 import { serveProvider } from "../../../../src/lab/protocol/serve.ts";
-import { nodeFlags } from "../../../../tools/node-flags.js";
+import { nodeFlags } from "../../../../tools/node-flags.ts";
 import { describeDriver, type Extra } from "./driver.ts";
 import { openFactoryMirror } from "./factory-mirror.ts";
 import { installedPlugin, linkPlugin, wrapTalosPlugin } from "./plugins.ts";

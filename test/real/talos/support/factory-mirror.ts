@@ -3,7 +3,7 @@
 import { schematicOfUrl } from "../../../../src/lab/charts/image-factory.ts";
 import type { Lab } from "../../../../src/lab/lab.ts";
 import { type LoopbackServer, serveHttp } from "../../../../src/lab/loopback.ts";
-import { useSystemNetwork } from "../../../../src/setup/network/system-network.js";
+import { useSystemNetwork } from "../../../../src/setup/network/system-network.ts";
 import { getManifest } from "../../../../src/util/registry.ts";
 
 /** The factory builds an installer when it is requested for the first time. */

@@ -4,8 +4,8 @@ import { join, resolve } from "node:path";
 import manifest from "../../../../package.json" with { type: "json" };
 import { entryText, projectText } from "../../../../src/cli/init/templates.ts";
 import { pinnedPulumi, projectFolder } from "../../../../src/setup/places.js";
-import { runTasks } from "../../../../src/setup/progress.js";
-import { runQuietly } from "../../../../src/setup/run-quietly.js";
+import { runTasks } from "../../../../src/setup/progress.ts";
+import { runQuietly } from "../../../../src/setup/run-quietly.ts";
 import { installArguments, npmLine, userShell } from "../../../support/package.ts";
 
 /**

@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeF
 import { delimiter, join } from "node:path";
 import { minorNumber } from "../../../../src/config/compatibility.ts";
 import { toolsFolder } from "../../../../src/setup/places.js";
-import { nodeFlags } from "../../../../tools/node-flags.js";
+import { nodeFlags } from "../../../../tools/node-flags.ts";
 import { shellWords } from "./plugins.ts";
 
 /**

@@ -3,7 +3,7 @@ import https from "node:https";
 import { readCertificate } from "../../../../src/cli/init/certificates.ts";
 import { connect } from "../../../../src/cli/init/connect.ts";
 import { Connection } from "../../../../src/proxmox/connection.ts";
-import { useSystemNetwork } from "../../../../src/setup/network/system-network.js";
+import { useSystemNetwork } from "../../../../src/setup/network/system-network.ts";
 import { fakeHost, fingerprint, token } from "./fake-host.ts";
 
 describe("a connection to a host from macOS", () => {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type Stop, stopOn } from "../../../../src/cli/progress/stop.ts";
 import { type RunContext, StackRun } from "../../../../src/cli/run/stack-run.ts";
 import { projectFolder } from "../../../../src/setup/places.js";
-import { nodeFlags } from "../../../../tools/node-flags.js";
+import { nodeFlags } from "../../../../tools/node-flags.ts";
 
 describe("cli/stop", () => {
   const cases: [signal: string, terminal: boolean, reason: string, engine: boolean, told: number][] = [

@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { spawnSync } from "node:child_process";
 import "@pulumi/pulumi";
 import { separateRejections } from "../../../../src/operations/sdk-patches/rejections.ts";
-import { nodeFlags } from "../../../../tools/node-flags.js";
+import { nodeFlags } from "../../../../tools/node-flags.ts";
 
 const runs = (globalThis as unknown as { asyncLocalStorage: AsyncLocalStorage<unknown> }).asyncLocalStorage;
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { decrypt } from "../../../../src/operations/snapshots/snapshot-file.ts";
-import { fileStream } from "../../../../src/setup/network/file-stream.js";
+import { fileStream } from "../../../../src/setup/network/file-stream.ts";
 
 describe("a stream to a file", () => {
   it("creates a private file immediately, so that none appears after the clean-up of a failure", async () => {

@@ -14,7 +14,7 @@ import { tokenScript } from "../../../../../src/cli/tokens/script.ts";
 import { readStackFiles } from "../../../../../src/config/load.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
 import { expectedSecrets } from "../../../../../src/program/plan/secrets.ts";
-import { missingPlugins } from "../../../../../src/setup/plugins.js";
+import { missingPlugins } from "../../../../../src/setup/plugins.ts";
 import { granted, rolesIn, runTokenScript } from "../../../../support/pveum.ts";
 
 const root = join(import.meta.dirname, "../../../../..");

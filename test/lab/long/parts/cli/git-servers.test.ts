@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type Clone, type GitUser, withClone } from "../../../../../src/features/gitops/cli/render/repository.ts";
 import { Askpass } from "../../../../../src/util/askpass.ts";
-import { testTool } from "../../../../../tools/test-tools.js";
+import { testTool } from "../../../../../tools/test-tools.ts";
 import { git } from "../../../../support/dated-git.ts";
 import {
   type GitServers,

@@ -7,7 +7,7 @@ import { Bucket, type BucketAccess } from "../../../../../src/operations/snapsho
 import { projectFolder } from "../../../../../src/setup/places.js";
 import { run } from "../../../../../src/util/run-tool.ts";
 import { requireWithin } from "../../../../../src/util/wait.ts";
-import { testTool } from "../../../../../tools/test-tools.js";
+import { testTool } from "../../../../../tools/test-tools.ts";
 import { startWeed } from "../../../../support/s3.ts";
 import { addBucket } from "../../../support/recovery-site.ts";
 import { TestSite } from "../../../support/site.ts";

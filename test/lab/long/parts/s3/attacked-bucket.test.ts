@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { testTool } from "../../../../../tools/test-tools.js";
+import { testTool } from "../../../../../tools/test-tools.ts";
 import { commandsIn, sectionOf } from "../../../../support/page-commands.ts";
 import { startS3 } from "../../../../support/s3.ts";
 import { typeCommands } from "../../../support/follow-page.ts";

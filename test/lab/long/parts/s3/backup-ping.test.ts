@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { readStackFiles } from "../../../../../src/config/load.ts";
 import type { Yaml } from "../../../../../src/lab/talos/interface.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
-import { testTool } from "../../../../../tools/test-tools.js";
+import { testTool } from "../../../../../tools/test-tools.ts";
 import { freePort } from "../../../../support/ports.ts";
 import { startS3 } from "../../../../support/s3.ts";
 

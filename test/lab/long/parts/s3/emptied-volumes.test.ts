@@ -19,7 +19,7 @@ import { onlyForRoot } from "../../../../../src/lab/kubernetes/restic.ts";
 import { volumeFiles } from "../../../../../src/lab/kubernetes/volsync.ts";
 import { emptyWorld } from "../../../../../src/lab/world/store.ts";
 import { World } from "../../../../../src/lab/world/world.ts";
-import { testTool } from "../../../../../tools/test-tools.js";
+import { testTool } from "../../../../../tools/test-tools.ts";
 import { openBucketRig } from "../../../parts/s3/bucket-rig.ts";
 import { openVolumeRig } from "../../../parts/s3/volume-rig.ts";
 

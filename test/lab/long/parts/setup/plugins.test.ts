@@ -11,7 +11,7 @@ import { createSync } from "tar";
 import { checkDownloads } from "../../../../../src/cli/doctor/workstation.ts";
 import { listenOnLoopback } from "../../../../../src/lab/loopback.ts";
 import { projectFolder } from "../../../../../src/setup/places.js";
-import { assetOf, missingPlugins, planPlugins } from "../../../../../src/setup/plugins.js";
+import { assetOf, missingPlugins, planPlugins } from "../../../../../src/setup/plugins.ts";
 
 describe("the plugins of the providers", () => {
   let home: string;

@@ -4,7 +4,7 @@ import { type IncomingMessage, type OutgoingHttpHeaders, request as plainRequest
 import { request as secureRequest } from "node:https";
 import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { useSystemNetwork } from "../../../../../src/setup/network/system-network.js";
+import { useSystemNetwork } from "../../../../../src/setup/network/system-network.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: replies of the API, and stack files
 export type Open = any;

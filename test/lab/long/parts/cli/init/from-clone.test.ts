@@ -21,7 +21,7 @@ import { promisify } from "node:util";
 import { createSync } from "tar";
 import { listenOnLoopback } from "../../../../../../src/lab/loopback.ts";
 import { pinnedPulumi, projectFolder } from "../../../../../../src/setup/places.js";
-import { nodeFlags } from "../../../../../../tools/node-flags.js";
+import { nodeFlags } from "../../../../../../tools/node-flags.ts";
 import { userShell } from "../../../../../support/package.ts";
 
 const sdk = "@pulumi/pulumi";

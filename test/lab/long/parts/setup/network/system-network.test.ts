@@ -22,23 +22,23 @@ const content = "<ListBucketResult/>";
 /** Each client runs in its own process, because the settings apply to all later requests. */
 const clients = {
   "the bucket": `
-    const { Store } = await import("./operations/backup/store.ts");
+    const { Store } = await import("./src/operations/snapshots/store.ts");
     const access = { bucket: "b", prefix: "p", region: "r", accessKeyId: "a", secretAccessKey: "s" };
     await new Store({ ...access, endpoint: process.env.SERVER }).list();`,
   "set-up": `
-    const { downloadAsset } = await import("./setup/release.js");
+    const { downloadAsset } = await import("./src/setup/release.ts");
     const asset = { repository: "a/b", tag: "v1", name: "tool", checksums: "sums" };
     const env = { ORRERY_GITHUB: process.env.SERVER };
     if ((await downloadAsset(asset, process.env.TARGET, env, new AbortController().signal)).failure) process.exit(1);`,
   "Proxmox VE": `
-    const { Connection } = await import("./machines/proxmox/connection.ts");
+    const { Connection } = await import("./src/proxmox/connection.ts");
     const env = { PROXMOX_VE_ENDPOINT: process.env.SERVER, PROXMOX_VE_API_TOKEN: "a@pve!b=c" };
     await new Connection({}, { hosts: [] }, env).reply("GET", "/version");`,
   "the certificate that init reads": `
-    await (await import("./cli/init/certificates.ts")).readCertificate(process.env.SERVER);`,
+    await (await import("./src/cli/init/certificates.ts")).readCertificate(process.env.SERVER);`,
   "a mirror of charts": `
     process.env.ORRERY_CHART_MIRROR = process.env.SERVER;
-    await (await import("./machines/tools/download.ts")).download("https://charts.example.net/index.yaml");`,
+    await (await import("./src/util/download.ts")).download("https://charts.example.net/index.yaml");`,
 };
 
 describe("the proxy and the system's certificate authorities", () => {
@@ -92,7 +92,7 @@ describe("the proxy and the system's certificate authorities", () => {
   it("skip a range of IPv6, also after a request to another host", async () => {
     // Only the route matters: the certificate has another address, and the machine can lack IPv6.
     const code = `
-      (await import("./setup/network/system-network.js")).useSystemNetwork("https://example.net");
+      (await import("./src/setup/network/system-network.ts")).useSystemNetwork("https://example.net");
       try { ${clients["a mirror of charts"]} } catch {}
       try { ${clients["Proxmox VE"]} } catch {}`;
     assert.equal(await usesProxy(code, "fd00::/8", "[::ffff:127.0.0.1]"), true);
@@ -102,7 +102,7 @@ describe("the proxy and the system's certificate authorities", () => {
   it("skip plain HTTP to this machine, also after a request to another host", async () => {
     const code = `
       process.env.HTTP_PROXY = process.env.HTTPS_PROXY;
-      (await import("./setup/network/system-network.js")).useSystemNetwork("https://example.net");
+      (await import("./src/setup/network/system-network.ts")).useSystemNetwork("https://example.net");
       await fetch(process.env.SERVER.replace("https", "http"), { signal: AbortSignal.timeout(5000) }).catch(() => {});`;
     for (const host of ["127.0.0.1", "localhost", "[::1]"]) assert.equal(await usesProxy(code, "", host), false, host);
   });
