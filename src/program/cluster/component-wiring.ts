@@ -13,12 +13,12 @@ import type { Given, GivenOptions, Wired, Wiring } from "../../../components/wir
 import { machineRequirements } from "../../addons/plan/addon-plan.ts";
 import { guardEmptyData } from "../../features/backups/guards/empty-data.ts";
 import { backupStoreOf } from "../../features/backups/plan/backup-store.ts";
-import { platformBeforeRestore } from "../../features/backups/plan/before-restore.ts";
 import type { SharedFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import type { HeldResources } from "../../operations/guards/held-resources.ts";
 import { refuseRemovedStorage } from "../guards/storage/removed-storage.ts";
 import { withRevertedImages } from "../plan/images/reverted.ts";
+import { platformBeforeRestore } from "./before-restore.ts";
 import { canaryImages } from "./canary-images.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import { ciliumOrder } from "./cilium-order.ts";

@@ -3,7 +3,6 @@
 import { join } from "node:path";
 import { rehearsalProblem } from "../../features/backups/guards/rehearsal-isolation.ts";
 import { tenantDecisions } from "../../features/backups/guards/tenant-keys.ts";
-import { exposedWarnings } from "../../features/backups/operations/exposed-snapshots.compat.ts";
 import { tenantReader } from "../../features/backups/operations/tenant-namespaces.ts";
 import { checkUnreadDownstream } from "../../features/downstream/guards/former-downstream.compat.ts";
 import { checkRepositoryMove } from "../../features/gitops/guards/repository-move.ts";
@@ -21,6 +20,7 @@ import { passedRefusals } from "../../operations/hooks/passed-refusals.ts";
 import { hasLostEtcd } from "../../operations/nodes/etcd/lost-etcd.ts";
 import { unprovenProblem } from "../../operations/observed/owned-vms.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
+import { exposedWarnings } from "../../operations/snapshots/exposed-snapshots.compat.ts";
 import type { UnfinishedVm } from "../../proxmox/leftovers.ts";
 import type { ForcedReleases } from "../charts/changed-releases.ts";
 import { definitionWarnings, lostValueWarnings } from "../charts/chart-warnings.ts";

@@ -7,7 +7,7 @@ import { zstdCompressSync } from "node:zlib";
 import { Decrypter, generateHybridIdentity, generateX25519Identity, identityToRecipient } from "age-encryption";
 import { ageKey } from "../../../../../../src/config/backup.ts";
 import { readIdentities } from "../../../../../../src/features/backups/cli/snapshot-source.ts";
-import { exposedWarnings } from "../../../../../../src/features/backups/operations/exposed-snapshots.compat.ts";
+import { exposedWarnings } from "../../../../../../src/operations/snapshots/exposed-snapshots.compat.ts";
 import { identityOf, passwordOf } from "../../../../../../src/operations/snapshots/identity.ts";
 import { keepSnapshot } from "../../../../../../src/operations/snapshots/snapshot.ts";
 import { decrypt, encrypt } from "../../../../../../src/operations/snapshots/snapshot-file.ts";

@@ -1,11 +1,11 @@
-import type { StackFiles } from "../../config/index.ts";
-import { keysIn } from "../../config/public-keys.ts";
-import { checkRetiredKeys } from "../../features/backups/guards/retired-keys.ts";
-import { historyIn } from "../../features/backups/operations/retired-keys.ts";
-import { types } from "../../model/resource-types.ts";
-import { sharedStack } from "../names.ts";
-import type { Outputs } from "../options.ts";
-import type { State } from "../read/deployed.ts";
+import type { StackFiles } from "../../../config/index.ts";
+import { keysIn } from "../../../config/public-keys.ts";
+import { types } from "../../../model/resource-types.ts";
+import { sharedStack } from "../../../program/names.ts";
+import type { Outputs } from "../../../program/options.ts";
+import type { State } from "../../../program/read/deployed.ts";
+import { checkRetiredKeys } from "../guards/retired-keys.ts";
+import { historyIn } from "../operations/retired-keys.ts";
 import { withKeysOfClusters } from "./deployed-keys.compat.ts";
 
 /** Refuses a retired key, and returns the outputs with the current and the retired keys of the site. */

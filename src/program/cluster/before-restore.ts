@@ -1,11 +1,11 @@
 /** The run in which `recover` installs the lost nodes for a snapshot of etcd. It excludes all that needs Kubernetes. */
 import * as pulumi from "@pulumi/pulumi";
-import type { PlatformAddonsArgs } from "../../../../components/platform-addons/args.ts";
-import type { TalosCluster } from "../../../../components/talos-cluster.ts";
-import type { CheckedPlan } from "../../../program/cluster/checked-plan.ts";
-import { platformArgs } from "../../../program/cluster/component-args.ts";
-import { recordOf } from "../../../program/cluster/record.ts";
-import type { Outputs } from "../../../program/options.ts";
+import type { PlatformAddonsArgs } from "../../../components/platform-addons/args.ts";
+import type { TalosCluster } from "../../../components/talos-cluster.ts";
+import type { Outputs } from "../options.ts";
+import type { CheckedPlan } from "./checked-plan.ts";
+import { platformArgs } from "./component-args.ts";
+import { recordOf } from "./record.ts";
 
 export function platformBeforeRestore(plan: CheckedPlan, talos: TalosCluster): PlatformAddonsArgs {
   return { ...platformArgs(plan, talos), addons: [], backups: undefined, ciliumObjects: undefined };

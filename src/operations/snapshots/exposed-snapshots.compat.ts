@@ -1,8 +1,8 @@
 /** Warnings about snapshots that are encrypted with the public password. */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { orrery } from "../../../config/command-name.ts";
-import { hasPublicPassword } from "../../../operations/snapshots/snapshot-file.ts";
+import { orrery } from "../../config/command-name.ts";
+import { hasPublicPassword } from "./snapshot-file.ts";
 
 /** @param subject the files, as the object of a sentence */
 export function exposedWarning(stack: string, subject: string): string {
