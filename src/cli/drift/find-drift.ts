@@ -1,7 +1,4 @@
 import { orrery } from "../../config/command-name.ts";
-import { isJustRestored } from "../../features/backups/cli/restore-mark.ts";
-import { downstreamDrift, downstreamPauses } from "../../features/downstream/cli/downstream-drift.ts";
-import { reportGit } from "../../features/gitops/cli/git-status.ts";
 import { describeCanaries } from "../../model/canaries.ts";
 import { renewalDays } from "../../model/credential-renewal.ts";
 import { expiringCertificates } from "../../operations/certificates/expiring-certificates.ts";
@@ -19,11 +16,11 @@ import { sorted } from "../review/stack-review.ts";
 import { preview } from "../run/preview.ts";
 import { runRequest } from "../run/run.ts";
 import type { StackRun } from "../run/stack-run.ts";
+import { reportOutdatedFiles, statusOfFeatures } from "../run/status/feature-status.ts";
 import { hasPendingOperations } from "../state/format.ts";
 import { importedReleases } from "../state/imported-releases.ts";
 import type { StackOutcome } from "../summary/outcome.ts";
 import { type ClusterHealth, readHealth } from "./cluster-health.ts";
-import { dataDrift } from "./data-drift.ts";
 import { type Difference, differencesOf, explain, type PlainPlan } from "./differences.ts";
 import { describeManualChange, machineDrift } from "./machine-drift.ts";
 import { newerVersions } from "./newer-versions.ts";
@@ -75,9 +72,10 @@ export async function findDrift(request: Omit<RunRequest, "verb">, options: RunO
       unreadImages.push({ host, text: `${run.stack}: ${text}` });
     if (run.stack === sharedStack) found.newerVersions = await newerVersions(releases);
     else await checkNodes(run, found);
-    const warning = await reportGit(run);
-    if (warning && run.outcome.git) unpushed.push(`${run.stack}: ${warning}`);
-    else if (warning) add(found, "unreadRepositories", run.stack, [warning]);
+    for (const warning of await reportOutdatedFiles(run)) {
+      if (run.outcome.git) unpushed.push(`${run.stack}: ${warning}`);
+      else add(found, "unreadRepositories", run.stack, [warning]);
+    }
   };
   const outcome = await runRequest({ ...request, verb: "preview", refresh: true }, options, compare);
   for (const each of outcome?.stacks ?? []) {
@@ -157,7 +155,8 @@ async function plainPlans(
     const stack = await run.context.engine.open(run.stack);
     if (!stack) return;
     const isUnfinished = hasPendingOperations(stack.opened) || (await stack.hasFailedUp());
-    const [imported, isRestored] = [importedReleases(stack.opened), await isJustRestored(stack)];
+    const imported = importedReleases(stack.opened);
+    const isRestored = (await Promise.all(statusOfFeatures().map((part) => part.isRestored?.(stack)))).includes(true);
     plans.set(run.stack, { differences: differencesIn(run), isUnfinished, imported, isRestored });
   });
   return plans;
@@ -192,18 +191,9 @@ async function checkNodes(run: StackRun, found: Drift): Promise<void> {
   const changes = await machineDrift(state, talos, files.talosconfig, stopped);
   const manual = changes.map((change) => describeManualChange(run.stack, change));
   found.drift.push(...named([...manual, ...expiryNotices(run.stack, outputs, renewalDays)]));
-  const ofCharts = run.chartDrift?.findings.map(({ text }) => text) ?? [];
-  const data = await dataDrift(run.stack, clusterState.deployed, files.kubeconfig, ofCharts);
-  for (const list of ["drift", "remaining", "failures", "unseen"] as const) add(found, list, run.stack, data[list]);
-  // Before the first `up` with downstream clusters, Cluster API can be missing.
-  if (!clusterState.outputs.downstream) return;
-  const { clusters = {} } = run.context.selection.files.clusters[run.stack]?.downstream ?? {};
-  // The preview reports a cluster that no `up` has deployed yet.
-  const { clusters: names } = clusterState.outputs.downstream as { clusters?: string[] };
-  const deployed = Object.entries(clusters).filter(([name]) => names?.includes(name) ?? true);
-  const { drift, failures } = await downstreamDrift(files.kubeconfig, run.stack, Object.fromEntries(deployed));
-  found.drift.push(
-    ...named([...(await downstreamPauses(files.kubeconfig, run.stack, Object.keys(clusters))), ...drift]),
-  );
-  found.failures.push(...named(failures));
+  for (const part of statusOfFeatures()) {
+    const findings = await part.drift?.(run, clusterState, files.kubeconfig);
+    for (const list of ["drift", "remaining", "failures", "unseen"] as const)
+      add(found, list, run.stack, findings?.[list] ?? []);
+  }
 }

@@ -1,11 +1,9 @@
 import { backupAddon } from "../../catalogue/talos-backup/backup-store.ts";
-import { backupText } from "../../features/backups/cli/backup-status.ts";
-import { itemText } from "../../features/backups/cli/data-status.ts";
 import { counted } from "../../model/counted.ts";
-import type { ItemStatus } from "../../model/reported-status.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { causeLine } from "../../operations/observed/platform/causes.ts";
 import { etcdText } from "../summary/etcd-text.ts";
+import { type Description, descriptionOf } from "../summary/feature-text.ts";
 import { addonDetails, causesOf } from "../summary/platform-text.ts";
 import type { ClusterSummary } from "../summary/stack-summary.ts";
 import { type ClusterView, expiryOf, type FleetView, isControlPlane, levelOf, type NodeView } from "./fleet-view.ts";
@@ -77,7 +75,7 @@ function inside(cluster: ClusterView, view: FleetView): Html {
   ];
   const columns = ["Node", "State", "Role", "Host", "VM ID", "Size", "Addresses"];
   const rows = nodes.map((node) => nodeRow(name, node));
-  const data = summary?.data?.items.map(dataRow) ?? [];
+  const data = summary ? descriptionOf(summary).data.map(dataRow) : [];
   return html`<div class="inside">
     ${notes.map(({ level, text }) => html`<p>${badge(level, message(text))}</p>`)}
     <dl>${facts.map(([term, values]) => values.length > 0 && html`<div><dt>${term}</dt><dd>${lines(values)}</dd></div>`)}</dl>
@@ -93,13 +91,12 @@ function lacksBackup({ backup, addons }: ClusterSummary): boolean {
 }
 
 function etcdBackup(summary: ClusterSummary): Content {
-  if (summary.backup) return backupText(summary.backup);
+  if (summary.backup) return descriptionOf(summary).snapshot;
   return lacksBackup(summary) ? badge("warn", "none scheduled; see docs/backups.md") : "not checked";
 }
 
-function dataRow(item: ItemStatus): Html {
-  const level = item.backup === "found" && !item.problem ? "ok" : "warn";
-  return html`<tr><th>${item.namespace}/${item.name}<td>${item.kind}<td>${badge(level, itemText(item))}</tr>`;
+function dataRow({ name, kind, text, isOk }: Description["data"][number]): Html {
+  return html`<tr><th>${name}<td>${kind}<td>${badge(isOk ? "ok" : "warn", text)}</tr>`;
 }
 
 function releaseLines({ summary, details }: ClusterView): Content[] {

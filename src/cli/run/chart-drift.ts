@@ -1,19 +1,9 @@
 /** Compares the charts of a cluster and of its downstream clusters with what runs. A refresh only reads Helm's records. */
 import { readFile } from "node:fs/promises";
 import type { AddonPlan } from "../../addons/addon.ts";
-import { engineNamespace } from "../../addons/argocd.ts";
-import { orrery } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import { itemId } from "../../features/backups/operations/data/record.ts";
-import type { BackupItem } from "../../features/backups/operations/data/types.ts";
-import { isOutdated, replacementSteps } from "../../features/downstream/operations/kept-secrets.ts";
 import { messageOf } from "../../model/message.ts";
-import {
-  type DriftedObject,
-  driftOfRelease,
-  isSuspended,
-  readApplications,
-} from "../../operations/addons/chart-drift.ts";
+import { type DriftedObject, driftOfRelease, isSuspended } from "../../operations/addons/chart-drift.ts";
 import { releasedObstacle } from "../../operations/addons/retained-volumes.ts";
 import { readRevisions } from "../../operations/addons/revisions.ts";
 import { readKubeconfig } from "../../operations/managed/connect.ts";
@@ -21,6 +11,8 @@ import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import { ClusterState } from "../cluster-state/cluster-state.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import type { StackRun } from "./stack-run.ts";
+import type { MissingData } from "./status/chart-check.ts";
+import { statusOfFeatures } from "./status/feature-status.ts";
 import { secretsOf } from "./status/platform.ts";
 
 export interface ChartFinding {
@@ -49,33 +41,20 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
   const { folders } = run.context.engine;
   await (await ClusterState.read(stack)).saveCredentials();
   const own = (): Promise<string> => readFile(clusterFiles(folders, run.stack).kubeconfig, "utf8");
-  let applications: Promise<object[]> | undefined;
+  const checks = statusOfFeatures().flatMap((part) => part.chartCheck?.(run, plan, own) ?? []);
 
   const compare = async (addons: readonly AddonPlan[], cluster?: string): Promise<void> => {
     const problems = cluster ? drift.unseen : drift.failures;
-    const backups = (cluster ? plan.downstream?.clusters.find(({ name }) => name === cluster) : plan)?.backups;
-    const charts = addons.filter(({ chart }) => chart);
-    const byArgo = charts.filter(
-      ({ delivery }) => (cluster ? plan.config.downstream?.platform : delivery) === "argocd",
-    );
-    const byHelm = charts.filter((addon) => !byArgo.includes(addon));
+    const restoreStep = (data: MissingData): string | undefined =>
+      checks.map((check) => check.restoreStep?.(data, cluster)).find((step) => step);
     const about = ({ name }: AddonPlan, text: string): string =>
       `add-on ${cluster ? `${cluster}/` : ""}${name}: ${text}`;
     try {
-      for (const addon of byArgo) {
-        applications ??= own().then(readApplications);
-        const texts = outOfSync(await applications, cluster ? `${cluster}-${addon.name}` : addon.name);
-        drift.findings.push(...texts.map((text) => ({ addon, cluster, text: about(addon, text) })));
-      }
-      for (const { addon: name, secret, source, cluster: keeper } of plan.downstream?.services?.kept ?? []) {
-        const addon = addons.find((each) => each.name === name);
-        if (keeper !== cluster || !addon) continue;
-        const management = await own();
-        const downstream = await readKubeconfig(management, keeper);
-        if (!(await isOutdated({ management, downstream }, keeper, secret, source))) continue;
-        const text = `Secret ${secret.namespace}/${secret.name} does not match orrery:${source.configKey}; ${replacementSteps(keeper, secret)}`;
-        drift.findings.push({ addon, cluster, text: about(addon, text) });
-      }
+      const report = (addon: AddonPlan, text: string): void =>
+        void drift.findings.push({ addon, cluster, text: about(addon, text) });
+      const withoutRecord: AddonPlan[] = [];
+      for (const check of checks) withoutRecord.push(...((await check.compare?.(addons, cluster, report)) ?? []));
+      const byHelm = addons.filter((addon) => addon.chart && !withoutRecord.includes(addon));
       if (byHelm.length === 0) return;
       const kubeconfig = cluster ? await readKubeconfig(await own(), cluster) : await own();
       const revisionOf = await readRevisions(kubeconfig);
@@ -92,7 +71,7 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
         );
         const isPaused = drifted.length > 0 && addon.delivery === "flux" && (await isSuspended(place));
         for (const each of drifted) {
-          const { object, text } = findingOf(each, { cluster: cluster ?? run.stack, items: backups?.items, isPaused });
+          const { object, text } = findingOf(each, { cluster: cluster ?? run.stack, isPaused, restoreStep });
           drift.findings.push({ addon, cluster, object, text: about(addon, text) });
         }
         problems.push(...unchecked.map((text) => about(addon, text)));
@@ -104,9 +83,16 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
 
   await compare(plan.addons);
   const deployed = (valueAt(outputs, ["downstream", "clusters"]) ?? []) as string[];
-  const downstream = Object.entries(plan.downstream?.addons ?? {}).filter(([name]) => deployed.includes(name));
-  await Promise.all(downstream.map(([name, addons]) => compare(addons, name)));
+  const managed = (plan.managed ?? []).filter(({ name }) => deployed.includes(name));
+  await Promise.all(managed.map(({ name, addons }) => compare(addons, name)));
   return drift;
+}
+
+interface Surroundings {
+  cluster: string;
+  isPaused: boolean;
+  /** @default no data has backups */
+  restoreStep?: (data: MissingData) => string | undefined;
 }
 
 /**
@@ -115,34 +101,15 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
  */
 export function findingOf(
   object: DriftedObject,
-  { cluster, items = [], isPaused }: { cluster: string; items?: readonly BackupItem[]; isPaused: boolean },
+  { cluster, isPaused, restoreStep }: Surroundings,
 ): Pick<ChartFinding, "object" | "text"> {
   const { title, difference, data, reservedVolume, releasedVolumes } = object;
   const text = `${title} ${difference}`;
   if (releasedVolumes) return { text: `${text}, and ${releasedObstacle(cluster, releasedVolumes)}` };
-  if (data && !reservedVolume && items.some((item) => itemId(item) === itemId(data) && !item.startEmpty)) {
-    const option = data.kind === "volume" ? "--volume" : "--database";
-    const restore = orrery(`restore ${cluster} ${option} ${data.namespace}/${data.name} --at latest`);
-    return { text: `${text}; to get it back with its data, run \`${restore}\`, or add it to backup.startEmpty` };
-  }
+  const step = data && !reservedVolume && restoreStep?.(data);
+  if (step) return { text: `${text}; ${step}` };
   const obstacle = isPaused ? "its HelmRelease is suspended; resume that first" : object.obstacle;
   if (obstacle) return { text: `${text}, and is not restored, because ${obstacle}` };
   if (reservedVolume) return { object, text: `${text}, and comes back with the PV ${reservedVolume}` };
   return { object, text: data ? `${text}, and comes back empty` : text };
-}
-
-/** Argo CD keeps no record of Helm. It compares the objects itself, and restores them unless it is paused or fails. */
-export function outOfSync(applications: readonly object[], application: string): string[] {
-  const found = applications.find(
-    (each) =>
-      valueAt(each, ["metadata", "name"]) === application &&
-      valueAt(each, ["metadata", "namespace"]) === engineNamespace,
-  );
-  const resources = (valueAt(found, ["status", "resources"]) ?? []) as Record<string, unknown>[];
-  return resources
-    .filter(({ status, hook, requiresPruning }) => status === "OutOfSync" && !hook && !requiresPruning)
-    .map(
-      ({ kind, namespace, name }) =>
-        `${kind} ${namespace ? `${namespace}/` : ""}${name} is out of sync; check the Application ${application} in Argo CD`,
-    );
 }

@@ -1,14 +1,13 @@
 /** Facts about a cluster for `status --json` that its outputs do not have. Pure functions. */
 import { X509Certificate } from "node:crypto";
 import { parse } from "yaml";
-import { planDownstreamAddresses } from "../../features/downstream/plan/network/downstream.ts";
 import type { AddressPlan, Deployed } from "../../model/facts.ts";
-import { vmIdRange } from "../../model/reserved-vm-ids.ts";
 import type { StoredCluster } from "../../operations/observed/stored-state.ts";
 import { waitingCharts } from "../../program/charts/staged-charts.ts";
 import type { ClusterPlan } from "../../program/plan/plan.ts";
 import { isSameRelease } from "../../program/staging/release-record.ts";
 import { waitingFor } from "../../program/staging/soak-time.ts";
+import { textOfFeatures } from "./feature-text.ts";
 import { pendingChanges } from "./pending-changes.ts";
 import type { ClusterSummary } from "./stack-summary.ts";
 
@@ -78,7 +77,7 @@ export function clusterDetails(plan: ClusterPlan, running: Running, nowMs: numbe
         ...(vm ? { vmId: vm.vmId, cores: vm.cores, memoryMiB: vm.memoryMiB } : {}),
       })),
       network: networkOf(facts.addresses),
-      downstream: downstreamOf(plan),
+      downstream: managedClustersOf(plan),
     },
     pending: running.summary ? pendingChanges(plan, running.summary, running) : [],
     ...(after ? { soak: { after, duration, ...(waiting ? { waiting } : {}) } } : {}),
@@ -99,15 +98,14 @@ function networkOf(plan: AddressPlan): Network {
   };
 }
 
-function downstreamOf({ config: { id, downstream } }: ClusterPlan): ClusterDetails["planned"]["downstream"] {
-  if (!downstream) return [];
-  return Object.entries(planDownstreamAddresses(downstream).plans).map(([name, plan]) => {
-    const network = { ...networkOf(plan), nodes: [`${plan.nodeRange.first}-${plan.nodeRange.last}`] };
-    const cluster = downstream.clusters[name];
-    if (cluster?.infrastructure !== "proxmox") return { name, network };
-    const { start, end } = vmIdRange(id, cluster.id, cluster.vmIdCount);
-    return { name, network, vmIds: [start, end] };
-  });
+function managedClustersOf(plan: ClusterPlan): ClusterDetails["planned"]["downstream"] {
+  return textOfFeatures()
+    .flatMap((part) => part.plannedClusters?.(plan) ?? [])
+    .map(({ name, addresses, nodeRange: { first, last }, vmIds }) => ({
+      name,
+      network: { ...networkOf(addresses), nodes: [`${first}-${last}`] },
+      ...(vmIds && { vmIds }),
+    }));
 }
 
 function certificatesOf({ kubeconfig, talosconfig }: Running): ClusterDetails["certificates"] {

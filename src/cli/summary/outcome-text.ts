@@ -1,10 +1,6 @@
 import Table from "cli-table3";
 import { printable } from "../../config/printable.ts";
-import { backupText } from "../../features/backups/cli/backup-status.ts";
-import { itemText } from "../../features/backups/cli/data-status.ts";
-import { itemId } from "../../features/backups/operations/data/record.ts";
 import { describeCheckout } from "../../model/checkout.ts";
-import type { DataStatus } from "../../model/reported-status.ts";
 import { truncateList } from "../../model/truncate-list.ts";
 import { wrapList } from "../../model/wrap-list.ts";
 import type { Condition } from "../../operations/conditions/conditions.ts";
@@ -16,6 +12,7 @@ import { duration } from "../progress/format.ts";
 import { isBrief } from "./brief.ts";
 import { etcdText } from "./etcd-text.ts";
 import { renderFailure, untouched } from "./failure.ts";
+import { type Description, descriptionOf } from "./feature-text.ts";
 import { nextSteps, shortPath } from "./next-steps.ts";
 import { nodeTable } from "./node-table.ts";
 import { describeChanges, type RunOutcome, type StackOutcome } from "./outcome.ts";
@@ -78,7 +75,7 @@ function renderOverview(summary: ClusterSummary | SharedSummary): string {
       : [
           ["release", releaseText(summary.release.name, summary.release)],
           ["downstream", summary.downstream.map(({ name, state }) => `${name}: ${state}`).join("\n")],
-          ["backup", backupText(summary.backup)],
+          ["backup", descriptionOf(summary).snapshot],
           ["data", summary.data?.problem ?? ""],
         ];
   return indent(factLines(facts).join("\n"));
@@ -140,6 +137,7 @@ function renderLeftToGit({ verb }: RunOutcome, urns: string[]): string {
 
 function renderCluster(cluster: ClusterSummary, conditions: Condition[], folder: string): string {
   const { release } = cluster;
+  const { snapshot, data, clusters } = descriptionOf(cluster);
   const facts: [string, string][] = [
     ["endpoint", cluster.endpoint],
     ["release", releaseText(release.name, release)],
@@ -149,14 +147,14 @@ function renderCluster(cluster: ClusterSummary, conditions: Condition[], folder:
       "add-ons",
       cluster.addons.map((addon) => `${addon.name} ${addonDetails(addon, cluster.platform)}`.trim()).join(", "),
     ],
-    ["downstream", cluster.downstream.flatMap(downstreamLines).join("\n")],
+    ["downstream", clusters.join("\n")],
     ["etcd", etcdText(cluster.etcd)],
-    ["backup", backupText(cluster.backup)],
+    ["backup", snapshot],
     ["data", cluster.data?.problem ?? ""],
     ["kubeconfig", shortPath(cluster.kubeconfig, folder)],
     ["talosconfig", shortPath(cluster.talosconfig, folder)],
   ];
-  return indent([nodeTable(cluster, conditions), ...dataLines(cluster.data), ...factLines(facts)].join("\n"));
+  return indent([nodeTable(cluster, conditions), ...dataLines(data), ...factLines(facts)].join("\n"));
 }
 
 /** The lab's clusters only exist while `exec` runs their simulated tools. */
@@ -164,37 +162,10 @@ function labNote({ lab }: RunOutcome): string[] {
   return lab ? ["  in the lab, both files only work through `exec`"] : [];
 }
 
-function dataLines({ items }: DataStatus = { items: [] }): string[] {
+function dataLines(data: Description["data"]): string[] {
   const table = new Table({ head: ["data", "kind", "last backup"], style: { head: [], border: [], compact: true } });
-  for (const item of items) table.push([`${item.namespace}/${item.name}`, item.kind, itemText(item)]);
-  return items.length > 0 ? [table.toString()] : [];
-}
-
-function downstreamLines({
-  name,
-  state,
-  addons = [],
-  nodes,
-  etcd,
-  backup,
-  data,
-}: ClusterSummary["downstream"][number]): string[] {
-  const lists = (["delivered", "pending", "failed"] as const).flatMap((wanted) => {
-    const names = addons.filter((addon) => addon.state === wanted).map((addon) => addon.name);
-    return names.length > 0 ? [`${name}: add-ons ${wanted}: ${names.join(", ")}`] : [];
-  });
-  const inside = nodes ? [...nodes.map(nodeLine), `etcd: ${etcdText(etcd) || "unknown"}`] : [];
-  if (backup) inside.push(`backup: ${backupText(backup)}`);
-  for (const item of data?.items ?? []) inside.push(`last backup of ${itemId(item)}: ${itemText(item)}`);
-  return [...[state, ...inside].map((text) => `${name}: ${text}`), ...lists];
-}
-
-function nodeLine({
-  name,
-  state,
-  versions,
-}: NonNullable<ClusterSummary["downstream"][number]["nodes"]>[number]): string {
-  return `${name} is ${state}, Talos ${versions?.talos ?? "unknown"}, Kubernetes ${versions?.kubernetes ?? "unknown"}`;
+  for (const { name, kind, text } of data) table.push([name, kind, text]);
+  return data.length > 0 ? [table.toString()] : [];
 }
 
 function renderShared(shared: SharedSummary): string {

@@ -46,7 +46,7 @@ export function pendingChanges(plan: ClusterPlan, summary: ClusterSummary, basel
     ...addedAndRemoved("add-on", summary.addons, plan.addons),
     ...addons,
     ...downstream,
-    ...addedAndRemoved("downstream cluster", summary.downstream, plan.downstream?.clusters ?? []),
+    ...addedAndRemoved("downstream cluster", summary.downstream, plan.managed ?? []),
   ];
 }
 

@@ -145,3 +145,8 @@ export async function summaryOf(
   ]);
   return clusterSummary(outputs, states, files, downstreamMachines);
 }
+
+/** Returns whether Kubernetes has answered. */
+export function isAvailable({ nodes }: ClusterSummary): boolean {
+  return nodes.some(({ state, offline }) => !offline && state !== "unknown");
+}

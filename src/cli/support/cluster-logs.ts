@@ -1,12 +1,11 @@
 import { talosYaml } from "../../config/go-yaml.ts";
-import { leavesOf } from "../../config/leaf-values.ts";
-import { authorityInBundle, parseBundle, readBundle } from "../../features/downstream/operations/keys.ts";
 import { issueCertificate } from "../../operations/certificates/client-certificate.ts";
 import type { Authority } from "../../operations/certificates/rotation-record.ts";
 import { readNodeLogs } from "../../operations/nodes/node-logs.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import type { ClusterCommand, FoundDownstream } from "../cluster-state/cluster-command.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { statusOfFeatures } from "../run/status/feature-status.ts";
 import type { DeploymentResource } from "../state/format.ts";
 import { authorityIn } from "../state/key-edits.ts";
 
@@ -29,9 +28,11 @@ export async function downstreamLogs(
   { management, cluster: name }: FoundDownstream,
   cluster: ClusterCommand["cluster"],
 ): Promise<{ logs: [string, string][]; secrets: string[] }> {
-  const bundle = await readBundle(management.kubectl, name);
-  const secrets = leavesOf(parseBundle(bundle, name)).flatMap(({ leaf }) => (typeof leaf === "string" && leaf) || []);
-  return { logs: await readAsReader(cluster, authorityInBundle(bundle, name, "talos")), secrets };
+  const keys = await statusOfFeatures()
+    .find((part) => part.keysOf)
+    ?.keysOf?.(management, name);
+  if (!keys) throw new Error(`cannot read the keys of the cluster ${name}`);
+  return { logs: await readAsReader(cluster, keys.authority), secrets: keys.secrets };
 }
 
 function readAsReader(cluster: ClusterCommand["cluster"], authority: Authority): Promise<[string, string][]> {

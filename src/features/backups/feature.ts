@@ -1,5 +1,8 @@
 /** Backs up etcd, the add-ons' data and the states, and recovers them. */
+import { createRequire } from "node:module";
 import type { Feature } from "../feature.ts";
+
+const require = createRequire(import.meta.url);
 
 export default {
   commands: () => [
@@ -14,4 +17,6 @@ export default {
       },
     },
   ],
+  /** Reports the age of backups, and data that is lost or not covered. */
+  status: () => require("./cli/status.ts").default,
 } satisfies Feature;

@@ -1,4 +1,10 @@
 /** Lets a management cluster create further clusters through Cluster API. */
+import { createRequire } from "node:module";
 import type { Feature } from "../feature.ts";
 
-export default {} satisfies Feature;
+const require = createRequire(import.meta.url);
+
+export default {
+  /** Reports the machines, add-ons and backups of downstream clusters. */
+  status: () => require("./cli/status.ts").default,
+} satisfies Feature;

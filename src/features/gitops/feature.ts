@@ -1,5 +1,8 @@
 /** Lets Argo CD, Flux or Sveltos deliver add-ons, and writes their files to Git. */
+import { createRequire } from "node:module";
 import type { Feature } from "../feature.ts";
+
+const require = createRequire(import.meta.url);
 
 export default {
   commands: () => [
@@ -11,4 +14,6 @@ export default {
       },
     },
   ],
+  /** Compares Git with the stack file, and reports Applications that are paused or out of sync. */
+  status: () => require("./cli/status.ts").default,
 } satisfies Feature;

@@ -1,15 +1,3 @@
-import { settingsPlace } from "../../../config/command-name.ts";
-import { backupStatus, backupWarning } from "../../../features/backups/cli/backup-status.ts";
-import { dataStatus, listedItems, objectStatus } from "../../../features/backups/cli/data-status.ts";
-import { gapsIn, missingText, nextEdit, optOutGaps, undeployedGaps } from "../../../features/backups/cli/uncovered.ts";
-import { coverageAt } from "../../../features/backups/operations/data/coverage.ts";
-import { ownJobAccount } from "../../../features/backups/operations/kept-snapshots.ts";
-import { reportDownstreamAddons } from "../../../features/downstream/cli/downstream-addons.ts";
-import { addDownstreamNodes } from "../../../features/downstream/cli/downstream-nodes.ts";
-import { reportTenantIds } from "../../../features/downstream/cli/tenant-ids.ts";
-import { reportGit } from "../../../features/gitops/cli/git-status.ts";
-import { reportPausedApplications } from "../../../features/gitops/cli/paused-applications.ts";
-import { clusterTimeMs } from "../../../model/cluster-time.ts";
 import { expiringCertificates } from "../../../operations/certificates/expiring-certificates.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
 import type { Condition } from "../../../operations/conditions/conditions.ts";
@@ -19,18 +7,17 @@ import { readEtcdSummary } from "../../../operations/etcd/summary.ts";
 import { readNodeVersions } from "../../../operations/observed/node-versions.ts";
 import { readTalosCauses, withTalosCauses } from "../../../operations/observed/platform/talos-causes.ts";
 import { otherImages } from "../../../operations/observed/running-release.ts";
-import type { Store } from "../../../operations/snapshots/store.ts";
 import { clusterFiles, storeOf } from "../../cluster-state/cluster-files.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { knownFaults } from "../../cluster-state/vulnerabilities.ts";
 import { readDifferences } from "../../summary/differences.ts";
-import type { ClusterSummary } from "../../summary/stack-summary.ts";
-import { dependsOnGit } from "../depends-on-git.ts";
+import { type ClusterSummary, isAvailable } from "../../summary/stack-summary.ts";
 import type { StackRun } from "../stack-run.ts";
 import { readStackVms, reportCopiedVms, type StackVms } from "./copied-vms.ts";
 import { type LocatedCluster, locateCluster } from "./displaced-nodes.ts";
+import { reportOutdatedFiles, statusOfFeatures } from "./feature-status.ts";
 import { addRemaining } from "./pending-settings.ts";
-import { addDownstreamPlatforms, addPlatform, readyAmong } from "./platform.ts";
+import { addPlatform, readyAmong } from "./platform.ts";
 import { readSilentNodes, reportSilentNodes } from "./silent-nodes.ts";
 import { strandedObjects } from "./stranded-objects.ts";
 
@@ -52,24 +39,19 @@ export async function examineCluster(cluster: DeployedCluster): Promise<void> {
     readStackVms(run, clusterState.deployed),
   ]);
   const silent = run.isShutDown ? [] : await readHealth(cluster, running, vms);
-  const store = storeOf(run.context.engine.folders, run.stack);
-  if (store) await reportSnapshots(cluster, store);
+  const examined = { run, clusterState, summary, store: storeOf(run.context.engine.folders, run.stack) };
+  for (const part of statusOfFeatures()) await part.afterHealth?.(examined);
   reportOfflineNodes(cluster);
   if (!isBehind) await reportCopiedVms(run, clusterState.deployed, vms);
-  await reportDataBackups(cluster, store);
+  for (const part of statusOfFeatures()) await part.afterMachines?.(examined);
   await reportCertificates(cluster);
   await reportStrandedObjects(cluster);
 
   if (!isBehind) await reportDifferences(cluster, vms);
   if (conditions.length === 0) await reportOtherImages(cluster, running, silent);
-  if (conditions.length === 0 && !isBehind) await reportGit(run);
+  if (conditions.length === 0 && !isBehind) await reportOutdatedFiles(run);
   reportKnownFaults(cluster);
-  await reportPausedApplications(run);
-
-  await reportDownstreamAddons(run, clusterState.stack);
-  await reportTenantIds(run);
-  await addDownstreamNodes(run, summary, clusterState, store);
-  await addDownstreamPlatforms(run, clusterState.stack, summary);
+  for (const part of statusOfFeatures()) await part.finishStatus?.(examined);
 }
 
 /**
@@ -106,43 +88,10 @@ async function readHealth(
   return names;
 }
 
-async function reportSnapshots({ run, summary }: DeployedCluster, store: Store): Promise<void> {
-  const readAccount = () => ownJobAccount(summary.kubeconfig);
-  summary.backup = await backupStatus(store, Date.now(), isAvailable(summary) ? readAccount : undefined);
-  const warning = backupWarning(summary.backup, run.stack);
-  if (warning) run.outcome.warnings.push(warning);
-}
-
 function reportOfflineNodes({ run, summary }: DeployedCluster): void {
   for (const { name } of summary.nodes.filter(({ state }) => state === "offline, but running")) {
     run.outcome.warnings.push(`${name} runs, but is offline; to use it again, remove its \`offline\` and run \`up\``);
   }
-}
-
-async function reportDataBackups(
-  { run, clusterState, summary }: DeployedCluster,
-  store: Store | undefined,
-): Promise<void> {
-  const listed = store && listedItems(run.stack, clusterState, store);
-  const coverage = isAvailable(summary) ? coverageAt(summary.kubeconfig) : undefined;
-  const [data, saved] = await Promise.all([
-    dataStatus(coverage, listed, clusterTimeMs()),
-    isAvailable(summary) ? objectStatus(listed, summary.kubeconfig) : undefined,
-  ]);
-  summary.data = { ...data, ...saved };
-  run.outcome.warnings.push(...data.items.flatMap(({ problem }) => problem ?? []), ...(saved?.objectProblems ?? []));
-  const config = run.plan?.config ?? clusterState.settings;
-  const setting = config?.backup;
-  const hasBucket = Boolean(store ?? run.context.selection.files.shared.backup);
-  const optedOut = config && optOutGaps(config, hasBucket, settingsPlace());
-  // A failed first `up` has recorded no add-ons, and has its own warning.
-  const undeployed = summary.addons.length > 0 ? undeployedGaps(run.plan?.addons ?? [], summary.addons) : undefined;
-  run.outcome.warnings.push(...(undeployed?.failing ?? []), ...(optedOut?.failing ?? []));
-  const gaps = optedOut ?? (store ? gapsIn(summary.data, { setting, deployed: listed?.items ?? [] }) : undeployed);
-  if (gaps) summary.data.gaps = gaps;
-  if (!gaps?.missing.length) return;
-  const edit = nextEdit(run.stack, run.plan !== undefined && dependsOnGit(run.plan));
-  run.outcome.warnings.push(missingText(gaps.missing, setting, ["backup"], edit));
 }
 
 async function reportCertificates({ run, summary }: DeployedCluster): Promise<void> {
@@ -178,7 +127,7 @@ async function reportOtherImages(
   run.outcome.warnings.push(...(await otherImages(clusterState.deployed, { ...cluster, nodes }, run.plan?.config)));
 }
 
-/** Must follow `reportGit`, which reads the objects in Git. */
+/** Must follow `reportOutdatedFiles`, which reads the objects in Git. */
 function reportKnownFaults({ run, clusterState, summary }: DeployedCluster): void {
   const { stack, plan, context, outcome, objectsInGit } = run;
   if (!plan) return;
@@ -186,9 +135,4 @@ function reportKnownFaults({ run, clusterState, summary }: DeployedCluster): voi
   const faults = knownFaults(stack, plan, context.selection.files, clusterState.stack.deployed, seen);
   outcome.warnings.push(...faults);
   if (faults.length > 0) outcome.knownFaults = faults;
-}
-
-/** Returns whether Kubernetes has answered. */
-function isAvailable({ nodes }: ClusterSummary): boolean {
-  return nodes.some(({ state, offline }) => !offline && state !== "unknown");
 }

@@ -45,13 +45,6 @@ export async function outdatedFiles(run: StackRun, clone: Clone): Promise<string
   return [...changesIn(clone.folder, part).keys()];
 }
 
-/** Adds to the outcome which files Git lacks, and the warning, which it also returns. */
-export async function reportGit(run: StackRun): Promise<string | undefined> {
-  const warning = await compareWithGit(run);
-  if (warning) run.outcome.warnings.push(warning);
-  return warning;
-}
-
 /** Sets `outcome.git`. Returns a warning if Git lacks files, or cannot be read. */
 export async function compareWithGit(run: StackRun): Promise<string | undefined> {
   const { plan, outcome, stack } = run;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { findingOf, outOfSync } from "../../../../src/cli/run/chart-drift.ts";
+import { findingOf } from "../../../../src/cli/run/chart-drift.ts";
+import { restoreStepOf } from "../../../../src/features/backups/cli/data-drift.ts";
 import { driftOfRelease } from "../../../../src/operations/addons/chart-drift.ts";
 import { fakeKubectl, fileOf } from "../../../support/kubectl.ts";
 
@@ -42,6 +43,7 @@ describe("drift of charts", () => {
 
   const metadata = { name: "a", namespace: "shop" };
   const site = { cluster: "luna", isPaused: false };
+  const withBackups = (items) => ({ ...site, restoreStep: (data) => restoreStepOf(data, site.cluster, items) });
 
   /** @param edits replace fields of the chart's object in the cluster. Without them, the object is missing */
   async function driftOf(type: string, content: object, edits?: object, other: Record<string, string | Error> = {}) {
@@ -84,10 +86,10 @@ describe("drift of charts", () => {
   it("brings no volume back empty that has backups", async () => {
     const claim = (await driftOf("v1 PersistentVolumeClaim", {})) ?? assert.fail();
     const item = { kind: "volume", ...metadata } as const;
-    const { object, text } = findingOf(claim, { ...site, items: [item] });
+    const { object, text } = findingOf(claim, withBackups([item]));
     assert.equal(object, undefined);
     assert.match(text, /restore luna --volume shop\/a --at latest/);
-    assert.match(findingOf(claim, { ...site, items: [{ ...item, startEmpty: true }] }).text, /comes back empty$/);
+    assert.match(findingOf(claim, withBackups([{ ...item, startEmpty: true }])).text, /comes back empty$/);
   });
 
   it("brings no volume back empty whose PV has survived", async () => {
@@ -95,7 +97,7 @@ describe("drift of charts", () => {
       const claimRef = { ...metadata, uid: "1", ...claim };
       const volumes = [{ metadata: { name: "pv1" }, spec: { persistentVolumeReclaimPolicy, claimRef } }];
       const answers = { "get persistentvolumes": JSON.stringify({ items: volumes }) };
-      return findingOf(await driftOf("v1 PersistentVolumeClaim", {}, undefined, answers), { ...site, items });
+      return findingOf(await driftOf("v1 PersistentVolumeClaim", {}, undefined, answers), withBackups(items));
     };
     for (const items of [[], [{ kind: "volume", ...metadata }]]) {
       const { object, text } = await found("Retain", {}, items);
@@ -137,13 +139,5 @@ describe("drift of charts", () => {
     assert.ok(!(await driftOf("v1 ConfigMap", { data: { a: "1" } }, taken)));
     const widget = (found: string) => driftOf("example.net/v1beta1 Widget", {}, undefined, { "get widget": found });
     assert.deepEqual([await widget("{}"), (await widget(""))?.difference], [undefined, "is missing"]);
-  });
-
-  it("is what Argo CD reports, without hooks and kept objects", () => {
-    const web = { kind: "Service", namespace: "shop", name: "web", status: "OutOfSync" };
-    const resources = [web, { ...web, status: "Synced" }, { ...web, hook: true }, { ...web, requiresPruning: true }];
-    assert.deepEqual(outOfSync([{ metadata: { name: "shop", namespace: "argocd" }, status: { resources } }], "shop"), [
-      "Service shop/web is out of sync; check the Application shop in Argo CD",
-    ]);
   });
 });

@@ -6,12 +6,12 @@ import { refreshMachines } from "../../../../cli/run/refresh.ts";
 import type { StackRun } from "../../../../cli/run/stack-run.ts";
 import { setResult, upWithRetry } from "../../../../cli/run/up/apply.ts";
 import { checkCheckout, leaveToGit, prepareProgram, readStack, repairState } from "../../../../cli/run/up/prepare.ts";
-import { reportAbandonedRestore, reportDownstreamClusters } from "../../../../cli/run/up/report.ts";
+import { reportFeatures } from "../../../../cli/run/up/report.ts";
 import { deploy } from "../../../../cli/run/up.ts";
 import { completeFrozenInputs } from "../../../../cli/state-repair/frozen-inputs.ts";
 import type { RecoveryRun } from "../../../../program/options.ts";
-import { reportPausedApplications } from "../../../gitops/cli/paused-applications.ts";
 import { deleteRecord, recordDeployedFile } from "../recovery-file/records.ts";
+import { reportAbandonedRestore } from "../up/records.ts";
 import { excludedBeforeRestore } from "./before-restore.ts";
 
 export interface RecoveryStep extends RecoveryRun {
@@ -39,8 +39,7 @@ export async function redeploy(run: StackRun, step: RecoveryStep): Promise<void>
 
   if (run.isShutDown) return;
   reportAbandonedRestore(run);
-  await reportPausedApplications(run);
-  await reportDownstreamClusters(run, stack);
+  await reportFeatures(run, stack);
 }
 
 /** Deploys only what needs no etcd. */

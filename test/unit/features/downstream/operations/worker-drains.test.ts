@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { settleKeptMachines } from "../../../../../src/cli/run/blocked-deletions.ts";
+import { settleKeptMachines } from "../../../../../src/features/downstream/cli/blocked-deletions.ts";
 import { fakeKubectl } from "../../../../support/kubectl.ts";
 
 describe("the drain of a downstream worker that is down, at the end of `up`", () => {

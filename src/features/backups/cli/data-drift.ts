@@ -1,14 +1,17 @@
 /** Finds volumes, databases and Secrets with backups that were deleted or created again. A refresh only sees their names. */
+
 import { readFile } from "node:fs/promises";
-import { orrery } from "../../config/command-name.ts";
-import { withClusterAccess } from "../../features/backups/operations/data/context.ts";
-import { changedItems, type ItemChange } from "../../features/backups/operations/data/presence.ts";
-import { commandToRestore, itemId } from "../../features/backups/operations/data/record.ts";
-import { deployedSteps } from "../../features/backups/operations/data/step-record.ts";
-import type { Deployed } from "../../model/facts.ts";
-import type { KubeconfigPath } from "../../model/kubeconfig.ts";
-import { readKubeconfig } from "../../operations/managed/connect.ts";
-import { observe } from "../../operations/observed/observation.ts";
+import type { MissingData } from "../../../cli/run/status/chart-check.ts";
+import { orrery } from "../../../config/command-name.ts";
+import type { Deployed } from "../../../model/facts.ts";
+import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
+import { readKubeconfig } from "../../../operations/managed/connect.ts";
+import { observe } from "../../../operations/observed/observation.ts";
+import { withClusterAccess } from "../operations/data/context.ts";
+import { changedItems, type ItemChange } from "../operations/data/presence.ts";
+import { commandToRestore, itemId } from "../operations/data/record.ts";
+import { deployedSteps } from "../operations/data/step-record.ts";
+import type { BackupItem } from "../operations/data/types.ts";
 
 type DataDrift = Record<"drift" | "remaining" | "failures" | "unseen", string[]>;
 
@@ -57,4 +60,16 @@ export function describeItemChange(cluster: string, found: ItemChange): string {
     return `${subject} was deleted and created again without a restore; ${restore}; to back it up as it is, run ${up}`;
   const state = found.item.kind === "volume" ? "is missing or not bound" : "is missing";
   return `${subject} ${state}; ${restore}; if it was deleted on purpose, remove it from the setting backup`;
+}
+
+/** Returns how to restore a chart's missing PVC or database; undefined if it has no backups, or may start empty. */
+export function restoreStepOf(
+  data: MissingData,
+  cluster: string,
+  items: readonly BackupItem[] = [],
+): string | undefined {
+  if (!items.some((item) => itemId(item) === itemId(data) && !item.startEmpty)) return undefined;
+  const option = data.kind === "volume" ? "--volume" : "--database";
+  const restore = orrery(`restore ${cluster} ${option} ${data.namespace}/${data.name} --at latest`);
+  return `to get it back with its data, run \`${restore}\`, or add it to backup.startEmpty`;
 }

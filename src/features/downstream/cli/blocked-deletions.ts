@@ -2,14 +2,15 @@
  * Continues the blocked deletions of downstream machines. If Git or a controller has started one, no Pulumi resource
  * changes, so no hook would continue it.
  */
-import { aboutStack } from "../../config/hint-context.ts";
-import { downstreamRollout, type RolloutSource } from "../../config/rollout.ts";
-import { advanceDeletions } from "../../features/downstream/operations/worker-drains.ts";
-import { messageOf } from "../../model/message.ts";
-import { quickRequests } from "../../operations/clients/query-cluster.ts";
-import { stateOf } from "../../operations/managed/machine-states.ts";
-import { machinesOf } from "../../operations/managed/machines.ts";
-import type { ClusterSummary } from "../summary/stack-summary.ts";
+
+import type { ClusterSummary } from "../../../cli/summary/stack-summary.ts";
+import { aboutStack } from "../../../config/hint-context.ts";
+import { downstreamRollout, type RolloutSource } from "../../../config/rollout.ts";
+import { messageOf } from "../../../model/message.ts";
+import { quickRequests } from "../../../operations/clients/query-cluster.ts";
+import { stateOf } from "../../../operations/managed/machine-states.ts";
+import { machinesOf } from "../../../operations/managed/machines.ts";
+import { advanceDeletions } from "../operations/worker-drains.ts";
 
 /** Advances the deletions of the machines in a summary, and updates it. Returns the deleted pods, and why machines stay. */
 export async function settleKeptMachines(

@@ -1,0 +1,39 @@
+import type { Status } from "../../../cli/run/status/feature-status.ts";
+import { leavesOf } from "../../../config/leaf-values.ts";
+import { authorityInBundle, parseBundle, readBundle } from "../operations/keys.ts";
+import { downstreamCheck } from "./chart-check.ts";
+import { reportDownstreamAddons } from "./downstream-addons.ts";
+import { downstreamDrift, downstreamPauses } from "./downstream-drift.ts";
+import { addDownstreamNodes } from "./downstream-nodes.ts";
+import { addDownstreamPlatforms } from "./downstream-platforms.ts";
+import { downstreamLines, plannedClusters } from "./status-text.ts";
+import { reportTenantIds } from "./tenant-ids.ts";
+import { reportDownstreamClusters } from "./up-report.ts";
+
+export default {
+  async finishStatus({ run, clusterState, summary, store }) {
+    await reportDownstreamAddons(run, clusterState.stack);
+    await reportTenantIds(run);
+    await addDownstreamNodes(run, summary, clusterState, store);
+    await addDownstreamPlatforms(run, clusterState.stack, summary);
+  },
+  finishUp: reportDownstreamClusters,
+  chartCheck: (_run, plan, kubeconfig) => downstreamCheck(plan, kubeconfig),
+  async drift({ stack, context }, { outputs }, kubeconfig) {
+    // Before the first `up` with downstream clusters, Cluster API can be missing.
+    if (!outputs.downstream) return {};
+    const { clusters = {} } = context.selection.files.clusters[stack]?.downstream ?? {};
+    // The preview reports a cluster that no `up` has deployed yet.
+    const { clusters: names } = outputs.downstream as { clusters?: string[] };
+    const deployed = Object.entries(clusters).filter(([name]) => names?.includes(name) ?? true);
+    const { drift, failures } = await downstreamDrift(kubeconfig, stack, Object.fromEntries(deployed));
+    return { drift: [...(await downstreamPauses(kubeconfig, stack, Object.keys(clusters))), ...drift], failures };
+  },
+  async keysOf({ kubectl }, name) {
+    const bundle = await readBundle(kubectl, name);
+    const secrets = leavesOf(parseBundle(bundle, name)).flatMap(({ leaf }) => (typeof leaf === "string" && leaf) || []);
+    return { authority: authorityInBundle(bundle, name, "talos"), secrets };
+  },
+  describe: ({ downstream }) => ({ clusters: downstream.flatMap(downstreamLines) }),
+  plannedClusters,
+} satisfies Status;
