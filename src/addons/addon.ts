@@ -18,15 +18,7 @@ export type { AddonCheck, AddonView, ClusterView } from "../operations/pending-s
 export type { Finding } from "../operations/pending-settings/finding.ts";
 export type { Chart } from "./charts/archive.ts";
 
-export type Delivery = "direct" | "argocd" | "flux" | "sveltos";
-
-/** Kinds by which each delivery installs a chart; undefined for a Helm release. */
-export const chartKinds: Readonly<Record<Delivery, string | undefined>> = {
-  direct: undefined,
-  argocd: "Application",
-  flux: "HelmRelease",
-  sveltos: "ClusterProfile",
-};
+export type DeliveryName = "direct" | "argocd" | "flux" | "sveltos";
 
 /** Level of the Pod Security Standards that a namespace enforces. */
 export type PodSecurity = "privileged" | "baseline" | "restricted";
@@ -363,7 +355,7 @@ export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownst
   description: string;
   /** Chart version; empty without a chart. */
   version: string;
-  delivery: Delivery;
+  delivery: DeliveryName;
   chart?: Chart;
   namespace: { name: string; podSecurity?: PodSecurity };
   /** True if the stack uses the namespace without owning it. @default false */

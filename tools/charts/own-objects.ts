@@ -1,5 +1,5 @@
 /** Objects that the project creates itself: from catalogue entries, deliveries and downstream clusters. */
-import type { Delivery } from "../../src/addons/addon.ts";
+import type { DeliveryName } from "../../src/addons/addon.ts";
 import type { Bag } from "../../src/addons/charts/chart-files.ts";
 import { repositoryPart } from "../../src/features/gitops/plan/git-repository.ts";
 import type { ClusterPlan } from "../../src/program/plan/plan.ts";
@@ -8,7 +8,7 @@ import { readManifests } from "./api/manifests.ts";
 import { type Case, planOf } from "./planned.ts";
 import type { NamedCluster } from "./sample-clusters.ts";
 
-const engines: readonly Delivery[] = ["argocd", "flux", "sveltos"];
+const engines: readonly DeliveryName[] = ["argocd", "flux", "sveltos"];
 
 /** Returns the objects of add-ons, including those of the delivery engines. */
 export function entryObjects(cases: readonly Case[]): ObjectSet[] {

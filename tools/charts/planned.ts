@@ -1,6 +1,6 @@
 /** Plans the catalogue check: each chart with all values that clusters set. */
 
-import type { Addon, AddonPlan, Chart, Delivery, PodSecurity, Values, Workload } from "../../src/addons/addon.ts";
+import type { Addon, AddonPlan, Chart, DeliveryName, PodSecurity, Values, Workload } from "../../src/addons/addon.ts";
 import { valueKeysOf } from "../../src/addons/charts/value-keys.ts";
 import { planAddons } from "../../src/addons/plan/addon-plan.ts";
 import { catalogue } from "../../src/catalogue/index.ts";
@@ -104,7 +104,7 @@ function addonsWithValuesFor({ name }: Addon, { facts }: ClusterPlan): Addon[] {
  * Plans the add-on of a case.
  * @param delivery @default that of the cluster
  */
-export function planOf({ cluster, entry, settings, beside }: Case, delivery?: Delivery): AddonPlan | undefined {
+export function planOf({ cluster, entry, settings, beside }: Case, delivery?: DeliveryName): AddonPlan | undefined {
   const { config, facts } = cluster;
   const selection = {
     ...configurationOf(entry, cluster),

@@ -14,6 +14,7 @@ import { observePlatformWith } from "../../operations/observed/platform/read.ts"
 import { labelOf } from "../../operations/observed/platform/readiness.ts";
 import type { PlatformHealth } from "../../operations/observed/platform/types.ts";
 import type { AddonPlan, ClusterFacts, KubernetesObject } from "../addon.ts";
+import { isByPulumi } from "./delivery.ts";
 import { expectedAddon } from "./expected-addons.ts";
 import { objectResourceName, secretResourceName } from "./object-names.ts";
 import { releaseIn } from "./release-inputs.ts";
@@ -125,7 +126,7 @@ function changedAddons(
       ...objects.map((object) => objectResourceName(cluster, addon, object)),
       ...secrets.map((secret) => secretResourceName(cluster, secret)),
     ].flatMap((resource) => changes.get(resource) ?? []);
-    if (own.length === 0 || delivery !== "direct" || !awaited) return [];
+    if (own.length === 0 || !isByPulumi(delivery) || !awaited) return [];
     const unawaited = objects.filter(({ metadata }) => metadata.annotations?.["pulumi.com/skipAwait"] === "true");
     const applied = objects.filter((object) => changes.has(objectResourceName(cluster, addon, object))).map(labelOf);
     return { name, timeoutSeconds, isNew: own.includes("created"), unawaited: unawaited.map(labelOf), applied };

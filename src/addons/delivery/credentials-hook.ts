@@ -1,10 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { endTokenRenewal } from "../../features/gitops/operations/sveltos-token.compat.ts";
 import { messageOf } from "../../model/message.ts";
 import { placeOfRelease } from "../../operations/addons/helm-records.ts";
 import { dueRenewals } from "../../operations/certificates/hubble-certificates.ts";
 import { hookLog, resourceHook, valueForHook } from "../../operations/hooks/hooks.ts";
-import { managementReference } from "../sveltos-cluster.ts";
+import { deliveryNamed } from "./delivery.ts";
 import { releaseIn } from "./release-inputs.ts";
 
 /** Creates the `beforeUpdate` hook of Helm releases whose charts would keep credentials that expire. */
@@ -25,7 +24,7 @@ export function credentialsHook(name: string, kubeconfig: pulumi.Output<string>)
     const { name: addon, values } = releaseIn(newInputs);
     const config = await configuration();
     if (config === undefined) return;
-    if (addon === "sveltos" && !isPreview) await endTokenRenewal(config, managementReference, values);
+    if (!isPreview) await deliveryNamed(addon).beforeEngineUpgrade?.(config, values);
     if (addon !== "cilium") return;
     // The update may be a repair of the network, which must not depend on Hubble.
     await renewHubble(newInputs, config).catch((error: unknown) =>

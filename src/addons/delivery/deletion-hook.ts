@@ -3,7 +3,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { catalogue } from "../../catalogue/index.ts";
 import { cli, stackFileCommand } from "../../config/command-name.ts";
-import { objectId, ownedByGit } from "../../features/gitops/delivery/from-git.ts";
 import { type Deployed, groupOf } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
@@ -34,6 +33,7 @@ import {
   describeObjects,
 } from "../plan/lost-volumes.ts";
 import { isKeptNamespace } from "../plan/namespaces.ts";
+import { objectId, ownedByGit } from "./engine-objects.ts";
 import { isObjectResource, otherResourceOf, plannedObjects } from "./moved-objects.ts";
 import { isKeptNamespaceResource, keptNamespaceResource } from "./object-names.ts";
 

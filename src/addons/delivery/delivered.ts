@@ -1,4 +1,4 @@
-import type { AddonPlan, Chart, Delivery } from "../addon.ts";
+import type { AddonPlan, Chart, DeliveryName } from "../addon.ts";
 import { isKeptNamespace, namespacesOf } from "../plan/namespaces.ts";
 
 type PlannedFields =
@@ -43,7 +43,7 @@ export function hasChart(addon: DeliveredAddon): addon is DeliveredChart {
  * does not know that add-on.
  * @param addons all add-ons of the cluster, in the order in which they are applied
  */
-export function deliveredBy(delivery: Delivery, addons: readonly AddonPlan[]): DeliveredAddon[] {
+export function deliveredBy(delivery: DeliveryName, addons: readonly AddonPlan[]): DeliveredAddon[] {
   const owned = namespacesOf(addons).filter(({ name }) => !isKeptNamespace(name, addons));
   const labels = new Map(owned.map((namespace) => [namespace.name, namespace.labels]));
   const before = new Map<string, string[]>();

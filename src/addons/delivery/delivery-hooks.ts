@@ -7,29 +7,11 @@
 import { join } from "node:path";
 import type * as pulumi from "@pulumi/pulumi";
 import { catalogue } from "../../catalogue/index.ts";
-import { automated, cascade } from "../../features/gitops/delivery/argocd.ts";
-import { fluxNamespaceName } from "../../features/gitops/delivery/flux.ts";
-import { gitHooks } from "../../features/gitops/delivery/left-in-git.ts";
-import { narrowApplication } from "../../features/gitops/operations/argocd-handover.ts";
-import { waitForApplication } from "../../features/gitops/operations/argocd-wait.ts";
-import type { ProfileChart } from "../../features/gitops/operations/sveltos-status.ts";
-import { endTokenRenewal } from "../../features/gitops/operations/sveltos-token.compat.ts";
-import { waitForProfile } from "../../features/gitops/operations/sveltos-wait.ts";
+import { featureParts } from "../../features.ts";
 import type { AddonRecords } from "../../model/addon-records.ts";
 import { groupOf } from "../../model/facts.ts";
-import { appsApplication, platformApplication } from "../../model/git-objects.ts";
-import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { restartUsers } from "../../operations/addons/changed-secrets.ts";
 import { definedGroups } from "../../operations/addons/definitions.ts";
-import {
-  addFinalizer,
-  type ObjectPlace,
-  removeChart,
-  removeFinalizers,
-  setAutomated,
-  suspendRelease,
-  withdrawProfile,
-} from "../../operations/addons/engines.ts";
 import { fixedSecretsHook } from "../../operations/addons/fixed-secrets.ts";
 import {
   endInterrupted,
@@ -47,16 +29,16 @@ import { type DeployedStack, ifLost } from "../../operations/guards/deployed-sta
 import { namespaceHooks } from "../../operations/guards/live-namespaces.ts";
 import { readOnce } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog, resourceHook, whenKnown } from "../../operations/hooks/hooks.ts";
-import type { AddonPlan, ClusterFacts, Delivery, KubernetesObject } from "../addon.ts";
-import { engineNamespace } from "../argocd.ts";
+import type { AddonPlan, ClusterFacts, DeliveryName, KubernetesObject } from "../addon.ts";
 import type { StoredObjects } from "../ownership/footprints.ts";
 import { namespacesOf } from "../plan/namespaces.ts";
-import { managementReference } from "../sveltos-cluster.ts";
 import { entryOf } from "../versions/upgrade-rules.ts";
 import { type CauseHooks, type CauseHooksArgs, causeHooks } from "./cause-hooks.ts";
 import { updateDefinitions } from "./chart-definitions.ts";
 import { credentialsHook } from "./credentials-hook.ts";
-import { keepHook } from "./deletion-hook.ts";
+import { keepHook, type PlatformHookArgs } from "./deletion-hook.ts";
+import { deliveries, deliveryNamed, isByPulumi } from "./delivery.ts";
+import type { Handover, HandoverTools } from "./handover.ts";
 import { waitForDefinition } from "./late-definitions.ts";
 import { keepNetworkHook, networkResources } from "./network-hook.ts";
 import { type ChartInputs, updateOwnDefinitions } from "./own-definitions.ts";
@@ -66,15 +48,24 @@ import { retainHook } from "./retained-volumes.ts";
 import { fixedClaimsHook, quorumHook } from "./stateful-sets.ts";
 import { removeChangedClasses, usedPoolsHook } from "./storage-classes.ts";
 
-/** Deliveries that use Helm's release records. */
-const keepsRecords: readonly Delivery[] = ["flux", "sveltos"];
+/** Creates the hooks that refuse a change which an engine would revert, whichever delivery the add-on has. */
+export type DeliveryGuards = (
+  name: string,
+  platform: PlatformHookArgs,
+  provided?: readonly string[],
+) => {
+  /** Runs before a chart is installed. */
+  bring: pulumi.ResourceHook;
+  /** Runs before a namespace or an object is deleted. */
+  remove: pulumi.ResourceHook;
+};
 
 /**
  * Hooks for an add-on's resources: by delivery for its chart, and by type for all others; `values` is for the ConfigMap
  * with the values of a ClusterProfile.
  */
 export type DeliveryHooks = Record<
-  Delivery | "namespaces" | "keptNamespaces" | "secrets" | "values",
+  DeliveryName | "namespaces" | "keptNamespaces" | "secrets" | "values",
   pulumi.ResourceHookBinding
 > & {
   /** @param isUpdatedProvider whether a hook waits for the object instead of Pulumi */
@@ -119,16 +110,10 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
       await work(args, await whenKnown(kubeconfig)).catch((error: unknown) => causes.explain(args.urn, error));
     });
   const byName = new Map(addons.map((addon) => [addon.name, addon]));
-  const deliveryOf = (addon: string): Delivery | undefined => byName.get(addon)?.delivery;
-  /** Flux manages the add-on from Git alone, so nothing waits for it. */
-  const isManagedByFlux = (addon: string) => deliveryOf(addon) === "flux" && byName.get(addon)?.fromGit === true;
-
+  const deliveryOf = (addon: string): DeliveryName | undefined => byName.get(addon)?.delivery;
+  /** Returns the handover of the delivery that an add-on has from now on. */
+  const receiverOf = (addon: string): Handover | undefined => handovers.get(deliveryOf(addon) ?? "");
   const report = hookLog("info");
-  const hasApplication = (addon: string) => deployed.has(`${name}-${addon}-application`);
-  /** After a failed move was reverted, the paused Application is unchanged in the state, so Pulumi does not apply it. */
-  const resumeArgo = async (addon: string, config: string) => {
-    if (hasApplication(addon)) await setAutomated({ name: addon, namespace: engineNamespace }, automated, config);
-  };
 
   const updateChartDefinitions = async (inputs: unknown, config: string) => {
     // Path of the archive in the project.
@@ -147,11 +132,12 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     if (versions.some((version) => found?.has(groupOf(version)))) {
       // Another delivery or an earlier installation has left them, and Helm does not update them.
       await updateChartDefinitions(newInputs, config);
-      if (place.name === "sveltos") await endTokenRenewal(config, managementReference, releaseIn(newInputs).values);
+      await deliveryNamed(place.name).beforeEngineUpgrade?.(config, releaseIn(newInputs).values);
     }
-    // Otherwise Flux would treat the new release as its own and change it during the installation. It can be among the
-    // removed add-ons.
-    await removeRecords(place, () => suspend(place.name, config));
+    // The plan doesn't tell which engine had the release, and that engine can be among the removed add-ons.
+    await removeRecords(place, async () => {
+      for (const handover of handovers.values()) await handover.giveUp?.(place.name, config);
+    });
   });
   const recover = hook("recover", async ({ oldInputs, newInputs }, config) => {
     const place = placeOfRelease(newInputs, config);
@@ -176,9 +162,12 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   ];
   /** Whether Pulumi has reinstalled a release over the old one, and now deletes the old one. */
   const isReinstalled = ({ name: addon, namespace }: ReleasePlace) =>
-    deliveryOf(addon) === "direct" && byName.get(addon)?.namespace.name === namespace && deployed.isReplaced();
+    isByPulumi(deliveryOf(addon)) && byName.get(addon)?.namespace.name === namespace && deployed.isReplaced();
   /** Whether a disabled add-on stays a Helm release, which another tool can upgrade. */
   const isLeftToHelm = ({ name: addon }: ReleasePlace) => addon === "cilium" && !byName.has(addon);
+  /** Whether an add-on has moved to an engine that continues Helm's records. */
+  const keepsRecords = (addon: string) =>
+    byName.has(addon) && !isByPulumi(deliveryOf(addon)) && !deliveryNamed(deliveryOf(addon)).bypassesHelm;
   const handOver = hook("hand-over", async ({ oldInputs }, config) => {
     const place = placeOfRelease(oldInputs, config);
     const delivery = deliveryOf(place.name);
@@ -187,77 +176,43 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
       await (isKept ? protectFromUninstall(place, isLeftToHelm(place)) : revertProtection(place));
     if (delivery === undefined) await requireRelease(place, "uninstall");
     if (isReinstalled(place)) await protectFromUninstall(place, true);
-    if (delivery !== undefined && delivery !== "direct") {
-      // Flux may be reconciling the release, and would reinstall it after it was uninstalled.
-      if (isManagedByFlux(place.name)) await suspend(place.name, config);
-      await protectFromUninstall(place, keepsRecords.includes(delivery));
+    if (delivery !== undefined && !isByPulumi(delivery)) {
+      await receiverOf(place.name)?.beforeReceiving?.(place.name, config);
+      await protectFromUninstall(place, keepsRecords(place.name));
     }
   });
   const handedOver = hook("handed-over", async ({ oldInputs }, config) => {
     const place = placeOfRelease(oldInputs, config);
-    const delivery = deliveryOf(place.name);
-    const hasRecords = delivery !== undefined && keepsRecords.includes(delivery);
-    if (hasRecords || isReinstalled(place) || isLeftToHelm(place)) await restoreRecords(place);
-    if (isManagedByFlux(place.name)) await suspend(place.name, config, false);
-    if (delivery === "argocd") await resumeArgo(place.name, config);
+    if (keepsRecords(place.name) || isReinstalled(place) || isLeftToHelm(place)) await restoreRecords(place);
+    await receiverOf(place.name)?.afterReceiving?.(place.name, config);
   });
 
   const platform = { ...args, cluster: name };
-  const git = gitHooks(name, platform, args.provided);
+  const guards = featureParts<DeliveryGuards>("deliveryGuards").map((create) => create(name, platform, args.provided));
+  const [mayBring, mayRemove] = [guards.map(({ bring }) => bring), guards.map(({ remove }) => remove)];
   const keep = keepHook(`${name}-keep-for-git`, platform);
-  const awaitArgo = hook("await-argocd", async ({ newInputs }, config) => {
-    const { metadata } = newInputs as { metadata: ObjectPlace };
-    const addon = byName.get(metadata.name);
-    if (addon?.awaited) await waitForApplication(metadata, config, addon.timeoutSeconds);
-  });
-  // Until its Application is deleted, Argo CD would revert everything that the new delivery changes.
-  const pauseArgo = hook("pause-argocd", async ({ newInputs }, config) => {
-    const addon = releaseIn(newInputs).name;
-    if (!hasApplication(addon)) return;
-    await setAutomated({ name: addon, namespace: engineNamespace }, null, config);
-    // If the installation fails before it is in the state, no hook runs when the move is reverted.
-    report(`paused the Application ${addon}; if the move fails, see docs/gitops.md#change-the-delivery`);
-  });
-  // A deployed Application of the user can still apply the platform too.
-  const splitApps = hook("split-apps", ({ newInputs }, config) =>
-    narrowApplication(newInputs as KubernetesObject, platformApplication, config),
+
+  const tools: HandoverTools = {
+    cluster: name,
+    planOf: (addon) => byName.get(addon),
+    isDeployed: (resource) => deployed.has(resource),
+    hook,
+    report,
+    keepsData,
+    newClasses,
+    async passOn(place) {
+      if (!deliveryNamed(deliveryOf(place.name)).bypassesHelm) return;
+      // Nothing updates the records from now on, so they would describe an outdated release.
+      await removeRecords(place);
+      await receiverOf(place.name)?.afterReceiving?.(place.name, place.kubeconfig);
+    },
+  };
+  const handovers = new Map<string, Handover>(
+    deliveries().flatMap((delivery) => (delivery.handover ? [[delivery.name, delivery.handover(tools)]] : [])),
   );
-  const leaveArgo = hook("removal", async ({ oldInputs }, config) => {
-    const { metadata } = oldInputs as { metadata: ObjectPlace };
-    const delivery = deliveryOf(metadata.name);
-    if (delivery === "argocd") return;
-    // An add-on that moves can still have the finalizer from another user, or from when Git managed it alone.
-    await (delivery === undefined ? addFinalizer(metadata, cascade, config) : removeFinalizers(metadata, config));
-  });
-
-  const leaveFlux = hook("leave-flux", async ({ oldInputs }, config) => {
-    const { metadata, spec } = oldInputs as { metadata: ObjectPlace; spec: { targetNamespace: string } };
-    const delivery = deliveryOf(metadata.name);
-    if (delivery === undefined || delivery === "flux") return;
-    await suspend(metadata.name, config);
-    await removeChart(metadata, config);
-    // Argo CD does not update the records, so they would describe an outdated release.
-    if (delivery !== "argocd") return;
-    await removeRecords({ kubeconfig: config, namespace: spec.targetNamespace, name: metadata.name });
-    await resumeArgo(metadata.name, config);
-  });
-
-  const awaitSveltos = hook("await-sveltos", async ({ oldInputs, newInputs }, config) => {
-    const { metadata, spec } = newInputs as ProfileInputs;
-    const addon = byName.get(metadata.name);
-    if (!addon?.awaited) return;
-    const options = { timeoutSeconds: addon.timeoutSeconds, isNew: oldInputs === undefined };
-    await waitForProfile(config, managementReference, metadata.name, spec.helmCharts[0], options);
-  });
-  const leaveSveltos = hook("leave-sveltos", async ({ oldInputs }, config) => {
-    const { metadata, spec } = oldInputs as ProfileInputs;
-    const delivery = deliveryOf(metadata.name);
-    if (delivery === undefined) return withdrawProfile(metadata.name, config);
-    const [{ releaseName, releaseNamespace }] = spec.helmCharts;
-    if (delivery !== "argocd") return;
-    await removeRecords({ kubeconfig: config, namespace: releaseNamespace, name: releaseName });
-    await resumeArgo(metadata.name, config);
-  });
+  /** Returns the hooks with which the other deliveries let go of a chart. */
+  const ofOthers = (own?: Handover) =>
+    [...handovers.values()].flatMap((other) => (other === own ? [] : (other.beforeOthers ?? [])));
 
   // States have this name of the hook.
   const awaitStart = hook("await-ceph", async ({ newInputs }, config) => {
@@ -298,44 +253,40 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     return restartUsers(step, config);
   });
 
+  const engineHooks = (handover: Handover) =>
+    causes.chart({
+      ...handover.chart,
+      beforeCreate: [whole, ...mayBring, live.inside, ...ofOthers(handover)],
+      afterCreate: [...(handover.chart.afterCreate ?? []), awaitStart],
+      beforeDelete: [keep, ...mayRemove, ...(handover.chart.beforeDelete ?? [])],
+    });
+  const ofEngines = Object.fromEntries([...handovers].map(([engine, handover]) => [engine, engineHooks(handover)]));
+
   return {
+    ...(ofEngines as Record<DeliveryName, pulumi.ResourceHookBinding>),
     failures: causes.failures,
     direct: causes.chart({
-      beforeCreate: [git.bring, live.inside, pauseArgo, takeOver],
+      beforeCreate: [...mayBring, live.inside, ...ofOthers(), takeOver],
       afterCreate: [awaitStart],
       beforeUpdate: [...keepsData, recover, newClasses, credentialsHook(`${name}-chart-credentials`, kubeconfig)],
       beforeDelete: [keep, handOver],
       afterDelete: [handedOver],
     }),
-    argocd: causes.chart({
-      beforeCreate: [whole, git.bring, live.inside],
-      afterCreate: [awaitArgo, awaitStart],
-      beforeUpdate: keepsData,
-      // Argo CD would immediately create a deleted class again, with the content that it knows.
-      afterUpdate: [newClasses, awaitArgo],
-      beforeDelete: [keep, git.remove, leaveArgo],
-    }),
-    flux: causes.chart({
-      beforeCreate: [whole, git.bring, live.inside, pauseArgo],
-      afterCreate: [awaitStart],
-      beforeUpdate: [...keepsData, newClasses],
-      beforeDelete: [keep, git.remove, leaveFlux],
-    }),
     namespaces: {
       beforeCreate: [whole, live.namespace],
       beforeUpdate: [recreatedNamespaceHook(name, kubeconfig)],
-      beforeDelete: [keep, git.remove],
+      beforeDelete: [keep, ...mayRemove],
     },
     keptNamespaces: { beforeCreate: [live.inside] },
     objects: (resource, isUpdatedProvider) => {
       const first = network.has(resource) ? [keepNetwork] : [];
-      const isApps = resource === `${name}-argocd-application-${appsApplication}`;
+      const ofEngine = [...handovers.values()].flatMap((handover) => handover.beforeApplying?.(resource) ?? []);
       return causes.object(resource, {
         // A creation also adopts an existing object.
-        beforeCreate: [...first, live.inside, defined, ...(isApps ? [splitApps] : [])],
-        ...(isApps && { beforeUpdate: [splitApps] }),
+        beforeCreate: [...first, live.inside, defined, ...ofEngine],
+        ...(ofEngine.length > 0 && { beforeUpdate: ofEngine }),
         ...(isUpdatedProvider && { afterCreate: [awaitProvider], afterUpdate: [awaitProvider] }),
-        beforeDelete: [...first, keep, git.remove],
+        beforeDelete: [...first, keep, ...mayRemove],
       });
     },
     secrets: {
@@ -344,21 +295,6 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
       afterUpdate: [changedSecrets],
       beforeDelete: [keep],
     },
-    sveltos: causes.chart({
-      beforeCreate: [whole, git.bring, live.inside, pauseArgo],
-      afterCreate: [awaitSveltos, awaitStart],
-      afterUpdate: [awaitSveltos],
-      beforeDelete: [keep, git.remove, leaveSveltos],
-    }),
     values: { beforeUpdate: [...keepsData, newClasses] },
   };
-}
-
-interface ProfileInputs {
-  metadata: { name: string };
-  spec: { helmCharts: [ProfileChart & { releaseName: string; releaseNamespace: string }] };
-}
-
-function suspend(name: string, kubeconfig: KubeconfigText, suspended = true): Promise<void> {
-  return suspendRelease({ name, namespace: fluxNamespaceName }, kubeconfig, suspended);
 }

@@ -1,15 +1,12 @@
 /** Lists the objects that the health check expects in a cluster for each add-on, depending on its delivery. */
 import { isDeepStrictEqual } from "node:util";
 import { builtInFiles } from "../../catalogue/index.ts";
-import { fluxNamespaceName } from "../../features/gitops/delivery/flux.ts";
 import type { ExpectedAddon, ObjectName } from "../../operations/observed/platform/types.ts";
 import { type AddonPlan, deployments, type Workload } from "../addon.ts";
-import { engineNamespace } from "../argocd.ts";
-import { managementReference } from "../sveltos-cluster.ts";
+import { deliveryNamed } from "./delivery.ts";
 
 export function expectedAddon(plan: AddonPlan): ExpectedAddon {
   const { name, delivery, chart, fromGit, provides } = plan;
-  const parts = fromGit && delivery === "flux" ? [`${name}-before`, `${name}-objects`] : [];
   return {
     name,
     delivery,
@@ -17,9 +14,7 @@ export function expectedAddon(plan: AddonPlan): ExpectedAddon {
     fromGit,
     namespace: plan.namespace.name,
     objects: [...(chart ? engineReports(name, delivery) : []), ...plan.objectsBefore, ...plan.objects],
-    optional: parts.map((part) =>
-      objectName("kustomize.toolkit.fluxcd.io/v1", "Kustomization", part, fluxNamespaceName),
-    ),
+    optional: (fromGit && deliveryNamed(delivery).gitReports?.(name)) || [],
     workloads: chart ? workloadNames(knownWorkloads(name, plan.workloads), plan.namespace.name) : [],
     isBuiltIn: builtInFiles().has(name),
     isBase: provides.includes("cni") || provides.includes("dns"),
@@ -37,11 +32,8 @@ export function expectedDownstreamAddon(plan: AddonPlan, engine: string): Expect
 
 /** Returns the object in which an engine reports on the chart of an add-on; none for the delivery `direct`. */
 export function engineReports(addon: string, delivery: string): ObjectName[] {
-  if (delivery === "argocd") return [objectName("argoproj.io/v1alpha1", "Application", addon, engineNamespace)];
-  if (delivery === "flux") return [objectName("helm.toolkit.fluxcd.io/v2", "HelmRelease", addon, fluxNamespaceName)];
-  if (delivery !== "sveltos") return [];
-  const { name, namespace } = managementReference;
-  return [objectName("config.projectsveltos.io/v1beta1", "ClusterSummary", `${addon}-sveltos-${name}`, namespace)];
+  const report = deliveryNamed(delivery).chartReport?.(addon);
+  return report ? [report] : [];
 }
 
 /**

@@ -3,11 +3,11 @@
  * would apply the object under the new name, and then delete it under the old one.
  */
 
-import { objectId } from "../../features/gitops/delivery/from-git.ts";
 import { groupOf } from "../../model/facts.ts";
 import { idOfObject } from "../../operations/observed/gitops-objects.ts";
 import type { AddonPlan, KubernetesObject, Values } from "../addon.ts";
 import { isKeptNamespace, namespacesOf } from "../plan/namespaces.ts";
+import { objectId } from "./engine-objects.ts";
 import { keptNamespaceResource, objectResourceName, secretResourceName } from "./object-names.ts";
 
 type ByResource = ReadonlyMap<string, KubernetesObject>;

@@ -1,51 +1,23 @@
-import { cli } from "../../config/command-name.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import type { Delivery, KubernetesObject, Values } from "../addon.ts";
-import { valuesInTemplate } from "../template-values.ts";
+import type { KubernetesObject } from "../addon.ts";
+import { deliveries, type ReleaseInputs } from "./delivery.ts";
 
-interface ReleaseInputs {
-  name: string;
-  delivery: Delivery;
-  values?: Values;
-}
-
-/** Objects with the chart values of an add-on: HelmRelease, Application, and the ConfigMap of a ClusterProfile. */
-interface EngineObject extends Pick<KubernetesObject, "metadata"> {
-  spec?: { values?: Values; source?: { helm?: { valuesObject?: Values } } };
-  data?: Record<string, string>;
-}
-
-/**
- * Returns the step without which Argo CD would immediately revert a manual change to the objects of an add-on; empty for
- * other deliveries. The next `up` enables the synchronization again.
- */
+/** Returns the step without which an engine would immediately revert a manual change to an add-on; empty if it wouldn't. */
 export function pauseStep(inputs: unknown): string {
-  const { kind, metadata } = inputs as Partial<KubernetesObject>;
-  if (kind !== "Application") return "";
-  const application = `applications.argoproj.io ${metadata?.name} --namespace ${metadata?.namespace}`;
-  const patch = JSON.stringify({ spec: { syncPolicy: { automated: null } } });
-  return `pause Argo CD with \`${cli("kubectl")} patch ${application} --type merge --patch '${patch}'\`, `;
+  const object = inputs as Partial<KubernetesObject>;
+  const delivery = deliveries().find(({ chartKind }) => chartKind === object.kind);
+  return delivery?.pauseStep?.(object) ?? "";
 }
 
 /** Returns the name and the chart values of an add-on from the inputs of the resource that installs it. */
 export function releaseIn(inputs: unknown): ReleaseInputs {
-  if (!("metadata" in (inputs as object)))
-    return { ...(inputs as Omit<ReleaseInputs, "delivery">), delivery: "direct" };
-  const { metadata, spec = {}, data } = inputs as EngineObject;
-  const template = data?.["values.yaml"];
-  if (template !== undefined) {
-    return {
-      name: metadata.name.replace(/-values$/, ""),
-      delivery: "sveltos",
-      // Parsed on demand, because a run compares the values of a few add-ons only.
-      get values() {
-        return valuesInTemplate(template);
-      },
-    };
+  if (!("metadata" in (inputs as object))) return { ...(inputs as ReleaseInputs), delivery: "direct" };
+  const object = inputs as KubernetesObject;
+  for (const delivery of deliveries()) {
+    const release = delivery.releaseIn?.(object);
+    if (release) return release;
   }
-  const { name } = metadata;
-  if (spec.values) return { name, delivery: "flux", values: spec.values };
-  return { name, delivery: "argocd", values: spec.source?.helm?.valuesObject };
+  return { name: object.metadata.name };
 }
 
 const versionPaths = new Map<string, PropertyKey[]>([

@@ -14,6 +14,7 @@ import { applyChartAgain } from "../../operations/observed/platform/next-steps.t
 import type { AddonPlan, KubernetesObject, Values } from "../addon.ts";
 import { archivePath } from "../charts/archive.ts";
 import { mergeValues } from "../merge.ts";
+import { isByPulumi } from "./delivery.ts";
 import { hasSameValues, storedInputs } from "./stored-inputs.ts";
 
 export interface ReleaseOptions {
@@ -38,7 +39,7 @@ export function releaseOptions(
   for (const { name, namespace, chart, values, delivery, timeoutSeconds } of addons) {
     const resource = `${cluster}-${name}`;
     const stored = inputs.get(resource);
-    if (!stored || !chart || delivery !== "direct") continue;
+    if (!stored || !chart || !isByPulumi(delivery)) continue;
     const revision = revisionOf?.(name, namespace.name);
     // Do not repair a release that Flux has taken over. That would revert it to the chart that Pulumi first installed.
     const fault = revision?.isByFlux ? undefined : revision && faultOf(revision, stored);

@@ -1,20 +1,19 @@
 /** Lists what a run writes into Kubernetes for the first time. Pure functions. */
 
 import { catalogue } from "../../catalogue/index.ts";
-import { ownedByGit } from "../../features/gitops/delivery/from-git.ts";
 import { idOfObject } from "../../operations/observed/gitops-objects.ts";
 import { type ChartPlace, chartsOf } from "../../operations/observed/owner-inventory.ts";
-import type { AddonPlan, ClusterFacts, Delivery, KubernetesObject, PodSecurity } from "../addon.ts";
-import { engineObjectsOf } from "../delivery/engine-objects.ts";
+import type { AddonPlan, ClusterFacts, DeliveryName, KubernetesObject, PodSecurity } from "../addon.ts";
+import { deliveryNamed } from "../delivery/delivery.ts";
+import { engineObjectsOf, ownedByGit } from "../delivery/engine-objects.ts";
 import { isKeptNamespace, levelLabel, namespacesOf } from "../plan/namespaces.ts";
-import { managementNamespace } from "../sveltos-cluster.ts";
 
 export interface Footprint {
   /** Its name in `adopt`. */
   name: string;
   /** Below `orrery:cluster`. */
   path: string;
-  delivery: Delivery;
+  delivery: DeliveryName;
   release?: PlannedRelease;
   /** The add-on's namespace, which is not among the objects. */
   namespace?: PlannedNamespace;
@@ -87,7 +86,7 @@ export function newFootprints(addons: readonly AddonPlan[], facts: ClusterFacts,
       ? ownedByGit([addon])
       : [...addon.objectsBefore, ...(handed.get(name)?.objects ?? []), ...addon.objects];
     const objects = [
-      ...(isLeftToGit ? [] : applied.filter((object) => !isFromJob(name, object))),
+      ...(isLeftToGit ? [] : applied.filter((object) => !deliveryNamed(name).isCreatedByEngine?.(object))),
       ...addon.secrets.map((secret) => objectOf("v1", "Secret", secret.name, secret.namespace)),
     ].filter(isNew);
     const isStored = isLeftToGit || ids.has(releaseId({ name, namespace: namespace.name }));
@@ -105,11 +104,6 @@ function namespaceOf({ namespace }: AddonPlan, addons: readonly AddonPlan[]): Pl
   const { name, podSecurity: needed } = namespace;
   const level = namespacesOf(addons).find((each) => each.name === name)?.labels[levelLabel];
   return needed && level && { name, level, needed, isKept: isKeptNamespace(name, addons) };
-}
-
-/** A job of Sveltos' chart creates these objects too, so they belong to the owner of the chart. */
-function isFromJob(addon: string, { metadata }: KubernetesObject): boolean {
-  return addon === "sveltos" && (metadata.namespace ?? metadata.name) === managementNamespace;
 }
 
 function releaseOf({ name, namespace, chart, workloads, provides }: AddonPlan): PlannedRelease | undefined {

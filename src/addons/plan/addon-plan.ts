@@ -1,10 +1,9 @@
 import { builtInFiles, catalogue } from "../../catalogue/index.ts";
 import { type ClusterConfig, either, suggestion } from "../../config/index.ts";
 import { toEnable, withEditPaths } from "../../config/problems.ts";
-import { selectorOf } from "../../features/gitops/delivery/sveltos.ts";
-import { templateFacts } from "../../features/gitops/delivery/sveltos-templates.ts";
 import { type ClusterFacts, groupOf, type MachineRequirement } from "../../model/facts.ts";
 import type { Addon, AddonPlan, AddonTemplate, KubernetesObject, Platform, Problem, Values } from "../addon.ts";
+import { deliveryNamed } from "../delivery/delivery.ts";
 import { mergeValues, withoutPaths, withoutUndefined } from "../merge.ts";
 import { ownershipProblems } from "../ownership/stack-keys.ts";
 import {
@@ -16,6 +15,7 @@ import {
 } from "../versions/chart-version.ts";
 import { hasListedKeys } from "../versions/listed-keys.ts";
 import { overrideProblems } from "../versions/version-problems.ts";
+import { addonAdditions } from "./addon-additions.ts";
 import { hasAddonFile } from "./addon-folder.ts";
 import { withNamespaces } from "./addon-namespaces.ts";
 import { detailsOf, isChosen, type Selected, selectAddons } from "./addon-selection.ts";
@@ -28,7 +28,6 @@ import { nameCollisions, repeatedObjects } from "./name-collisions.ts";
 import { inOrder, withoutTransitive } from "./order.ts";
 import { builtInGroups, builtInNamespaces, ownDefinerOf, withOwnAddons } from "./own-addons.ts";
 import { secretNamespaceProblems } from "./own-secrets.ts";
-import { databaseSecrets, withDatabaseBackups } from "./postgres-backups.ts";
 import { providedNameProblems } from "./provided-names.ts";
 import { unavailableServices } from "./service-urls.ts";
 import { withChosenLogin } from "./spegel-login.ts";
@@ -108,27 +107,34 @@ export function planAddons(
     customNamespaces: [...namespaces].filter((name) => !ofPlatform.includes(name)),
   };
   const contentOf = contentFor(selected, facts, platform);
-  const templates = selected.some(({ delivery }) => delivery === "sveltos") ? templateFacts(facts) : undefined;
-  const anywhere = templates && contentFor(selected, templates, platform);
+  const anywhere = new Map<string, typeof contentOf>();
+  const templateOf = (one: Selected, isPrivate: boolean): AddonTemplate | undefined => {
+    const { templates } = deliveryNamed(one.delivery);
+    if (!templates) return undefined;
+    const ofAll = anywhere.getOrInsertComputed(one.delivery, () =>
+      contentFor(selected, templates.factsOf(facts), platform),
+    );
+    const selection = isPrivate
+      ? { selector: {}, isPrivate }
+      : { selector: templates.selectorOf(one.addon, facts.labels) };
+    return { ...selection, ...(config.downstream && { skipsDownstream: true as const }), ...ofAll(one).content };
+  };
   if (problems.length === 0) problems.push(...gitDependencyProblems(deliveries));
   const direct = withoutTransitive(dependencies, order.names);
   const byName = new Map(selected.map((entry) => [entry.addon.name, entry]));
-  const scope = config.downstream ? { skipsDownstream: true as const } : {};
   const addons = order.names.map((name) => {
     const one = byName.get(name) as Selected;
     const { catalogueValues, content } = contentOf(one);
     problems.push(...unknownValues(one.addon, catalogueValues));
     problems.push(...fixedValueProblems(one.addon, catalogueValues, one.values));
     problems.push(...otherKinds(catalogueValues, one.values, ["addons", name, "values"]));
-    const template = one.delivery === "sveltos" && anywhere?.(one).content;
-    const isPrivate = isDownstream && !known.some((addon) => addon.name === name);
-    const selection = isPrivate ? { selector: {}, isPrivate } : { selector: selectorOf(one.addon, facts.labels) };
+    const template = templateOf(one, isDownstream && !known.some((addon) => addon.name === name));
     const hasManifests = detailsOf(config, name).manifests !== undefined && known.some((addon) => addon.name === name);
     if (hasManifests && ofOwn.length === 0) problems.push(...repeatedObjects(name, content));
     return {
       ...planAddon(one, direct.get(name) ?? [], facts, content, platform),
       ...(isByGit(one, deliveries) ? { fromGit: true as const } : {}),
-      ...(template ? { template: { ...selection, ...scope, ...template, ...(hasManifests && { hasManifests }) } } : {}),
+      ...(template ? { template: { ...template, ...(hasManifests && { hasManifests }) } } : {}),
     };
   });
   const defined = kindsOf(chosen);
@@ -211,8 +217,8 @@ function contentFor(
   platform: Platform,
 ): (one: Selected) => { catalogueValues: Values; content: Content } {
   const wanted = valuesOfOthers(selected, facts);
-  const withBackups = (objects: KubernetesObject[] = []) =>
-    withoutUndefined(withDatabaseBackups(objects, facts, platform.settings));
+  const withAdditions = (objects: KubernetesObject[] = []) =>
+    withoutUndefined(addonAdditions().reduce((all, part) => part.objects(all, facts, platform.settings), objects));
   return ({ addon, settings, values, omitValues }) => {
     const own = [
       addon.values?.(facts, settings, values) ?? {},
@@ -227,8 +233,8 @@ function contentFor(
     ]);
     const content = {
       values: { ...mergeValues(catalogueValues, values), ...Object.fromEntries(extended) },
-      objectsBefore: withBackups(addon.objectsBefore?.(facts, settings)),
-      objects: withBackups(addon.objects?.(facts, settings, platform)),
+      objectsBefore: withAdditions(addon.objectsBefore?.(facts, settings)),
+      objects: withAdditions(addon.objects?.(facts, settings, platform)),
     };
     return { catalogueValues, content };
   };
@@ -251,12 +257,13 @@ function planAddon(
   content: Content,
   platform: Platform,
 ): AddonPlan {
-  const ofDatabases = databaseSecrets([...content.objectsBefore, ...content.objects], platform.settings);
+  const objects = [...content.objectsBefore, ...content.objects];
+  const ofFeatures = addonAdditions().flatMap((part) => part.secrets(objects, platform.settings));
   const chart = effectiveChart(addon, facts);
   const warnings = [
     ...(addon.retired ? [addon.retired] : []),
     ...(addon.warnings?.(facts, settings, platform, content) ?? []),
-    ...unplacedPods(facts, values, [...content.objectsBefore, ...content.objects]),
+    ...unplacedPods(facts, values, objects),
   ];
   const hazards = inSettings(addon, addon.hazards?.(facts, settings));
   return {
@@ -270,7 +277,7 @@ function planAddon(
     namespace: addon.namespace,
     ...(keepNamespace ? { keepNamespace } : {}),
     ...content,
-    secrets: existingSecrets ? [] : [...(addon.secrets?.(facts, settings) ?? []), ...ofDatabases],
+    secrets: existingSecrets ? [] : [...(addon.secrets?.(facts, settings) ?? []), ...ofFeatures],
     after,
     provides: addon.provides?.(facts, settings) ?? [],
     machine: addon.machine?.(facts, settings) ?? [],

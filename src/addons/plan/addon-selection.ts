@@ -3,13 +3,14 @@ import { exampleKey } from "../../catalogue/talos-backup/backup-store.ts";
 import { type ClusterConfig, either, type Problem, pathOf, suggestion } from "../../config/index.ts";
 import { problemsOf } from "../../config/issues.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import type { Addon, Delivery, Values } from "../addon.ts";
+import type { Addon, DeliveryName, Values } from "../addon.ts";
+import { isByPulumi } from "../delivery/delivery.ts";
 import { labelTypos } from "./label-typos.ts";
 
 /** An enabled add-on with its configuration from the stack file. */
 export interface Selected {
   addon: Addon;
-  delivery: Delivery;
+  delivery: DeliveryName;
   /** Settings with defaults, parsed by the schema. */
   settings: unknown;
   values: Values;
@@ -130,7 +131,7 @@ export function detailsOf(
 function deliveryProblems(config: ClusterConfig, chosen: readonly Addon[]): Problem[] {
   return chosen.flatMap(({ name, directOnly }): Problem[] => {
     const { delivery } = detailsOf(config, name);
-    if (!directOnly || delivery === undefined || delivery === "direct") return [];
+    if (!directOnly || delivery === undefined || isByPulumi(delivery)) return [];
     const path = `addons.${name}.delivery`;
     return [{ path, value: delivery, message: "is applied by Pulumi itself", allowed: "direct", hint: directOnly }];
   });

@@ -3,6 +3,7 @@
 import { secretReferences } from "../../config/plain-secrets.ts";
 import { toEnable } from "../../config/problems.ts";
 import type { ClusterFacts, Problem } from "../addon.ts";
+import { isByPulumi } from "../delivery/delivery.ts";
 import type { Selected } from "./addon-selection.ts";
 
 interface Deliveries {
@@ -21,7 +22,7 @@ export function isByGit({ delivery }: Selected, { providers }: Deliveries): bool
 export function missingEngines(all: Deliveries, available: (delivery: string) => boolean): Problem[] {
   return all.selected.flatMap((one): Problem | [] => {
     const { addon, delivery } = one;
-    if (delivery === "direct" || all.providers.has(`delivery:${delivery}`) || available(delivery)) return [];
+    if (isByPulumi(delivery) || all.providers.has(`delivery:${delivery}`) || available(delivery)) return [];
     // Do not advise enabling a delivery that could not install this add-on anyway. `undeliverable` reports that case.
     if (!isDeliverable(one, all)) return [];
     const needed = gitNeeds(one, all).length > 0;
@@ -37,7 +38,7 @@ export function missingEngines(all: Deliveries, available: (delivery: string) =>
 export function undeliverable(all: Deliveries): Problem[] {
   return all.selected.flatMap((one): Problem[] => {
     const { addon, delivery } = one;
-    if (delivery === "direct") return [];
+    if (isByPulumi(delivery)) return [];
     const problems = referencesOf(one, all).map((path) => ({
       path,
       message: `cannot refer to a secret, because ${delivery} delivers ${addon.name}`,
@@ -96,7 +97,7 @@ function directHint(one: Selected, all: Deliveries): string {
   const moved = new Set([one]);
   for (const each of moved) for (const needed of gitNeeds(each, all)) moved.add(needed);
   const keys = [...moved].flatMap(({ addon, delivery }) =>
-    delivery === "direct" ? [] : `addons.${addon.name}.delivery`,
+    isByPulumi(delivery) ? [] : `addons.${addon.name}.delivery`,
   );
   return `set ${new Intl.ListFormat("en-GB").format(keys)} to direct`;
 }

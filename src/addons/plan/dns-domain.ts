@@ -2,6 +2,7 @@
 import { toEnable } from "../../config/problems.ts";
 import { defaultDnsDomain } from "../../model/facts.ts";
 import type { Addon, ClusterFacts, Problem, Values } from "../addon.ts";
+import { deliveryNamed } from "../delivery/delivery.ts";
 import type { Selected } from "./addon-selection.ts";
 
 /** Chart values that set the domain, by add-on. */
@@ -38,9 +39,9 @@ export function dnsDomainProblems(
   catalogue: readonly Addon[],
 ): Problem[] {
   if (!facts.dnsDomain || selected.some(({ addon }) => addon.name === "coredns")) return [];
-  // A profile of Sveltos also serves clusters with other domains.
+  // A template also serves clusters with other domains.
   const follows = ({ addon, delivery }: Selected) =>
-    independent.has(addon.name) || (delivery !== "sveltos" && dnsDomainValues(facts, addon).length > 0);
+    independent.has(addon.name) || (!deliveryNamed(delivery).templates && dnsDomainValues(facts, addon).length > 0);
   return selected
     .filter((one) => catalogue.some(({ name }) => name === one.addon.name) && !follows(one))
     .map(({ addon }) => ({

@@ -14,6 +14,7 @@ import type { Deployed } from "../../model/facts.ts";
 import { acceptsPods } from "../../model/scheduling.ts";
 import type { AddonPlan, ClusterFacts, KubernetesObject, NodePlan, Values } from "../addon.ts";
 import { osdNodes } from "../ceph-requests.ts";
+import { isByPulumi } from "../delivery/delivery.ts";
 import { mergeValues } from "../merge.ts";
 
 const zoneLabel = "topology.kubernetes.io/zone";
@@ -71,7 +72,7 @@ export function withHostSpread(
 function usesZones(stored: boolean | undefined, { config, deployed, addon }: Context): boolean {
   if (config.spreadDataOver) return config.spreadDataOver === "hosts";
   if (!deployed || addon.fromGit) return false;
-  return stored ?? addon.delivery === "direct";
+  return stored ?? isByPulumi(addon.delivery);
 }
 
 function spreadCeph(planned: Values, context: Context): Values {

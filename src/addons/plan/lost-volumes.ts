@@ -10,7 +10,8 @@ import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import { truncateList } from "../../model/truncate-list.ts";
 import type { Volume } from "../../operations/observed/storage/claimed-volumes.ts";
 import { providerKinds } from "../../operations/references/rules.ts";
-import { type Addon, type AddonPlan, chartKinds } from "../addon.ts";
+import type { Addon, AddonPlan } from "../addon.ts";
+import { deliveries, deliveryNamed } from "../delivery/delivery.ts";
 import { addonOfResource } from "../delivery/object-names.ts";
 import { builtInNamespaces } from "./own-addons.ts";
 
@@ -92,7 +93,7 @@ function namespaceThreat(deletion: Deletion, context: Context): DeletionRisk | u
 
 /** Deletion of a part of a user's own add-on whose definition was removed, in a namespace that stays. */
 function unknownThreat({ kind, group, name, namespace }: Deletion): DeletionRisk {
-  const isChart = Object.values(chartKinds).includes(kind);
+  const isChart = deliveries().some(({ chartKind }) => chartKind === kind);
   return {
     subject: `${kind ?? "chart"} ${name}`,
     isPlanned: false,
@@ -171,7 +172,8 @@ function isLostWithPart(volume: Volume, deletion: Deletion, addon: AddonPlan): b
   const { kind, namespace = addon.namespace.name } = deletion;
   if (!isBound) return false;
   // The chart of an add-on that moves to another delivery stays.
-  if (kind === chartKinds[addon.delivery]) return claim.namespace === addon.namespace.name && release === addon.name;
+  if (kind === deliveryNamed(addon.delivery).chartKind)
+    return claim.namespace === addon.namespace.name && release === addon.name;
   return claim.namespace === namespace && belongsTo(volume, deletion);
 }
 

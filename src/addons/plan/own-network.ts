@@ -3,6 +3,7 @@ import type { ClusterAddon } from "../../config/addons.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { ownNetworkPlugin } from "../../config/network-plugin.ts";
 import type { Addon } from "../addon.ts";
+import { isByPulumi } from "../delivery/delivery.ts";
 import { detailsOf } from "./addon-selection.ts";
 
 export type OwnConfig = Pick<ClusterConfig, "addons" | "provided" | "delivery" | "labels">;
@@ -19,7 +20,7 @@ export function networkAddonOf(config: OwnConfig, own: ReadonlyMap<string, Clust
   if (marked !== undefined || !config.provided.includes("cni")) return marked;
   return [...own].find(([name, { chart, localChart, after, manifests, delivery = config.delivery }]) => {
     const isKnown = chart !== undefined && knownCharts.includes(localChart?.name ?? chart.name ?? name);
-    return isKnown && delivery === "direct" && !after && !manifests;
+    return isKnown && isByPulumi(delivery) && !after && !manifests;
   })?.[0];
 }
 

@@ -4,8 +4,8 @@
  */
 
 import type { KubernetesObject } from "../../addons/addon.ts";
+import { objectId, ownedByGit } from "../../addons/delivery/engine-objects.ts";
 import { repositoryObjects } from "../../features/downstream/resources/cluster-plan.ts";
-import { objectId, ownedByGit } from "../../features/gitops/delivery/from-git.ts";
 import { isOfFamily } from "../../model/resource-types.ts";
 import type { ClusterPlan } from "../../program/plan/plan.ts";
 import type { EngineStack } from "../engine/engine.ts";

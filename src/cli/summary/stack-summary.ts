@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { z } from "zod";
-import type { Progress } from "../../features/gitops/operations/sveltos-status.ts";
 import type { Versions } from "../../model/facts.ts";
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import type { BackupStatus, DataStatus, PauseCause } from "../../model/reported-status.ts";
@@ -8,7 +7,7 @@ import type { EtcdSummary } from "../../operations/etcd/summary.ts";
 import { factsOfState, type NodeState, readNodeStates } from "../../operations/health/node-states.ts";
 import { readDownstreamMachines, stateOf } from "../../operations/managed/machine-states.ts";
 import type { Machine } from "../../operations/managed/machines.ts";
-import type { PlatformHealth } from "../../operations/observed/platform/types.ts";
+import type { PlatformHealth, Progress } from "../../operations/observed/platform/types.ts";
 import type { Remaining } from "../../operations/pending-settings/finding.ts";
 import { sharedStack } from "../../program/names.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";

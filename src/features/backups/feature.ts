@@ -19,4 +19,6 @@ export default {
   ],
   /** Reports the age of backups, and data that is lost or not covered. */
   status: () => require("./cli/status.ts").default,
+  /** Gives the databases of all add-ons WAL archiving and a daily backup. */
+  addonAdditions: () => require("./plan/postgres-backups.ts").default,
 } satisfies Feature;

@@ -16,4 +16,8 @@ export default {
   ],
   /** Compares Git with the stack file, and reports Applications that are paused or out of sync. */
   status: () => require("./cli/status.ts").default,
+  /** Adds the deliveries `argocd`, `flux` and `sveltos`. */
+  deliveries: () => require("./plan/deliveries.ts").default,
+  /** Refuses to move or delete what Git still contains. */
+  deliveryGuards: () => require("./delivery/left-in-git.ts").gitHooks,
 } satisfies Feature;

@@ -53,7 +53,7 @@ function storedChart(
   addon: string,
 ): DeployedChart | undefined {
   const { resource, release } = charts.find(({ release }) => release.name === addon && release.values) ?? {};
-  if (!release) return undefined;
+  if (!release?.delivery) return undefined;
   const { delivery, values = {} } = release;
   // An import that could not read a release has stored it with empty values. They are unknown, and not absent.
   return { delivery, values: Object.keys(values).length > 0 ? values : undefined, resource };

@@ -1,4 +1,4 @@
-import { chartKinds } from "../../addons/addon.ts";
+import { deliveries } from "../../addons/delivery/delivery.ts";
 import { nameOf, resourceOf, typeOf } from "../../model/urn.ts";
 import type { Change, Move } from "./plan.ts";
 
@@ -13,10 +13,10 @@ export function movesOf(
 ): Move[] {
   const deleted = changes.filter(({ operation }) => operation === "delete").map(({ urn }) => resourceOf(urn));
   return addons.flatMap(({ name, delivery }) => {
-    const old = Object.entries(chartKinds).find(([, kind]) =>
+    const old = deliveries().find(({ chartKind: kind }) =>
       deleted.includes(kind ? `${kind} ${stack}-${name}-${kind.toLowerCase()}` : `Release ${stack}-${name}`),
     );
-    return !old || old[0] === delivery ? [] : [{ addon: name, from: old[0], to: delivery }];
+    return !old || old.name === delivery ? [] : [{ addon: name, from: old.name, to: delivery }];
   });
 }
 

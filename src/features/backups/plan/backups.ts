@@ -1,7 +1,6 @@
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { mergeValues } from "../../../addons/merge.ts";
 import { withContent } from "../../../addons/plan/addon-content.ts";
-import { withRestoreOrder } from "../../../addons/plan/restore-order.ts";
 import type { BackupSettings } from "../../../catalogue/talos-backup/backup-store.ts";
 import type { ClusterConfig, Problem, SharedConfig } from "../../../config/index.ts";
 import { withDataAlerts } from "../addons/kube-prometheus-stack/backup-alerts.ts";
@@ -11,6 +10,7 @@ import { downstreamJobs } from "./alerts.ts";
 import { usesPlugin, withBarmanWarning } from "./barman-plugin.ts";
 import { withBucketPolicies } from "./bucket-policy.ts";
 import { planItems } from "./items.ts";
+import { withRestoreOrder } from "./restore-order.ts";
 import { withRestoredClaims } from "./restored-claims.ts";
 import { bucketOf } from "./settings.ts";
 

@@ -1,13 +1,13 @@
 /** Lists the volumes, databases and other data of a cluster that get backups. */
 
 import type { AddonPlan, KubernetesObject } from "../../../addons/addon.ts";
-import { operatorCapabilities } from "../../../addons/plan/restore-order.ts";
 import { backupAddon } from "../../../catalogue/talos-backup/backup-store.ts";
 import { type ClusterConfig, type Problem, problemIf, type SharedConfig, unknownName } from "../../../config/index.ts";
 import { toEnable } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { type DataBackups, itemId } from "../operations/data/record.ts";
 import type { BackupItem } from "../operations/data/types.ts";
+import { operatorCapabilities } from "./restore-order.ts";
 import { bucketOf, entryOf } from "./settings.ts";
 
 /** Lists the volumes, databases and Secrets that get backups. @param config with the add-ons that backups need */

@@ -1,10 +1,10 @@
 /** Turns the site's setting `backup` into settings of a cluster's add-ons. */
 
 import { isChosen } from "../../../addons/plan/addon-selection.ts";
-import { operatorCapabilities } from "../../../addons/plan/restore-order.ts";
 import { catalogue } from "../../../catalogue/index.ts";
 import { type BackupSettings, backupAddon, backupSettings } from "../../../catalogue/talos-backup/backup-store.ts";
 import type { ClusterConfig, SharedConfig } from "../../../config/index.ts";
+import { operatorCapabilities } from "./restore-order.ts";
 
 type Addons = ClusterConfig["addons"];
 

@@ -4,14 +4,6 @@
  */
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
-import {
-  canBeCreatedBy,
-  deliveryAddons,
-  independentOf,
-  neededFor,
-  waitingFor,
-  withDependencies,
-} from "../../../addons/plan/restore-order.ts";
 import { orrery } from "../../../config/command-name.ts";
 import type { DeployedStack } from "../../../operations/guards/deployed-stack.ts";
 import { liveQuery } from "../../../operations/hooks/ends-with-engine.ts";
@@ -24,6 +16,14 @@ import { awaitedItems, presentItems } from "../operations/data/presence.ts";
 import { itemId } from "../operations/data/record.ts";
 import { missingItems, type StepEnvironment, type StepRecord } from "../operations/data/step-record.ts";
 import type { BackupItem } from "../operations/data/types.ts";
+import {
+  canBeCreatedBy,
+  deliveryAddons,
+  independentOf,
+  neededFor,
+  waitingFor,
+  withDependencies,
+} from "../plan/restore-order.ts";
 import { type BackupHooks, type BackupHooksArgs, backupHooks, warningLog } from "./backup-hooks.ts";
 import { failingRestores, keepScheduledBackups } from "./backup-probe.ts";
 

@@ -11,11 +11,11 @@ import type { KubernetesObject } from "../../../model/facts.ts";
 import type { ApplicationObject } from "../../../operations/clients/custom-objects.ts";
 import { queryCluster } from "../../../operations/clients/query-cluster.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
+import type { Progress } from "../../../operations/observed/platform/types.ts";
 import type { ProfileSpec } from "../../gitops/delivery/sveltos.ts";
 import {
   type ProfileChart,
   type ClusterSummary as ProfileSummary,
-  type Progress,
   progressOf,
   summaryType,
 } from "../../gitops/operations/sveltos-status.ts";

@@ -3,8 +3,10 @@
  * deletes, and overwrite those of another delivery. Therefore nothing is moved or deleted while Git still contains it.
  */
 
-import type { AddonPlan, Delivery } from "../../../addons/addon.ts";
+import type { AddonPlan, DeliveryName } from "../../../addons/addon.ts";
 import { isAddonResource, type PlatformHookArgs } from "../../../addons/delivery/deletion-hook.ts";
+import type { DeliveryGuards } from "../../../addons/delivery/delivery-hooks.ts";
+import { objectId, ownedByGit } from "../../../addons/delivery/engine-objects.ts";
 import { releaseIn } from "../../../addons/delivery/release-inputs.ts";
 import { namespacesOf } from "../../../addons/plan/namespaces.ts";
 import { stackFileCommand } from "../../../config/command-name.ts";
@@ -26,10 +28,10 @@ import {
 } from "../../../operations/observed/gitops-objects.ts";
 import { applicationTypes, deletedWithRootApplicationProblem, deletedWithRootProblem } from "./deleted-with-root.ts";
 import { fluxNamespaceName } from "./flux.ts";
-import { deletesDelivered, objectId, ownedByGit } from "./from-git.ts";
+import { deletesDelivered } from "./from-git.ts";
 import { repositoryFolders } from "./repository-folders.ts";
 
-const engineObjects: Partial<Record<Delivery, (name: string) => ObjectIdentity>> = {
+const engineObjects: Partial<Record<DeliveryName, (name: string) => ObjectIdentity>> = {
   argocd: (name) => ({
     apiVersion: "argoproj.io/v1alpha1",
     kind: "Application",
@@ -51,7 +53,7 @@ export function gitHooks(
   name: string,
   { cluster, addons, kubeconfig, deployed }: PlatformHookArgs,
   provided: readonly string[] = [],
-) {
+): ReturnType<DeliveryGuards> {
   const engines = enginesWithGit([...addons, { provides: provided }]);
   const removed = (["argocd", "flux"] as const).filter(
     (engine) =>

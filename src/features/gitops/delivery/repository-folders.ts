@@ -1,7 +1,7 @@
-import type { AddonPlan, Delivery } from "../../../addons/addon.ts";
+import type { AddonPlan, DeliveryName } from "../../../addons/addon.ts";
 
 /** Folders in a Git repository with the rendered objects of a cluster, by delivery. */
-export type RepositoryFolders = Record<Exclude<Delivery, "direct">, string> & {
+export type RepositoryFolders = Record<Exclude<DeliveryName, "direct">, string> & {
   /** Additional objects of add-ons that Flux delivers. */
   fluxObjects: string;
   downstream: string;

@@ -4,7 +4,16 @@
  * Source: github.com/argoproj/argo-cd, v3.4.4: controller/health.go, state.go (`CompareAppState`).
  */
 import { isDeepStrictEqual } from "node:util";
+import { valueAt } from "../../../config/schema-tree.ts";
 import type { ApplicationObject } from "../../../operations/clients/custom-objects.ts";
+import {
+  conditionOf,
+  failed,
+  pending,
+  type Unready,
+  wordsOf,
+} from "../../../operations/observed/platform/conditions.ts";
+import type { DeliveryStatus } from "../../../operations/observed/platform/delivery-status.ts";
 
 /** Returns why an Application is not deployed; empty if it is. */
 export function unmetBy({ spec, operation, status = {} }: Partial<ApplicationObject>): string[] {
@@ -24,4 +33,25 @@ export function unmetBy({ spec, operation, status = {} }: Partial<ApplicationObj
 /** Argo CD writes the status as a merge patch, which cannot store null. */
 function withoutNulls(source: object = {}): unknown {
   return JSON.parse(JSON.stringify(source), (_, value) => value ?? undefined);
+}
+
+export const argoReadiness: DeliveryStatus["readiness"] = {
+  "argoproj.io/v1alpha1 Application": (object) => ofApplication(object as unknown as ApplicationObject),
+  "argoproj.io/v1alpha1 ApplicationSet": (set) => {
+    const error = conditionOf(set, "ErrorOccurred", "True") ?? conditionOf(set, "ResourcesUpToDate", "False");
+    return error && failed(wordsOf(error));
+  },
+};
+
+function ofApplication(application: ApplicationObject): Unready | undefined {
+  const { conditions = [], operationState: last, health, sync } = application.status ?? {};
+  const error = conditions.find(({ type }) => type.endsWith("Error"));
+  if (error) return failed(`${error.type}: ${error.message}`);
+  const hasFailed = /^(Failed|Error)$/.test(last?.phase ?? "") || (last?.phase === "Running" && last.retryCount);
+  if (hasFailed && sync?.status !== "Synced") return failed(wordsOf(last ?? {}));
+  if (health?.status === "Degraded") return failed("its health is Degraded");
+  if (!sync) return pending("Argo CD has not read it yet");
+  const [reason] = valueAt(application, ["spec", "source", "chart"]) ? unmetBy(application) : [];
+  if (reason === undefined) return undefined;
+  return pending(valueAt(application, ["spec", "syncPolicy", "automated"]) ? reason : "its automatic sync is paused");
 }

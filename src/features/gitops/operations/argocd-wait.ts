@@ -1,9 +1,9 @@
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
-import type { ObjectPlace } from "../../../operations/addons/engines.ts";
 import { engineTypes } from "../../../operations/clients/custom-objects.ts";
 import { readObject, withKubectl } from "../../../operations/clients/kubectl.ts";
 import { tryUntil } from "../../../util/wait.ts";
 import { unmetBy } from "./argocd-status.ts";
+import type { ObjectPlace } from "./engines.ts";
 
 /** Waits until Argo CD has deployed the current chart and values. @throws Error with Argo CD's message after the timeout */
 export async function waitForApplication(

@@ -4,6 +4,9 @@
  * lib/clusterops/clustersummary.go (its name), controllers/clustersummary_controller.go.
  */
 
+import type { DeliveryStatus } from "../../../operations/observed/platform/delivery-status.ts";
+import type { Progress } from "../../../operations/observed/platform/types.ts";
+
 export interface ClusterSummary {
   spec?: { clusterProfileSpec?: { helmCharts?: ProfileChart[] } };
   status?: {
@@ -41,12 +44,6 @@ function featuresState({ status }: ClusterSummary): string {
   return features.length > 0 ? hasStarted : (status?.dependencies ?? "Sveltos has not started");
 }
 
-export interface Progress {
-  state: "delivered" | "pending" | "failed";
-  /** Why it is not delivered, in the words of its controller if possible. */
-  reason?: string | undefined;
-}
-
 /**
  * Returns the progress of a profile in a cluster. Sveltos retries most failures, and keeps their message meanwhile.
  * @param chart as in the profile; undefined if it only has objects
@@ -64,3 +61,10 @@ export function progressOf(summary: ClusterSummary | undefined, chart: ProfileCh
   }
   return { state: "pending", reason: failureMessage ?? state };
 }
+
+export const sveltosReadiness: DeliveryStatus["readiness"] = {
+  "config.projectsveltos.io/v1beta1 ClusterSummary": (summary) => {
+    const { state, reason = "" } = progressOf(summary as ClusterSummary, undefined);
+    return state === "delivered" ? undefined : { state, reason };
+  },
+};

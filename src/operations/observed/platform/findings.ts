@@ -4,6 +4,7 @@ import { valueAt } from "../../../config/schema-tree.ts";
 import { appsApplication, appsKustomization, platformApplication } from "../../../model/git-objects.ts";
 import { certificateProblem, isCertificate } from "./certificates.ts";
 import { conditionOf, failed, isOverdue, type Unready } from "./conditions.ts";
+import { deliveryStatus } from "./delivery-status.ts";
 import { builtInKinds, checksSyncs, customTypesOf, hasOnlyStatus, isCustom } from "./lists.ts";
 import { isOfEngine, isSame, type Member, versionOf } from "./members.ts";
 import { applyChartAgain, deployAgain, hintOf, inspectionHint, resumeHint } from "./next-steps.ts";
@@ -196,7 +197,8 @@ export function absenceFindings(
   }
   // While Argo CD, Flux or Sveltos is still installing the chart, its own object reports why workloads are missing.
   if (present.some((each) => layerOf(each) === "engine" && unreadyOf(each))) return [];
-  const status = chart && addon.delivery === "direct" && seen.unfinished?.get(`${addon.namespace}/${name}`);
+  const status =
+    chart && deliveryStatus(addon.delivery).isByPulumi && seen.unfinished?.get(`${addon.namespace}/${name}`);
   if (status) {
     const state = status === "failed" ? "failed" : "pending";
     return [lack(`Helm release ${name}`, `its last revision has the status ${status}`, { layer: "engine", state })];
@@ -225,19 +227,21 @@ export function absenceFindings(
 
 /**
  * Returns whether the main workload of an add-on was deleted. Values can rename workloads, so this normally needs all
- * of them to be missing. Sveltos neither reports nor restores a deleted workload, so there it is enough that the main
+ * of them to be missing. If the delivery overlooks a deleted workload, it is enough that the main
  * one is missing while another one has its usual name.
  */
 function lacksMain({ delivery, workloads = [] }: ExpectedAddon, running: readonly SeenObject[]): boolean {
   const [hasMain, ...others] = workloads.map(({ metadata }) =>
     running.some((one) => one.metadata.name === metadata.name),
   );
-  return running.length === 0 || (delivery === "sveltos" && !hasMain && others.includes(true));
+  return (
+    running.length === 0 || (deliveryStatus(delivery).overlooksDeletions === true && !hasMain && others.includes(true))
+  );
 }
 
 /** Returns whether only Helm's record shows that an add-on is installed. */
 export function needsRecord({ chart, delivery }: ExpectedAddon, present: readonly SeenObject[]): boolean {
-  return chart !== undefined && delivery === "direct" && !present.some(isWorkload);
+  return chart !== undefined && deliveryStatus(delivery).isByPulumi === true && !present.some(isWorkload);
 }
 
 /**

@@ -1,6 +1,7 @@
 /** The next step for a reason. The patterns match the words of Kubernetes, registries, Git and ACME. */
 import { cli, needsRealCluster, orrery, stackFileCommand, upWithRefresh } from "../../../config/command-name.ts";
 import { hasArguments, hintedStack } from "../../../config/hint-context.ts";
+import { deliveryStatus } from "./delivery-status.ts";
 import { typeOf } from "./lists.ts";
 import { isOfEngine } from "./members.ts";
 import { crashOf } from "./pod-reasons.ts";
@@ -90,7 +91,8 @@ export function deployAgain({ fromGit }: ExpectedAddon): string {
 
 /** Returns the step for a chart whose objects or values differ from the stack file. */
 export function applyChartAgain({ name, delivery }: Pick<ExpectedAddon, "name" | "delivery">): string {
-  if (delivery === "argocd") return "check that argocd runs, and that the add-on's Application is not paused";
+  const { driftHint } = deliveryStatus(delivery);
+  if (driftHint) return driftHint;
   if (!hasArguments()) return `run ${upWithRefresh({ isRunning: true })}`;
   // A cluster that a user's program defines with arguments is only deployed by plain Pulumi, which does not tell the
   // program about `--refresh`. So a changed setting must force the upgrade.

@@ -11,6 +11,7 @@ import { quickRequests } from "../../clients/query-cluster.ts";
 import { judgePlatform } from "./causes.ts";
 import { certificateProblem, isCertificate, issuanceTypes } from "./certificates.ts";
 import { hasLostDns } from "./cluster-dns.ts";
+import { deliveryStatus } from "./delivery-status.ts";
 import { readDnsFaults } from "./dns-sync.ts";
 import { readEvidence } from "./evidence.ts";
 import { needsRecord } from "./findings.ts";
@@ -97,7 +98,7 @@ async function readPlatform(kubectl: Kubectl, expected: ExpectedPlatform): Promi
     listCustom(kubectl, customTypes, builtInLists),
     expected.withControlPlane ? listControlPlane(kubectl) : [],
     withCharts ? listObjects<SeenObject>(kubectl, "apiservices.apiregistration.k8s.io") : [],
-    withCharts && !isInstalling && addons.some(({ delivery }) => delivery === "direct")
+    withCharts && !isInstalling && addons.some(({ delivery }) => deliveryStatus(delivery).isByPulumi)
       ? unfinishedReleases(kubectl)
       : undefined,
   ]);

@@ -2,12 +2,9 @@
  * Decides from an object's own status whether it is ready. Pure functions.
  * Source: github.com/kubernetes-sigs/cli-utils, pkg/kstatus/status: generic.go and core.go.
  */
-import { valueAt } from "../../../config/schema-tree.ts";
-import { unmetBy } from "../../../features/gitops/operations/argocd-status.ts";
-import { type ClusterSummary, progressOf } from "../../../features/gitops/operations/sveltos-status.ts";
-import type { ApplicationObject } from "../../clients/custom-objects.ts";
 import { conditionOf, failed, pending, type Unready, unread, wordsOf } from "./conditions.ts";
 import { controllerProblem } from "./controller-status.ts";
+import { deliveryStatuses } from "./delivery-status.ts";
 import type { ObjectName, SeenObject, SeenPod } from "./types.ts";
 
 export function labelOf({ kind, metadata: { name, namespace } }: Omit<ObjectName, "apiVersion">): string {
@@ -43,13 +40,21 @@ export function unreadyOf(object: SeenObject): Unready | undefined {
 export function undeliveredOf(object: SeenObject): Unready | undefined {
   const { apiVersion, kind, metadata, spec, status } = object;
   if (metadata.deletionTimestamp) return ofDeleted(object);
-  const own = isWorkload(object) ? ofWorkload(object) : (rules[`${apiVersion} ${kind}`] ?? ofConditions)(object);
+  const own = isWorkload(object) ? ofWorkload(object) : ruleFor(`${apiVersion} ${kind}`)(object);
   // Flux only updates the generation after a success, so a reported problem comes first.
   const isOutdated = !spec?.suspend && Number(status?.observedGeneration) < Number(metadata.generation);
   return own ?? (isOutdated ? unread(object) : undefined);
 }
 
-const rules: Record<string, (object: SeenObject) => Unready | undefined> = {
+type Rule = (object: SeenObject) => Unready | undefined;
+
+function ruleFor(type: string): Rule {
+  return (
+    rules[type] ?? deliveryStatuses().find(({ readiness }) => readiness?.[type])?.readiness?.[type] ?? ofConditions
+  );
+}
+
+const rules: Record<string, Rule> = {
   "batch/v1 Job": (job) => {
     const failure = conditionOf(job, "Failed", "True");
     if (failure) return failed(wordsOf(failure));
@@ -63,15 +68,6 @@ const rules: Record<string, (object: SeenObject) => Unready | undefined> = {
     spec?.type === "LoadBalancer" && !status?.loadBalancer?.ingress?.length
       ? pending("it has no load balancer address")
       : undefined,
-  "argoproj.io/v1alpha1 Application": (object) => ofApplication(object as unknown as ApplicationObject),
-  "argoproj.io/v1alpha1 ApplicationSet": (set) => {
-    const error = conditionOf(set, "ErrorOccurred", "True") ?? conditionOf(set, "ResourcesUpToDate", "False");
-    return error && failed(wordsOf(error));
-  },
-  "config.projectsveltos.io/v1beta1 ClusterSummary": (summary) => {
-    const { state, reason = "" } = progressOf(summary as ClusterSummary, undefined);
-    return state === "delivered" ? undefined : { state, reason };
-  },
 };
 
 function ofDeleted({ metadata: { deletionTimestamp, finalizers = [] } }: SeenObject): Unready {
@@ -89,19 +85,6 @@ function ofWorkload(workload: SeenObject): Unready | undefined {
   const failure = conditionOf(workload, "ReplicaFailure", "True") ?? conditionOf(workload, "Progressing", "False");
   if (failure) return failed(wordsOf(failure));
   return pending(ready < wanted ? `${ready} of ${wanted} pods are ready` : "its rollout has not finished");
-}
-
-function ofApplication(application: ApplicationObject): Unready | undefined {
-  const { conditions = [], operationState: last, health, sync } = application.status ?? {};
-  const error = conditions.find(({ type }) => type.endsWith("Error"));
-  if (error) return failed(`${error.type}: ${error.message}`);
-  const hasFailed = /^(Failed|Error)$/.test(last?.phase ?? "") || (last?.phase === "Running" && last.retryCount);
-  if (hasFailed && sync?.status !== "Synced") return failed(wordsOf(last ?? {}));
-  if (health?.status === "Degraded") return failed("its health is Degraded");
-  if (!sync) return pending("Argo CD has not read it yet");
-  const [reason] = valueAt(application, ["spec", "source", "chart"]) ? unmetBy(application) : [];
-  if (reason === undefined) return undefined;
-  return pending(valueAt(application, ["spec", "syncPolicy", "automated"]) ? reason : "its automatic sync is paused");
 }
 
 function ofConditions(object: SeenObject): Unready | undefined {

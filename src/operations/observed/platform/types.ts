@@ -1,12 +1,18 @@
 /** Types for the expected add-ons of a cluster, its observed objects, and the result of comparing both. */
 
-import type { Progress } from "../../../features/gitops/operations/sveltos-status.ts";
 import type { ObjectCondition, Selector } from "../../clients/objects.ts";
 
 export interface ObjectName {
   apiVersion: string;
   kind: string;
   metadata: { name: string; namespace?: string };
+}
+
+/** What an engine reports about an add-on. */
+export interface Progress {
+  state: "delivered" | "pending" | "failed";
+  /** Why it is not delivered, in the words of its controller if possible. */
+  reason?: string | undefined;
 }
 
 export interface ExpectedAddon {

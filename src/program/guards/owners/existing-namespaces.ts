@@ -1,5 +1,6 @@
 /** Decides how a new add-on uses a namespace that the stack has not created. Pure functions. */
 
+import { isByPulumi } from "../../../addons/delivery/delivery.ts";
 import { type Footprint, objectOf, type Question } from "../../../addons/ownership/footprints.ts";
 import type { Owners } from "../../../addons/ownership/owners.ts";
 import { isStricter, levelLabel } from "../../../addons/plan/namespaces.ts";
@@ -44,7 +45,7 @@ export function namespaceUse(footprint: Footprint, owners: Owners, question: Que
     hint: `to change the level, run ${cli("kubectl")} label namespace ${name} ${levelLabel}=${namespace.needed} --overwrite`,
   });
   // `render` does not ask the cluster.
-  const ofGit = problemIf(delivery !== "direct" && setting("keepNamespace") !== true, {
+  const ofGit = problemIf(!isByPulumi(delivery) && setting("keepNamespace") !== true, {
     path,
     message: `${exists}, and the files of \`render\` would change its labels`,
     hint: `set ${path}.keepNamespace to true before you render them`,

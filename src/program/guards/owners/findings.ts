@@ -1,7 +1,7 @@
 /** Compares new add-ons with the running cluster, and words the refusals. */
 
-import { engineNamespace } from "../../../addons/argocd.ts";
 import { hasCephDrivers } from "../../../addons/ceph-drivers.ts";
+import { deliveries, deliveryNamed } from "../../../addons/delivery/delivery.ts";
 import { type Footprint, objectOf, type Question, storedIds } from "../../../addons/ownership/footprints.ts";
 import { Owners } from "../../../addons/ownership/owners.ts";
 import { versionGroup } from "../../../addons/versions/upgrade-rules.ts";
@@ -9,10 +9,7 @@ import { plainVersion } from "../../../config/addons.ts";
 import { settingsPlace } from "../../../config/command-name.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
-import { fluxNamespaceName } from "../../../features/gitops/delivery/flux.ts";
 import { truncateList } from "../../../model/truncate-list.ts";
-import { engineTypes } from "../../../operations/clients/custom-objects.ts";
-import { engineNames } from "../../../operations/observed/gitops-objects.ts";
 import type { Inventory, InventoryReader, InventoryRequest } from "../../../operations/observed/owner-inventory.ts";
 import { type Conflict, conflictsOf, withoutOwn } from "./conflicts.ts";
 import { namespaceUse } from "./existing-namespaces.ts";
@@ -114,7 +111,9 @@ function listOf(conflicts: Conflict[]): string {
 
 function keepHint({ name, path, release }: Footprint): string {
   if (!release) return `to leave them unchanged, revert the change of ${path}`;
-  const use = name in engineNames ? `add delivery:${name} to provided` : "list what other add-ons need in provided";
+  const use = deliveryNamed(name).installation
+    ? `add delivery:${name} to provided`
+    : "list what other add-ons need in provided";
   return `to leave them unchanged, set ${path} to false and ${use}`;
 }
 
@@ -150,16 +149,17 @@ function effectOf({ release }: Footprint, conflicts: Conflict[]): string {
     : `${installs} over them, so check that the software supports this change of its version`;
 }
 
-/** Reports an Argo CD or Flux in `provided` that the cluster does not have. */
+/** Reports an engine in `provided` that the cluster does not have. */
 function missingEngines({ footprints, provided }: Question, { namespaces, missingTypes }: Inventory): Problem[] {
-  const homes = { argocd: engineNamespace, flux: fluxNamespaceName };
-  return (["argocd", "flux"] as const).flatMap((engine) => {
+  return deliveries().flatMap(({ name: engine, installation }) => {
+    if (!installation) return [];
+    const { title, namespace, type } = installation;
     const value = `delivery:${engine}`;
     const isUsed = provided.includes(value) && footprints.some(({ delivery }) => delivery === engine);
-    return problemIf(isUsed && (missingTypes.has(engineTypes[engine]) || !namespaces.has(homes[engine])), {
+    return problemIf(isUsed && (missingTypes.has(type) || !namespaces.has(namespace)), {
       path: "provided",
       value,
-      message: `needs ${engineNames[engine]} and the namespace ${homes[engine]} in the cluster`,
+      message: `needs ${title} and the namespace ${namespace} in the cluster`,
       hint: `install both, or remove the entry and set delivery to direct; ${manual}`,
     });
   });

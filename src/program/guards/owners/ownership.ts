@@ -1,11 +1,11 @@
 /** Keeps a run from taking over what another tool has installed in Kubernetes. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Footprint, newFootprints, objectOf } from "../../../addons/ownership/footprints.ts";
-import { downstreamData } from "../../../addons/plan/lost-volumes.ts";
+import { deliveries } from "../../../addons/delivery/delivery.ts";
+import { newFootprints } from "../../../addons/ownership/footprints.ts";
 import { describe, type Problem, problemIf } from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
-import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
+import type { Deployed } from "../../../model/facts.ts";
 import { type Finding, finding, warnings } from "../../../model/findings.ts";
 import { types } from "../../../model/resource-types.ts";
 import { isPartOf } from "../../../model/urn.ts";
@@ -16,6 +16,7 @@ import { settingsRefusal } from "../../plan/guards/settings/settings-verdict.ts"
 import type { ClusterPlan } from "../../plan/plan.ts";
 import { storedObjects } from "../../read/stored-objects.ts";
 import { checkLater } from "../deferred-check.ts";
+import { guardedObjects } from "../guarded-objects.ts";
 import { type Findings, findForeign, type Question } from "./findings.ts";
 
 const subject = "whether another tool has installed the new add-ons and objects";
@@ -25,7 +26,7 @@ export function ownershipQuestion(plan: ClusterPlan, deployed: Pick<Deployed, "r
   const stored = storedObjects(deployed, types.platformAddons);
   const footprints = [
     ...newFootprints(plan.addons, plan.facts, stored),
-    ...newClusters(plan, storedObjects(deployed, types.downstreamClusters).outputs),
+    ...guardedObjects().flatMap((part) => part.newFootprints?.(plan, deployed) ?? []),
   ];
   const { addons: entries, adopt = [], provided } = plan.config;
   const existingSecrets = Object.keys(entries).filter((name) => valueAt(entries, [name, "existingSecrets"]));
@@ -68,19 +69,10 @@ export async function checkOwners(stack: string, plan: ClusterPlan, deployed: De
   return [];
 }
 
-/** All objects of a downstream cluster are in its namespace. */
-function newClusters({ downstream }: ClusterPlan, stored: readonly Partial<KubernetesObject>[]): Footprint[] {
-  return (downstream?.clusters ?? []).flatMap(({ name, cluster, tenant, fromGit, isByTenant }): Footprint[] => {
-    const isStored = stored.some(({ kind, metadata }) => kind === "Namespace" && metadata?.name === name);
-    if (isStored || fromGit || isByTenant) return [];
-    const objects = [tenant ?? cluster, objectOf("v1", "Namespace", name)];
-    return [{ name: downstreamData(name), path: `downstream.clusters.${name}`, delivery: "direct", objects }];
-  });
-}
-
 function uninstalledEngines({ config }: ClusterPlan, { chartOf }: Deployed): Problem[] {
   const isStored = (engine: string): boolean => chartOf?.(engine) !== undefined && !chartOf(engine)?.isDropped;
-  return ["argocd", "flux"].flatMap((engine) =>
+  const engines = deliveries().filter(({ installation }) => installation);
+  return engines.flatMap(({ name: engine }) =>
     problemIf(config.provided.includes(`delivery:${engine}`) && isStored(engine), {
       path: "provided",
       value: `delivery:${engine}`,

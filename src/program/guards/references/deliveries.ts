@@ -54,9 +54,10 @@ export interface InGit {
   downstream: readonly Partial<KubernetesObject>[];
 }
 
-type Plan = Pick<ClusterPlan, "addons" | "config" | "facts" | "downstream">;
+/** Features read their own fields of the plan. */
+export type PlatformPlan = Pick<ClusterPlan, "addons" | "config" | "facts"> & Partial<ClusterPlan>;
 
-export function ownChange(plan: Plan, deployed: Deployed, inGit?: InGit): PlatformChange {
+export function ownChange(plan: PlatformPlan, deployed: Deployed, inGit?: InGit): PlatformChange {
   const after = plan.addons.map(planned);
   const inState = storedDeliveries(plan.facts.name, deployed);
   const rendered = [...(inGit?.addons ?? [])].map(([name, objects]) => renderedDelivery(name, objects, after));
@@ -89,7 +90,7 @@ export function ownChange(plan: Plan, deployed: Deployed, inGit?: InGit): Platfo
 }
 
 /** The user's own charts can have routes and addresses in their templates. Those of the catalogue take them from values. */
-function isOtherChart({ addons }: Plan, deployed: Deployed, addon: string): boolean {
+function isOtherChart({ addons }: PlatformPlan, deployed: Deployed, addon: string): boolean {
   const { chart } = addons.find(({ name }) => name === addon) ?? {};
   if (!chart || entryOf(addon)) return false;
   const archive = deployed.chartOf?.(addon)?.resource?.chart;

@@ -3,7 +3,6 @@
  * It only asks a cluster if a change takes something from it, edits a range or requests an address.
  */
 
-import { downstreamChanges } from "../../../features/downstream/guards/downstream-deliveries.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import type { Finding } from "../../../model/findings.ts";
 import { gateNodesOf } from "../../../operations/nodes/running-cluster.ts";
@@ -11,10 +10,10 @@ import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { type LiveReader, liveReader } from "../../../operations/references/read.ts";
 import { plannedReleases } from "../../charts/changed-releases.ts";
-import type { ClusterPlan } from "../../plan/plan.ts";
+import { guardedObjects } from "../guarded-objects.ts";
 import { withdrawnPools } from "./ceph-pools.ts";
 import { type ChartReader, withChartProviders } from "./chart-providers.ts";
-import { type InGit, ownChange, type PlatformChange } from "./deliveries.ts";
+import { type InGit, ownChange, type PlatformChange, type PlatformPlan } from "./deliveries.ts";
 import { judge } from "./findings.ts";
 import { editedPools, judgeReassignment } from "./reassigned-addresses.ts";
 import { holdersOf, judgeRequest, newRequests } from "./taken-addresses.ts";
@@ -34,12 +33,10 @@ interface UsedObjectsOptions {
 /** `addons` are those whose change causes the finding. They are only known for the stack's own cluster. */
 type Traced = Finding & { addons?: string[] };
 
-type Plan = Pick<ClusterPlan, "addons" | "config" | "facts" | "downstream">;
-
 type WithCharts = (change: PlatformChange, owners: readonly string[]) => Promise<PlatformChange>;
 
 export async function checkUsedObjects(
-  plan: Plan,
+  plan: PlatformPlan,
   deployed: Deployed,
   options: UsedObjectsOptions,
 ): Promise<Finding[]> {
@@ -50,7 +47,10 @@ export async function checkUsedObjects(
     readChart,
     read = liveReader(clusterInState(deployed, plan.facts.name), gateNodesOf(plan.facts)),
   } = options;
-  const changes = [ownChange(plan, deployed, inGit), ...downstreamChanges(plan, deployed, inGit)];
+  const changes = [
+    ownChange(plan, deployed, inGit),
+    ...guardedObjects().flatMap((part) => part.changes?.(plan, deployed, inGit) ?? []),
+  ];
   const withCharts: WithCharts = (change, owners) =>
     withChartProviders(change, plannedReleases(plan), owners, readChart);
   const findings = await Promise.all(

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { chartKinds } from "../../../addons/addon.ts";
+import { deliveries } from "../../../addons/delivery/delivery.ts";
 import { type Context, deletionRiskOf, describeLoss } from "../../../addons/plan/lost-volumes.ts";
 import { catalogue } from "../../../catalogue/index.ts";
 import { enforceFindings, type Finding, finding, refusals } from "../../../model/findings.ts";
@@ -8,7 +8,7 @@ import { nameOf } from "../../../model/urn.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { readVolumes } from "../../../operations/observed/storage/claimed-volumes.ts";
 
-const engineKinds = Object.values(chartKinds).flatMap((kind) => kind?.toLowerCase() ?? []);
+const engineKinds = (): string[] => deliveries().flatMap(({ chartKind }) => chartKind?.toLowerCase() ?? []);
 
 /**
  * Rejects the removal of add-ons whose volumes are in use, before the nodes change: nodes first lose what the add-on
@@ -37,7 +37,7 @@ async function checkRemovedStorage(
       volumeDrivers &&
       !addons.some((addon) => addon.name === name) &&
       // The stack file can have chosen another namespace.
-      [`namespace-${namespace.name}`, name, ...engineKinds.map((kind) => `${name}-${kind}`)].some((resource) =>
+      [`namespace-${namespace.name}`, name, ...engineKinds().map((kind) => `${name}-${kind}`)].some((resource) =>
         urns.some((urn) => nameOf(urn) === `${cluster}-${resource}`),
       ),
   );

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
-import type { AddonPlan, Delivery } from "../../../../src/addons/addon.ts";
+import type { AddonPlan, DeliveryName } from "../../../../src/addons/addon.ts";
 import { planAddons } from "../../../../src/addons/plan/addon-plan.ts";
 import { namespacesOf } from "../../../../src/addons/plan/namespaces.ts";
 import { catalogue } from "../../../../src/catalogue/index.ts";
@@ -19,7 +19,7 @@ const url = TestRepository.url;
 const hour = 3600;
 
 /** Returns the plans of all add-ons with one delivery, without conflicting ones. */
-function plans(delivery: Delivery): AddonPlan[] {
+function plans(delivery: DeliveryName): AddonPlan[] {
   const configured = catalogue().map(({ name, example }) => [name, { settings: example ?? {} }]);
   const engine = { settings: { repository: { url } } };
   const addons = { ...Object.fromEntries(configured), argocd: engine, flux: engine, "volsync-kopia": false };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { AddonPlan, Delivery } from "../../../../src/addons/addon.ts";
+import type { AddonPlan, DeliveryName } from "../../../../src/addons/addon.ts";
 import { planAddons } from "../../../../src/addons/plan/addon-plan.ts";
 import { without } from "../../../../src/cli/state/format.ts";
 import { managedByGitIn } from "../../../../src/cli/state-repair/git-managed.ts";
@@ -10,7 +10,7 @@ const facts = factsOf("luna");
 
 function plan(takesOver: boolean): { addons: AddonPlan[] } {
   const repository = { url: "https://git.example.net/c.git", takesOver };
-  const delivery: Delivery = "argocd";
+  const delivery: DeliveryName = "argocd";
   const addons = { argocd: { settings: { repository } }, "cert-manager": true };
   return planAddons(configOf({ delivery, addons }), facts);
 }

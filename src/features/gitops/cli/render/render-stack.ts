@@ -1,6 +1,5 @@
 import { join, resolve } from "node:path";
 import { withExistingImages } from "../../../../../components/talos-image/late-digests.ts";
-import { pluginCapability } from "../../../../addons/plan/restore-order.ts";
 import { withoutPlan } from "../../../../cli/cluster-state/program-clusters.ts";
 import type { RenderRequest } from "../../../../cli/command-line/arguments.ts";
 import { foldersOf } from "../../../../cli/project/folders.ts";
@@ -23,6 +22,7 @@ import { namedChartProblems } from "../../../../program/plan/release-charts.ts";
 import type { Delivered } from "../../../../program/read/delivered.ts";
 import { imagesFolder, pinnedImages } from "../../../../util/checksums.ts";
 import { addedForBarman, pluginAddon } from "../../../backups/plan/barman-plugin.ts";
+import { pluginCapability } from "../../../backups/plan/restore-order.ts";
 import {
   hasFirstMachines,
   readStoredDownstream,

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { gzipSync } from "node:zlib";
-import { withDatabaseBackups } from "../../../../../src/addons/plan/postgres-backups.ts";
 import { changedObjects } from "../../../../../src/features/backups/operations/data/changed-objects.ts";
 import { databaseMethod as method } from "../../../../../src/features/backups/operations/data/database.ts";
 import { latestOf } from "../../../../../src/features/backups/operations/data/folders.ts";
@@ -12,6 +11,7 @@ import type {
   DataContext,
   RestorePoint,
 } from "../../../../../src/features/backups/operations/data/types.ts";
+import { withDatabaseBackups } from "../../../../../src/features/backups/plan/postgres-backups.ts";
 import { dataOf } from "../../../../../src/lab/kubernetes/databases.ts";
 import { serverSideApplied } from "../../../../../src/lab/kubernetes/server-side-apply.ts";
 import type { KubernetesObject } from "../../../../../src/lab/talos/interface.ts";

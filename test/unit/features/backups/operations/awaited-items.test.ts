@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { AddonPlan } from "../../../../../src/addons/addon.ts";
-import { canBeCreatedBy } from "../../../../../src/addons/plan/restore-order.ts";
 import { awaitedItems } from "../../../../../src/features/backups/operations/data/presence.ts";
 import type { BackupItem } from "../../../../../src/features/backups/operations/data/types.ts";
+import { canBeCreatedBy } from "../../../../../src/features/backups/plan/restore-order.ts";
 
 describe("the first backup schedule of a downstream cluster", () => {
   it("waits for a database that is installed late, also after a failed request, and says so once", async () => {

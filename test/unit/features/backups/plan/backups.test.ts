@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { ownedByGit } from "../../../../../src/addons/delivery/engine-objects.ts";
 import cloudnativePg from "../../../../../src/catalogue/cloudnative-pg.ts";
 import { syncRules } from "../../../../../src/catalogue/kube-prometheus-stack/sync-alerts.ts";
 import { exampleKey, siteBackup } from "../../../../../src/config/backup.ts";
@@ -7,7 +8,6 @@ import { leavesOf } from "../../../../../src/config/leaf-values.ts";
 import { valueAt } from "../../../../../src/config/schema-tree.ts";
 import { itemId } from "../../../../../src/features/backups/operations/data/record.ts";
 import { bucketOf } from "../../../../../src/features/backups/plan/settings.ts";
-import { ownedByGit } from "../../../../../src/features/gitops/delivery/from-git.ts";
 import { syncedKinds } from "../../../../../src/model/synced-kinds.ts";
 import { receiverWarnings } from "../../../../../src/program/plan/guards/addons/alert-receivers.ts";
 import { type ClusterPlan, checkCluster, planCluster } from "../../../../../src/program/plan/plan.ts";

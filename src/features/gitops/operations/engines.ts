@@ -1,10 +1,10 @@
 /** Changes the objects by which Argo CD, Flux and Sveltos install an add-on, before Pulumi deletes them. */
 
-import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { engineTypes } from "../clients/custom-objects.ts";
-import { failedWith } from "../clients/errors.ts";
-import { listType, patchObject, withKubectl } from "../clients/kubectl.ts";
-import type { NamespacedObject } from "../clients/objects.ts";
+import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { engineTypes } from "../../../operations/clients/custom-objects.ts";
+import { failedWith } from "../../../operations/clients/errors.ts";
+import { listType, patchObject, withKubectl } from "../../../operations/clients/kubectl.ts";
+import type { NamespacedObject } from "../../../operations/clients/objects.ts";
 
 export interface ObjectPlace {
   name: string;

@@ -4,21 +4,20 @@
  * docs/src/recovery.md. Only the setting `backup` uses the Barman Cloud plugin.
  */
 
+import type { ClusterFacts, ExpectedSecret, KubernetesObject, Values } from "../../../addons/addon.ts";
+import type { AddonAdditions } from "../../../addons/plan/addon-additions.ts";
 import {
   type BackupSettings,
   backupAddon,
   storeSecret,
   storeSecretName,
-} from "../../catalogue/talos-backup/backup-store.ts";
-import {
-  objectStore,
-  storeKeys,
-  withChecksumVariables,
-} from "../../features/backups/operations/data/postgres/barman.ts";
-import { generationFolder } from "../../features/backups/operations/data/postgres/generations.ts";
-import type { ClusterFacts, ExpectedSecret, KubernetesObject, Values } from "../addon.ts";
+} from "../../../catalogue/talos-backup/backup-store.ts";
+import { objectStore, storeKeys, withChecksumVariables } from "../operations/data/postgres/barman.ts";
+import { generationFolder } from "../operations/data/postgres/generations.ts";
 
 const apiVersion = "postgresql.cnpg.io/v1";
+
+export default { objects: withDatabaseBackups, secrets: databaseSecrets } satisfies AddonAdditions;
 
 /** Adds WAL archiving and a daily backup to each database without its own. @param settings of all add-ons */
 export function withDatabaseBackups(
@@ -59,7 +58,7 @@ export function withDatabaseBackups(
 }
 
 /** Returns the Secrets for the databases that {@link withDatabaseBackups} has changed. */
-export function databaseSecrets(objects: KubernetesObject[], settings: Readonly<Values>): ExpectedSecret[] {
+function databaseSecrets(objects: KubernetesObject[], settings: Readonly<Values>): ExpectedSecret[] {
   const store = settings[backupAddon] as BackupSettings | undefined;
   if (!store?.databases) return [];
   const scheduled = objects.filter((object) => object.apiVersion === apiVersion && object.kind === "ScheduledBackup");

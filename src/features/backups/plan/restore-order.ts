@@ -1,7 +1,8 @@
 /** Places the restores of data among the add-ons: after those that a restore needs, and before those that use the data. */
-import type { BackupItem } from "../../features/backups/operations/data/types.ts";
-import type { AddonPlan } from "../addon.ts";
-import { inOrder } from "./order.ts";
+
+import type { AddonPlan } from "../../../addons/addon.ts";
+import { inOrder } from "../../../addons/plan/order.ts";
+import type { BackupItem } from "../operations/data/types.ts";
 
 /** Capabilities of the operators that restore each kind. */
 export const operatorCapabilities: Readonly<Record<"volume" | "database", string>> = {

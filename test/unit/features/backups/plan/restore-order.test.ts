@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { neededFor, waitingFor } from "../../../../src/addons/plan/restore-order.ts";
-import { siteBackup } from "../../../../src/config/backup.ts";
-import { planCluster } from "../../../../src/program/plan/plan.ts";
-import { ownBackupSettings } from "../../../support/backup-settings.ts";
-import { testCluster, testShared } from "../../../support/site.ts";
+import { siteBackup } from "../../../../../src/config/backup.ts";
+import { neededFor, waitingFor } from "../../../../../src/features/backups/plan/restore-order.ts";
+import { planCluster } from "../../../../../src/program/plan/plan.ts";
+import { ownBackupSettings } from "../../../../support/backup-settings.ts";
+import { testCluster, testShared } from "../../../../support/site.ts";
 
 describe("the restore of a volume", () => {
   const own = { manifests: [{ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "settings" } }] };

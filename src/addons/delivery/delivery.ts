@@ -1,0 +1,73 @@
+import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import {
+  type DeliveryStatus,
+  deliveryStatus,
+  deliveryStatuses,
+} from "../../operations/observed/platform/delivery-status.ts";
+import type { Addon, AddonPlan, ClusterFacts, DeliveryName, KubernetesObject, Values } from "../addon.ts";
+import type { Handover, HandoverTools } from "./handover.ts";
+
+/**
+ * Who installs the chart of an add-on: Pulumi, or an engine in the cluster. The members follow the order of a run, and
+ * end with those of `DeliveryStatus`. Planning loads every delivery, so none may load the Pulumi SDK.
+ */
+export interface Delivery extends DeliveryStatus {
+  /** Set if its objects also serve other clusters, so that they contain placeholders instead of a cluster's facts. */
+  templates?: {
+    factsOf(facts: ClusterFacts): ClusterFacts;
+    /** Returns the labels of the clusters that get an add-on. @param labels of this cluster */
+    selectorOf(addon: Addon, labels: Readonly<Record<string, string>>): Record<string, string>;
+  };
+  /** True if the engine renders a chart and applies the result, so that Helm has no record of the release. */
+  bypassesHelm?: true;
+  /** True if it retries a chart until another tool has defined its kinds. */
+  retriesUnknownKinds?: true;
+  /** Kind of the object that makes the engine install a chart. */
+  chartKind?: string;
+  /** Returns the objects that Pulumi applies to hand charts to the engine, by add-on. @param addons of all deliveries */
+  chartObjects?(addons: readonly AddonPlan[], facts: ClusterFacts): [addon: string, EngineObjects][];
+  /** Returns the objects that the engine reads from Git alone. @param addons of all deliveries */
+  ownedByGit?(addons: readonly AddonPlan[]): KubernetesObject[];
+  /** Reads a release from the object that has its values; undefined for the objects of other deliveries. */
+  releaseIn?(object: KubernetesObject): ReleaseInputs | undefined;
+  /** What a cluster must have if another tool has installed the engine. @default that is not checked */
+  installation?: { title: string; namespace: string; type: string };
+  /** Returns whether the engine's chart also creates an object of the engine's add-on, so that it is no foreign one. */
+  isCreatedByEngine?(object: KubernetesObject): boolean;
+  /** Runs before Pulumi upgrades the engine's own chart, or installs it over an existing one. */
+  beforeEngineUpgrade?(kubeconfig: KubeconfigText, values: unknown): Promise<void>;
+  /** Creates the hooks that wait for a chart, and that move it to or from another delivery. */
+  handover?(tools: HandoverTools): Handover;
+  /** Returns the step without which the engine reverts a manual change at once. @param object of the kind `chartKind` */
+  pauseStep?(object: Partial<KubernetesObject>): string;
+}
+
+/** Objects that instruct an engine to install the chart of an add-on. */
+export interface EngineObjects {
+  /** In the order in which they are applied. The engine installs the chart because of the last one. */
+  objects: KubernetesObject[];
+  /** Condition of the last object once the release is ready, for the annotation `pulumi.com/waitFor`. */
+  waitFor?: string;
+}
+
+export interface ReleaseInputs {
+  name: string;
+  /** @default the object has no values of a chart */
+  delivery?: DeliveryName;
+  values?: Values;
+}
+
+/** Returns all deliveries, beginning with `direct`. */
+export function deliveries(): Delivery[] {
+  return deliveryStatuses();
+}
+
+/** Returns a delivery without any ability if none has the name. */
+export function deliveryNamed(name: string | undefined): Delivery {
+  return deliveryStatus(name);
+}
+
+/** Returns whether Pulumi installs the chart of an add-on with this delivery itself. */
+export function isByPulumi(delivery: string | undefined): boolean {
+  return deliveryNamed(delivery).isByPulumi === true;
+}

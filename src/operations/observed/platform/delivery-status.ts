@@ -1,0 +1,35 @@
+/** The part of `Delivery` that the health check uses. The rest is in `src/addons/delivery/delivery.ts`. */
+import { featureParts } from "../../../features.ts";
+import type { Unready } from "./conditions.ts";
+import type { ObjectName, SeenObject } from "./types.ts";
+
+export interface DeliveryStatus {
+  /** Its value in a stack file. The add-on that installs its engine has the same name. */
+  name: string;
+  /** True if Pulumi installs the chart itself, as a Helm release in the state. Otherwise, an engine in the cluster does. */
+  isByPulumi?: true;
+  /** Returns the object in which the engine reports on the chart of an add-on. */
+  chartReport?(addon: string): ObjectName;
+  /** Returns the objects in which it can report on the other objects of an add-on that only Git manages. */
+  gitReports?(addon: string): ObjectName[];
+  /** Returns why one of the engine's objects is not ready, by `<apiVersion> <Kind>`. Other kinds have conditions. */
+  readiness?: Readonly<Record<string, (object: SeenObject) => Unready | undefined>>;
+  /** True if it neither reports nor restores a deleted workload. */
+  overlooksDeletions?: true;
+  /** The next step for a chart that differs from the stack file, if `up` would not apply it again. */
+  driftHint?: string;
+}
+
+/** Pulumi installs a Helm release, so none of the members for an engine apply. */
+const direct: DeliveryStatus = { name: "direct", isByPulumi: true };
+
+/** Returns all deliveries, beginning with `direct`. */
+export function deliveryStatuses(): DeliveryStatus[] {
+  return [direct, ...featureParts<readonly DeliveryStatus[]>("deliveries").flat()];
+}
+
+/** Returns a delivery without any ability if none has the name. */
+export function deliveryStatus(name = ""): DeliveryStatus {
+  // Asking for `direct` loads no feature.
+  return name === direct.name ? direct : (deliveryStatuses().find((each) => each.name === name) ?? { name });
+}
