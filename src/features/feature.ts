@@ -1,7 +1,12 @@
 import type { Delivery } from "../addons/delivery/delivery.ts";
 import type { DeliveryGuards } from "../addons/delivery/delivery-hooks.ts";
 import type { AddonAdditions } from "../addons/plan/addon-additions.ts";
+import type { NetworkTexts } from "../cli/cluster-state/network-texts.ts";
+import type { StackRecords } from "../cli/conditions/stack-records.ts";
+import type { ClusterAccess } from "../cli/context/cluster-access.ts";
 import type { CommandLines } from "../cli/dispatch/command-lines.ts";
+import type { SiteStart } from "../cli/init/site-start.ts";
+import type { DeploySteps } from "../cli/run/deploy-steps.ts";
 import type { Status } from "../cli/run/status/feature-status.ts";
 import type { GuardedObjects } from "../program/guards/guarded-objects.ts";
 
@@ -22,4 +27,14 @@ export interface Feature {
   deliveryGuards?: () => DeliveryGuards;
   /** Its Kubernetes objects, for the guards of owners and of references. */
   guardedObjects?: () => GuardedObjects;
+  /** What it records about the stacks outside of their states. */
+  stackRecords?: () => StackRecords;
+  /** How commands reach a cluster and its snapshots. */
+  clusterAccess?: () => ClusterAccess;
+  /** Its steps around the commands that run the engine. */
+  deploySteps?: () => DeploySteps;
+  /** A further way for `init` to create a site. */
+  siteStart?: () => SiteStart;
+  /** Its parts of the command `network`. */
+  networkTexts?: () => NetworkTexts;
 }

@@ -1,11 +1,11 @@
 import { existsSync, readFileSync } from "node:fs";
-import { readChildren } from "../../features/downstream/operations/credentials.ts";
 import { messageOf } from "../../model/message.ts";
 import { backendNote } from "../backend/missing-stack.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import { readClusterStates } from "../cluster-state/many-stacks.ts";
 import { select } from "../cluster-state/stack-selection.ts";
 import { type RunRequest, UsageError } from "../command-line/arguments.ts";
+import { clusterAccess } from "../context/cluster-access.ts";
 import { unfinishedUp } from "../context/with-cluster.ts";
 import { withEngine } from "../context/with-engine.ts";
 import type { RunOptions } from "../progress/run-options.ts";
@@ -46,17 +46,15 @@ export async function collectAccess(
       ];
       const oidc = config?.machine.oidc;
       found.push({ name: stack, kubeconfig, talosconfig, oidc });
-      if (!config?.downstream) continue;
-      const children = await readChildren(paths.kubeconfig).catch((error) => ({
-        found: [],
-        problems: [`cannot list the downstream clusters of ${stack}: ${messageOf(error)}`],
-      }));
-      problems.push(...children.problems);
-      for (const child of children.found) {
-        const isTaken = Object.hasOwn(files.clusters, child.name) || found.some(({ name }) => name === child.name);
-        if (isTaken)
-          problems.push(`skipped the downstream cluster ${child.name} of ${stack}: another cluster has this name`);
-        else found.push({ ...child, oidc: config.downstream.login ? oidc : undefined });
+      for (const access of clusterAccess()) {
+        const managed = config && (await access.managedCredentials?.(stack, config, paths.kubeconfig));
+        problems.push(...(managed?.problems ?? []));
+        for (const child of managed?.found ?? []) {
+          const isTaken = Object.hasOwn(files.clusters, child.name) || found.some(({ name }) => name === child.name);
+          if (isTaken)
+            problems.push(`skipped the downstream cluster ${child.name} of ${stack}: another cluster has this name`);
+          else found.push(child);
+        }
       }
     }
   });

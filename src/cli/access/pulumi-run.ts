@@ -2,13 +2,14 @@
  * Gives the commands of `exec pulumi` the precautions of Orrery's own, where the program can't: a refresh comes before
  * it. A refresh with `--target` is left as it is.
  */
+
 import { cli } from "../../config/command-name.ts";
-import { requireLatestState } from "../../features/backups/cli/recovery-file/stale-state.ts";
 import { truncateList } from "../../model/truncate-list.ts";
 import { nameOf } from "../../model/urn.ts";
 import { sharedStack } from "../../program/names.ts";
 import { runCli } from "../backend/cli.ts";
 import { ConditionReader, RefusedError, requireAllowed } from "../conditions/condition-reader.ts";
+import { requireLatestState } from "../conditions/stack-records.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
 import { usableFiles } from "../project/usable-files.ts";
 import { findUnreadableImages } from "../run/images/unreadable-images.ts";

@@ -1,7 +1,7 @@
-import type { BackupOptions } from "../../features/backups/operations/backup.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import type { Api, Authority } from "../../operations/certificates/rotation-record.ts";
 import type { Management } from "../../operations/managed/running-cluster.ts";
+import type { BackupOptions } from "../../operations/snapshots/backup-options.ts";
 import type { ClusterIdentity } from "../../operations/snapshots/identity.ts";
 import type { DownstreamName } from "../project/downstream-names.ts";
 import type { ClusterState } from "./cluster-state.ts";

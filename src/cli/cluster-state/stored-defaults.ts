@@ -18,7 +18,7 @@ export async function withStoredDefaults(
   files: StackFiles,
   stack: EngineStack,
 ): Promise<ClusterPlan> {
-  if (!needsState(plan.facts.release) && !plan.downstream) return plan;
+  if (!needsState(plan.facts.release) && !plan.managed) return plan;
   const { deployed, engine, name } = stack;
   const kept = keptDefaults(plan.config, deployed, deployedDefaults(deployed) ?? (await readSiteDefaults(engine)));
   return (Object.keys(kept).length > 0 && checkCluster(name, { ...files, isCompared: true }, { kept }).plan) || plan;

@@ -1,14 +1,13 @@
 import { hostPreparation } from "../../../components/network/host-script.ts";
 import { staticRoutes, vyosRoutes } from "../../../components/network/routes.ts";
 import { either } from "../../config/suggest.ts";
-import { routerOf } from "../../features/router/plan/router-access.ts";
-import { routerConfiguration } from "../../features/router/resources/router.ts";
-import { dnsCommands } from "../../features/router/resources/router-dns.ts";
-import { forwardingOf } from "../../program/plan/dns/forwarding.ts";
+import { networkTextsOf } from "../cluster-state/network-texts.ts";
 import { planFromFiles } from "../cluster-state/planned-cluster.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
 import { projectFolder } from "../project/folders.ts";
+
+const words = ["routes", "hosts", "vyos", "frr", "downstream", "dns", "host-setup", "gateway"];
 
 export default defineCommand({
   names: "<cluster> <part>",
@@ -21,7 +20,7 @@ export default defineCommand({
   dns         commands with which a VyOS router forwards the zones of PowerDNS
   host-setup  like hosts; also installs FRR and disables the reverse path filter
   gateway     routes, downstream and dns together, for a VyOS router`,
-  words: ["routes", "hosts", "vyos", "frr", "downstream", "dns", "host-setup", "gateway"],
+  words,
   tools: "lab",
   examples: [
     ["Print the static routes to the cluster luna", "network luna routes"],
@@ -33,24 +32,20 @@ export default defineCommand({
   readsProgram: true,
   async run({ names: [stack = "", part = ""], options }) {
     const { plan, shared } = planFromFiles(projectFolder(options), stack, options.lab);
-    const { facts, config } = plan;
-    const { addresses, nodes } = facts;
-    const hostAddresses = Object.values(shared.proxmox.hosts).flatMap((host) => host.addresses);
-    const router = routerOf(config, shared);
-    const single = {
-      routes: staticRoutes(addresses, shared),
-      hosts: `# cluster ${addresses.clusterName} needs no script on the hosts\n`,
-      ...routerConfiguration({ addresses, nodes, zone: shared.sdn?.zone, site: shared, hostAddresses, router }),
-      downstream: plan.downstream?.router ?? `# cluster ${addresses.clusterName} has no downstream clusters\n`,
-      dns: dnsCommands(forwardingOf(plan)),
+    const { addresses } = plan.facts;
+    const routes = staticRoutes(addresses, shared);
+    const added: Partial<Record<string, string>> = networkTextsOf(plan, shared);
+    const hosts = addresses.sdn ? added.hosts : `# cluster ${addresses.clusterName} needs no script on the hosts\n`;
+    const parts: typeof added = {
+      ...added,
+      routes,
+      hosts,
+      "host-setup": addresses.sdn && hosts ? hostPreparation + hosts : hosts,
+      gateway: [vyosRoutes(routes), added.downstream, added.dns].filter((text) => text !== undefined).join("\n"),
     };
-    const parts = {
-      ...single,
-      "host-setup": addresses.sdn ? hostPreparation + single.hosts : single.hosts,
-      gateway: [vyosRoutes(single.routes), single.downstream, single.dns].join("\n"),
-    };
-    const text = new Map(Object.entries(parts)).get(part);
-    if (text === undefined) throw new UsageError(`unknown part "${part}"; use ${either(Object.keys(parts))}`);
+    const known = words.filter((word) => parts[word] !== undefined);
+    const text = known.includes(part) ? parts[part] : undefined;
+    if (text === undefined) throw new UsageError(`unknown part "${part}"; use ${either(known)}`);
     process.stdout.write(options.json ? `${JSON.stringify({ [part]: text }, undefined, 2)}\n` : text);
     return exitCodes.ok;
   },

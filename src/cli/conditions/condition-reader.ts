@@ -3,7 +3,6 @@
 import { join } from "node:path";
 import { orrery } from "../../config/command-name.ts";
 import type { ProxmoxServer } from "../../config/host-groups.ts";
-import { readProgress, restoreRecordIn } from "../../features/backups/operations/restore/restore-record.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
 import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
@@ -15,6 +14,7 @@ import { gapIn, type Inventory, unavailableHosts } from "../../proxmox/vms/vm-in
 import type { Engine, EngineStack } from "../engine/engine.ts";
 import { proxmoxOf } from "../engine/proxmox.ts";
 import { resourcesOf } from "../state/format.ts";
+import { stackRecords } from "./stack-records.ts";
 
 /** The table of conditions has refused a command, which has changed nothing. */
 export class RefusedError extends Error {}
@@ -57,8 +57,8 @@ export class ConditionReader {
       warn(`cannot check whether cluster ${stack.name} is in maintenance or shut down: ${messageOf(error)}`);
       return stack.deployed;
     });
-    const progress = readProgress(restoreRecordIn(join(this.engine.folders.root, stack.name)));
-    const restore = progress?.isOutdated ? undefined : progress;
+    const files = join(this.engine.folders.root, stack.name);
+    const [restore] = stackRecords().flatMap((each) => each.unfinishedRestore?.(files) ?? []);
     const records = { resources: resourcesOf(stack.opened), deployed, restore };
     return conditionsOf(stack.name, records);
   }

@@ -1,7 +1,6 @@
 /** Compares the serial of a state with the one in its cluster, for commands that act before the program or without it. */
+
 import { readFileSync } from "node:fs";
-import { savedVersionOf, staleText } from "../../features/backups/cli/recovery-file/stale-state.ts";
-import { versionOf } from "../../features/backups/cli/recovery-file/versions.ts";
 import { requireCredential } from "../../model/credentials.ts";
 import { enforceFindings, refusals } from "../../model/findings.ts";
 import {
@@ -14,11 +13,12 @@ import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import { clusterFiles, hasClusterFiles } from "../cluster-state/cluster-files.ts";
 import { ClusterState } from "../cluster-state/cluster-state.ts";
 import { RefusedError } from "../conditions/condition-reader.ts";
+import { requireSavedSerial } from "../conditions/stack-records.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { serialOf } from "../state/serial.ts";
 
 /**
- * Asks the cluster, or the recovery file while Kubernetes is down.
+ * Asks the cluster, or a saved copy of the state while Kubernetes is down.
  * @throws RefusedError if another copy of the state has deployed the cluster since
  */
 export async function requireLastDeployed(stack: EngineStack | undefined): Promise<void> {
@@ -26,14 +26,6 @@ export async function requireLastDeployed(stack: EngineStack | undefined): Promi
   const last = await readLastDeployment(await accessTo(stack));
   enforceFindings("state", refusals(olderStateProblem(stack.name, serialOf(stack.opened), last)), RefusedError);
   if (!last.isKnown) await requireSavedSerial(stack);
-}
-
-/** @throws RefusedError if the latest recovery file has a later deployment of the same stack */
-export async function requireSavedSerial({ engine, name, opened }: EngineStack): Promise<void> {
-  const { origin, serial } = versionOf(opened);
-  const saved = serial === undefined ? undefined : await savedVersionOf(engine, name);
-  const isOlder = saved?.origin === origin && (saved?.serial ?? 0) > (serial ?? 0);
-  enforceFindings("state", refusals(isOlder ? staleText(name) : undefined), RefusedError);
 }
 
 /** Returns 0 if the stack has no cluster that answers. */

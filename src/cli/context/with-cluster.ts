@@ -10,8 +10,6 @@ import { checkStackFiles, clusterStacksIn, renameHint, stackFileName } from "../
 import { ConfigError } from "../../config/problems.ts";
 import { downstreamRollout } from "../../config/rollout.ts";
 import { suggestion } from "../../config/suggest.ts";
-import { withGivenKey } from "../../features/backups/cli/recovery-file/destination.ts";
-import { downstreamCommand } from "../../features/downstream/cli/downstream-command.ts";
 import { messageOf } from "../../model/message.ts";
 import { controlPlanesOf } from "../../operations/clients/cluster-nodes.ts";
 import type { Action } from "../../operations/conditions/table.ts";
@@ -33,6 +31,7 @@ import { refuseOtherName } from "../project/other-names.ts";
 import { filesWith, ignoredWarnings } from "../project/own-files.ts";
 import { resourcesOf } from "../state/format.ts";
 import { authorityIn, machineSecretsIn } from "../state/key-edits.ts";
+import { clusterAccess } from "./cluster-access.ts";
 import { requireLastDeployed } from "./last-deployment.ts";
 import { withEngine } from "./with-engine.ts";
 
@@ -99,7 +98,8 @@ function withDownstream<T>(
   // Like a backup, each action needs Kubernetes in the management cluster, but no particular node.
   return withStack(name.stack, { ...request, action: action && "backup" }, terminal, async (parent) => {
     await requireCurrentFor(action, parent.clusterState.stack);
-    const found = await downstreamCommand(
+    const access = clusterAccess().find(({ openManaged }) => openManaged);
+    const found = await access?.openManaged?.(
       parent,
       name,
       typeof action === "function" ? action(parent.clusterState.stack) : action,
@@ -143,13 +143,17 @@ async function withStack<T>(
     }
     const { folders } = engine;
     const addons = (clusterState.outputs.addons ?? []) as { name: string }[];
+    const config = clusters[name] ?? clusterState.settings;
     return work({
       clusterState,
       cluster,
       files: join(folders.root, name),
       folder: join(folders.root, "snapshots"),
       earlierFolder: join(project, ".orrery", "snapshots"),
-      store: withGivenKey(storeOf(folders, name), shared?.backup, clusters[name] ?? clusterState.settings),
+      store: clusterAccess().reduce(
+        (store, access) => access.amendStore?.(store, shared, config) ?? store,
+        storeOf(folders, name),
+      ),
       hasJob: addons.some((addon) => addon.name === backupAddon),
       identity: async () => identityIn(machineSecretsIn(resourcesOf(clusterState.state)), `the state of stack ${name}`),
       authority: async (api) => authorityIn(resourcesOf(clusterState.state), api),

@@ -1,6 +1,7 @@
 import type { StackFiles } from "../../config/load.ts";
 import type { GitHistory } from "../../program/read/git-history.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
+import { stackRecords } from "../conditions/stack-records.ts";
 import { Engine } from "../engine/engine.ts";
 import { copyStackFiles } from "../engine/work-copy.ts";
 import { enterLab, joinLab, type LabSettings } from "../lab/enter-lab.ts";
@@ -24,7 +25,7 @@ interface EngineOptions extends LabSettings {
 
 /**
  * Runs `work` with the stacks of a project, in its backend or in the lab. The backend is first contacted when `work`
- * reads a stack, so `work` can continue without it. Saves the recovery file if a state has changed, also after a failure.
+ * reads a stack, so `work` can continue without it. Saves the copies of the states if one has changed, also after a failure.
  */
 export async function withEngine<T>(
   request: ProjectRequest,
@@ -44,8 +45,7 @@ export async function withEngine<T>(
     if (lab) await engine.connect();
     return await work(engine);
   } finally {
-    if (engine.changed.size > 0)
-      await (await import("../../features/backups/cli/recovery-file/save.ts")).saveAfterChanges(engine);
+    if (engine.changed.size > 0) for (const records of stackRecords()) await records.save?.(engine);
     await lab?.close();
   }
 }

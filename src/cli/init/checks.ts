@@ -13,8 +13,6 @@ import { permanentQuestions } from "./permanent-choices.ts";
 import { givenStart, startOptions } from "./starts.ts";
 import { teamBackend } from "./team-backend.ts";
 
-const interviewOptions = [...new Set([...Object.keys({ ...questions, ...permanentQuestions }), ...startOptions])];
-
 /** @throws UsageError if the options do not fit the folder, or if `init` would break a project in it */
 export function checkFolder(folder: string, options: InitOptions): void {
   if (existsSync(folder) && !isFolder(folder)) {
@@ -38,6 +36,7 @@ export function checkFolder(folder: string, options: InitOptions): void {
 /** Returns the given options that only affect files which exist already. */
 export function ineffectiveOptions(folder: string, options: InitOptions): { keys: string[]; file: string }[] {
   const given = givenOptions(options);
+  const interviewOptions = [...new Set([...Object.keys({ ...questions, ...permanentQuestions }), ...startOptions()])];
   const groups = [
     { all: interviewOptions, file: firstStackFile(folder) },
     { all: ["name", "backend"], file: existsSync(join(folder, "Pulumi.yaml")) ? "Pulumi.yaml" : undefined },

@@ -1,4 +1,3 @@
-import { clusterOptions } from "../../features/import/cli/init/options.ts";
 import type { Call, Option } from "../command-line/command.ts";
 import { type Answers, questions } from "./answers.ts";
 import { machineQuestions } from "./machines/options.ts";
@@ -41,7 +40,17 @@ export const initOptions = {
     multiple: true,
     description: "use these machines in maintenance mode instead of Proxmox VE; none only prints the image to boot",
   },
-  ...clusterOptions,
+  talosconfig: {
+    type: "string",
+    value: "file",
+    description: "start from the running cluster of this talosconfig, which needs the os:admin role",
+  },
+  node: {
+    type: "string",
+    value: "address",
+    multiple: true,
+    description: "address of one of its control plane nodes (default: the talosconfig's endpoints)",
+  },
   ...answerOptions,
   backend: {
     type: "string",

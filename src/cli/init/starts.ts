@@ -1,28 +1,17 @@
 /** Chooses what a new site starts from, and runs the interview for it. */
 
-import { clusterOptions, hostQuestions } from "../../features/import/cli/init/options.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import type { Dialog } from "../command-line/dialog.ts";
-import { questions } from "./answers.ts";
 import { interview, type NewSite } from "./interview.ts";
 import { machineQuestions } from "./machines/options.ts";
 import { givenOptions, type InitOptions } from "./options.ts";
-import { permanentQuestions } from "./permanent-choices.ts";
-
-type Start = "proxmox" | "machines" | "cluster";
-
-interface StartEntry {
-  /** Line in the first question. */
-  description: string;
-  /** Options that only this start has. The first one selects it. */
-  options: string[];
-  run(folder: string, options: InitOptions, dialog: Dialog): Promise<NewSite>;
-}
+import { type SiteStart, startsOfFeatures } from "./site-start.ts";
 
 const accessOptions = ["endpoint", "fingerprint", "insecure", "create-token"];
 
-const starts: Record<Start, StartEntry> = {
-  proxmox: {
+const ownStarts: SiteStart[] = [
+  {
+    name: "proxmox",
     description: "Proxmox VE hosts, on which Orrery creates VMs",
     options: [...accessOptions, "hosts", "image-storage", "disk-storage", "shared-storages", "pool", "bridge"],
     run(_folder, options, dialog) {
@@ -31,7 +20,8 @@ const starts: Record<Start, StartEntry> = {
       return interview(options, { ...options, endpoint }, dialog);
     },
   },
-  machines: {
+  {
+    name: "machines",
     description: "empty machines, on which Orrery installs Talos",
     options: ["machines", ...Object.keys(machineQuestions)],
     async run(folder, options, dialog) {
@@ -39,66 +29,60 @@ const starts: Record<Start, StartEntry> = {
       return interviewMachines(options.machines, options, dialog, options.lab ? folder : undefined);
     },
   },
-  cluster: {
-    description: "a running Talos cluster, which Orrery takes over",
-    options: Object.keys(clusterOptions),
-    async run(folder, options, dialog) {
-      refuseNewSettings(options);
-      const { askForTalosconfig, interviewCluster } = await import("../../features/import/cli/init/interview.ts");
-      const talosconfig = options.talosconfig ?? (await askForTalosconfig(folder, options.lab, dialog));
-      return interviewCluster(folder, { ...options, talosconfig }, dialog);
-    },
-  },
-};
+];
 
-function refuseNewSettings(options: InitOptions): void {
-  const open: string[] = [...hostQuestions, "cluster", "id"];
-  const key = givenOptions(options).find(
-    (each) => each in { ...questions, ...permanentQuestions } && !open.includes(each),
-  );
-  if (key) throw new UsageError(`--${key} has no effect for a running cluster, which keeps its settings; omit it`);
+function allStarts(): SiteStart[] {
+  return [...ownStarts, ...startsOfFeatures()];
 }
 
-/** All options that belong to a single start. */
-export const startOptions: string[] = Object.values(starts).flatMap(({ options }) => options);
+/** Returns all options that belong to a single start. */
+export function startOptions(): string[] {
+  return allStarts().flatMap(({ options }) => options);
+}
 
 /**
- * Returns the start that the options select; undefined if they leave it open.
+ * Returns the name of the start that the options select; undefined if they leave it open.
  * @throws UsageError if they belong to different starts
  */
-export function givenStart(options: InitOptions): Start | undefined {
+export function givenStart(options: InitOptions): string | undefined {
   const given = givenOptions(options);
-  const [first, second] = (Object.keys(starts) as Start[]).flatMap((start) => {
-    // A running cluster can have VMs.
-    if (start === "proxmox" && options.talosconfig) return [];
-    const key = starts[start].options.find((each) => given.includes(each));
+  const starts = allStarts();
+  const hasOtherReader = starts.some(
+    ({ readsHosts, options: [selector = ""] }) => readsHosts && given.includes(selector),
+  );
+  const [first, second] = starts.flatMap((start) => {
+    if (start.name === "proxmox" && hasOtherReader) return [];
+    const key = start.options.find((each) => given.includes(each));
     return key ? { start, key } : [];
   });
   if (first && second) throw new UsageError(`--${first.key} cannot be used with --${second.key}`);
-  const [selector = ""] = first ? starts[first.start].options : [];
-  if (first && first.start !== "proxmox" && first.key !== selector) {
+  const [selector = ""] = first?.start.options ?? [];
+  if (first && first.start.name !== "proxmox" && first.key !== selector) {
     throw new UsageError(`--${first.key} requires --${selector}`);
   }
-  if (options.talosconfig) refuseNewSettings(options);
+  first?.start.check?.(options);
   const access = accessOptions.find((key) => given.includes(key));
   if (options.lab && access && options.endpoint.join() !== "none") {
     throw new UsageError(`--${access} cannot be used with --lab, which contacts no real host`);
   }
-  return first?.start;
+  return first?.start.name;
 }
 
 export async function askForSite(folder: string, options: InitOptions, dialog: Dialog): Promise<NewSite> {
-  return starts[givenStart(options) ?? (await askForStart(dialog))].run(folder, options, dialog);
+  const chosen = givenStart(options) ?? (await askForStart(dialog));
+  const start = allStarts().find(({ name }) => name === chosen) as SiteStart;
+  start.check?.(options);
+  return start.run(folder, options, dialog);
 }
 
-async function askForStart({ ask, tell }: Dialog): Promise<Start> {
+async function askForStart({ ask, tell }: Dialog): Promise<string> {
   if (!ask) return "proxmox";
-  const names = Object.keys(starts) as Start[];
+  const starts = allStarts();
+  const names = starts.map(({ name }) => name);
   tell("A site can start from:");
-  for (const name of names) tell(`  ${name.padEnd(12)} ${starts[name].description}`);
+  for (const { name, description } of starts) tell(`  ${name.padEnd(12)} ${description}`);
   for (let text = "What do you have?"; ; text = `  must be ${names.join(" or ")}`) {
     const answer = (await ask(`${text} [proxmox]: `)).trim().toLowerCase() || "proxmox";
-    const start = names.find((name) => name === answer);
-    if (start) return start;
+    if (names.includes(answer)) return answer;
   }
 }

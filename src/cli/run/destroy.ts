@@ -1,13 +1,11 @@
-import { join } from "node:path";
-import { erasuresIn, forgetErasures } from "../../features/backups/operations/data/erasures.ts";
-import { abandonRestore, restoreRecordIn } from "../../features/backups/operations/restore/restore-record.ts";
 import { removeClusterFiles } from "../cluster-state/cluster-files.ts";
 import { requireCurrent } from "../conditions/checkout.ts";
-import { requireSavedSerial } from "../context/last-deployment.ts";
+import { requireSavedSerial } from "../conditions/stack-records.ts";
 import { setLabSecrets } from "../lab/random-secrets.ts";
 import { resourcesOf } from "../state/format.ts";
 import { correctLostVms } from "../state-repair/lost-vms.ts";
 import { settle } from "../state-repair/settle.ts";
+import { deploySteps } from "./deploy-steps.ts";
 import type { StackRun } from "./stack-run.ts";
 
 export async function destroy(run: StackRun): Promise<void> {
@@ -30,6 +28,5 @@ export async function destroy(run: StackRun): Promise<void> {
   await stack.destroy(run.begin("destroying", resources.length));
   run.outcome.result = "destroyed";
   removeClusterFiles(folders, run.stack);
-  abandonRestore(restoreRecordIn(join(folders.root, run.stack)));
-  forgetErasures(erasuresIn(join(folders.root, run.stack)));
+  for (const steps of deploySteps()) steps.afterDestroy?.(run);
 }

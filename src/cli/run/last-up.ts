@@ -9,25 +9,19 @@ import { join, relative } from "node:path";
 import { chartsFolder } from "../../addons/charts/archive.ts";
 import { namedTimeServers } from "../../config/default-time-servers.ts";
 import { stackFileName } from "../../config/load.ts";
-import { deployedSteps, missingItems } from "../../features/backups/operations/data/step-record.ts";
-import type { Wait } from "../../features/downstream/operations/control-plane-waits.ts";
-import { waitsIn } from "../../features/downstream/operations/rollout-steps.ts";
-import { savedKeys } from "../../features/downstream/operations/saved-keys.ts";
-import { hasOtherWriters } from "../../features/downstream/resources/rollout-strategy.ts";
 import { rollBackVariable } from "../../model/checkout.ts";
 import { renewalDays } from "../../model/credential-renewal.ts";
-import { types } from "../../model/resource-types.ts";
-import { revealed } from "../../model/secret-marks.ts";
 import { expiryOf } from "../../operations/certificates/valid-credentials.ts";
 import { sharedStack } from "../../program/names.ts";
 import { checkCluster } from "../../program/plan/plan.ts";
 import { tokenVariable } from "../../proxmox/credentials.ts";
 import { imagesFolder, sha256 } from "../../util/checksums.ts";
-import { clusterFiles, hasClusterFiles } from "../cluster-state/cluster-files.ts";
+import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import type { EngineStack } from "../engine/engine.ts";
 import { usesEsc } from "../engine/stack-secrets.ts";
 import { deployedOf } from "../state/deployed.ts";
-import { type ExportedState, resourcesOf } from "../state/format.ts";
+import type { ExportedState } from "../state/format.ts";
+import { deploySteps } from "./deploy-steps.ts";
 import { programFilesOf } from "./program-inputs.ts";
 import type { StackRun } from "./stack-run.ts";
 
@@ -84,23 +78,20 @@ export async function isUpToDate(run: StackRun, stack: EngineStack): Promise<boo
   const age = today() - Number(day);
   const isSame = age >= 0 && age < validDays && fingerprint === (await fingerprintOf(run, stack.opened));
   if (!isSame || (await awaitsGit(stack)) || (await waitsOf(run, stack))?.length !== 0) return false;
-  // The hosts for downstream machines follow maintenances and outages.
-  return !(run.plan?.downstream?.templates.length && (await run.context.conditions.hasUnavailableHost(stack)));
+  const { plan } = run;
+  const dependsOnHosts = plan && deploySteps().some((steps) => steps.dependsOnHosts?.(plan));
+  return !(dependsOnHosts && (await run.context.conditions.hasUnavailableHost(stack)));
 }
 
-/** Returns the control planes that Git or a tenant has changed; undefined if the management cluster does not answer. */
-export async function waitsOf(
-  { plan, context, stack: name }: StackRun,
-  stack: EngineStack,
-): Promise<Wait[] | undefined> {
-  const downstream = plan?.config.downstream;
-  if (!downstream || !hasOtherWriters(downstream)) return [];
-  const { folders } = context.engine;
-  const kubeconfig = hasClusterFiles(folders, name, stack.opened)
-    ? textOf(clusterFiles(folders, name).kubeconfig)
-    : (await stack.outputs()).kubeconfig;
-  if (typeof kubeconfig !== "string") return undefined;
-  return waitsIn(kubeconfig, Object.keys(downstream.clusters)).catch(() => undefined);
+/** Describes the changes by Git or a tenant that wait for an `up`; undefined if the cluster does not answer. */
+export async function waitsOf(run: StackRun, stack: EngineStack): Promise<string[] | undefined> {
+  const all: string[] = [];
+  for (const steps of deploySteps()) {
+    const waits = steps.waitingChanges ? await steps.waitingChanges(run, stack) : [];
+    if (!waits) return undefined;
+    all.push(...waits);
+  }
+  return all;
 }
 
 /** Returns whether the plan depends on more than the fingerprint. */
@@ -120,16 +111,8 @@ function hasOtherInputs({ context, stack: name }: StackRun, stack: EngineStack):
 
 /** Returns whether the last `up` has missed a volume, a database or a cluster, which Git can create at any time. */
 export async function awaitsGit(stack: EngineStack): Promise<boolean> {
-  const lacksData = deployedSteps(stack.deployed).some((step) => step.present && missingItems(step).length > 0);
-  return lacksData || lacksKeys(stack);
-}
-
-/** The copy of a downstream cluster's keys is encrypted even while it is empty. */
-async function lacksKeys({ opened, state }: EngineStack): Promise<boolean> {
-  const hasCopies = resourcesOf(opened).some(({ type, urn }) => type === types.localCommand && urn.endsWith("-keys"));
-  if (!hasCopies) return false;
-  const decrypted = revealed<ExportedState>(await state.read({ showSecrets: true }));
-  return [...savedKeys(deployedOf(decrypted)).values()].includes("");
+  for (const steps of deploySteps()) if (await steps.awaitsObjects?.(stack)) return true;
+  return false;
 }
 
 export async function recordUp(run: StackRun, stack: EngineStack): Promise<void> {

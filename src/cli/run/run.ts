@@ -33,6 +33,7 @@ import { ignoredWarnings, invalidFiles } from "../project/own-files.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { failureOf } from "../summary/failure.ts";
 import { describeChanges, type RunOutcome, type StackOutcome } from "../summary/outcome.ts";
+import { deploySteps } from "./deploy-steps.ts";
 import { destroy } from "./destroy.ts";
 import { checkNewClusters } from "./new-clusters.ts";
 import { addReports, preview } from "./preview.ts";
@@ -47,7 +48,7 @@ const notConfirmed = "because the changes were not confirmed";
 /** The steps of a command for one stack. */
 type StackSteps = (run: StackRun) => Promise<void>;
 
-const verbs: Record<Verb, StackSteps> = { up, preview: previewWithPush, destroy, status };
+const verbs: Record<Verb, StackSteps> = { up, preview: previewWithFeatures, destroy, status };
 
 /**
  * Executes a request: reads and checks the stack files, opens the backend, and runs the steps for each stack.
@@ -104,9 +105,9 @@ function warnOfMisspelledKeys(project: string, stacks: StackOutcome[]): void {
   }
 }
 
-async function previewWithPush(run: StackRun): Promise<void> {
+async function previewWithFeatures(run: StackRun): Promise<void> {
   await preview(run);
-  if (run.context.request.push) await (await import("../../features/gitops/cli/push.ts")).previewPush(run);
+  for (const steps of deploySteps()) await steps.afterPreview?.(run);
 }
 
 async function runOutcome(
@@ -120,8 +121,7 @@ async function runOutcome(
     summary.kubeconfig = lastingPath(summary.kubeconfig);
     summary.talosconfig = lastingPath(summary.talosconfig);
   }
-  const isShown = stacks.some(({ result, summary }) => result === "shown" && summary?.kind === "cluster");
-  return {
+  const outcome: RunOutcome = {
     verb: request.verb,
     lab: request.lab,
     ...(request.folder === undefined ? {} : { folder: request.folder }),
@@ -132,10 +132,9 @@ async function runOutcome(
     ...results,
     state: results.state && lastingPath(results.state),
     ...(!request.lab && stacks.some(({ result }) => result === "absent") && { backend: await askedBackend(project) }),
-    ...(isShown && {
-      recoveryFile: await (await import("../../features/backups/cli/recovery-file/status.ts")).recoveryStatus(engine),
-    }),
   };
+  for (const steps of deploySteps()) await steps.afterRun?.(outcome, engine);
+  return outcome;
 }
 
 /**

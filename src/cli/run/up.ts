@@ -3,17 +3,16 @@
  * for the stack `shared` first, and then for the clusters in parallel. `replace` and `recover` compose the same steps.
  */
 
-import { withUpgradeBackups } from "../../features/backups/cli/up/upgrade-backups.ts";
 import { sharedStack } from "../../program/names.ts";
 import { writeClusterFiles } from "../cluster-state/cluster-files.ts";
 import type { EngineStack, StackOutputs } from "../engine/engine.ts";
 import { completeFrozenInputs } from "../state-repair/frozen-inputs.ts";
-import { summaryOf } from "../summary/stack-summary.ts";
+import { aroundApply, aroundDeployment } from "./deploy-steps.ts";
 import { deployRefreshed } from "./refresh.ts";
 import type { StackRun } from "./stack-run.ts";
 import { apply, finishDeployment, readResult, updateLastUp, waitForReadyNodes } from "./up/apply.ts";
 import { confirmDeployment } from "./up/confirm.ts";
-import { checkCheckout, checkPushAccess, leaveToGit, prepareProgram, readStack, repairState } from "./up/prepare.ts";
+import { checkAccess, checkCheckout, leaveToGit, prepareProgram, readStack, repairState } from "./up/prepare.ts";
 import { checkClusters, needsUpdate, outputsOf, previewChanges, skipIfUpToDate } from "./up/preview.ts";
 import { reportResult } from "./up/report.ts";
 
@@ -23,12 +22,11 @@ export async function up(run: StackRun): Promise<void> {
   await checkCheckout(run, stack);
   await repairState(run, stack);
   await prepareProgram(run, stack);
-  await checkPushAccess(run, stack);
+  await checkAccess(run, stack);
   await leaveToGit(run, stack);
 
   // Build and apply.
-  if (run.context.request.push && run.plan) await deployAndPush(run, stack);
-  else await deploy(run, stack);
+  await aroundDeployment(run, stack, (current) => deploy(run, current));
   await finishDeployment(run, stack);
 
   await reportResult(run, stack);
@@ -57,13 +55,5 @@ async function previewAndApply(run: StackRun, stack: EngineStack): Promise<Stack
   }
   if (run.stack === sharedStack) await checkClusters(run);
   await confirmDeployment(run, stack);
-  return withUpgradeBackups(run, stack, () => apply(run, stack));
-}
-
-/** Pushes the files for Argo CD or Flux before and after the deployment, in the order that their changes need. */
-async function deployAndPush(run: StackRun, stack: EngineStack): Promise<void> {
-  const { deployWithGit } = await import("../../features/gitops/cli/push.ts");
-  await deployWithGit(run, stack, (current) => deploy(run, current));
-  const { outcome, context } = run;
-  if (outcome.git) outcome.summary = await summaryOf(context.engine.folders, run.stack, await outputsOf(run, stack));
+  return aroundApply(run, stack, () => apply(run, stack));
 }

@@ -21,4 +21,10 @@ export default {
   status: () => require("./cli/status.ts").default,
   /** Gives the databases of all add-ons WAL archiving and a daily backup. */
   addonAdditions: () => require("./plan/postgres-backups.ts").default,
+  /** Refuses a state that is older than the recovery file, saves that file, and finds an unfinished restore. */
+  stackRecords: () => require("./cli/stack-records.ts").default,
+  /** Prefers a given secret for the site's bucket to the one in the state. */
+  clusterAccess: () => require("./cli/cluster-access.ts").default,
+  /** Backs up add-ons before their upgrade, and keeps the local records that a recovery needs. */
+  deploySteps: () => require("./cli/deploy-steps.ts").default,
 } satisfies Feature;

@@ -20,4 +20,6 @@ export default {
   deliveries: () => require("./plan/deliveries.ts").default,
   /** Refuses to move or delete what Git still contains. */
   deliveryGuards: () => require("./delivery/left-in-git.ts").gitHooks,
+  /** Pushes the files for Argo CD or Flux with `--push`. */
+  deploySteps: () => require("./cli/deploy-steps.ts").default,
 } satisfies Feature;

@@ -1,8 +1,9 @@
 /** Maintains, updates and stops the hosts of Proxmox VE, together with the clusters on them. */
+import type { CommandLines } from "../../cli/dispatch/command-lines.ts";
 import type { Feature } from "../feature.ts";
 
 export default {
-  commands: () => [
+  commands: (): CommandLines[] => [
     {
       heading: "Maintain nodes and hosts",
       before: "defragment",

@@ -1,5 +1,8 @@
 /** Brings a running Talos cluster under Orrery's management. */
+import { createRequire } from "node:module";
 import type { Feature } from "../feature.ts";
+
+const require = createRequire(import.meta.url);
 
 export default {
   commands: () => [
@@ -11,4 +14,6 @@ export default {
       },
     },
   ],
+  /** Lets `init` start from a running cluster. */
+  siteStart: () => require("./cli/init/site-start.ts").default,
 } satisfies Feature;

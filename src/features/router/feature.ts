@@ -1,4 +1,10 @@
 /** Configures a VyOS router for the networks of the clusters. */
+import { createRequire } from "node:module";
 import type { Feature } from "../feature.ts";
 
-export default {} satisfies Feature;
+const require = createRequire(import.meta.url);
+
+export default {
+  /** Lets `network` print the configuration for VyOS and FRR, and the script for the hosts. */
+  networkTexts: () => require("./cli/network-texts.ts").default,
+} satisfies Feature;

@@ -1,7 +1,7 @@
 /** The steps of `up` that change a stack, and that record the change. */
+
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { deleteRecord, recordDeployedFile } from "../../../features/backups/cli/recovery-file/records.ts";
 import { offlineHint, onlineNodes } from "../../../model/offline.ts";
 import { waitForNodes } from "../../../operations/health/node-states.ts";
 import { clusterFiles } from "../../cluster-state/cluster-files.ts";
@@ -9,6 +9,7 @@ import type { EngineStack, OperationOptions, StackOutputs } from "../../engine/e
 import { handBack } from "../../state-repair/runner-tag.ts";
 import { settleFailed } from "../../state-repair/settle.ts";
 import { summaryOf } from "../../summary/stack-summary.ts";
+import { deploySteps } from "../deploy-steps.ts";
 import { clearLastUp, recordUp } from "../last-up.ts";
 import { withRestoredCharts } from "../restore-charts.ts";
 import type { StackRun } from "../stack-run.ts";
@@ -93,10 +94,8 @@ export async function readResult(run: StackRun, stack: EngineStack, outputs: Sta
   run.outcome.summary = await summaryOf(run.context.engine.folders, run.stack, outputs);
 }
 
-/** Records the deployed stack file, ends an interrupted recovery, and removes the mark of `--exclusive`. */
+/** Lets the features record the deployment, and removes the mark of `--exclusive`. */
 export async function finishDeployment(run: StackRun, stack: EngineStack): Promise<void> {
-  const { engine, request } = run.context;
-  recordDeployedFile(engine.folders, run.stack);
-  if (request.refresh || run.touched) deleteRecord(engine.folders, run.stack, "recovering");
-  if (request.exclusive) await handBack(stack);
+  for (const steps of deploySteps()) steps.afterDeployment?.(run);
+  if (run.context.request.exclusive) await handBack(stack);
 }

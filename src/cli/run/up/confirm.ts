@@ -11,7 +11,7 @@ import { NotConfirmed } from "../../confirmations/not-confirmed.ts";
 import type { EngineStack } from "../../engine/engine.ts";
 import { setLabSecrets } from "../../lab/random-secrets.ts";
 import { plainOutputs } from "../../state/secrets.ts";
-import { managedByGitIn } from "../../state-repair/git-managed.ts";
+import { managedByGitIn } from "../git-managed.ts";
 import { previewStack } from "../preview.ts";
 import { type RunContext, StackRun } from "../stack-run.ts";
 import { stopIfRefused } from "../verdicts.ts";

@@ -1,21 +1,21 @@
 /** The steps of `up` before the engine runs. */
 
-import { requireLatestState } from "../../../features/backups/cli/recovery-file/stale-state.ts";
-import { requirePushAccess } from "../../../features/gitops/cli/push-access.ts";
 import { reasonsIn } from "../../../model/guards.ts";
 import { stopsRun } from "../../../model/verdict.ts";
 import { CheckMemory } from "../../../program/guards/charts/check-memory.ts";
 import type { RecoveryRun } from "../../../program/options.ts";
 import { compareWithState } from "../../conditions/checkout.ts";
 import { requireAllowed } from "../../conditions/condition-reader.ts";
+import { requireLatestState } from "../../conditions/stack-records.ts";
 import { requireLastDeployed } from "../../context/last-deployment.ts";
 import type { EngineStack } from "../../engine/engine.ts";
 import { setLabSecrets } from "../../lab/random-secrets.ts";
 import { requireRightEndpoints, requireSameGroups } from "../../state-repair/endpoints.ts";
-import { leftToGit, managedByGitIn } from "../../state-repair/git-managed.ts";
 import { correctLostVms } from "../../state-repair/lost-vms.ts";
 import { takeOver } from "../../state-repair/runner-tag.ts";
 import { settle } from "../../state-repair/settle.ts";
+import { deploySteps } from "../deploy-steps.ts";
+import { leftToGit, managedByGitIn } from "../git-managed.ts";
 import { excludeUnreadableImages } from "../images/unreadable-images.ts";
 import { isUpToDate } from "../last-up.ts";
 import type { StackRun } from "../stack-run.ts";
@@ -80,10 +80,10 @@ export async function prepareProgram(run: StackRun, stack: EngineStack, recovery
   stack.purpose.chartChecks = new CheckMemory();
 }
 
-/** With `--push`, checks the access to the repository before {@link leaveToGit} changes the state. */
-export async function checkPushAccess({ context, plan }: StackRun, stack: EngineStack): Promise<void> {
-  if (context.request.push && plan && managedByGitIn(stack.opened, plan).length > 0)
-    await requirePushAccess(context, [stack.name]);
+/** Checks the access that the deployment needs before {@link leaveToGit} changes the state. */
+export async function checkAccess({ context, plan }: StackRun, stack: EngineStack): Promise<void> {
+  if (!plan || managedByGitIn(stack.opened, plan).length === 0) return;
+  for (const steps of deploySteps()) await steps.requireAccess?.(context, [stack.name]);
 }
 
 /** Removes the objects that Argo CD or Flux now manages from the state, so that Pulumi does not delete them. */

@@ -1,7 +1,7 @@
 /** The steps of `up` that decide whether a stack must be deployed, and whether it may be. */
+
 import { isDeepStrictEqual } from "node:util";
 import { ConfigError } from "../../../config/problems.ts";
-import { requirePushAccess } from "../../../features/gitops/cli/push-access.ts";
 import { enforceGuard } from "../../../model/guards.ts";
 import { factsOfState } from "../../../operations/health/node-states.ts";
 import { hasVolumeCordon } from "../../../operations/nodes/volume-cordon.ts";
@@ -23,6 +23,7 @@ import { withoutMisreadVms } from "../../state-repair/endpoints.ts";
 import { lacksWriteOnlyInputs } from "../../state-repair/frozen-inputs.ts";
 import { withEditedVmIds } from "../../state-repair/lost-vms.ts";
 import { summaryOf } from "../../summary/stack-summary.ts";
+import { deploySteps } from "../deploy-steps.ts";
 import { isUpToDate } from "../last-up.ts";
 import { previewStack } from "../preview.ts";
 import { machinesIn, refreshResources } from "../refresh.ts";
@@ -132,7 +133,7 @@ export async function checkClusters({ context }: StackRun): Promise<void> {
     for (const { stack, problem } of open) lists.push((await previewedDecisions(stack, context, true)) ?? problem);
     enforceGuard("open-decisions", lists.filter(Boolean).join("\n"));
   }
-  if (context.request.push) await requirePushAccess(context, Object.keys(plans));
+  for (const steps of deploySteps()) await steps.requireAccess?.(context, Object.keys(plans));
 }
 
 /**

@@ -4,10 +4,10 @@ import { existsSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { UsageError } from "../../../cli/command-line/arguments.ts";
 import { readText } from "../../../config/text-file.ts";
+import type { BackupOptions } from "../../../operations/snapshots/backup-options.ts";
 import { exposedWarning } from "../../../operations/snapshots/exposed-snapshots.compat.ts";
 import { hasPublicPassword } from "../../../operations/snapshots/snapshot-file.ts";
 import type { PrivateFolder } from "../../../util/private-folder.ts";
-import type { BackupOptions } from "../operations/backup.ts";
 import { beforeFirstJob, latestProblem } from "../operations/kept-snapshots.ts";
 
 interface FoundSnapshot {

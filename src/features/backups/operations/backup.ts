@@ -1,30 +1,18 @@
 /** Saves a snapshot of etcd on request. */
+
 import { messageOf } from "../../../model/message.ts";
 import { controlPlanesOf, queryControlPlanes } from "../../../operations/clients/cluster-nodes.ts";
-import { Operation, type RunningCluster } from "../../../operations/clients/cluster-tools.ts";
+import { Operation } from "../../../operations/clients/cluster-tools.ts";
 import { alarmReason, alarmTypes } from "../../../operations/clients/etcd-status.ts";
 import type { NodeAddress } from "../../../operations/clients/talosctl.ts";
 import { alarmIn } from "../../../operations/etcd/alarms.ts";
 import { corruptIds, readEtcd, statusOf } from "../../../operations/etcd/members.ts";
+import type { BackupOptions } from "../../../operations/snapshots/backup-options.ts";
 import { identityOf } from "../../../operations/snapshots/identity.ts";
 import { keepSnapshot, uploadSnapshot } from "../../../operations/snapshots/snapshot.ts";
 import { requireIntact } from "../../../operations/snapshots/snapshot-file.ts";
-import type { Store } from "../../../operations/snapshots/store.ts";
-import { type JobOptions, scheduledJobProblem } from "./scheduled-job.ts";
+import { scheduledJobProblem } from "./scheduled-job.ts";
 import { copyDatabase, withQuorum } from "./take.ts";
-
-export interface BackupOptions {
-  cluster: RunningCluster;
-  /** Folder for snapshots on this machine. */
-  folder: string;
-  /** @default none */
-  store?: Store;
-  /** Whether the cluster has the add-on talos-backup. @default false */
-  hasJob?: boolean;
-  /** The job of a downstream cluster, in its management cluster. @default the job runs in the cluster itself */
-  job?: Pick<JobOptions, "name" | "kubectl">;
-  log: (message: string) => void;
-}
 
 /** Time for the scheduled job to pull its images and upload a snapshot, in seconds. */
 const jobSeconds = 600;

@@ -2,7 +2,6 @@ import { clusterFiles } from "../../../cli/cluster-state/cluster-files.ts";
 import type { EngineStack } from "../../../cli/engine/engine.ts";
 import { waitsOf } from "../../../cli/run/last-up.ts";
 import type { StackRun } from "../../../cli/run/stack-run.ts";
-import { describeWait } from "../operations/control-plane-waits.ts";
 import { settleKeptMachines } from "./blocked-deletions.ts";
 import { reportDownstreamAddons } from "./downstream-addons.ts";
 import { machineWarnings, readFolderWarnings } from "./downstream-warnings.ts";
@@ -15,7 +14,7 @@ export async function reportDownstreamClusters(run: StackRun, stack: EngineStack
   if (!plan?.downstream || summary?.kind !== "cluster") return;
   warnings.push(...machineWarnings(run.stack, summary.downstream, plan.downstream.delivery));
   warnings.push(...(await settleKeptMachines(run.stack, summary, plan.config)));
-  if (run.touched) for (const wait of (await waitsOf(run, stack)) ?? []) warnings.push(describeWait(run.stack, wait));
+  if (run.touched) warnings.push(...((await waitsOf(run, stack)) ?? []));
   await reportDownstreamAddons(run, stack);
   await reportTenantIds(run);
   const { kubeconfig } = clusterFiles(run.context.engine.folders, run.stack);

@@ -23,6 +23,7 @@ import { observe } from "../../../../operations/observed/observation.ts";
 import { type Erasure, erasureOf } from "../../../../operations/observed/storage/erased-claims.ts";
 import { readStorageFolders } from "../../../../operations/observed/storage/volume-folders.ts";
 import { SetAside } from "../../../../operations/offline/isolate.ts";
+import type { BackupOptions } from "../../../../operations/snapshots/backup-options.ts";
 import { identityOf } from "../../../../operations/snapshots/identity.ts";
 import { keepSnapshot } from "../../../../operations/snapshots/snapshot.ts";
 import {
@@ -34,7 +35,7 @@ import {
 import { documentsOf } from "../../../../talos/config/configuration-diff.ts";
 import { etcdPartition } from "../../../../talos/nodes/system-partitions.ts";
 import { requireWithin, waitUntil } from "../../../../util/wait.ts";
-import { type BackupOptions, fileTime } from "../backup.ts";
+import { fileTime } from "../backup.ts";
 import { markErasures, noteErasure, through } from "../data/erasures.ts";
 import { keepSnapshots, renewJobAccount } from "../kept-snapshots.ts";
 import { copyDatabase, transferSeconds, withQuorum } from "../take.ts";

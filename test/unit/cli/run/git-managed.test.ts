@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { AddonPlan, DeliveryName } from "../../../../src/addons/addon.ts";
 import { planAddons } from "../../../../src/addons/plan/addon-plan.ts";
+import { managedByGitIn } from "../../../../src/cli/run/git-managed.ts";
 import { without } from "../../../../src/cli/state/format.ts";
-import { managedByGitIn } from "../../../../src/cli/state-repair/git-managed.ts";
 import { downstream } from "../../../real/servers/example.ts";
 import { configOf, factsOf } from "../../addons/facts.ts";
 
@@ -31,7 +31,7 @@ const resources = [
 ];
 const state = { version: 3, deployment: { manifest: {}, resources } };
 
-describe("src/cli/state-repair/git-managed", () => {
+describe("src/cli/run/git-managed", () => {
   it("finds resources that only Git manages, without the engine, namespaces and releases", () => {
     const found = resources.slice(1, 3).map((each) => each.urn);
     assert.deepEqual(managedByGitIn(state, plan(true)), found);

@@ -5,13 +5,13 @@
 
 import type { KubernetesObject } from "../../addons/addon.ts";
 import { objectId, ownedByGit } from "../../addons/delivery/engine-objects.ts";
-import { repositoryObjects } from "../../features/downstream/resources/cluster-plan.ts";
 import { isOfFamily } from "../../model/resource-types.ts";
 import type { ClusterPlan } from "../../program/plan/plan.ts";
 import type { EngineStack } from "../engine/engine.ts";
+import { deploySteps, type PlannedObjects } from "../run/deploy-steps.ts";
 import { type ExportedState, resourcesOf, without } from "../state/format.ts";
 
-export function managedByGitIn(state: ExportedState, plan: Pick<ClusterPlan, "addons" | "downstream">): string[] {
+export function managedByGitIn(state: ExportedState, plan: PlannedObjects): string[] {
   const owned = new Set(ownedBy(plan).map(idOf));
   if (owned.size === 0) return [];
   return resourcesOf(state)
@@ -31,12 +31,8 @@ export async function leftToGit(stack: EngineStack, plan: ClusterPlan): Promise<
   return urns;
 }
 
-function ownedBy({ addons, downstream }: Pick<ClusterPlan, "addons" | "downstream">): KubernetesObject[] {
-  if (downstream?.delivery !== "git") return ownedByGit(addons);
-  const credentials = downstream.clusters
-    .flatMap(({ fromGit, secrets }) => (fromGit ? secrets : []))
-    .map(({ name, namespace }) => ({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace } }));
-  return [...ownedByGit(addons), ...repositoryObjects(downstream), ...credentials];
+function ownedBy(plan: PlannedObjects): KubernetesObject[] {
+  return [...ownedByGit(plan.addons), ...deploySteps().flatMap((steps) => steps.objectsLeftToGit?.(plan) ?? [])];
 }
 
 /**

@@ -1,0 +1,30 @@
+import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
+import { featureParts } from "../../features.ts";
+import type { KubeconfigPath, KubeconfigText } from "../../model/kubeconfig.ts";
+import type { Store } from "../../operations/snapshots/store.ts";
+import type { ClusterCommand } from "../cluster-state/cluster-command.ts";
+import type { DownstreamName } from "../project/downstream-names.ts";
+
+export interface ManagedCredentials {
+  found: {
+    name: string;
+    kubeconfig: KubeconfigText;
+    talosconfig: string | undefined;
+    oidc?: ClusterConfig["machine"]["oidc"];
+  }[];
+  problems: string[];
+}
+
+/** How a feature changes the way in which a command reaches a cluster and its snapshots. */
+export interface ClusterAccess {
+  /** Returns the store of a cluster's snapshots, with other credentials if the stored ones must not be used. */
+  amendStore?(store: Store | undefined, shared?: SharedConfig, config?: ClusterConfig): Store | undefined;
+  /** Opens a cluster through its management cluster; undefined if it is not deployed. */
+  openManaged?(parent: ClusterCommand, name: DownstreamName, action?: string): Promise<ClusterCommand | undefined>;
+  /** Reads the credentials of all clusters that a stack's cluster manages, and returns its failures as problems. */
+  managedCredentials?(stack: string, config: ClusterConfig, kubeconfig: KubeconfigPath): Promise<ManagedCredentials>;
+}
+
+export function clusterAccess(): readonly ClusterAccess[] {
+  return featureParts("clusterAccess");
+}

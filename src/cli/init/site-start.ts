@@ -1,0 +1,23 @@
+import { featureParts } from "../../features.ts";
+import type { Dialog } from "../command-line/dialog.ts";
+import type { NewSite } from "./interview.ts";
+import type { InitOptions } from "./options.ts";
+
+/** Something that `init` can create a site from. */
+export interface SiteStart {
+  /** Answer to the first question. */
+  name: string;
+  /** Line in the first question. */
+  description: string;
+  /** Options that only this start has. The first one selects it. */
+  options: string[];
+  /** Whether it also accepts the options for Proxmox VE. @default false */
+  readsHosts?: boolean;
+  /** Throws a `UsageError` for options that have no effect, before the first question of the interview. */
+  check?(options: InitOptions): void;
+  run(folder: string, options: InitOptions, dialog: Dialog): Promise<NewSite>;
+}
+
+export function startsOfFeatures(): readonly SiteStart[] {
+  return featureParts("siteStart");
+}

@@ -1,0 +1,17 @@
+import type { ClusterAccess } from "../../../cli/context/cluster-access.ts";
+import { messageOf } from "../../../model/message.ts";
+import { readChildren } from "../operations/credentials.ts";
+import { downstreamCommand } from "./downstream-command.ts";
+
+export default {
+  openManaged: downstreamCommand,
+  async managedCredentials(stack, { downstream, machine }, kubeconfig) {
+    if (!downstream) return { found: [], problems: [] };
+    const { found, problems } = await readChildren(kubeconfig).catch((error) => ({
+      found: [],
+      problems: [`cannot list the downstream clusters of ${stack}: ${messageOf(error)}`],
+    }));
+    const oidc = downstream.login ? machine.oidc : undefined;
+    return { found: found.map((child) => ({ ...child, oidc })), problems };
+  },
+} satisfies ClusterAccess;
