@@ -9,6 +9,12 @@ import type { SiteStart } from "../cli/init/site-start.ts";
 import type { DeploySteps } from "../cli/run/deploy-steps.ts";
 import type { Status } from "../cli/run/status/feature-status.ts";
 import type { GuardedObjects } from "../program/guards/guarded-objects.ts";
+import type { Recovering } from "./backups/cli/recovering.ts";
+import type { RenderSteps } from "./gitops/cli/render/render-steps.ts";
+import type { FurtherFiles } from "./gitops/plan/further-files.ts";
+import type { ManagedNames } from "./hosts/cli/managed-names.ts";
+import type { ManagedMachines } from "./hosts/operations/managed-machines.ts";
+import type { Importing } from "./import/operations/importing.ts";
 
 /**
  * The default export of `feature.ts` in a feature's directory, which shows what the feature adds to a run. Each key loads
@@ -37,4 +43,18 @@ export interface Feature {
   siteStart?: () => SiteStart;
   /** Its parts of the command `network`. */
   networkTexts?: () => NetworkTexts;
+
+  // Features offer the following interfaces to those after them.
+  /** What it adds to `restore` and `recover`. */
+  recovering?: () => Recovering;
+  /** Its files in a cluster's Git repository. */
+  furtherFiles?: () => FurtherFiles;
+  /** What it adds to `render` and `up --push`. */
+  renderSteps?: () => RenderSteps;
+  /** Its VMs on the hosts, which no state lists. */
+  managedMachines?: () => ManagedMachines;
+  /** Its clusters that `reboot` and `resume` take. */
+  managedNames?: () => ManagedNames;
+  /** What it adds to `import`. */
+  importing?: () => Importing;
 }

@@ -15,4 +15,16 @@ export default {
   deploySteps: () => require("./cli/deploy-steps.ts").default,
   /** Lets `network` print the commands for the gateway of the downstream clusters. */
   networkTexts: () => require("./cli/network-texts.ts").default,
+  /** Restores downstream clusters, and protects their machines while the management cluster is recovered. */
+  recovering: () => require("./cli/recovering.ts").default,
+  /** Writes the downstream clusters and the charts of their add-ons to Git. */
+  furtherFiles: () => require("./plan/git-files.ts").default,
+  /** Refuses commits that would harm downstream clusters, and waits for their machines. */
+  renderSteps: () => require("./cli/render/steps.ts").default,
+  /** Finds, migrates and starts the VMs that Cluster API has created. */
+  managedMachines: () => require("./operations/hosted-machines.ts").default,
+  /** Reboots the nodes of a downstream cluster, and ends its pause. */
+  managedNames: () => require("./cli/host-commands.ts").default,
+  /** Keeps the former defaults of downstream clusters that already run. */
+  importing: () => require("./cli/importing.ts").default,
 } satisfies Feature;

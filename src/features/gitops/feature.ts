@@ -22,4 +22,6 @@ export default {
   deliveryGuards: () => require("./delivery/left-in-git.ts").gitHooks,
   /** Pushes the files for Argo CD or Flux with `--push`. */
   deploySteps: () => require("./cli/deploy-steps.ts").default,
+  /** Waits for what Argo CD or Flux delivers to a recovered cluster. */
+  recovering: () => require("./cli/recovering.ts").default,
 } satisfies Feature;

@@ -21,6 +21,7 @@ import { isUnread, unreadDownstreamCheck } from "../../features/downstream/guard
 import { savedKeys } from "../../features/downstream/operations/saved-keys.ts";
 import type { RolloutArgs } from "../../features/downstream/resources/control-plane-hooks.ts";
 import { controlPlaneRound } from "../../features/downstream/resources/control-plane-round.ts";
+import { downstreamDataArgs } from "../../features/downstream/resources/data-args.ts";
 import { removalHooks } from "../../features/downstream/resources/deletion-hooks.ts";
 import type { DownstreamClustersArgs } from "../../features/downstream/resources/downstream-clusters.ts";
 import { downstreamRouterOf, routerKey, routerOf } from "../../features/router/plan/router-access.ts";
@@ -166,7 +167,7 @@ export function downstreamArgs(
     keys: savedKeys(plan.deployed),
     asksAgain: plan.isRefreshed ?? false,
     isDestroyed: deployedStack.isDestroyed,
-    dataOf: (child) => backupArgs(plan, talos, child),
+    dataOf: (child) => downstreamDataArgs(plan, talos, child),
     snapshotsAfter: platform.resourcesOf(backupAddon),
     servicesAfter: platform.resourcesOf(...addons.map(({ name }) => name)),
   };

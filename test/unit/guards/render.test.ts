@@ -18,7 +18,7 @@ import { managementSite } from "./management-site.ts";
 describe("the guards of render", () => {
   const planOf = (changes = {}, media = {}, settings = {}) =>
     checkCluster("sol", managementSite({ delivery: "git", ...changes }, media, settings)).plan;
-  const filesOf = ({ facts, addons, downstream }) => repositoryPart(facts, addons, downstream).files;
+  const filesOf = ({ facts, addons, downstream }) => repositoryPart(facts, addons, { downstream }).files;
   const render = (files: object, plan = planOf()) =>
     requireHarmless({ stack: "sol", plan, folder: "git", earlier: {}, leaving: {}, again: {}, next: {}, ...files });
   const edit = (media: object, changes = {}) => {

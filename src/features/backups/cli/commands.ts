@@ -11,15 +11,13 @@ import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
 import { isRehearsal, noEtcdText } from "../../../operations/snapshots/rehearsal.ts";
 import { decrypt, requireFrom, requireIntact } from "../../../operations/snapshots/snapshot-file.ts";
 import { type PrivateFolder, withPrivateFolder } from "../../../util/private-folder.ts";
-import { proxmoxFor, resumptionOf } from "../../downstream/cli/resume-downstream.ts";
-import { pauseInSnapshot } from "../../downstream/operations/paused-snapshot.ts";
-import { restoreDownstream } from "../../downstream/operations/restore-cluster.ts";
 import { Backup } from "../operations/backup.ts";
 import { erasuresIn } from "../operations/data/erasures.ts";
 import { countObjects, type DrillResult } from "../operations/drill.ts";
-import { Restore, type RestoreOptions } from "../operations/restore/restore.ts";
+import { Restore } from "../operations/restore/restore.ts";
 import { restoreRecordIn } from "../operations/restore/restore-record.ts";
 import { backupStatus } from "./backup-status.ts";
+import { type EtcdRestore, type RestoredEtcd, recovering } from "./recovering.ts";
 import { markRestored } from "./restore-mark.ts";
 import { findSnapshot, readIdentities } from "./snapshot-source.ts";
 
@@ -69,7 +67,7 @@ export async function restore(
       const unknown = request.wipe.find((name) => !names.includes(name));
       if (unknown) throw new UsageError(`--wipe must be one of ${names.join(", ")}, got "${unknown}"`);
       const snapshot = request.from === noSnapshot ? undefined : await findSnapshot(request.from, cwd, found, folder);
-      const options: Omit<RestoreOptions, "prepare"> = {
+      const options: EtcdRestore = {
         ...found,
         snapshot,
         identities: () => readIdentities(request.key && resolve(cwd, request.key)),
@@ -98,25 +96,16 @@ export async function restore(
   return { cluster, ...(restored ?? notDeployed(cluster)) };
 }
 
-/** `paused` lists the downstream clusters of a management cluster whose machines do not match their VMs. */
 async function restoreEtcd(
   found: ClusterCommand,
-  options: Omit<RestoreOptions, "prepare">,
+  options: EtcdRestore,
   checkSnapshot: () => Promise<void>,
-): Promise<{ continued?: string; paused?: string[] }> {
-  const { downstream, clusterState } = found;
-  if (downstream) {
-    const access = { management: downstream.management, proxmox: () => proxmoxFor(found) };
-    return { continued: await restoreDownstream({ ...options, ...access, checkSnapshot, prepare: undefined }) };
+): Promise<RestoredEtcd> {
+  for (const each of recovering()) {
+    const restored = await each.restoreEtcd?.(found, options, checkSnapshot);
+    if (restored) return restored;
   }
-  if (!clusterState.stored?.hasDownstream)
-    return { continued: await new Restore({ ...options, prepare: undefined }).run() };
-  const continued = await new Restore({ ...options, prepare: pauseInSnapshot }).run();
-  const { clusters = [] } = (clusterState.outputs.downstream ?? {}) as { clusters?: string[] };
-  return {
-    continued,
-    paused: await resumptionOf(found, options.healthTimeoutSeconds).afterRestore(options.snapshot ? clusters : []),
-  };
+  return { continued: await new Restore({ ...options, prepare: undefined }).run() };
 }
 
 type Drillable = Omit<ClusterCommand, "files" | "clusterState" | "authority" | "kubeconfig">;

@@ -1,7 +1,7 @@
 import { managementIdOf } from "../../../model/reserved-vm-ids.ts";
 import type { Observation } from "../../../operations/observed/observation.ts";
 import { gapIn, type Inventory } from "../../../proxmox/vms/vm-inventory.ts";
-import type { Circumstances } from "../../backups/cli/recover/decide.ts";
+import type { ManagedRemains } from "../../backups/cli/recovering.ts";
 import { downstreamRoleOf } from "../operations/vm-roles.ts";
 
 /**
@@ -12,7 +12,7 @@ export function downstreamRemains(
   listed: Observation<Inventory>,
   clusters: readonly string[],
   id: number | undefined,
-): Pick<Circumstances, "hasDownstreamVms" | "stoppedDownstreamVms" | "downstreamDoubt"> {
+): ManagedRemains {
   if (!listed.isKnown) return { downstreamDoubt: listed.reason };
   const prefixes = clusters.flatMap((name) => [`${name}-control-plane-`, `${name}-workers-`]);
   const vms = listed.value.guests.filter((vm) =>

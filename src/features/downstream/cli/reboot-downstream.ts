@@ -1,19 +1,18 @@
 /** Reboots nodes of a downstream cluster. Cluster API is paused meanwhile, because its health check would replace them. */
 
-import { type ProjectRequest, UsageError } from "../../../cli/command-line/arguments.ts";
+import { UsageError } from "../../../cli/command-line/arguments.ts";
 import { notDeployed, withCluster } from "../../../cli/context/with-cluster.ts";
 import type { Terminal } from "../../../cli/progress/terminal.ts";
 import { type DownstreamName, fullName } from "../../../cli/project/downstream-names.ts";
 import { requireCredential } from "../../../model/credentials.ts";
 import { Reboot } from "../../../operations/gate/reboot.ts";
 import { requireKnown } from "../../hosts/cli/hosted-clusters.ts";
+import type { NodeChoice, RebootSteps } from "../../hosts/cli/managed-names.ts";
 import { whilePaused } from "../operations/pause.ts";
-
-export type RebootSteps = Record<"before" | "after", (node: string) => void>;
 
 export async function rebootDownstream(
   name: DownstreamName,
-  request: ProjectRequest & { nodes: string[]; host?: string; powerCycle?: boolean },
+  request: NodeChoice,
   terminal: Terminal,
   steps: RebootSteps,
 ): Promise<void> {

@@ -6,26 +6,16 @@
  */
 
 import { orrery } from "../../../config/command-name.ts";
-import { messageOf } from "../../../model/message.ts";
-import { hasStatus } from "../../../model/request-error.ts";
 import { managementIdOf } from "../../../model/reserved-vm-ids.ts";
 import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
 import type { Control, Step } from "../../hosts/operations/evacuation.ts";
-import {
-  type HostedCluster,
-  inventoryFor,
-  type PlacedNode,
-  placedNodes,
-} from "../../hosts/operations/hosted-cluster.ts";
+import { type HostedCluster, inventoryFor, placedNodes } from "../../hosts/operations/hosted-cluster.ts";
+import type { ManagedMachine } from "../../hosts/operations/managed-machines.ts";
 import type { MigrationTargets } from "../../hosts/operations/migration-target.ts";
-import { downstreamRoleOf, roleHint } from "./vm-roles.ts";
+import { explainRefusal } from "../../hosts/operations/vm-privileges.ts";
+import { downstreamRoleOf } from "./vm-roles.ts";
 
-export interface DownstreamMachine extends PlacedNode {
-  /** Name of its downstream cluster. */
-  cluster: string;
-}
-
-export function downstreamMachines(hosted: HostedCluster, inventory: IdentifiedVms): DownstreamMachine[] {
+export function downstreamMachines(hosted: HostedCluster, inventory: IdentifiedVms): ManagedMachine[] {
   const { management } = hosted;
   if (!management) return [];
   const own = placedNodes(hosted, inventory).map(({ vm }) => vm);
@@ -37,11 +27,6 @@ export function downstreamMachines(hosted: HostedCluster, inventory: IdentifiedV
     const address = tags.flatMap((tag) => /^ip_net0_(.+)/.exec(tag)?.[1] ?? [])[0] ?? "";
     return { cluster, vm, node: { name, role, address, vmId, host: vm.host, hosts: management.hosts } };
   });
-}
-
-/** Returns the error of a request for a downstream machine, with a hint if the token may not change it. */
-export function explainRefusal(error: unknown): string {
-  return hasStatus(error, 403) ? `${messageOf(error)}; ${roleHint}` : messageOf(error);
 }
 
 /** Migrates downstream machines off a host, and back. None is shut down, because Cluster API would replace it. */

@@ -8,25 +8,23 @@ import { managementOf, readCredentials } from "../../../operations/managed/runni
 import { gapIn, isSameVm } from "../../../proxmox/vms/vm-inventory.ts";
 import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
 import { requireWithin, tryUntil } from "../../../util/wait.ts";
-import type { HostedCluster, HostedNode } from "../../hosts/operations/hosted-cluster.ts";
+import type { HostedCluster, NodeFailure } from "../../hosts/operations/hosted-cluster.ts";
 import { inventoryFor } from "../../hosts/operations/hosted-cluster.ts";
-import type { NodeFailure } from "../../hosts/operations/shutdown.ts";
-import { type DownstreamMachine, downstreamMachines, explainRefusal } from "./downstream-machines.ts";
+import type { ManagedMachine, StartVm } from "../../hosts/operations/managed-machines.ts";
+import { explainRefusal, roleHint } from "../../hosts/operations/vm-privileges.ts";
+import { downstreamMachines } from "./downstream-machines.ts";
 import { diagnoseMachines } from "./machine-causes.ts";
-import { roleHint } from "./vm-roles.ts";
 
 /** Time for which a machine that does not start delays its management cluster, in seconds. */
 const headStartSeconds = 120;
 
-type Start = (node: HostedNode, seconds: number) => Promise<void>;
-
 export class DownstreamStart {
   private readonly hosted: HostedCluster;
-  private readonly start: Start;
+  private readonly start: StartVm;
   private readonly started = new Set<number>();
 
   /** @param start tries to start a VM for some seconds */
-  constructor(hosted: HostedCluster, start: Start) {
+  constructor(hosted: HostedCluster, start: StartVm) {
     this.hosted = hosted;
     this.start = start;
   }
@@ -50,7 +48,7 @@ export class DownstreamStart {
     const fail = (node: string) => (error: unknown) => void failures.push({ node, error: explainRefusal(error) });
     const found = (await this.find(healthTimeoutSeconds).catch(fail(`downstream machines of ${own.name}`))) ?? [];
     await Promise.all(found.map((each) => this.startOnce(each, healthTimeoutSeconds).catch(fail(each.node.name))));
-    const hasStarted = ({ node, vm }: DownstreamMachine) =>
+    const hasStarted = ({ node, vm }: ManagedMachine) =>
       vm.maintainedHost !== vm.host && !failures.some((failure) => failure.node === node.name);
     const waits = [...Map.groupBy(found.filter(hasStarted), ({ cluster }) => cluster)].map(([cluster, machines]) =>
       this.waitFor(cluster, machines).catch((error: unknown) => machines.map(({ node }) => fail(node.name)(error))),
@@ -60,8 +58,8 @@ export class DownstreamStart {
   }
 
   /** The hosts can still be starting. */
-  private async find(seconds: number): Promise<DownstreamMachine[]> {
-    let machines: DownstreamMachine[] = [];
+  private async find(seconds: number): Promise<ManagedMachine[]> {
+    let machines: ManagedMachine[] = [];
     await requireWithin(seconds, async () => {
       machines = downstreamMachines(this.hosted, await this.inventory());
     });
@@ -76,7 +74,7 @@ export class DownstreamStart {
     return inventory;
   }
 
-  private async startOnce({ node, vm }: DownstreamMachine, seconds: number): Promise<void> {
+  private async startOnce({ node, vm }: ManagedMachine, seconds: number): Promise<void> {
     if (this.started.has(vm.vmId)) return;
     const { vms } = this.hosted;
     // Unlike a host that still boots, this does not pass with time.
@@ -86,7 +84,7 @@ export class DownstreamStart {
   }
 
   /** Counts the nodes, whose names can differ from those of their VMs. Cluster API can delete a machine meanwhile. */
-  private async waitFor(cluster: string, machines: DownstreamMachine[]): Promise<void> {
+  private async waitFor(cluster: string, machines: ManagedMachine[]): Promise<void> {
     const { progress } = this.hosted;
     const { healthTimeoutSeconds } = this.hosted.management?.rolloutOf?.(cluster) ?? this.hosted;
     const management = managementOf(this.hosted.cluster);

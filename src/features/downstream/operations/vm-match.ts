@@ -14,7 +14,8 @@ import type { NamespacedObject } from "../../../operations/clients/objects.ts";
 import { type Client, clientOf } from "../../../proxmox/group-access.ts";
 import { hiddenGuestReason } from "../../../proxmox/vms/vm-id-status.ts";
 import { readInventory } from "../../../proxmox/vms/vm-inventory.ts";
-import { downstreamRoleOf, roleHint } from "./vm-roles.ts";
+import { roleHint } from "../../hosts/operations/vm-privileges.ts";
+import { downstreamRoleOf } from "./vm-roles.ts";
 
 export const proxmoxTypes = {
   cluster: "proxmoxclusters.infrastructure.cluster.x-k8s.io",

@@ -9,6 +9,3 @@ export function downstreamRoleOf({ isVm, vmId, tags }: ListedGuest): "controlpla
   if (tags.includes("control-plane")) return "controlplane";
   return tags.includes("workers") ? "worker" : undefined;
 }
-
-export const roleHint =
-  "give the API token the role OrreryVMs on the pool of the downstream clusters, see docs/security.md#create-the-proxmox-api-tokens";

@@ -4,13 +4,9 @@ import { messageOf } from "../../../model/message.ts";
 import { liveQuery } from "../../../operations/hooks/ends-with-engine.ts";
 import { readClusterUid, waitForClusterUid } from "../../../operations/managed/connect.ts";
 import { observe } from "../../../operations/observed/observation.ts";
-import { BackupSteps, type BackupStepsArgs } from "../../backups/resources/backup-steps.ts";
+import type { DataStepsArgs } from "../../backups/plan/backup-args.ts";
+import { BackupSteps } from "../../backups/resources/backup-steps.ts";
 import type { DownstreamPlan } from "./cluster-plan.ts";
-
-export interface DataStepsArgs extends BackupStepsArgs {
-  /** UID of the cluster at the last `up`; empty if it did not exist. */
-  lastUid: string;
-}
 
 interface Place {
   parent: pulumi.Resource;

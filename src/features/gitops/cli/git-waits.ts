@@ -5,19 +5,17 @@ import type { StackRun } from "../../../cli/run/stack-run.ts";
 import { secretsOf } from "../../../cli/run/status/platform.ts";
 import { orrery } from "../../../config/command-name.ts";
 import { requireCredential } from "../../../model/credentials.ts";
-import { stateOf } from "../../../operations/managed/machine-states.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { stoppedBy } from "../../../util/run-tool.ts";
 import { tryUntil } from "../../../util/wait.ts";
-import { pauseOf } from "../../downstream/operations/pause.ts";
-import { controlPlaneOf } from "../../downstream/resources/misnamed-control-planes.ts";
 import { repositoryFolders } from "../delivery/repository-folders.ts";
-import { type GitRollout, type Pool, withGitRollout } from "../operations/git-rollout.ts";
+import { type GitRollout, withGitRollout } from "../operations/git-rollout.ts";
 import type { SyncGoal } from "../operations/git-sync.ts";
 import { addonOfFile } from "./render/push-order.ts";
 import type { RenderPlan } from "./render/render-stack.ts";
+import { renderSteps } from "./render/render-steps.ts";
 import type { Clone } from "./render/repository.ts";
 import { readerOf } from "./render/site-states.ts";
 
@@ -49,33 +47,9 @@ export async function waitForSync(run: StackRun, clone: Clone, goal: SyncGoal): 
   });
 }
 
-/** Waits until each downstream cluster from Git has its machines, or needs `up` to continue. */
-export async function waitForClusters(run: StackRun, { downstream }: ClusterPlan): Promise<void> {
-  const clusters = downstream?.delivery === "git" ? downstream.clusters.filter(({ isByTenant }) => !isByTenant) : [];
-  if (clusters.length === 0) return;
-  await waitFor(run, "the downstream clusters", async (rollout) => {
-    const { waits, objects, owners, pools, machines } = await rollout.downstream(clusters.map(({ name }) => name));
-    return clusters.flatMap((plan) => {
-      const { name } = plan;
-      if (waits.some(({ cluster }) => cluster === name) || pauseOf(objects.get(name))) return [];
-      const owner = owners.find(({ metadata }) => metadata.namespace === name);
-      // Crossplane needs a moment to pass a change on.
-      if (!owner || owner.spec.version !== controlPlaneOf(plan).spec?.version)
-        return `${name}: Cluster API does not have the change yet`;
-      const own = machines.filter(({ cluster }) => cluster === name);
-      const ownPools = pools.filter(({ metadata }) => metadata.namespace === name);
-      const wanted = [owner, ...ownPools].reduce((sum, { spec }) => sum + (spec.replicas ?? 0), 0);
-      const isDone = own.length === wanted && own.every(({ ready }) => ready) && !ownPools.some(isRollingOut);
-      return isDone ? [] : `${name} needs ${wanted} up-to-date machines: ${stateOf(own)}`;
-    });
-  });
-}
-
-function isRollingOut({ metadata, spec, status }: Pool): boolean {
-  return (
-    Number(status?.observedGeneration) < Number(metadata.generation) ||
-    Number(status?.upToDateReplicas) < Number(spec.replicas)
-  );
+/** Waits until the clusters that Git creates have their machines, or need `up` to continue. */
+export async function waitForClusters(run: StackRun, plan: ClusterPlan): Promise<void> {
+  for (const each of renderSteps()) await each.wait?.(run, plan);
 }
 
 /** Waits for the add-ons that only Git manages, as `up` does for the others. */
@@ -97,7 +71,11 @@ export async function waitForAddons(run: StackRun, stack: EngineStack, plan: Clu
  * Polls until nothing is missing. Add-ons and machines roll out one after another, so the timeout starts again if there
  * was progress, up to `mostRounds` times.
  */
-async function waitFor(run: StackRun, what: string, poll: (rollout: GitRollout) => Promise<string[]>): Promise<void> {
+export async function waitFor(
+  run: StackRun,
+  what: string,
+  poll: (rollout: GitRollout) => Promise<string[]>,
+): Promise<void> {
   run.begin(`waiting for ${what}`);
   const { engine } = run.context;
   const seconds = run.plan?.config.rollout.healthTimeoutSeconds ?? 0;

@@ -11,6 +11,7 @@ import { stoppedBy } from "../../../util/run-tool.ts";
 import { withClusterAccess } from "../../backups/operations/data/context.ts";
 import { awaitedItems } from "../../backups/operations/data/presence.ts";
 import { deployedSteps, missingItems } from "../../backups/operations/data/step-record.ts";
+import { hasClustersInGit } from "../plan/further-files.ts";
 import { compareWithGit } from "./git-status.ts";
 import { waitForAddons, waitForClusters } from "./git-waits.ts";
 
@@ -27,7 +28,7 @@ export async function finishFromGit(
   await tolerate(run, () => waitForClusters(run, plan));
   if (!(await awaitsGit(stack))) {
     // The warnings about downstream clusters come from the summary, which is older than their machines.
-    if (plan.downstream?.delivery === "git")
+    if (hasClustersInGit(plan))
       run.outcome.summary = await summaryOf(run.context.engine.folders, run.stack, await stack.outputs());
     return;
   }

@@ -7,7 +7,7 @@ import { reasonsIn } from "../../../model/guards.ts";
 import { allowed, stopsRun, type Verdict } from "../../../model/verdict.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { sharedStack } from "../../../program/names.ts";
-import { hasFirstMachines } from "../../downstream/cli/render/first-files.ts";
+import { hasClustersInGit } from "../plan/further-files.ts";
 import { filesToKeep } from "./render/removed-files.ts";
 import { planStaged, type Rendered, type RenderPlan, renderChecked } from "./render/render-stack.ts";
 import { retainBeforeRender } from "./render/retained-volumes.ts";
@@ -48,7 +48,7 @@ export async function renderCommand(request: RenderRequest, project: string): Pr
  * option, because a CI job that only renders has no credentials.
  */
 async function takenBackVerdict({ stack, to }: RenderRequest, plan: RenderPlan, states?: States): Promise<Verdict> {
-  const files = Object.values(filesToKeep(noLongerRendered(to, plan.part), plan.downstream, false));
+  const files = Object.values(filesToKeep(noLongerRendered(to, plan.part), plan.managed, false));
   if (files.length === 0) return allowed;
   const { keptFilesVerdict, unchecked } = await import("./render/gitops-handover.ts");
   if (!states) return unchecked(stack, "this checkout has no state");
@@ -70,7 +70,7 @@ async function askCluster(
 ): Promise<{ problem?: string; unapplied?: string[]; doubt?: string }> {
   const { stack, folder, lab = false } = request;
   const withoutState =
-    Object.keys(plan.earlier).length > 0 || hasFirstMachines(plan) ? { doubt: "this checkout has no state" } : {};
+    Object.keys(plan.earlier).length > 0 || hasClustersInGit(plan) ? { doubt: "this checkout has no state" } : {};
   if (!hasState(request, project)) return withoutState;
   // Imported on demand, because they load the engine.
   const { statesOf } = await import("./render/site-states.ts");

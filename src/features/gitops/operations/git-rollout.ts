@@ -1,35 +1,17 @@
-/** Reads the progress of a pushed commit: the sync of Argo CD or Flux, the add-ons, and the downstream clusters. */
+/** Reads the progress of a pushed commit: the sync of Argo CD or Flux, and the add-ons. */
 
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
-import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
-import { type Kubectl, listType, withKubectl } from "../../../operations/clients/kubectl.ts";
-import { type Machine, parseMachines } from "../../../operations/managed/machines.ts";
+import { type Kubectl, withKubectl } from "../../../operations/clients/kubectl.ts";
 import { observePlatform } from "../../../operations/observed/platform/read.ts";
 import type { ExpectedPlatform, PlatformHealth } from "../../../operations/observed/platform/types.ts";
-import { readWaits } from "../../downstream/operations/control-plane-waits.ts";
-import type { ControlPlaneObject } from "../../downstream/operations/control-planes.ts";
-import { readClusters } from "../../downstream/operations/pause.ts";
 import { type Commit, requestSync, type SyncGoal, unsynced } from "../../gitops/operations/git-sync.ts";
-
-export interface Pool {
-  metadata: { namespace: string; generation?: number };
-  spec: { replicas?: number };
-  status?: { observedGeneration?: number; upToDateReplicas?: number };
-}
-
-interface DownstreamProgress {
-  waits: Awaited<ReturnType<typeof readWaits>>;
-  objects: Awaited<ReturnType<typeof readClusters>>;
-  owners: ControlPlaneObject[];
-  pools: Pool[];
-  machines: Machine[];
-}
 
 export interface GitRollout {
   unsynced(commit: Commit, goal: SyncGoal): Promise<string[]>;
   requestSync(commit: Commit, paths: readonly string[]): Promise<void>;
   platform(expected: ExpectedPlatform, secrets: () => Promise<readonly string[]>): Promise<PlatformHealth>;
-  downstream(clusters: readonly string[]): Promise<DownstreamProgress>;
+  /** Reads the progress of the files of another feature. */
+  read<T>(reader: (kubectl: Kubectl) => Promise<T>): Promise<T>;
 }
 
 /**
@@ -46,16 +28,7 @@ export function withGitRollout<T>(
       unsynced: (commit, goal) => unsynced(kubectl, commit, goal),
       requestSync: (commit, paths) => requestSync(kubectl, commit, paths),
       platform: (expected, secrets) => observePlatform(kubectl, expected, secrets),
-      downstream: (clusters) => readProgress(kubectl, clusters),
+      read: (reader) => reader(kubectl),
     }),
   );
-}
-
-async function readProgress(kubectl: Kubectl, clusters: readonly string[]): Promise<DownstreamProgress> {
-  const waits = await readWaits(kubectl, clusters);
-  const objects = await readClusters(kubectl);
-  const owners = await listType<ControlPlaneObject>(kubectl, resourceTypes.controlPlane);
-  const pools = await listType<Pool>(kubectl, "machinedeployments.cluster.x-k8s.io");
-  const machines = parseMachines(await kubectl("get", resourceTypes.machine, "--all-namespaces", "--output", "json"));
-  return { waits, objects, owners, pools, machines };
 }

@@ -7,7 +7,6 @@ import { requireAllowed } from "../../../cli/conditions/condition-reader.ts";
 import { confirmCommand } from "../../../cli/confirmations/before-command.ts";
 import { requireLastDeployed } from "../../../cli/context/last-deployment.ts";
 import type { RunOptions } from "../../../cli/progress/run-options.ts";
-import { findDownstream } from "../../../cli/project/downstream-names.ts";
 import { projectFolder } from "../../../cli/project/folders.ts";
 import { orrery } from "../../../config/command-name.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
@@ -17,9 +16,9 @@ import { Reboot } from "../../../operations/gate/reboot.ts";
 import type { StoredNode } from "../../../operations/observed/stored-state.ts";
 import type { VmControl } from "../../../proxmox/vms/vm-control.ts";
 import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
-import { type RebootSteps, rebootDownstream } from "../../downstream/cli/reboot-downstream.ts";
 import { type HostedNode, inventoryFor, nodesOf, vmOfNode } from "../operations/hosted-cluster.ts";
 import { type FoundCluster, requireKnown, withClusters } from "./hosted-clusters.ts";
+import { findManaged, type RebootSteps } from "./managed-names.ts";
 
 interface RebootRequest extends ProjectRequest {
   /** @default all clusters */
@@ -50,11 +49,12 @@ export async function rebootNodes(
   const { cluster, host, powerCycle } = request;
   const rebooted: string[] = [];
   let chosen = request.nodes;
-  const downstream = cluster === undefined ? undefined : findDownstream(projectFolder(request), cluster);
+  const managed =
+    cluster === undefined ? undefined : findManaged((names) => names.toReboot(projectFolder(request), cluster));
   // Nothing is urgent here, and the gate needs the health checks of the stack files.
   select(projectFolder(request), {
     verb: "status",
-    stacks: cluster ? [downstream?.stack ?? cluster] : [],
+    stacks: cluster ? [managed?.stack ?? cluster] : [],
     lab: request.lab,
     readsStates: true,
     purpose: cluster ? "read" : undefined,
@@ -68,8 +68,8 @@ export async function rebootNodes(
     after: (node) => void rebooted.push(node),
   });
   try {
-    if (downstream) {
-      await rebootDownstream(downstream, request, { options, log }, stepsIn(downstream.cluster));
+    if (managed) {
+      await managed.reboot(request, { options, log }, stepsIn(managed.cluster));
       return { ok: true, rebooted, remaining: [] };
     }
     await withClusters(wanted, { options, log }, async (clusters, vms) => {

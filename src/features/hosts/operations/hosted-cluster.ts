@@ -50,6 +50,11 @@ export interface PlacedNode {
   vm: ConfiguredGuest;
 }
 
+export interface NodeFailure {
+  node: string;
+  error: string;
+}
+
 export function nodesOf({ cluster }: HostedCluster): HostedNode[] {
   return cluster.nodes;
 }

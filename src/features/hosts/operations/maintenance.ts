@@ -4,10 +4,10 @@ import { aboutStack } from "../../../config/hint-context.ts";
 import type { VmControl } from "../../../proxmox/vms/vm-control.ts";
 import type { Inventory } from "../../../proxmox/vms/vm-inventory.ts";
 import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
-import { DownstreamMoves } from "../../downstream/operations/downstream-machines.ts";
 import { type Control, Evacuation, type Step } from "./evacuation.ts";
 import type { HostedCluster } from "./hosted-cluster.ts";
 import { inventoryFor } from "./hosted-cluster.ts";
+import { managedMachines } from "./managed-machines.ts";
 import { MigrationTargets } from "./migration-target.ts";
 import { accountedVms, describeStray, runningStrays } from "./stray-vms.ts";
 
@@ -43,7 +43,7 @@ export async function planMaintenance(
   for (const { cluster, evacuation } of evacuations) {
     plans.push(await aboutStack(cluster, () => evacuation.plan(inventory, targets)));
   }
-  const moves = clusters.map((cluster) => new DownstreamMoves(cluster, host));
+  const moves = clusters.flatMap((cluster) => managedMachines().map((each) => each.moves(cluster, host)));
   for (const move of moves) plans.push(await move.plan(inventory, targets));
   const ways = "run `maintain` in its site, or migrate or stop it yourself";
   const straysIn = async (seen: IdentifiedVms) =>

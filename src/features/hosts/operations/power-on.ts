@@ -10,16 +10,16 @@ import { reporting } from "../../../operations/clients/progress.ts";
 import { hostsWithQuorum } from "../../../operations/conditions/conditions.ts";
 import { ofNodes, withCauses } from "../../../operations/health/wait-causes.ts";
 import { requireWithin, tryUntil } from "../../../util/wait.ts";
-import { DownstreamStart } from "../../downstream/operations/downstream-start.ts";
 import {
   type HostedCluster,
   type HostedNode,
   HostOperation,
   inventoryFor,
+  type NodeFailure,
   nodesOf,
   vmOfNode,
 } from "./hosted-cluster.ts";
-import type { NodeFailure } from "./shutdown.ts";
+import { managedMachines } from "./managed-machines.ts";
 
 export class PowerOn extends HostOperation {
   private readonly failures: NodeFailure[] = [];
@@ -36,12 +36,16 @@ export class PowerOn extends HostOperation {
    */
   async run(): Promise<{ healthy: string[]; failures: NodeFailure[]; skipped: string[] }> {
     await this.requireQuorum();
-    const downstream = new DownstreamStart(this.options, (node, seconds) => this.start(node, seconds));
+    const starts = managedMachines().map((each) =>
+      each.start(this.options, (node, seconds) => this.start(node, seconds)),
+    );
     await this.lock.use(async () => {
-      await downstream.begin();
+      for (const start of starts) await start.begin();
       await this.startNodes();
     });
-    const { healthy, failures } = await downstream.finish();
+    const managed = await Promise.all(starts.map((start) => start.finish()));
+    const healthy = managed.flatMap((each) => each.healthy);
+    const failures = managed.flatMap((each) => each.failures);
     const absent = [...this.skipped, ...this.failures.map(({ node }) => node)];
     const own = nodesOf(this.options).flatMap(({ name }) => (absent.includes(name) ? [] : name));
     return { healthy: [...own, ...healthy], failures: [...this.failures, ...failures], skipped: this.skipped };

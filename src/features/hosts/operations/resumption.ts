@@ -5,7 +5,6 @@ import { messageOf } from "../../../model/message.ts";
 import { reporting } from "../../../operations/clients/progress.ts";
 import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
 import { requireWithin } from "../../../util/wait.ts";
-import { DownstreamMoves } from "../../downstream/operations/downstream-machines.ts";
 import {
   type HostedCluster,
   type HostedNode,
@@ -14,6 +13,7 @@ import {
   type PlacedNode,
   placedNodes,
 } from "./hosted-cluster.ts";
+import { managedMachines } from "./managed-machines.ts";
 import { accountedVms } from "./stray-vms.ts";
 
 export class Resumption extends HostOperation {
@@ -43,7 +43,7 @@ export class Resumption extends HostOperation {
    */
   async run(signal: AbortSignal, done: (node: string) => void): Promise<void> {
     await aboutStack(this.options.cluster, () => this.returnNodes(signal, done));
-    await new DownstreamMoves(this.options, this.host).return(signal, done);
+    for (const each of managedMachines()) await each.moves(this.options, this.host).return(signal, done);
   }
 
   private async returnNodes(signal: AbortSignal, done: (node: string) => void): Promise<void> {

@@ -14,27 +14,23 @@ import type { Stop } from "../../../proxmox/vms/vm-control.ts";
 import { gapIn, isHostOffline, type ListedGuest } from "../../../proxmox/vms/vm-inventory.ts";
 import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
 import { pendingUuidProblem } from "../../../proxmox/vms/vm-uuid.ts";
-import { downstreamMachines, explainRefusal } from "../../downstream/operations/downstream-machines.ts";
-import { roleHint } from "../../downstream/operations/vm-roles.ts";
 import {
   type HostedCluster,
   type HostedNode,
   HostOperation,
+  type NodeFailure,
   nodesOf,
   placedNodes,
   vmOfNode,
 } from "./hosted-cluster.ts";
+import { machinesManagedBy } from "./managed-machines.ts";
+import { explainRefusal, roleHint } from "./vm-privileges.ts";
 
 export interface ShutdownOptions {
   /** Time for each group of nodes, after which VMs lose their power. */
   timeoutSeconds: number;
   /** Continues although another run is changing nodes, and also stops machines that `power-on` cannot bring back. */
   force: boolean;
-}
-
-export interface NodeFailure {
-  node: string;
-  error: string;
 }
 
 interface ShutdownResult {
@@ -106,7 +102,7 @@ class Shutdown extends HostOperation {
     this.inventory = inventory;
     this.timeoutSeconds = timeoutSeconds;
     const placed = inventory ? placedNodes(options, inventory) : [];
-    const machines = inventory ? downstreamMachines(options, inventory) : [];
+    const machines = inventory ? machinesManagedBy(options, inventory) : [];
     const reachable = (vm?: ConfiguredGuest) =>
       inventory && vm && (isHostOffline(inventory, vm.host) || vm.problem) ? undefined : vm;
     const stepOf = ({ role }: HostedNode) => (role === "worker" ? 0 : 1);

@@ -5,8 +5,6 @@ import { clusterInDescription } from "../../../proxmox/vms/vm-arguments.ts";
 import type { VmConfig, VmControl } from "../../../proxmox/vms/vm-control.ts";
 import { isHostOffline, type ListedGuest } from "../../../proxmox/vms/vm-inventory.ts";
 import type { IdentifiedVms, VmClaim } from "../../../proxmox/vms/vm-ownership.ts";
-import { downstreamMachines } from "../../downstream/operations/downstream-machines.ts";
-import { downstreamRoleOf } from "../../downstream/operations/vm-roles.ts";
 import {
   type HostedCluster,
   type HostedNode,
@@ -16,6 +14,7 @@ import {
   placedNodes,
   vmOfNode,
 } from "./hosted-cluster.ts";
+import { machinesManagedBy, managedMachines } from "./managed-machines.ts";
 
 export interface StrayVm {
   vm: ListedGuest;
@@ -29,7 +28,7 @@ export interface StrayVm {
 
 /** Returns the nodes of the clusters that have a VM, and their downstream machines. */
 export function accountedVms(clusters: readonly HostedCluster[], inventory: IdentifiedVms): PlacedNode[] {
-  return clusters.flatMap((each) => [...placedNodes(each, inventory), ...downstreamMachines(each, inventory)]);
+  return clusters.flatMap((each) => [...placedNodes(each, inventory), ...machinesManagedBy(each, inventory)]);
 }
 
 /**
@@ -47,7 +46,7 @@ export async function findStrayVms(
     (vm) => vm.isVm && !accounted.has(vm) && !isHostOffline(inventory, vm.host),
   );
   const found = candidates.map(async (vm): Promise<StrayVm[]> => {
-    if (downstreamRoleOf(vm)) return [{ vm }];
+    if (managedMachines().some((each) => each.recognizes(vm))) return [{ vm }];
     if (!vm.tags.includes("talos") || !roleOf(vm)) return [];
     const config = await vms.config(vm).catch(() => undefined);
     if (!config) return [{ vm }];

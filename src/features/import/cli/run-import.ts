@@ -33,8 +33,7 @@ import { expectedSecrets } from "../../../program/plan/secrets.ts";
 import { deployedIn } from "../../../program/read/deployed.ts";
 import { ProxmoxApi } from "../../../proxmox/api.ts";
 import { evenCountWarnings } from "../../../talos/nodes/control-plane-count.ts";
-import { formerRecords } from "../../downstream/guards/former-downstream.compat.ts";
-import { downstreamSecrets, pushSecrets, talosControlPlanes } from "../../downstream/operations/downstream-secrets.ts";
+import { recordsOfFeatures } from "../operations/importing.ts";
 import { requireSecrets } from "../operations/secrets-bundle.ts";
 import { discoverCluster, surveyCluster } from "../operations/survey.ts";
 import { assumedDefaultsWarnings } from "./assumed-defaults.ts";
@@ -152,12 +151,7 @@ async function importStacks(run: ImportRun): Promise<ImportResult> {
   const foreign = survey.releases && (await foreignAddons(inventoryOf(running, 300), plan));
   warn(...(foreign?.warnings ?? []));
   if (request.dryRun) return { ...result, text: readText(join(folders.project, stackFileName(name))) };
-  const read = {
-    secrets: () => downstreamSecrets(running),
-    pushes: () => pushSecrets(running),
-    controlPlanes: () => talosControlPlanes(running),
-  };
-  survey.credentials = await formerRecords(plan, survey.releases && read);
+  survey.credentials = await recordsOfFeatures(plan, survey.releases && running);
   for (const each of isComplete(shared) ? [name] : [sharedStack, name]) {
     warn(...(await importStack(run, each, each === name ? { plan, survey, hosts, foreign } : undefined)));
     result.stacks.push(each);

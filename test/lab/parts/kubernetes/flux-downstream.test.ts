@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { formProblem } from "../../../../src/features/gitops/cli/render/removed-files.ts";
+import { formProblem } from "../../../../src/features/downstream/guards/rendered-clusters.ts";
 import { repositoryPart } from "../../../../src/features/gitops/plan/git-repository.ts";
 import { isPruneDisabled } from "../../../../src/operations/observed/gitops-objects.ts";
 import { platformConfig, repository } from "../../../support/platform.ts";
@@ -68,7 +68,7 @@ describe("downstream clusters that Flux applies", function () {
       const { facts, addons, downstream } = SiteRig.plan(
         configOf({ takesOver, clusters: { first: { ...first, workers } } }),
       );
-      return repositoryPart(facts, addons, downstream).files;
+      return repositoryPart(facts, addons, { downstream }).files;
     };
     assert.match(`${formProblem(filesOf(true), filesOf(false))}`, /^Flux would uninstall the autoscaler of first/);
     assert.equal(formProblem(filesOf(true), filesOf(true, 1)), undefined);

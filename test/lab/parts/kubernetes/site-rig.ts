@@ -82,7 +82,7 @@ export class SiteRig {
   /** Commits what `render` writes for the stack file. */
   render(config: Record<string, unknown>, shared = testShared()): void {
     const { facts, addons, downstream } = SiteRig.plan(config, shared);
-    const { files } = repositoryPart(facts, addons, downstream);
+    const { files } = repositoryPart(facts, addons, { downstream });
     this.git.push({ ...Object.fromEntries(this.rendered.map((path) => [path, undefined])), ...files });
     this.rendered = Object.keys(files);
   }

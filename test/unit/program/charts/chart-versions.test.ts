@@ -69,7 +69,7 @@ function versionsOf(plan: ClusterPlan, ...keys: string[]): unknown[] {
 }
 
 function filesOf({ facts, addons, downstream }: ClusterPlan): Record<string, string> {
-  const { files } = repositoryPart(facts, addons, downstream, []);
+  const { files } = repositoryPart(facts, addons, { downstream }, []);
   return Object.fromEntries(Object.entries(files).filter(([path]) => !path.includes("/templates/")));
 }
 

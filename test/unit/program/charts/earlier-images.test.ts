@@ -30,7 +30,7 @@ function planned(cluster: Keys, images: Tags = {}, release: Keys = {}): ClusterP
 
 /** Returns what the next run finds. @param next its stack file */
 function foundAfter({ facts, addons, downstream, config }: ClusterPlan, next?: Keys, others: Keys[] = []): Tags {
-  const part = repositoryPart(facts, addons, downstream);
+  const part = repositoryPart(facts, addons, { downstream });
   const direct = addons.filter(({ delivery }) => delivery === "direct");
   const all = [
     ...others,

@@ -20,10 +20,10 @@ import { isRehearsal } from "../../../../operations/snapshots/rehearsal.ts";
 import type { StoreAccess, StoredSnapshot } from "../../../../operations/snapshots/store.ts";
 import { type ClusterPlan, checkCluster } from "../../../../program/plan/plan.ts";
 import { identifyVms } from "../../../../proxmox/vms/identify-vms.ts";
-import { downstreamRemains } from "../../../downstream/cli/downstream-vms.ts";
 import { readProgress, restoreRecordIn } from "../../operations/restore/restore-record.ts";
 import { type Remains, remainsOf } from "../../operations/restore/surviving-nodes.ts";
 import { noSnapshot } from "../commands.ts";
+import { type ManagedRemains, recovering } from "../recovering.ts";
 import type { SavedStack } from "../recovery-file/archive.ts";
 import { type DataList, type Journal, readRecord } from "../recovery-file/records.ts";
 import { isSamePlace, storeFor } from "./bucket.ts";
@@ -94,9 +94,9 @@ export async function assess(
   const foreign = remains.nodes.filter(({ state }) => state === "foreign").map((node) => node.name);
   enforce(keysVerdict(name, remains));
 
-  const downstream = (clusterState.outputs.downstream as { clusters?: string[] } | undefined)?.clusters ?? [];
-  const isManagement = downstream.length > 0 || config?.downstream?.proxmox !== undefined;
-  const listed = isManagement && !remains.hasQuorum ? await inventory() : undefined;
+  const managed: ManagedRemains = {};
+  if (!remains.hasQuorum)
+    for (const each of recovering()) Object.assign(managed, await each.remains?.(clusterState, config, inventory));
   // Another machine can have begun the recovery.
   const earlier =
     (saved ? saved.journal : readRecord(engine.folders, name, "recovering")) ??
@@ -109,7 +109,7 @@ export async function assess(
     journal: earlier,
     isUnstarted: !isBootstrapped,
     isRestoring: readProgress(restoreRecordIn(join(engine.folders.root, name)))?.isOutdated === false,
-    ...(listed && downstreamRemains(listed, downstream, config?.id)),
+    ...managed,
   });
   if (step.action === "blocked") return { step, warnings: [] };
   const warnings = [

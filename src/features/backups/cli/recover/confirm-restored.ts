@@ -3,12 +3,10 @@
 import { withStoredCluster } from "../../../../cli/context/with-cluster.ts";
 import { orrery } from "../../../../config/command-name.ts";
 import { requireCredential } from "../../../../model/credentials.ts";
-import { machinesOf } from "../../../../operations/managed/machines.ts";
-import { managementOf } from "../../../../operations/managed/running-cluster.ts";
 import { observe } from "../../../../operations/observed/observation.ts";
-import { readClusters } from "../../../downstream/operations/pause.ts";
 import { type ItemObservation, isSameObject, observationsOf } from "../../operations/data/after-loss.ts";
 import { noSnapshot } from "../commands.ts";
+import { recovering } from "../recovering.ts";
 import type { DataReport } from "../recovery-file/records.ts";
 import { itemWith, restoreCommand } from "./losses.ts";
 import type { Session } from "./session.ts";
@@ -24,7 +22,8 @@ export async function confirmRestored(session: Session, stack: string, planned: 
   const doubted = planned.missing.filter(({ isFailure, isUnlisted }) => isFailure || isUnlisted);
   const ids = [...planned.restored, ...(planned.kept ?? []), ...doubted].map(({ item }) => item);
   const report = compare(stack, planned, await observeItems(session, stack, ids));
-  if (planned.etcd && planned.etcd !== noSnapshot) report.missing.unshift(...(await withoutEtcd(session, stack)));
+  if (planned.etcd && planned.etcd !== noSnapshot)
+    for (const each of recovering()) report.missing.unshift(...((await each.missing?.(session, stack)) ?? []));
   return { ...report, isComplete: !report.missing.some(({ isFailure }) => isFailure) };
 }
 
@@ -88,23 +87,4 @@ async function observeItems(
     for (const [index, { id }] of items.entries()) observations.set(id, found[index] ?? { state: "unknown", reason });
   }
   return observations;
-}
-
-/** Names the downstream clusters whose new control planes wait for a snapshot. `up` does not wait for them. */
-async function withoutEtcd({ request, terminal }: Session, stack: string): Promise<Confirmed["missing"]> {
-  const read = () =>
-    withStoredCluster(stack, request, terminal, async ({ clusterState, cluster }) => {
-      if (!clusterState.stored?.hasDownstream) return [];
-      const { kubectl } = managementOf(cluster);
-      const describe = async (name: string): Promise<Confirmed["missing"]> => {
-        if ((await machinesOf(kubectl, name)).some(({ controlPlane, node }) => controlPlane && node)) return [];
-        const next = orrery(`restore ${stack}/${name} --from latest --key <file>`);
-        const reason = `the downstream cluster ${name} has not come back, because it has lost its control plane nodes; run ${next}`;
-        return [{ item: `etcd of ${name}`, reason, isFailure: true }];
-      };
-      return (await Promise.all([...(await readClusters(kubectl)).keys()].map(describe))).flat();
-    });
-  const seen = await observe(read);
-  if (seen.isKnown) return seen.value ?? [];
-  return [{ item: "downstream clusters", reason: `cannot check them: ${seen.reason}`, isFailure: true }];
 }

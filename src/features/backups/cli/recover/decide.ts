@@ -7,6 +7,7 @@ import { isOfFamily } from "../../../../model/resource-types.ts";
 import { allowed, refused, type Verdict } from "../../../../model/verdict.ts";
 import type { NodeRemains, Remains } from "../../operations/restore/surviving-nodes.ts";
 import { noSnapshot } from "../commands.ts";
+import type { ManagedRemains } from "../recovering.ts";
 import type { DataList, Journal } from "../recovery-file/records.ts";
 import { removalHint } from "../recovery-file/stale-state.ts";
 import { compareAge, isDestroyed, versionOf } from "../recovery-file/versions.ts";
@@ -42,19 +43,13 @@ export type ClusterStep =
   | { action: "rebuild"; lostNodes: string[]; etcd: string }
   | { action: "blocked"; reason: string };
 
-export interface Circumstances {
+export interface Circumstances extends ManagedRemains {
   /** Value of `--etcd`. @default none */
   etcd?: string;
   /** @default no recovery was interrupted */
   journal?: Journal;
   /** Whether a restore of etcd was interrupted. @default false */
   isRestoring?: boolean;
-  /** Whether VMs of its downstream clusters exist, which an empty cluster would create a second time. @default false */
-  hasDownstreamVms?: boolean;
-  /** Those of them that do not run. A restored Cluster API would delete the workers. @default none */
-  stoppedDownstreamVms?: string[];
-  /** Why further ones can exist. @default all are known */
-  downstreamDoubt?: string;
   /** Nodes that wait for repair. An empty etcd would not know their volumes. @default none */
   offline?: string[];
   /** PVCs and databases whose data can be outside the nodes. An empty etcd would not know them. @default none */

@@ -16,15 +16,14 @@ import { readNotes, withNotes, writeNotes } from "../../../../cli/state-repair/p
 import { messageOf } from "../../../../model/message.ts";
 import { isOfFamily } from "../../../../model/resource-types.ts";
 import { nameOf } from "../../../../model/urn.ts";
-import { managementOf } from "../../../../operations/managed/running-cluster.ts";
 import { openStore } from "../../../../operations/snapshots/store.ts";
 import { sharedStack } from "../../../../program/names.ts";
 import { withPrivateFolder } from "../../../../util/private-folder.ts";
-import { describePause, pauseOf, readClusters } from "../../../downstream/operations/pause.ts";
 import { erasuresIn, forgetErasures } from "../../operations/data/erasures.ts";
 import { acceptEmptyStart, keepSnapshots } from "../../operations/kept-snapshots.ts";
 import { abandonRestore, readProgress, restoreRecordIn } from "../../operations/restore/restore-record.ts";
 import { noSnapshot, openSnapshot, restore } from "../commands.ts";
+import { recovering } from "../recovering.ts";
 import { deleteRecord, type Journal, writeRecord } from "../recovery-file/records.ts";
 import { saveInBucket } from "../recovery-file/save.ts";
 import type { RecoveryInputs } from "./assess.ts";
@@ -65,7 +64,8 @@ export async function rebuild(session: Session, work: Work): Promise<string[]> {
   await work.deployShared();
   if (etcd && needsRestore) await restoreEtcd(session, cluster, etcd);
   note({ hasEtcd: true });
-  if (journal.etcd && journal.etcd !== noSnapshot) await requireResumed(session, cluster);
+  if (journal.etcd && journal.etcd !== noSnapshot)
+    for (const each of recovering()) await each.beforeDeploy?.(session, cluster);
   if (journal.etcd !== noSnapshot) await clearLost(session, running);
   const continues = erasedItems(running).length > 0;
   const warnings = await deployStack(session, cluster, { until: journal.until, line: journal.line, continues });
@@ -162,15 +162,4 @@ async function restoreEtcd(session: Session, cluster: string, etcd: string): Pro
   terminal.options.stop.run.throwIfAborted();
   const log = (line: string) => terminal.log(`${cluster}: ${line}`);
   await restore(cluster, { ...request, from: begun ?? etcd, wipe: [] }, { ...terminal, log });
-}
-
-/** A refresh would take the objects with which `resume` adopts the VMs out of the state. An earlier run can have paused. */
-async function requireResumed({ request, terminal }: Session, stack: string): Promise<void> {
-  const clusters = await withStoredCluster(stack, request, terminal, async ({ clusterState, cluster }) =>
-    clusterState.stored?.hasDownstream ? readClusters(managementOf(cluster).kubectl) : undefined,
-  );
-  const texts = [...(clusters ?? [])].flatMap(([name, object]) =>
-    pauseOf(object) === "management-restore" ? describePause(stack, name, "management-restore") : [],
-  );
-  if (texts.length > 0) throw new Error(texts.join("\n"));
 }

@@ -10,6 +10,7 @@ import { reportFeatures } from "../../../../cli/run/up/report.ts";
 import { deploy } from "../../../../cli/run/up.ts";
 import { completeFrozenInputs } from "../../../../cli/state-repair/frozen-inputs.ts";
 import type { RecoveryRun } from "../../../../program/options.ts";
+import { recovering } from "../recovering.ts";
 import { deleteRecord, recordDeployedFile } from "../recovery-file/records.ts";
 import { reportAbandonedRestore } from "../up/records.ts";
 import { excludedBeforeRestore } from "./before-restore.ts";
@@ -29,10 +30,10 @@ export async function redeploy(run: StackRun, step: RecoveryStep): Promise<void>
   await leaveToGit(run, stack);
 
   await deploy(run, stack);
-  if (run.plan && !step.continues) {
-    const { finishFromGit } = await import("../../../gitops/cli/recovered-git.ts");
-    await finishFromGit(run, stack, run.plan, (current) => deploy(run, current, false));
-  }
+  const { plan } = run;
+  if (plan && !step.continues)
+    for (const each of recovering())
+      await each.afterDeploy?.(run, stack, plan, (current) => deploy(run, current, false));
   const { folders } = run.context.engine;
   recordDeployedFile(folders, run.stack);
   if (!step.continues) deleteRecord(folders, run.stack, "recovering");

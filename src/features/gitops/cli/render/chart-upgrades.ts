@@ -6,8 +6,8 @@ import { observe } from "../../../../operations/observed/observation.ts";
 import { keyOf, type PlannedRelease, plannedReleases } from "../../../../program/charts/changed-releases.ts";
 import { checkOffline } from "../../../../program/guards/charts/offline-check.ts";
 import { requestedIn } from "../../../../program/guards/charts/requested-charts.ts";
-import type { Commit } from "./guards.ts";
 import { objectsIn } from "./removed-files.ts";
+import type { Commit } from "./render-steps.ts";
 
 export interface ChartUpgrades {
   refusals: string[];

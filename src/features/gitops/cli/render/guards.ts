@@ -5,51 +5,24 @@ import { ConfigError, type Problem } from "../../../../config/problems.ts";
 import { askAll, type GuardName, reasonsIn } from "../../../../model/guards.ts";
 import { type Refused, stopsRun } from "../../../../model/verdict.ts";
 import { decisionsProblem } from "../../../../program/plan/guards/open-decisions.ts";
-import type { ClusterPlan } from "../../../../program/plan/plan.ts";
 import { firstLine } from "../../plan/git-repository.ts";
 import { harmfulCommitProblems } from "./harmful-commits.ts";
-import type { Rendering } from "./recorded-defaults.ts";
-import {
-  deliveryProblem,
-  formProblem,
-  lostDigestsProblem,
-  movedAddonProblem,
-  movedObjectsProblem,
-  removedClustersProblem,
-  removedDataProblem,
-  versionsProblem,
-} from "./removed-files.ts";
+import { deliveryProblem, movedAddonProblem, movedObjectsProblem, removedDataProblem } from "./removed-files.ts";
+import { type Commit, renderSteps } from "./render-steps.ts";
 
-type Files = Readonly<Record<string, string>>;
-
-export interface Commit {
-  stack: string;
-  plan: ClusterPlan & Pick<Rendering, "generated">;
-  /** Root of the repository. */
-  folder: string;
-  /** All manifests of the last rendering. */
-  earlier: Files;
-  /** Manifests that are no longer rendered. */
-  leaving: Files;
-  /** Current text of the files that are rendered again. */
-  again: Files;
-  next: Files;
-  /** From `checkChartUpgrades`. @default none */
-  chartRefusals?: readonly string[];
-}
-
-const renderGuards: Record<
-  Exclude<GuardName<"render">, "render-pruning">,
+type Guards<Name extends GuardName<"render">> = Record<
+  Name,
   (commit: Commit & { problems: Problem[] }) => string | undefined
-> = {
+>;
+
+const addonGuards: Guards<"render-delivery" | "render-data" | "render-namespaces"> = {
   "render-delivery": ({ earlier, leaving, plan }) =>
     deliveryProblem(leaving, plan.addons) ?? movedObjectsProblem(earlier, plan.addons),
   "render-data": ({ leaving, plan }) => removedDataProblem(leaving, plan.config, plan.facts),
-  "render-clusters": ({ leaving, plan }) => removedClustersProblem(leaving, plan.config),
-  "render-form": ({ again, next }) => formProblem(again, next),
   "render-namespaces": ({ again, plan }) => movedAddonProblem(again, plan.addons),
-  "render-versions": ({ again, next }) => versionsProblem(again, next),
-  "render-digests": ({ again, next }) => lostDigestsProblem(again, next),
+};
+
+const commitGuards: Guards<"render-settings" | "render-charts" | "render-decisions" | "render-foreign-files"> = {
   "render-settings": ({ problems }) => (problems.length > 0 ? new ConfigError(problems).message : undefined),
   "render-charts": ({ chartRefusals }) => chartRefusals?.join("\n"),
   "render-decisions": ({ stack, plan }) => decisionsProblem(stack, plan),
@@ -66,7 +39,11 @@ export function requireHarmless(commit: Commit): void {
     commit.earlier,
     commit.plan.generated,
   ]);
-  const refusals = askAll(renderGuards, { ...commit, problems }).filter(stopsRun);
+  const refusals = [
+    ...askAll(addonGuards, { ...commit, problems }),
+    ...renderSteps().flatMap((each) => each.guards?.(commit) ?? []),
+    ...askAll(commitGuards, { ...commit, problems }),
+  ].filter(stopsRun);
   if (refusals.length === 0) return;
   const isOfSettings = ({ guard }: Refused): boolean => guard === "render-settings";
   const message = reasonsIn([...refusals.filter(isOfSettings), ...refusals]);

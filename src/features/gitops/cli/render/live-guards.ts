@@ -26,12 +26,12 @@ import { checkRenderedHazards } from "../../../../program/guards/live-hazards.ts
 import { chartReader } from "../../../../program/guards/references/chart-providers.ts";
 import type { InGit } from "../../../../program/guards/references/deliveries.ts";
 import { checkUsedObjects } from "../../../../program/guards/references/used-objects.ts";
-import { readClustersWith } from "../../../downstream/operations/pause.ts";
 import { repositoryFolders } from "../../delivery/repository-folders.ts";
 import { foregroundProblem, ownsMachines } from "./foreground-pruning.ts";
 import { addonOfFile, leavingObjects } from "./push-order.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
+import { renderSteps } from "./render-steps.ts";
 import type { FileChanges } from "./repository.ts";
 
 /** Returns the refusals of a preview that pushing the commit would not resolve. */
@@ -157,16 +157,7 @@ export async function protectClaims(
 }
 
 /** Returns the previously rendered files of clusters that were never created. Any change to them is harmless. */
-export async function unappliedFiles({ earlier, downstream }: RenderPlan, deployed: Deployed): Promise<string[]> {
-  const paths = Object.keys(earlier);
-  if (!deployed.hasSecrets) return paths;
-  const { clusters: recorded = [] } = (deployed.outputs?.().downstream ?? {}) as { clusters?: string[] };
-  const nameOf = (path: string): string => /\/downstream\/([^/]+)\.yaml$/.exec(path)?.[1] ?? "";
-  const unrecorded = paths.filter((path) =>
-    downstream?.clusters.some(({ name }) => name === nameOf(path) && !recorded.includes(name)),
-  );
-  const kubeconfig = deployed.kubeconfig?.();
-  if (unrecorded.length === 0 || kubeconfig === undefined) return [];
-  const running = await observe(() => readClustersWith(kubeconfig));
-  return unrecorded.filter((path) => running.isKnown && !running.value.has(nameOf(path)));
+export async function unappliedFiles(plan: RenderPlan, deployed: Deployed): Promise<string[]> {
+  if (!deployed.hasSecrets) return Object.keys(plan.earlier);
+  return (await Promise.all(renderSteps().map(async (each) => (await each.unapplied?.(plan, deployed)) ?? []))).flat();
 }

@@ -3,6 +3,7 @@
 import type { KubernetesObject } from "../../../../addons/addon.ts";
 import { idOfObject, isPruneDisabled } from "../../../../operations/observed/gitops-objects.ts";
 import { repositoryFolders } from "../../delivery/repository-folders.ts";
+import { hasClustersInGit } from "../../plan/further-files.ts";
 import { withoutRecord } from "./recorded-defaults.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
@@ -15,9 +16,9 @@ import type { FileChanges } from "./repository.ts";
  * not roll out a change that this commit reverts
  */
 export function changesBeforeUp(plan: RenderPlan, changes: FileChanges, hasWaits = false): FileChanges {
-  const { addons, downstream, earlier, part } = plan;
+  const { addons, earlier, part } = plan;
   const folders = repositoryFolders(plan.facts.name, addons);
-  const isByGit = downstream?.delivery === "git";
+  const isByGit = hasClustersInGit(plan);
   const isEarly = ([path, text]: [string, string | undefined]): boolean => {
     // If Pulumi creates the downstream clusters, `up` waits for their nodes, which need the CNI from these charts.
     if (path.startsWith(`${part.charts}/`)) return !isByGit;

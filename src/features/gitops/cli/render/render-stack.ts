@@ -15,6 +15,7 @@ import type { KeptDefaults } from "../../../../program/charts/kept-defaults.ts";
 import { plannedCharts } from "../../../../program/charts/planned-charts.ts";
 import { hasRenderedAddons } from "../../../../program/charts/rendered-addons.ts";
 import { abandonedRecordWarnings } from "../../../../program/guards/network/abandoned-records.ts";
+import type { Existing } from "../../../../program/plan/draft.ts";
 import { renderedLeakDecisions } from "../../../../program/plan/guards/upgrades/known-leaks.ts";
 import { keptWarningsOf } from "../../../../program/plan/kept/warnings.ts";
 import { type ClusterPlan, planCluster } from "../../../../program/plan/plan.ts";
@@ -23,23 +24,14 @@ import type { Delivered } from "../../../../program/read/delivered.ts";
 import { imagesFolder, pinnedImages } from "../../../../util/checksums.ts";
 import { addedForBarman, pluginAddon } from "../../../backups/plan/barman-plugin.ts";
 import { pluginCapability } from "../../../backups/plan/restore-order.ts";
-import {
-  hasFirstMachines,
-  readStoredDownstream,
-  type StoredDownstream,
-} from "../../../downstream/cli/render/first-files.ts";
-import { keptInstallers } from "../../../downstream/cli/render/running-installers.ts";
-import { disabledAddonWarnings } from "../../../downstream/guards/disabled-addons.ts";
-import { renderedAccess } from "../../../downstream/infrastructure/cluster-api-access.compat.ts";
-import { formsIn } from "../../../downstream/plan/talos-form.compat.ts";
-import { providerWarning, waitingClusters } from "../../../downstream/resources/rollout-strategy.ts";
 import { firstLine, type RepositoryPart, repositoryPart } from "../../plan/git-repository.ts";
 import { type ChartUpgrades, checkChartUpgrades } from "./chart-upgrades.ts";
-import { engineWarnings } from "./engine-warnings.ts";
+import { blockingFiles } from "./engine-warnings.ts";
 import { requireHarmless } from "./guards.ts";
 import { announcedInFiles } from "./harmful-commits.ts";
 import { withEarlierRecord, withRecord } from "./recorded-defaults.ts";
 import { filesToKeep, objectsIn } from "./removed-files.ts";
+import { recall, renderSteps, type Stored } from "./render-steps.ts";
 import { renderedDefaults } from "./rendered-defaults.ts";
 import type { States } from "./site-states.ts";
 import type { Held } from "./staged-render.ts";
@@ -83,11 +75,10 @@ export async function renderStaged(request: RenderRequest, project: string): Pro
 export async function planStaged(asked: RenderRequest, project: string, given?: States): Promise<StagedPlan> {
   const draft = planRender(asked, project);
   const pinned = [...(asked.installers ?? []), ...pinnedImages(join(project, imagesFolder))];
-  const unpinned = await keptInstallers({ stack: asked.stack, earlier: draft.earlier, pinned }, given);
+  const { installers, stored, doubts } = await recall((each) => each.readStored?.(asked.stack, draft, pinned, given));
   // The first reference of an installer counts.
-  const request = { ...asked, installers: [...unpinned.installers, ...(asked.installers ?? [])] };
-  const oldest = unpinned.installers.length > 0 ? planRender(request, project) : draft;
-  const stored = hasFirstMachines(oldest) ? await readStoredDownstream(request.stack, given) : undefined;
+  const request = { ...asked, installers: [...installers, ...(asked.installers ?? [])] };
+  const oldest = installers.length > 0 ? planRender(request, project) : draft;
   const planWith = (kept: KeptDefaults): RenderPlan =>
     Object.keys(kept).length > 0 || stored ? planRender(request, project, { kept, stored }) : oldest;
   const { kept, doubt, isAssumed } = await renderedDefaults(request.stack, oldest, planWith, given);
@@ -96,31 +87,22 @@ export async function planStaged(asked: RenderRequest, project: string, given?: 
     isAssumed || changesIn(request.to, plan.part).size === 0
       ? plan
       : { ...plan, part: withRecord(plan.part, defaultsOf(plan.facts)) };
-  const warnings = [doubt ?? [], unpinned.doubt ?? []].flat();
-  const { delivery, keptForms } = first.downstream ?? {};
-  // On the first render, the downstream clusters may already run, created by Pulumi. No earlier file then shows which
-  // form of machine configuration they use, so that must be read from the state.
-  const needsForms =
-    delivery === "git" &&
-    keptForms &&
-    !first.config.downstream?.talosForm &&
-    !formsIn(Object.values(first.earlier).flatMap(objectsIn));
+  // Imported on demand, because it loads the engine.
+  const states: States = given ?? (async (work) => (await import("./site-states.ts")).statesOf(request, project)(work));
+  const rest = await recall((each) => each.readRest?.(request.stack, first, states));
+  const warnings = [doubt ?? [], doubts, rest.doubts].flat();
+  const known = { kept, stored: { ...stored, ...rest.stored } };
+  const plan = rest.stored ? planRender(request, project, known) : first;
   const canWait = first.config.after !== undefined || Boolean(first.config.rollout.canaries?.length);
-  if (!canWait && !needsForms) return { plan: recorded(first), warnings };
-  // Imported on demand, because they load the engine.
-  const { readForms, statesOf } = await import("./site-states.ts");
-  const { stageRender, unstagedInFiles } = await import("./staged-render.ts");
-  const states = given ?? statesOf(request, project);
-  const { forms, doubts = [] } = needsForms ? await readForms(request.stack, states) : {};
-  warnings.push(...doubts);
-  const plan = forms?.length ? planRender(request, project, { kept, stored }, forms) : first;
   if (!canWait || changesIn(request.to, plan.part).size === 0) return { plan: recorded(plan), warnings };
-  const planHeld = (held: Partial<Held>): RenderPlan => planRender(request, project, { ...held, kept, stored }, forms);
+  const { stageRender } = await import("./staged-render.ts");
+  const planHeld = (held: Partial<Held>): RenderPlan => planRender(request, project, { ...held, ...known });
   const held = await stageRender(request.stack, states, plan, given !== undefined, planHeld);
   const staged = held.heldCharts || held.releases || held.defaults ? planHeld(held) : plan;
+  const unstaged = renderSteps().flatMap((each) => each.unstaged?.(staged) ?? []);
   return {
     plan: recorded(staged),
-    warnings: [...warnings, ...held.warnings.map(({ text }) => text), ...unstagedInFiles(staged)],
+    warnings: [...warnings, ...held.warnings.map(({ text }) => text), ...unstaged],
   };
 }
 
@@ -170,8 +152,7 @@ function planRender(
     defaults,
     kept,
     stored = {},
-  }: Partial<Held> & { kept?: KeptDefaults; stored?: StoredDownstream } = {},
-  storedForms: string[] = [],
+  }: Partial<Held> & { kept?: KeptDefaults; stored?: Stored } = {},
 ): RenderPlan {
   const { shared: written, clusters } = files ?? validFiles(project, stack);
   const shared = { ...written, releases: { ...written.releases, ...heldReleases } };
@@ -180,17 +161,20 @@ function planRender(
   const images = join(project, imagesFolder);
   const folder = resolve(to);
   const pinned = [...installers, ...pinnedImages(images)];
-  const planWith = (releases: SharedConfig, downstreamAccess = {}, delivered?: Delivered) => {
+  const planWith = (releases: SharedConfig, inGit?: { texts: string[]; delivered: Delivered }) => {
     const existing = {
       installers: pinned,
-      downstreamAccess,
       heldCharts,
       kept,
       target: "repository",
     } as const;
-    const forms = (): string[] => formsIn(delivered?.() ?? []) ?? storedForms;
-    const plan = planCluster(stack, { shared: releases, clusters }, { ...existing, delivered, forms });
-    return { ...plan, part: repositoryPart(plan.facts, plan.addons, plan.downstream, plan.config.provided) };
+    const ofFeatures: Existing = Object.assign({}, ...renderSteps().map((each) => each.existing?.(stored, inGit)));
+    const plan = planCluster(
+      stack,
+      { shared: releases, clusters },
+      { ...existing, delivered: inGit?.delivered, ...ofFeatures },
+    );
+    return { ...plan, part: repositoryPart(plan.facts, plan.addons, plan, plan.config.provided) };
   };
   const manifestsFor = (part: RepositoryPart): Record<string, string> =>
     manifestsOf({ ...noLongerRendered(folder, part), ...renderedAgain(folder, part) }, part);
@@ -200,7 +184,7 @@ function planRender(
   const delivered = () => [
     ...Object.values(manifestsFor(first)).flatMap(objectsIn),
     ...generated,
-    ...(stored.pushes ?? []),
+    ...(stored.objects ?? []),
   ];
   const earlier = texts.join();
   // `up --push --lab` has rendered digests that only the lab's own `vendor/` has.
@@ -208,7 +192,7 @@ function planRender(
   pinned.unshift(...ofLab.filter((image) => earlier.includes(image)));
   // References of installers end with version and schematic.
   const isInUse = (image: string) => earlier.includes(image.replace(/(-[0-9a-f]{12})-.*/, "$1"));
-  const plan = planWith(withExistingImages(shared, images, isInUse), stored.access ?? renderedAccess(texts), delivered);
+  const plan = planWith(withExistingImages(shared, images, isInUse), { texts, delivered });
   const manifests = manifestsFor(plan.part);
   // The fix can be in the release that the cluster waits for.
   const leaks = heldReleases || defaults ? [] : renderedLeakDecisions(plan);
@@ -247,18 +231,17 @@ export function renderStack(
     next: part.files,
     chartRefusals,
   });
-  const kept = filesToKeep(before, downstream, takenBack);
+  const kept = filesToKeep(before, plan.managed, takenBack);
   const written = writePart(folder, { ...part, files: { ...part.files, ...kept } });
   const rendered = addons.filter(({ delivery }) => delivery !== "direct");
   const charts = plannedCharts(plan);
   const ofDeployed = keptWarningsOf(rendered, hasRenderedAddons(plan) ? downstream?.addons : {});
   const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts), ...ofDeployed];
-  warnings.push(...pluginWarnings(plan, again), ...controlPlaneWarnings(stack, plan));
+  warnings.push(...pluginWarnings(plan, again));
   warnings.push(...announcedInFiles(plan, applied(plan.earlier, plan)).map(({ text }) => text));
-  if (downstream?.delivery === "git")
-    warnings.push(...disabledAddonWarnings(downstream, Object.values(plan.earlier).flatMap(objectsIn)));
   warnings.push(...abandonedRecordWarnings(plan, Object.values(plan.earlier).flatMap(objectsIn)));
-  warnings.push(...engineWarnings(plan, Object.keys(plan.earlier), folder));
+  warnings.push(...renderSteps().flatMap((each) => each.warnings?.(stack, plan) ?? []));
+  warnings.push(...blockingFiles(plan, folder));
   return {
     stack,
     to: folder,
@@ -268,20 +251,6 @@ export function renderStack(
     secrets: rendered.flatMap(({ secrets }) => secrets.map(({ namespace, name }) => `${namespace}/${name}`)).sort(),
     ...(warnings.length > 0 ? { warnings } : {}),
   };
-}
-
-function controlPlaneWarnings(stack: string, { downstream, earlier }: RenderPlan): string[] {
-  if (downstream?.delivery !== "git") return [];
-  const before = Object.entries(earlier).flatMap(([path, text]) =>
-    path.includes("/downstream/") ? objectsIn(text) : [],
-  );
-  const hint = `when the commit has been applied, run \`${orrery(`up ${stack}`)}\``;
-  return [
-    ...downstream.warnings.filter((text) => text === providerWarning),
-    ...waitingClusters(before, downstream).map(
-      (name) => `the control plane nodes of ${name} must be replaced; ${hint}`,
-    ),
-  ];
 }
 
 /** Only `up` can see another installation. @param earlier the files that existed before */

@@ -5,6 +5,7 @@ import { orrery } from "../../../../config/command-name.ts";
 import { keyOf, plannedReleases } from "../../../../program/charts/changed-releases.ts";
 import { deliveredAddons } from "../../../../program/charts/delivered-addons.ts";
 import { requestedIn } from "../../../../program/guards/charts/requested-charts.ts";
+import { hasClustersInGit } from "../../plan/further-files.ts";
 import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
 import type { States } from "./site-states.ts";
@@ -21,7 +22,7 @@ export async function retainBeforeRender(
   const { earlier, unapplied = [], facts } = plan;
   const applied = Object.entries(earlier).flatMap(([path, text]) => (unapplied.includes(path) ? [] : objectsIn(text)));
   // A shared profile also describes clusters that do not exist yet. If Git lacks the clusters, the state lists them.
-  const hasClusters = plan.downstream?.delivery === "git";
+  const hasClusters = hasClustersInGit(plan);
   const edits = plannedReleases(plan).flatMap((release) => {
     const { name, cluster, source, values } = release;
     const entry = entryOf(name);

@@ -9,21 +9,11 @@ import { readStackFiles } from "../../../../config/load.ts";
 import type { Deployed } from "../../../../model/facts.ts";
 import { type Observation, observe } from "../../../../operations/observed/observation.ts";
 import { deployedIn } from "../../../../program/read/deployed.ts";
-import { deployedForms } from "../../../downstream/plan/talos-form.compat.ts";
 
 export type StateReader = (stack: string) => Promise<Deployed>;
 
 /** Runs `work` with the states of a site. */
 export type States = <T>(work: (read: StateReader) => Promise<T>) => Promise<Observation<T>>;
-
-/** Reads the Talos versions whose downstream machines keep their deployed form. */
-export async function readForms(stack: string, states: States): Promise<{ forms?: string[]; doubts?: string[] }> {
-  const seen = await states(async (read) => deployedForms(await read(stack)));
-  if (seen.isKnown) return { forms: seen.value };
-  const risk =
-    "if Orrery 1.2 or 1.3 has created its downstream machines, these files replace them; to keep them, set downstream.talosForm to release, and run `render` again";
-  return { doubts: [`cannot read the state of ${stack} (${seen.reason}): ${risk}`] };
-}
 
 export function statesOf({ folder, lab = false }: RenderRequest, project: string): States {
   return (work) =>

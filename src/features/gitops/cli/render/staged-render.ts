@@ -24,12 +24,9 @@ import { deployedIn } from "../../../../program/read/deployed.ts";
 import { holdRelease } from "../../../../program/staging/hold-release.ts";
 import { isSameRelease, withCurrentRelease } from "../../../../program/staging/release-record.ts";
 import type { Wait } from "../../../../program/staging/soak-time.ts";
-import { unstagedWarnings } from "../../../downstream/plan/unstaged-downstream.ts";
-import { deployedDownstream } from "../../../downstream/resources/deployed.ts";
 import { closestDefaults } from "./closest-defaults.compat.ts";
 import { renderedCharts } from "./harmful-commits.ts";
 import { type Rendering, recordedDefaults } from "./recorded-defaults.ts";
-import { objectsIn } from "./removed-files.ts";
 import type { StateReader, States } from "./site-states.ts";
 import { manifestsOf } from "./write.ts";
 
@@ -219,11 +216,4 @@ function versionsOf(charts: readonly PlannedChart[], versionOf: VersionOf): Reco
 function tagsIn({ facts }: ChartsPlan, files: unknown): Record<string, string> {
   const words = new Set(JSON.stringify(files).match(/[\w.-]+(@sha256:\w+)?/g));
   return Object.fromEntries(Object.entries(facts.release.imageTags ?? {}).filter(([, tag]) => words.has(tag)));
-}
-
-/** Names the versions that a commit gives to downstream clusters without staging. */
-export function unstagedInFiles(plan: ChartsPlan & { earlier: Record<string, string> }): string[] {
-  if (plan.downstream?.delivery !== "git") return [];
-  const running = deployedDownstream(Object.values(plan.earlier).flatMap(objectsIn));
-  return unstagedWarnings(plan, running, renderedCharts(plan.earlier), false);
 }

@@ -23,18 +23,15 @@ Cluster API. The VMs aren't changed.`,
       import("../../../../cli/progress/result.ts"),
       import("../maintenance.ts"),
     ]);
-    const [{ findAnyDownstream }, { projectFolder }, { checkStackFiles }] = await Promise.all([
-      import("../../../../cli/project/downstream-names.ts"),
+    const [{ findManaged }, { projectFolder }, { checkStackFiles }] = await Promise.all([
+      import("../managed-names.ts"),
       import("../../../../cli/project/folders.ts"),
       import("../../../../config/load.ts"),
     ]);
     const project = projectFolder(options);
     const isHost = options.abandon || Object.hasOwn(checkStackFiles(project).shared?.proxmox.hosts ?? {}, host);
-    const downstream = isHost ? undefined : findAnyDownstream(project, host);
-    if (downstream) {
-      const { resumeDownstream, resumedText } = await import("../../../downstream/cli/resume-downstream.ts");
-      return report(options.json, resumeDownstream(downstream, options, openStoppable(options)), resumedText);
-    }
+    const resume = isHost ? undefined : findManaged((names) => names.toResume(project, host));
+    if (resume) return resume(options, openStoppable(options));
     if (options.abandon) {
       const { abandonMaintenance } = await import("../abandon-maintenance.ts");
       return report(options.json, abandonMaintenance({ ...options, host }, openStoppable(options)), (result) => {

@@ -60,7 +60,7 @@ for (const apps of ["push", "agent"]) {
 
       it(`${title}, with Git delivery`, async () => {
         const { facts, addons, downstream } = planned(from, undefined, { delivery: "git" });
-        const inGit = Object.values(repositoryPart(facts, addons, downstream).files).flatMap(objectsIn);
+        const inGit = Object.values(repositoryPart(facts, addons, { downstream }).files).flatMap(objectsIn);
         const deployed = { ...deploy({}), isBootstrapped: true, resources: () => [] };
         const live = { applications: async () => found ?? assert.fail("asked the cluster") };
         const findings = await checkRenderedHazards(planned(to, accepted, { delivery: "git" }), deployed, inGit, live);

@@ -67,7 +67,7 @@ for (const settings of [{}, { platform: "argocd" }, { crossplane: true, writeAs:
       const moved = media({ "rook-ceph": rook, drivers: { ...drivers, manifests } });
       const inRender = (delivery: string) => (from: object, to: object) => {
         const { facts, addons, downstream } = check({ ...from, delivery }).plan;
-        const part = repositoryPart(facts, addons, downstream);
+        const part = repositoryPart(facts, addons, { downstream });
         const [earlier, generated] = [manifestsOf(part.files, part), generatedChartsIn(part.files)];
         const problems = harmfulCommitProblems(
           "sol",

@@ -53,7 +53,7 @@ describe("new machines of downstream clusters", () => {
   }
 
   it("are also checked by render", () => {
-    const filesOf = ({ facts, addons, downstream }: ClusterPlan) => repositoryPart(facts, addons, downstream).files;
+    const filesOf = ({ facts, addons, downstream }: ClusterPlan) => repositoryPart(facts, addons, { downstream }).files;
     const render = (media: object) => {
       const next = planned(media, { delivery: "git" });
       return harmfulCommitProblems("sol", next, filesOf(planned({}, { delivery: "git" })), filesOf(next));

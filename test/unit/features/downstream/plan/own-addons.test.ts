@@ -98,7 +98,7 @@ describe("own add-ons of downstream clusters", () => {
       const metadata = { name: "films", annotations: { "argocd.argoproj.io/sync-options": "Prune=false" } };
       const cilium = { after: ["velero"], manifests: [{ apiVersion: "v1", kind: "ConfigMap", metadata }] };
       const plan = planned({ velero, cilium }, { platform, delivery: "git" });
-      const files = Object.values(repositoryPart(plan.facts, plan.addons, plan.downstream).files);
+      const files = Object.values(repositoryPart(plan.facts, plan.addons, plan).files);
       assert.match(String(files.find((text) => text.includes("films"))), /Prune=false/);
     });
   }
@@ -127,7 +127,7 @@ describe("own add-ons of downstream clusters", () => {
       const files = filesOf({});
       Object.assign(files.clusters.sol ?? {}, { downstream: config?.downstream });
       const plan = planCluster("sol", files);
-      const rendered = Object.values(repositoryPart(plan.facts, plan.addons, plan.downstream).files).join();
+      const rendered = Object.values(repositoryPart(plan.facts, plan.addons, plan).files).join();
       assert.ok(rendered.includes(repository) && rendered.includes("from-a-file"));
     });
   }
@@ -136,7 +136,7 @@ describe("own add-ons of downstream clusters", () => {
     const metadata = { name: "films", annotations: { "argocd.argoproj.io/sync-options": "Prune=false" } };
     const manifests = [{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata }];
     const plan = planned({ films: { manifests } }, { platform: "argocd" });
-    const files = Object.entries(repositoryPart(plan.facts, plan.addons, plan.downstream).files);
+    const files = Object.entries(repositoryPart(plan.facts, plan.addons, plan).files);
     assert.match(String(files.find(([path]) => path.includes("media-films/templates"))), /Prune=false,SkipDryRun/);
   });
 

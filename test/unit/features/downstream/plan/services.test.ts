@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readStackFiles } from "../../../../../src/config/load.ts";
 import { describe as sentence } from "../../../../../src/config/problems.ts";
+import { formProblem } from "../../../../../src/features/downstream/guards/rendered-clusters.ts";
 import { repositoryObjects } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
-import { formProblem } from "../../../../../src/features/gitops/cli/render/removed-files.ts";
 import { repositoryPart } from "../../../../../src/features/gitops/plan/git-repository.ts";
 import { checkCluster, planCluster } from "../../../../../src/program/plan/plan.ts";
 import { expectedSecrets } from "../../../../../src/program/plan/secrets.ts";
@@ -162,7 +162,7 @@ describe("services of downstream clusters", () => {
   it("cannot give the namespace of a cluster back to Pulumi while Git would prune it", () => {
     const rendered = (takesOver: boolean) => {
       const { facts, addons, downstream } = planned({ delivery: "git", takesOver });
-      return repositoryPart(facts, addons, downstream).files;
+      return repositoryPart(facts, addons, { downstream }).files;
     };
     assert.equal(formProblem(rendered(false), rendered(true)), undefined);
     assert.match(
@@ -178,7 +178,9 @@ describe("an Application for each workload", () => {
       it(`is only for the cluster that asks, with ${apps} and ${JSON.stringify(settings)}`, () => {
         const clusters = { media: { id: 1, appsLayout: "workloads" }, dev: { id: 2 } };
         const { facts, addons, downstream } = planned({ apps, vault: true, clusters, ...settings });
-        const delivered = settings.delivery ? repositoryPart(facts, addons, downstream).files : downstream?.platform;
+        const delivered = settings.delivery
+          ? repositoryPart(facts, addons, { downstream }).files
+          : downstream?.platform;
         assert.match(JSON.stringify(delivered), /path\.filenameNormalized/);
         const sets = JSON.stringify(apps === "push" ? downstream?.platform : downstream?.addons);
         const found = new Set(sets.match(/clusters\/(media|dev)\/apps(\/\*)?(?=")/g));

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import { unstagedInFiles } from "../../../../../src/features/downstream/cli/render/warnings.ts";
 import { unstagedWarnings } from "../../../../../src/features/downstream/plan/unstaged-downstream.ts";
 import { repositoryObjects } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
 import { deployedDownstream } from "../../../../../src/features/downstream/resources/deployed.ts";
-import { unstagedInFiles } from "../../../../../src/features/gitops/cli/render/staged-render.ts";
 import { repositoryPart } from "../../../../../src/features/gitops/plan/git-repository.ts";
 import { versionsIn } from "../../../../../src/program/charts/stored-charts.ts";
 import { type ClusterPlan, checkCluster } from "../../../../../src/program/plan/plan.ts";
@@ -36,7 +36,7 @@ describe("a downstream cluster with its own release", () => {
 
   it("gets it from render, whose plan does not show if the management cluster waits", () => {
     const before = planned({ delivery: "git" });
-    const earlier = repositoryPart(before.facts, before.addons, before.downstream).files;
+    const earlier = repositoryPart(before.facts, before.addons, before).files;
     assert.match(unstagedInFiles({ ...planned({ delivery: "git" }, newer, newer), earlier }).join(), warning);
     assert.deepEqual(unstagedInFiles({ ...before, earlier }), []);
   });

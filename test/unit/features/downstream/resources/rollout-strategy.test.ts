@@ -90,7 +90,7 @@ describe("control planes that wait for `up`, next to a TenantCluster", () => {
   it("hold back no wave of Argo CD", () => {
     const waves = (controlPlaneUpdates: string) => {
       const { facts, addons, downstream } = plan({ delivery: "git", controlPlaneUpdates });
-      const files = Object.entries(repositoryPart(facts, addons, downstream).files);
+      const files = Object.entries(repositoryPart(facts, addons, { downstream }).files);
       const [, text = ""] = files.find(([path]) => path.endsWith("/media.yaml")) ?? [];
       return [...new Set(text.match(/(?<=sync-wave: .)\d+/g))];
     };

@@ -15,7 +15,7 @@ describe("the guard of used objects, with other deliveries", () => {
   });
 
   function inGitOf(before: ClusterPlan, after: ClusterPlan) {
-    const { files, charts } = repositoryPart(before.facts, before.addons, before.downstream);
+    const { files, charts } = repositoryPart(before.facts, before.addons, before);
     const earlier = Object.fromEntries(Object.entries(files).filter(([path]) => !path.startsWith(`${charts}/`)));
     return objectsInGit({ ...after, earlier, generated: generatedChartsIn(files) });
   }

@@ -70,7 +70,7 @@ describe("the steps that cannot be undone", () => {
 
   it("are found in the files of clusters that only Git has", () => {
     const before = planned({}, { delivery: "git" });
-    const earlier = repositoryPart(before.facts, before.addons, before.downstream).files;
+    const earlier = repositoryPart(before.facts, before.addons, before).files;
     assert.deepEqual(
       announcedInFiles(planned(minors, { delivery: "git" }), earlier).map(({ text }) => text),
       stepsIn("media"),

@@ -10,12 +10,11 @@ import { types } from "../../../../../model/resource-types.ts";
 import { observe } from "../../../../../operations/observed/observation.ts";
 import { isRehearsal } from "../../../../../operations/snapshots/rehearsal.ts";
 import { type ClusterPlan, checkCluster } from "../../../../../program/plan/plan.ts";
-import { readClusters } from "../../../../downstream/operations/pause.ts";
-import { withClusterAccess } from "../../../operations/data/context.ts";
 import { readDataPlaces } from "../../../operations/data/places.ts";
 import { itemId } from "../../../operations/data/record.ts";
 import { earlierKeysIn } from "../../../operations/earlier-keys.ts";
 import { noSnapshot } from "../../commands.ts";
+import { recovering } from "../../recovering.ts";
 import type { DataList } from "../../recovery-file/records.ts";
 import type { Assessment } from "../assess.ts";
 import { blocked } from "../decide.ts";
@@ -86,7 +85,8 @@ async function readDeletion(
 ): Promise<Deletion> {
   const { stack, stored, outputs } = clusterState;
   const kubeconfig = requireCredential(await clusterState.kubeconfig(), "kubeconfig");
-  const clusters = () => withClusterAccess(kubeconfig, {}, ({ kubectl }) => readClusters(kubectl));
+  const clusters = () =>
+    Promise.all(recovering().map(async (each) => (await each.managedClusters?.(clusterState, kubeconfig)) ?? []));
   const guard = resourcesOf(clusterState.state).find(({ type }) => type === types.deletionGuard);
   return {
     name: stack.name,
@@ -96,7 +96,7 @@ async function readDeletion(
     outputs,
     nodes: stored?.nodes ?? [],
     offline: offlineNames(await clusterState.running()),
-    downstream: await observe(async () => (stored?.hasDownstream ? [...(await clusters()).keys()] : [])),
+    downstream: await observe(async () => (await clusters()).flat()),
     data: await readDataPlaces(kubeconfig),
     discard,
   };

@@ -1,15 +1,17 @@
 import {
+  formProblem,
+  removedClustersProblem,
+} from "../../../../../../src/features/downstream/guards/rendered-clusters.ts";
+import {
   foregroundProblem,
   ownsMachines,
 } from "../../../../../../src/features/gitops/cli/render/foreground-pruning.ts";
 import {
   deliveryProblem,
   filesToKeep,
-  formProblem,
   movedAddonProblem,
   movedObjectsProblem,
   objectsIn,
-  removedClustersProblem,
   removedDataProblem,
 } from "../../../../../../src/features/gitops/cli/render/removed-files.ts";
 import { cascade } from "../../../../../../src/features/gitops/delivery/argocd.ts";
@@ -112,7 +114,7 @@ describe("a commit that deletes a file", () => {
   table(
     "stays until Pulumi has taken its cluster back",
     ([at, objects, takenBack = false, downstream = { clusters: [{ name: "media" }] }]) =>
-      Object.values(filesToKeep({ [at]: file(...objects) }, downstream ?? undefined, takenBack))
+      Object.values(filesToKeep({ [at]: file(...objects) }, downstream?.clusters, takenBack))
         .flatMap(objectsIn)
         .map(({ metadata }) => metadata.annotations),
     [

@@ -8,7 +8,7 @@ import { managementSite } from "../../../../guards/management-site.ts";
 
 describe("the files of a downstream cluster in Git", () => {
   const cluster = planCluster("sol", managementSite({ delivery: "git" }));
-  const part = repositoryPart(cluster.facts, cluster.addons, cluster.downstream);
+  const part = repositoryPart(cluster.facts, cluster.addons, cluster);
   const plan = { ...cluster, part, earlier: part.files };
   const path = "clusters/sol/apps/downstream/media.yaml";
   const isEarly = (text?: string, hasWaits = false) =>
