@@ -1,6 +1,7 @@
 import type { Delivery } from "../addons/delivery/delivery.ts";
 import type { DeliveryGuards } from "../addons/delivery/delivery-hooks.ts";
 import type { AddonAdditions } from "../addons/plan/addon-additions.ts";
+import type { HelperChart } from "../addons/versions/helper-charts.ts";
 import type { NetworkTexts } from "../cli/cluster-state/network-texts.ts";
 import type { StackRecords } from "../cli/conditions/stack-records.ts";
 import type { ClusterAccess } from "../cli/context/cluster-access.ts";
@@ -8,6 +9,8 @@ import type { CommandLines } from "../cli/dispatch/command-lines.ts";
 import type { SiteStart } from "../cli/init/site-start.ts";
 import type { DeploySteps } from "../cli/run/deploy-steps.ts";
 import type { Status } from "../cli/run/status/feature-status.ts";
+import type { LabSupport } from "../lab/lab-support.ts";
+import type { Samples } from "../program/charts/samples.ts";
 import type { GuardedObjects } from "../program/guards/guarded-objects.ts";
 import type { Recovering } from "./backups/cli/recovering.ts";
 import type { RenderSteps } from "./gitops/cli/render/render-steps.ts";
@@ -43,6 +46,12 @@ export interface Feature {
   siteStart?: () => SiteStart;
   /** Its parts of the command `network`. */
   networkTexts?: () => NetworkTexts;
+  /** The charts that it installs without an add-on. Its add-ons need no key: they are the files in its folder `addons`. */
+  charts?: () => readonly HelperChart[];
+  /** What the lab needs to simulate it. */
+  lab?: () => LabSupport;
+  /** What it deploys, for the tools that check and document the catalogue. */
+  samples?: () => Samples;
 
   // Features offer the following interfaces to those after them.
   /** What it adds to `restore` and `recover`. */

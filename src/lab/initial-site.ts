@@ -6,7 +6,6 @@ import { withOwnVersions } from "../addons/versions/chart-version.ts";
 import { catalogue } from "../catalogue/index.ts";
 import { bridgeOn, type HostGroup, hostGroups } from "../config/host-groups.ts";
 import type { ClusterConfig, Release, SharedConfig } from "../config/index.ts";
-import { withAccess } from "../features/downstream/infrastructure/cluster-api-access.ts";
 import type { NodePlan } from "../model/facts.ts";
 import { variantOf } from "../program/plan/images/variants.ts";
 import { planAddresses } from "../program/plan/network/addresses.ts";
@@ -15,6 +14,7 @@ import { ownExtensions } from "../talos/nodes/node-extensions.ts";
 import { planNodes } from "../talos/nodes/node-plan.ts";
 import { loadedModules } from "../talos/nodes/node-provisions.ts";
 import { type NamedVersions, namedVersions } from "./charts/other-versions.ts";
+import { labSupport } from "./lab-support.ts";
 import type { HostState, ProxmoxState } from "./proxmox/state.ts";
 import { diskFor } from "./talos/disks.ts";
 import type { MachineHardware } from "./talos/interface.ts";
@@ -54,11 +54,13 @@ const defaultAsn = 4_200_001_000;
 export function siteOf(files: { shared: SharedConfig; clusters: Record<string, ClusterConfig> }): Site {
   const { proxmox } = files.shared;
   const clusters = Object.values(files.clusters);
-  const access = clusters.map(({ downstream }) => downstream && withAccess(downstream, files.shared).proxmox);
+  const ofFeatures = labSupport().flatMap(({ resourcePools }) =>
+    clusters.flatMap((config) => resourcePools?.(config, files.shared) ?? []),
+  );
   const ownPools = clusters.flatMap(({ downstream }) =>
     Object.values(downstream?.clusters ?? {}).map(({ resourcePool }) => resourcePool),
   );
-  const pools = [proxmox.pool, ...access.flatMap((each) => [each?.pool, each?.templatePool]), ...ownPools];
+  const pools = [proxmox.pool, ...ofFeatures, ...ownPools];
   // In a site without pools, the token has its roles on all VMs.
   const clonesAnywhere = clusters.some(
     ({ downstream }) => downstream?.proxmox && !(downstream.proxmox.pool ?? proxmox.pool),

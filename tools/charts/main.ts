@@ -14,7 +14,7 @@ import { checkObjects, type ObjectSet } from "./api/check-objects.ts";
 import { definitionUrls } from "./api/definition-sources.ts";
 import type { OpenApi } from "./api/openapi.ts";
 import { checkChart, topLevelKeys } from "./check.ts";
-import { downstreamObjects, entryObjects } from "./own-objects.ts";
+import { entryObjects, featureObjects } from "./own-objects.ts";
 import { casesOf, entriesOf, monitoredCases, type PlannedChart, plannedCharts } from "./planned.ts";
 import { checkPrograms } from "./programs/check-programs.ts";
 import { checkProviders, type ReadManifests } from "./providers.ts";
@@ -96,7 +96,7 @@ async function main(): Promise<number> {
     await writeValueKeys(charts, read);
     return 0;
   }
-  const own = [...entryObjects(cases), ...downstreamObjects(makers)];
+  const own = [...entryObjects(cases), ...featureObjects(makers)];
   if (values.published) {
     // Only this example has the jobs that provide services to downstream clusters, and the one that calls a monitor.
     const example = whole ? platformExample() : undefined;

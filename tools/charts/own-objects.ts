@@ -1,7 +1,7 @@
-/** Objects that the project creates itself: from catalogue entries, deliveries and downstream clusters. */
+/** Objects that the project creates itself: from catalogue entries, deliveries and features. */
 import type { DeliveryName } from "../../src/addons/addon.ts";
 import type { Bag } from "../../src/addons/charts/chart-files.ts";
-import { repositoryPart } from "../../src/features/gitops/plan/git-repository.ts";
+import { samplesOfFeatures } from "../../src/program/charts/samples.ts";
 import type { ClusterPlan } from "../../src/program/plan/plan.ts";
 import type { ObjectSet } from "./api/check-objects.ts";
 import { readManifests } from "./api/manifests.ts";
@@ -15,16 +15,13 @@ export function entryObjects(cases: readonly Case[]): ObjectSet[] {
   return cases.flatMap((one) => [...ownObjects(one), ...delivered(one)]);
 }
 
-export function downstreamObjects(makers: readonly NamedCluster[]): ObjectSet[] {
-  return makers.flatMap(({ cluster: plan, title }) => {
-    const { clusters = [], platform = [], interfaces = [] } = plan.downstream ?? {};
-    const shared = [...platform, ...interfaces];
-    const set = (from: string, objects: readonly object[]) => setOf(plan, "downstream", from, objects, title);
-    const made = clusters.map(({ name, cluster, steps, registration, tenant = [] }) =>
-      set(`cluster ${name}`, [cluster, ...steps.flat(), ...registration, ...[tenant].flat()]),
-    );
-    return shared.length > 0 ? [...made, set("platform", shared)] : made;
-  });
+/** Returns the objects that features create for these clusters. */
+export function featureObjects(makers: readonly NamedCluster[]): ObjectSet[] {
+  return makers.flatMap(({ cluster: plan, title }) =>
+    samplesOfFeatures()
+      .flatMap(({ objects }) => objects?.(plan) ?? [])
+      .map(({ entry, from, objects }) => setOf(plan, entry, from, objects, title)),
+  );
 }
 
 function ownObjects(one: Case): ObjectSet[] {
@@ -39,8 +36,8 @@ function delivered(one: Case): ObjectSet[] {
   return engines.flatMap((engine) => {
     const addon = planOf(one, engine);
     if (!addon) return [];
-    const { files } = repositoryPart(cluster.facts, [addon]);
-    const objects = Object.values(files).flatMap((text) => readManifests(text).objects);
+    const texts = samplesOfFeatures().flatMap(({ manifests }) => manifests?.(cluster.facts, addon) ?? []);
+    const objects = texts.flatMap((text) => readManifests(text).objects);
     return objects.length > 0 ? [setOf(cluster, entry.name, `delivery by ${engine}`, objects, title)] : [];
   });
 }

@@ -3,10 +3,11 @@
 import type { Addon, AddonPlan, Chart, DeliveryName, PodSecurity, Values, Workload } from "../../src/addons/addon.ts";
 import { valueKeysOf } from "../../src/addons/charts/value-keys.ts";
 import { planAddons } from "../../src/addons/plan/addon-plan.ts";
+import { helperNamed } from "../../src/addons/versions/helper-charts.ts";
 import { catalogue } from "../../src/catalogue/index.ts";
 import { isIpv6First } from "../../src/catalogue/spegel.ts";
 import type { Release } from "../../src/config/index.ts";
-import { autoscalerChart } from "../../src/features/downstream/resources/autoscaler.ts";
+import type { HelperRelease } from "../../src/program/plan/managed-cluster.ts";
 import type { ClusterPlan } from "../../src/program/plan/plan.ts";
 import { firstsOf, type NamedCluster } from "./sample-clusters.ts";
 import { variations } from "./variations.ts";
@@ -133,7 +134,7 @@ function configurationOf({ name, example }: Addon, { config }: ClusterPlan): { s
 
 /**
  * Returns the charts of all cases.
- * @param makers management clusters, whose charts for downstream clusters are added
+ * @param makers management clusters, whose charts for managed clusters are added
  */
 export function plannedCharts(cases: readonly Case[], makers: readonly NamedCluster[] = []): PlannedChart[] {
   const charts = new Map<string, PlannedChart>();
@@ -143,16 +144,15 @@ export function plannedCharts(cases: readonly Case[], makers: readonly NamedClus
     if (plan) add(charts, usedBy(plan), facts.release, one.title, isIpv6First(facts), apiVersionsOf(one.beside));
   }
   for (const { cluster, title } of makers) {
-    const { facts, config, shared, downstream } = cluster;
-    for (const { autoscaler } of downstream?.clusters ?? []) {
-      if (autoscaler)
-        add(charts, [{ ...scaler, namespace: autoscaler.namespace, values: autoscaler.values }], facts.release, title);
-    }
-    for (const [name, addons] of Object.entries(downstream?.addons ?? {})) {
-      const releaseName = config.downstream?.clusters[name]?.release;
-      const release = (releaseName && shared.releases[releaseName]) || facts.release;
-      add(charts, addons.flatMap(usedBy), release, `${title}, cluster ${name}`);
-    }
+    const { facts, managed = [] } = cluster;
+    add(
+      charts,
+      managed.flatMap(({ helpers }) => helpers.map(usedByHelper)),
+      facts.release,
+      title,
+    );
+    for (const each of managed)
+      add(charts, each.addons.flatMap(usedBy), each.facts.release, `${title}, cluster ${each.name}`);
   }
   return [...charts.values()];
 }
@@ -165,8 +165,11 @@ function apiVersionsOf(addon: Addon | undefined): string[] {
   ]);
 }
 
-/** It runs in the cluster that makes others. */
-const scaler = { entry: autoscalerChart.name, chart: autoscalerChart, valueKeys: valueKeysOf(autoscalerChart.name) };
+/** Returns the chart of a helper, in its default version. */
+function usedByHelper({ chart: planned, namespace, values }: HelperRelease): Used {
+  const chart = helperNamed(planned.name)?.chart ?? planned;
+  return { entry: chart.name, chart, valueKeys: valueKeysOf(chart.name), namespace, values };
+}
 
 /** Returns the chart of an add-on; empty without one. */
 function usedBy(plan: AddonPlan): Used[] {

@@ -1,15 +1,16 @@
 /** Computes `src/model/defaults/released.json` from the source code. Pure functions. */
 
 import type { Versioned } from "../../src/addons/addon.ts";
+import { helperCharts } from "../../src/addons/versions/helper-charts.ts";
 import { releaseKeys } from "../../src/addons/versions/named-version.ts";
 import { providerEntry, providers } from "../../src/addons/versions/providers.ts";
 import { gatewayApiRule } from "../../src/catalogue/gateway-api/version.ts";
 import { catalogue } from "../../src/catalogue/index.ts";
 import { imageNames, nextDefaults } from "../../src/config/defaults.ts";
-import { autoscalerChart, autoscalerTags } from "../../src/features/downstream/resources/autoscaler.ts";
 import type { ReleasedVersions } from "../../src/model/defaults/defaults.ts";
 import { imageParts } from "../../src/model/defaults/images.ts";
 import type { VersionRule } from "../../src/model/defaults/version-rule.ts";
+import { samplesOfFeatures } from "../../src/program/charts/samples.ts";
 
 export type ReleasedFile = Readonly<Record<string, ReleasedVersions>>;
 
@@ -17,7 +18,7 @@ export type ReleasedFile = Readonly<Record<string, ReleasedVersions>>;
 export function sourceVersions(addons: readonly Versioned[] = catalogue()): ReleasedVersions {
   const entries = [
     ...addons.filter(({ name, chart }) => chart && !releaseKeys.has(name)),
-    { name: autoscalerChart.name, chart: autoscalerChart },
+    ...helperCharts().map(({ chart }) => ({ name: chart.name, chart })),
     ...providers.map(providerEntry),
   ];
   const charts = {
@@ -25,7 +26,8 @@ export function sourceVersions(addons: readonly Versioned[] = catalogue()): Rele
     ...Object.fromEntries(entries.map((each) => [each.name, ruleOf(each)])),
   };
   const images = imageNames.map((name) => [name, imageParts(name, { release: { defaults: nextDefaults } }).tag]);
-  return { charts: sorted(charts), images: Object.fromEntries(images), autoscalers: autoscalerTags };
+  const own: ReleasedVersions = { charts: sorted(charts), images: Object.fromEntries(images), autoscalers: {} };
+  return Object.assign(own, ...samplesOfFeatures().map(({ versions }) => versions));
 }
 
 function ruleOf({ name, chart }: Versioned): VersionRule {

@@ -1,12 +1,9 @@
 import { dataRules } from "../../src/catalogue/kube-prometheus-stack/data-alerts.ts";
 import { missingClusterAlert } from "../../src/catalogue/kube-prometheus-stack/metrics-receiver.ts";
 import { syncRules } from "../../src/catalogue/kube-prometheus-stack/sync-alerts.ts";
-import { backupAddon, backupSettings } from "../../src/catalogue/talos-backup/backup-store.ts";
+import { backupAddon } from "../../src/catalogue/talos-backup/backup-store.ts";
 import { valueAt } from "../../src/config/schema-tree.ts";
-import { backupAlerts } from "../../src/features/backups/addons/kube-prometheus-stack/backup-alerts.ts";
-import { missingRule } from "../../src/features/backups/addons/talos-backup/snapshot-job.ts";
-import talosBackup from "../../src/features/backups/addons/talos-backup/talos-backup.ts";
-import type { BackupItem } from "../../src/features/backups/operations/data/types.ts";
+import { samplesOfFeatures } from "../../src/program/charts/samples.ts";
 
 interface Rule {
   alert: string;
@@ -62,12 +59,9 @@ const hints: Record<string, Record<string, string>> = {
 
 /** Returns the first rule of each alert, with the default schedules. */
 function rules(): Rule[] {
-  const items = (["volume", "openbao"] as const).map(
-    (kind): BackupItem => ({ kind, namespace: "<namespace>", name: "<name>" }),
-  );
   const all = [
-    missingRule(backupAddon, backupSettings.parse(talosBackup.example)),
-    ...dataRules(backupAlerts("luna", { items, schedule: "", keepDays: 0, keepAtLeast: 0, maxAgeHours: 49 })),
+    ...samplesOfFeatures().flatMap(({ alerts }) => alerts?.() ?? []),
+    ...dataRules(),
     ...syncRules,
     valueAt(missingClusterAlert, ["cluster-reports", "groups", 0, "rules"]),
   ].flat() as Rule[];

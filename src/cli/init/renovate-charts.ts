@@ -3,11 +3,11 @@
 import { existsSync } from "node:fs";
 import type { Addon } from "../../addons/addon.ts";
 import { addonFiles, useAddonsOf } from "../../addons/plan/addon-folder.ts";
+import { helperCharts } from "../../addons/versions/helper-charts.ts";
 import { providers } from "../../addons/versions/providers.ts";
 import { builtInFiles, loadEntry } from "../../catalogue/index.ts";
 import { addonLists } from "../../config/addon-sources.ts";
 import { checkStackFiles } from "../../config/load.ts";
-import { autoscalerChart } from "../../features/downstream/resources/autoscaler.ts";
 
 /** JSONata. `$sources` has the repository and the chart of each add-on. Renovate does not resolve merge keys. */
 const query = `
@@ -85,7 +85,8 @@ function chartSources(folder: string): string[][] {
   const known = [...addons, ...providers].flatMap(({ name, chart }) =>
     chart ? [[name, chart.repository, chart.manifests ? "" : chart.name]] : [],
   );
-  return [...known, [autoscalerChart.name, autoscalerChart.repository, autoscalerChart.name], ...own];
+  const helpers = helperCharts().map(({ chart }) => [chart.name, chart.repository, chart.name]);
+  return [...known, ...helpers, ...own];
 }
 
 /** `init` can run before the dependencies of an add-on file are installed. The other commands report its errors. */

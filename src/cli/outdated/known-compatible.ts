@@ -1,11 +1,11 @@
 /** Distinguishes a version that is known to fit from one against which nothing is known. Pure functions. */
 
 import { sourceVersion } from "../../addons/versions/default-versions.ts";
+import { helperNamed } from "../../addons/versions/helper-charts.ts";
 import { kubernetesOf, minorsOutside, rangeText } from "../../addons/versions/limits.ts";
 import { providerNamed } from "../../addons/versions/providers.ts";
 import { entryOf, versionGroup } from "../../addons/versions/upgrade-rules.ts";
 import { compareVersions, minorOf, minorsAhead } from "../../config/compatibility.ts";
-import { autoscalerChart } from "../../features/downstream/resources/autoscaler.ts";
 import { firstRelease } from "../init/templates.ts";
 import type { Part } from "./versioned-parts.ts";
 
@@ -27,7 +27,7 @@ export function caveatOf(part: Part, others: readonly Part[]): string | undefine
 /** The patches of a minor version are as well known as the tested one. */
 function chartCaveat({ name, version, kubernetes, facts }: Part): string | undefined {
   const [first = name] = versionGroup(name);
-  const chart = name === autoscalerChart.name ? autoscalerChart : providerNamed(name)?.chart;
+  const chart = (helperNamed(name) ?? providerNamed(name))?.chart;
   const addon = chart ? { chart, kubernetes: undefined } : entryOf(first);
   if (!addon) return "Orrery does not know this chart";
   const range = kubernetesOf(addon, version);

@@ -50,8 +50,8 @@ export function defaultsRows(survey: Survey): DefaultsRow[] {
   });
 }
 
-function plannedSupport({ facts, downstream }: ClusterPlan): string[] {
-  const others = Object.entries(downstream?.addonFacts ?? {}).map(([name, { release }]) => [name, release] as const);
+function plannedSupport({ facts, managed = [] }: ClusterPlan): string[] {
+  const others = managed.map((each) => [each.name, each.facts.release] as const);
   return supportWarnings(facts.release, others);
 }
 
@@ -72,9 +72,9 @@ function versionChanges(now: ClusterPlan, then: ClusterPlan): string[] {
 
 /** Returns the texts of the changes, other than versions, that the defaults of `then` bring. */
 function otherChanges(now: ClusterPlan, then: ClusterPlan): string[] {
-  const clusters = [now.facts, ...Object.values(now.downstream?.addonFacts ?? {})];
-  const contentOf = ({ addons, downstream }: ClusterPlan, names: readonly string[]): unknown[] =>
-    [...addons, ...Object.values(downstream?.addons ?? {}).flat()].filter(({ name }) => names.includes(name));
+  const clusters = [now, ...(now.managed ?? [])].map(({ facts }) => facts);
+  const contentOf = ({ addons, managed = [] }: ClusterPlan, names: readonly string[]): unknown[] =>
+    [...addons, ...managed.flatMap((each) => each.addons)].filter(({ name }) => names.includes(name));
   return Object.values<DefaultChange>(defaultChanges)
     .filter(({ since }) => includesDefaults(defaultsOf(then.facts), since))
     .filter(({ since }) => clusters.some((facts) => !includesDefaults(defaultsOf(facts), since)))

@@ -6,10 +6,10 @@ import { namedVersion, releaseKeys } from "../../addons/versions/named-version.t
 import { plannedProviders } from "../../addons/versions/providers.ts";
 import { entryOf, versionGroup } from "../../addons/versions/upgrade-rules.ts";
 import { compareVersions } from "../../config/compatibility.ts";
-import { chartOfAutoscaler } from "../../features/downstream/resources/autoscaler.ts";
 import type { ClusterFacts } from "../../model/facts.ts";
 import { chartKey, plannedCharts, writtenVersions } from "../../program/charts/planned-charts.ts";
 import { sharedStack } from "../../program/names.ts";
+import { helperAsAddon, type ManagedCluster } from "../../program/plan/managed-cluster.ts";
 import type { ClusterPlan } from "../../program/plan/plan.ts";
 
 /** Keys of one stack file that have the same version. They may not exist yet. */
@@ -45,20 +45,16 @@ export interface Part {
 }
 
 export function partsOf(stack: string, plan: ClusterPlan): Part[] {
-  const { clusters = [], addons = {}, addonFacts = {} } = plan.downstream ?? {};
-  const downstream = clusters.flatMap(({ name, autoscaler }) => {
-    const scaler = autoscaler && chartOfAutoscaler(autoscaler);
-    const charts = [
-      ...(addons[name] ?? []),
-      ...(scaler ? [{ name: scaler.name, chart: scaler, values: {}, objects: [] }] : []),
-    ];
-    const parts = addonFacts[name] ? partsOfCluster(stack, plan, addonFacts[name], charts, name) : [];
+  const ofManaged = (plan.managed ?? []).flatMap((cluster) => {
+    const helpers = cluster.helpers.map(helperAsAddon);
     const { kubernetes } = plan.facts.release;
-    return parts.map((part) => (part.name === scaler?.name ? { ...part, kubernetes } : part));
+    return partsOfCluster(stack, plan, cluster.facts, [...cluster.addons, ...helpers], cluster).map((part) =>
+      helpers.some(({ name }) => name === part.name) ? { ...part, kubernetes } : part,
+    );
   });
   const own = partsOfCluster(stack, plan, plan.facts, [...plan.addons, ...plannedProviders(plan.addons)]);
   const charts = new Map(plannedCharts(plan).map((each) => [chartKey(each), each]));
-  return [...own, ...downstream].map((part) => {
+  return [...own, ...ofManaged].map((part) => {
     const planned = part.chart && charts.get(chartKey({ addon: part.name, cluster: part.downstream }));
     return { ...part, newest: planned?.newest, origin: planned?.source ?? (part.chart ? "file" : "release") };
   });
@@ -69,8 +65,9 @@ function partsOfCluster(
   { config, shared }: ClusterPlan,
   facts: ClusterFacts,
   addons: PlannedAddons,
-  downstream?: string,
+  managed?: ManagedCluster,
 ): Omit<Part, "origin">[] {
+  const downstream = managed?.name;
   const release = shared.releases[facts.releaseName] ?? facts.release;
   const common = { stack, downstream, facts, addons, kubernetes: release.kubernetes };
   const inRelease = (...paths: string[][]): Place => ({
@@ -80,7 +77,7 @@ function partsOfCluster(
 
   function placeOf(name: string): Place {
     const group = versionGroup(name);
-    const written = writtenVersions(config, group, downstream);
+    const written = writtenVersions(config, group, managed);
     if (written) return { stack, paths: written.paths };
     const key = releaseKeys.get(name);
     if (key) return inRelease([key]);

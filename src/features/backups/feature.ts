@@ -27,4 +27,6 @@ export default {
   clusterAccess: () => require("./cli/cluster-access.ts").default,
   /** Backs up add-ons before their upgrade, and keeps the local records that a recovery needs. */
   deploySteps: () => require("./cli/deploy-steps.ts").default,
+  /** Shows the tools the alerts about backups. */
+  samples: () => require("./plan/samples.ts").default,
 } satisfies Feature;

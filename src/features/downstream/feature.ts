@@ -27,4 +27,10 @@ export default {
   managedNames: () => require("./cli/host-commands.ts").default,
   /** Keeps the former defaults of downstream clusters that already run. */
   importing: () => require("./cli/importing.ts").default,
+  /** Installs an autoscaler for each cluster that has a range of workers. */
+  charts: () => require("./plan/helper-charts.ts").default,
+  /** Gives the lab the pools of Cluster API, and the script that keeps machines with data. */
+  lab: () => require("./plan/lab-support.ts").default,
+  /** Shows the tools the objects of Cluster API, and the versions of the autoscaler. */
+  samples: () => require("./plan/samples.ts").default,
 } satisfies Feature;

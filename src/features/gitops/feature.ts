@@ -24,4 +24,6 @@ export default {
   deploySteps: () => require("./cli/deploy-steps.ts").default,
   /** Waits for what Argo CD or Flux delivers to a recovered cluster. */
   recovering: () => require("./cli/recovering.ts").default,
+  /** Shows the tools the objects with which each engine delivers an add-on. */
+  samples: () => require("./plan/samples.ts").default,
 } satisfies Feature;

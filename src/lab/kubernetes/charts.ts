@@ -3,13 +3,13 @@ import type { Addon, ClusterFacts, Values, Workload } from "../../addons/addon.t
 import { hasTemplates, readArchive } from "../../addons/charts/archive.ts";
 import { valueKeysOf } from "../../addons/charts/value-keys.ts";
 import { defaultVersion } from "../../addons/versions/chart-version.ts";
+import { type HelperChart, helperCharts } from "../../addons/versions/helper-charts.ts";
 import { providers } from "../../addons/versions/providers.ts";
 import { catalogue } from "../../catalogue/index.ts";
 import { minorNumber } from "../../config/compatibility.ts";
 import { allDefaults } from "../../config/defaults.ts";
 import type { Release } from "../../config/index.ts";
 import { suggestion } from "../../config/suggest.ts";
-import { autoscalerChart } from "../../features/downstream/resources/autoscaler.ts";
 import { isRecord } from "../protocol/properties.ts";
 import type { KubernetesObject } from "../talos/interface.ts";
 
@@ -44,13 +44,15 @@ export interface LabChart {
   rendered?: KubernetesObject[];
 }
 
-const autoscaler: ChartSource = {
-  name: autoscalerChart.name,
-  chart: autoscalerChart,
-  namespace: { name: "" },
-  valueKeys: valueKeysOf(autoscalerChart.name),
-  workloads: ({ fullnameOverride }) => [{ kind: "Deployment", name: String(fullnameOverride) }],
-};
+function helperSource({ chart }: HelperChart): ChartSource {
+  return {
+    name: chart.name,
+    chart,
+    namespace: { name: "" },
+    valueKeys: valueKeysOf(chart.name),
+    workloads: ({ fullnameOverride }) => [{ kind: "Deployment", name: String(fullnameOverride) }],
+  };
+}
 
 const providerSources: ChartSource[] = providers.map(({ name, chart }) => ({ name, chart, namespace: { name: "" } }));
 
@@ -111,9 +113,9 @@ export function versionsOf(source: ChartSource, releases: readonly Release[] = [
   return [...new Set([...defaultVersions(source, releases), ...(otherVersions.get(source.name) ?? [])])];
 }
 
-/** All charts of the lab: the catalogue's, the autoscaler of downstream clusters, and those of the stack files. */
+/** All charts of the lab: the catalogue's, the helpers of features, and those of the stack files. */
 export function chartSources(): ChartSource[] {
-  return [...catalogue(), autoscaler, ...providerSources, ...ownCharts];
+  return [...catalogue(), ...helperCharts().map(helperSource), ...providerSources, ...ownCharts];
 }
 
 /** @throws Error with Helm's message if the chart or version does not exist in the repository: `https://`, `oci://` */

@@ -43,7 +43,7 @@ export function chartsToRecord(plan: ChartsPlan, deployed: Deployed): Charts {
   }
 
   const { outputs } = storedObjects(deployed, types.downstreamClusters);
-  for (const [cluster, all] of Object.entries(plan.downstream?.addons ?? {})) {
+  for (const { name: cluster, addons: all } of plan.managed ?? []) {
     for (const addon of all) {
       const key = chartKey({ addon: addon.name, cluster });
       if (addon.name === "cilium") values[key] = { bpf: addon.values.bpf };

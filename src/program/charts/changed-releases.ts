@@ -11,24 +11,18 @@ import { leavesOf } from "../../config/leaf-values.ts";
 import { pathOf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { keysIn, replaceIn } from "../../config/secret-text.ts";
-import {
-  downstreamAnnotations,
-  downstreamValues,
-  replacePlaceholders,
-} from "../../features/downstream/delivery/sveltos-downstream.ts";
-import { chartOfAutoscaler } from "../../features/downstream/resources/autoscaler.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import { isPartOf } from "../../model/urn.ts";
 import type { ReleaseOwner } from "../../operations/charts/kept-claims.ts";
 import { sha256 } from "../../util/checksums.ts";
-import { type ChartsPlan, chartKey } from "./planned-charts.ts";
+import { type ChartsPlan, chartKey, deliveringObjects } from "./planned-charts.ts";
 import { hasRenderedAddons } from "./rendered-addons.ts";
 import { valueDigests } from "./running-charts.ts";
 import { isSameVersion, storedCharts } from "./stored-charts.ts";
 
 export interface PlannedRelease extends ReleaseOwner {
-  /** Name of the downstream cluster that it runs in. @default the stack's own cluster */
+  /** Name of the managed cluster that it runs in. @default the stack's own cluster */
   cluster?: string;
   chart: Chart;
   /** Helm values, in which secrets are still references. */
@@ -64,7 +58,7 @@ export function keyOf({ name, cluster }: PlannedRelease): string {
 }
 
 export function plannedReleases(plan: ChartsPlan): PlannedRelease[] {
-  const { addons, facts, config, downstream } = plan;
+  const { addons, facts, config, managed = [] } = plan;
   const here = { kubernetes: facts.release.kubernetes, neighbors: addons };
   const own = addons.flatMap(({ name, chart, namespace, values, delivery, fromGit }): PlannedRelease | [] => {
     if (!chart) return [];
@@ -81,28 +75,27 @@ export function plannedReleases(plan: ChartsPlan): PlannedRelease[] {
       path: pathOf(["addons", name]),
     };
   });
-  const others = (downstream?.clusters ?? []).flatMap(({ name: cluster, autoscaler }): PlannedRelease[] => {
-    const [neighbors = [], ofCluster = facts] = [downstream?.addons[cluster], downstream?.addonFacts[cluster]];
-    const annotations = downstreamValues(ofCluster, true);
+  const others = managed.flatMap((each): PlannedRelease[] => {
+    const { name: cluster, addons: neighbors, placeholders, settingsKeys, helpers } = each;
     const filled = (values: Values): Values =>
-      JSON.parse(replacePlaceholders(JSON.stringify(values), (key) => annotations[downstreamAnnotations[key]] ?? "0"));
-    const place = ["downstream", "clusters", cluster];
+      JSON.parse(placeholders.reduce((text, [from, to]) => text.replaceAll(from, to), JSON.stringify(values)));
+    const [place] = settingsKeys;
     const releases = neighbors.flatMap(({ name, chart, namespace, values }): PlannedRelease | [] => {
       // Sveltos and Argo CD apply published manifests without Helm.
       if (!chart || chart.manifests) return [];
-      const isCommon = config.downstream?.addons[name] && !valueAt(config, [...place, "addons", name]);
+      const written = settingsKeys.find((keys) => valueAt(config, [...keys, "addons", name]));
       return {
         ...{ name, namespace: namespace.name, cluster, chart, values: filled(values), neighbors },
         source: hasRenderedAddons(plan) ? "git" : "object",
         application: config.downstream?.platform === "argocd" ? `${cluster}-${name}` : undefined,
-        path: pathOf([...(isCommon ? ["downstream"] : place), "addons", name]),
-        kubernetes: ofCluster.release.kubernetes,
+        path: pathOf([...(written ?? place), "addons", name]),
+        kubernetes: each.facts.release.kubernetes,
       };
     });
-    if (!autoscaler) return releases;
-    const { name, namespace, values } = autoscaler;
-    const chart = chartOfAutoscaler(autoscaler);
-    return [...releases, { ...here, name, namespace, chart, values, source: "release", path: pathOf(place) }];
+    const ofHelpers = helpers.map(
+      ({ title: _, ...helper }): PlannedRelease => ({ ...here, ...helper, source: "release", path: pathOf(place) }),
+    );
+    return [...releases, ...ofHelpers];
   });
   return [...own, ...others];
 }
@@ -224,7 +217,7 @@ export function changedReleases(
   const { gitCharts, secretValues } = storedRecords(deployed);
   const handed = engineObjectsOf(plan.addons, plan.facts);
   const storedDigest = valueDigests(resources.map(({ outputs }) => outputs));
-  const plannedDigest = valueDigests(plan.downstream?.platform ?? []);
+  const plannedDigest = valueDigests(deliveringObjects(plan));
   const requests = resources
     .filter(({ urn }) => isPartOf(urn, types.platformAddons))
     .map(({ outputs }) => releaseIn(outputs[inputsField] ?? outputs));

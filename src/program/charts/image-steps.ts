@@ -40,10 +40,11 @@ interface ImageStep extends ChartId {
 }
 
 /** Returns the changes of minor versions, except to a tag in the user's `values`. @param before of a state or of rendered files */
-export function imageSteps({ facts: own, addons, downstream }: ChartsPlan, before: Objects): ImageStep[] {
-  return [[undefined, own] as const, ...Object.entries(downstream?.addonFacts ?? {})].flatMap(([cluster, facts]) =>
+export function imageSteps(plan: ChartsPlan, before: Objects): ImageStep[] {
+  const own = { name: undefined, facts: plan.facts, addons: plan.addons };
+  return [own, ...(plan.managed ?? [])].flatMap(({ name: cluster, facts, addons }) =>
     servers.flatMap(({ name, value, ofChart = {}, patchOfChart = {} }): ImageStep | [] => {
-      const planned = (cluster ? downstream?.addons[cluster] : addons)?.find((addon) => addon.name === name);
+      const planned = addons.find((addon) => addon.name === name);
       if (!planned) return [];
       const { repository, tag } = imageParts(name, facts);
       const from = serverTagIn(before, name, cluster);

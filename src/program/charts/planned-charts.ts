@@ -1,4 +1,4 @@
-/** Lists the charts of a cluster and of its downstream clusters, with the origin of each version. Pure functions. */
+/** Lists the charts of a cluster and of its managed clusters, with the origin of each version. Pure functions. */
 
 import type {
   Addon,
@@ -6,6 +6,7 @@ import type {
   BreakingVersions,
   Chart,
   ClusterFacts,
+  KubernetesObject,
   PlannedAddons,
   Values,
 } from "../../addons/addon.ts";
@@ -16,6 +17,7 @@ import {
   type SelectedVersion,
   selectVersion,
 } from "../../addons/versions/chart-version.ts";
+import { helperCharts } from "../../addons/versions/helper-charts.ts";
 import { breaksOf } from "../../addons/versions/limits.ts";
 import { releaseKeys } from "../../addons/versions/named-version.ts";
 import {
@@ -30,14 +32,13 @@ import { catalogue } from "../../catalogue/index.ts";
 import { type Defaults, newestDefaults } from "../../config/defaults.ts";
 import { type ClusterConfig, pathOf, stackFileName } from "../../config/index.ts";
 import { valueAt } from "../../config/schema-tree.ts";
-import type { Downstream } from "../../features/downstream/plan/downstream.ts";
-import { autoscalerChart, chartOfAutoscaler } from "../../features/downstream/resources/autoscaler.ts";
 import { defaultsOf, withDefaults } from "../../model/defaults/defaults.ts";
 import { sharedStack } from "../names.ts";
+import { helperAsAddon, type ManagedCluster } from "../plan/managed-cluster.ts";
 
 export interface ChartId {
   addon: string;
-  /** Name of the downstream cluster. @default the stack's own cluster */
+  /** Name of the managed cluster. @default the stack's own cluster */
   cluster?: string;
 }
 
@@ -56,7 +57,7 @@ export interface PlannedChart extends ChartId {
   usual: string;
   /** The version in the newest defaults. */
   newest: string;
-  /** Path of its `chart` below `orrery:cluster`. Absent for the autoscaler and providers, which only a release can change. */
+  /** Path of its `chart` below `orrery:cluster`. Absent for helpers and providers, which only a release can change. */
   clusterPath?: string;
   /** Path of its version below `orrery:shared`. */
   releasePath: string;
@@ -71,12 +72,26 @@ export interface ChartsPlan {
   facts: ClusterFacts;
   config: ClusterConfig;
   addons: readonly AddonPlan[];
-  downstream?: Downstream;
+  /** @default none */
+  managed?: readonly ManagedCluster[];
 }
 
-/** Returns `cert-manager`, or `media/cert-manager` in a downstream cluster. */
+/** Returns `cert-manager`, or `media/cert-manager` in a managed cluster. */
 export function chartKey({ addon, cluster }: ChartId): string {
   return cluster === undefined ? addon : `${cluster}/${addon}`;
+}
+
+/** Returns the managed cluster with a name; undefined for the stack's own cluster, which has none. */
+export function managedNamed(
+  { managed }: Pick<ChartsPlan, "managed">,
+  cluster: string | undefined,
+): ManagedCluster | undefined {
+  return managed?.find(({ name }) => name === cluster);
+}
+
+/** Returns the objects that deliver the add-ons of all managed clusters. */
+export function deliveringObjects({ managed = [] }: Pick<ChartsPlan, "managed">): KubernetesObject[] {
+  return [...new Set(managed.map(({ deliveredBy }) => deliveredBy))].flat();
 }
 
 /** Returns the edit that gives a chart another version: `releases.stable.charts.flux to 2.18.3 in Pulumi.shared.yaml`. */
@@ -87,17 +102,16 @@ export function versionEdit({ source, clusterPath, releasePath }: PlannedChart, 
 }
 
 /**
- * Returns where a stack file sets the chart versions of add-ons; undefined if it sets none. The settings of a downstream
- * cluster take precedence over those for all downstream clusters.
+ * Returns where a stack file sets the chart versions of add-ons; undefined if it sets none.
+ * @param cluster @default the stack's own cluster
  * @returns the keys above `addons`, and the whole path of each version there
  */
 export function writtenVersions(
   config: ClusterConfig,
   addons: readonly string[],
-  cluster?: string,
+  cluster?: ManagedCluster,
 ): { parent: string[]; paths: string[][] } | undefined {
-  const parents = cluster ? [["downstream", "clusters", cluster], ["downstream"]] : [[]];
-  for (const parent of parents) {
+  for (const parent of cluster?.settingsKeys ?? [[]]) {
     const paths = addons
       .map((each) => [...parent, "addons", each, "chart", "version"])
       .filter((path) => valueAt(config, path));
@@ -107,29 +121,26 @@ export function writtenVersions(
 }
 
 /** Omits charts from the site's folders, which only have one version. */
-export function plannedCharts({ facts, config, addons, downstream }: ChartsPlan): PlannedChart[] {
-  const ofDownstream = (downstream?.clusters ?? []).flatMap(({ name: cluster, autoscaler }) => {
-    const own = config.downstream?.clusters[cluster]?.addons ?? {};
-    const common = config.downstream?.addons ?? {};
-    const place: Place = {
-      facts: downstream?.addonFacts[cluster] ?? facts,
-      configured: mergeAddons(common, own),
-      keysOf: (addon) => writtenVersions(config, [addon], cluster)?.parent ?? ["downstream", "clusters", cluster],
-    };
-    const scalers = autoscaler
-      ? [{ ...autoscaler, name: autoscalerChart.name, chart: chartOfAutoscaler(autoscaler), objects: [] }]
-      : [];
-    return [
-      ...chartsAt(place, downstream?.addons[cluster] ?? [], catalogue()),
-      ...chartsAt({ ...place, keysOf: undefined }, scalers, [{ name: autoscalerChart.name, chart: autoscalerChart }]),
-    ].map((chart) => ({ ...chart, cluster }));
-  });
+export function plannedCharts({ facts, config, addons, managed = [] }: ChartsPlan): PlannedChart[] {
   const own = { facts, configured: config.addons };
   return [
     ...chartsAt({ ...own, keysOf: () => [] }, addons, catalogue()),
     ...chartsAt(own, plannedProviders(addons), providers.map(providerEntry)),
-    ...ofDownstream,
+    ...managed.flatMap((cluster) => chartsOfManaged(cluster, config)),
   ];
+}
+
+function chartsOfManaged(cluster: ManagedCluster, config: ClusterConfig): PlannedChart[] {
+  const { name, facts, addons, helpers, settingsKeys } = cluster;
+  const configured = settingsKeys
+    .map((keys) => (valueAt(config, [...keys, "addons"]) ?? {}) as ClusterConfig["addons"])
+    .reduceRight((common, own) => mergeAddons(common, own));
+  const keysOf = (addon: string): string[] => writtenVersions(config, [addon], cluster)?.parent ?? settingsKeys[0];
+  const helperEntries = helperCharts().map(({ chart }) => ({ name: chart.name, chart }));
+  return [
+    ...chartsAt({ facts, configured, keysOf }, addons, catalogue()),
+    ...chartsAt({ facts, configured }, helpers.map(helperAsAddon), helperEntries),
+  ].map((chart) => ({ ...chart, cluster: name }));
 }
 
 interface Place {

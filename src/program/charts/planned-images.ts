@@ -14,17 +14,18 @@ export interface PlannedImage {
   tag: string;
   /** True if the chart selects the tag, so naming it would change the values. @default false */
   isOfChart?: true;
-  /** Name of the downstream cluster. @default the stack's own cluster */
+  /** Name of the managed cluster. @default the stack's own cluster */
   cluster?: string;
   facts: ClusterFacts;
 }
 
 /** Omits an image that the stack file replaces in `values`. */
-export function plannedImages({ facts, addons, downstream }: ChartsPlan): PlannedImage[] {
-  const ofDownstream = Object.entries(downstream?.addonFacts ?? {}).flatMap(([cluster, own]) =>
-    imagesIn(own, downstream?.addons[cluster] ?? []).map((image) => ({ ...image, cluster })),
+export function plannedImages({ facts, addons, managed = [] }: ChartsPlan): PlannedImage[] {
+  const ofManaged = managed.flatMap((each) =>
+    imagesIn(each.facts, each.addons).map((image) => ({ ...image, cluster: each.name })),
   );
-  return [...imagesIn(facts, addons, downstream?.clusters), ...ofDownstream];
+  const services = managed.map((each) => each.services);
+  return [...imagesIn(facts, addons, services), ...ofManaged];
 }
 
 function imagesIn(facts: ClusterFacts, addons: readonly AddonPlan[], others?: unknown): PlannedImage[] {

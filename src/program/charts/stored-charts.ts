@@ -1,11 +1,11 @@
 /** Reads the versions of charts from a state or from rendered files, and records when they change. */
 
 import { chartVersionIn } from "../../addons/delivery/release-inputs.ts";
+import { helperNamed } from "../../addons/versions/helper-charts.ts";
 import { operatorAddon, providerChart } from "../../addons/versions/providers.ts";
 import { versionGroup } from "../../addons/versions/upgrade-rules.ts";
 import { plainVersion } from "../../config/addons.ts";
 import type { Release } from "../../config/shared.ts";
-import { autoscalerChart } from "../../features/downstream/resources/autoscaler.ts";
 import type { Deployed, KubernetesObject } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import { isPartOf } from "../../model/urn.ts";
@@ -29,7 +29,8 @@ export function versionsIn(objects: readonly Partial<KubernetesObject>[]): Versi
   }
   return ({ addon, cluster }) => {
     if (cluster === undefined) return versions.get(addon);
-    if (addon === autoscalerChart.name) return versions.get(`${cluster}-autoscaler`);
+    const helper = helperNamed(addon);
+    if (helper) return versions.get(helper.releaseName(cluster));
     return versions.get(`${cluster}-${addon}`) ?? versions.get(`downstream-${addon}`);
   };
 }

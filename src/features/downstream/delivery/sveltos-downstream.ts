@@ -313,10 +313,15 @@ function templated(data: unknown): Record<string, string> {
   return Object.fromEntries(entries);
 }
 
+/** The placeholder of the ASN contains that of the ID, so it comes first. */
+const replacementOrder = ["loadBalancers", "dns", "asn", "id"] as const;
+
+/** Returns each placeholder with the value of a cluster. */
+export function placeholderValues(facts: ClusterFacts): [string, string][] {
+  const annotations = downstreamValues(facts, true);
+  return replacementOrder.map((name) => [String(placeholders[name]), annotations[downstreamAnnotations[name]] ?? "0"]);
+}
+
 export function replacePlaceholders(text: string, word: (name: keyof typeof downstreamAnnotations) => string): string {
-  return text
-    .replaceAll(placeholders.loadBalancers, word("loadBalancers"))
-    .replaceAll(placeholders.dns, word("dns"))
-    .replaceAll(String(placeholders.asn), word("asn"))
-    .replaceAll(String(placeholders.id), word("id"));
+  return replacementOrder.reduce((all, name) => all.replaceAll(String(placeholders[name]), word(name)), text);
 }

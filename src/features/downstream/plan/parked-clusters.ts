@@ -11,6 +11,7 @@ import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { storedObjects } from "../../../program/read/stored-objects.ts";
 import { type DownstreamPlan, definesMachines } from "../resources/cluster-plan.ts";
 import { withoutDefaults } from "../resources/new-machines.ts";
+import { managedClusters } from "./managed-clusters.ts";
 
 export function withParkedClusters(
   plan: ClusterPlan,
@@ -37,7 +38,8 @@ export function withParkedClusters(
     warn(text, { reason: "postponed" });
     return { ...cluster, ...(isApplied && asDeployed(cluster, stored)), replace: undefined, isParked: true as const };
   });
-  return { ...plan, downstream: { ...downstream, clusters } };
+  const parked = { ...downstream, clusters };
+  return { ...plan, downstream: parked, managed: managedClusters(parked) };
 }
 
 /**

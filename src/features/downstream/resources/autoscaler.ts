@@ -44,6 +44,10 @@ export interface AutoscalerPlan {
   values: Record<string, unknown>;
 }
 
+export function autoscalerName(cluster: string): string {
+  return `${cluster}-autoscaler`;
+}
+
 /** Returns the autoscaler of a cluster; undefined if the stack file sets the number of workers. */
 export function autoscaler({ name, config, release, defaults }: DownstreamCluster): AutoscalerPlan | undefined {
   if (!isAutoscaled(config)) return undefined;
@@ -51,11 +55,11 @@ export function autoscaler({ name, config, release, defaults }: DownstreamCluste
   const tag = tags[minorOf(release.kubernetes)];
   const version = release.charts?.[autoscalerChart.name];
   return {
-    name: `${name}-autoscaler`,
+    name: autoscalerName(name),
     namespace: name,
     ...(version ? { version: plainVersion(version) } : {}),
     values: {
-      fullnameOverride: `${name}-autoscaler`,
+      fullnameOverride: autoscalerName(name),
       // If the cluster's version is unknown, the chart's default is used.
       ...(tag ? { image: { tag } } : {}),
       cloudProvider: "clusterapi",

@@ -2,7 +2,7 @@
  * Runs the real `last-copy.sh`, which decides whether a downstream machine has data, instead of imitating its rules.
  */
 import { execFileSync } from "node:child_process";
-import { lastCopyScript } from "../../../features/downstream/resources/services/machines.ts";
+import { podScript } from "../../lab-support.ts";
 import type { Yaml } from "../../talos/interface.ts";
 
 /** Caches the script's output, because the controllers repeat the same check while a machine waits. */
@@ -15,6 +15,7 @@ export function reasonToKeep(
   leaving: readonly string[],
   variables: Record<string, string>,
 ): string | undefined {
+  const lastCopyScript = podScript("last-copy.sh");
   const input = [...lastCopyScript.matchAll(/rows (\S+) '([^']+)'/g)]
     .flatMap(([, type = "", fields]) => list(type).map((object) => printFields(`${type},${fields}\n`, object)))
     .join("");

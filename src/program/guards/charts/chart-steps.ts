@@ -28,6 +28,8 @@ import { imageStepProblems } from "../../charts/image-steps.ts";
 import {
   type ChartsPlan,
   chartKey,
+  deliveringObjects,
+  managedNamed,
   oneOfEachGroup,
   type PlannedChart,
   plannedCharts,
@@ -160,9 +162,9 @@ export async function checkChartSteps(stack: string, plan: ChartsPlan, deployed:
     return [deployed.downstream?.has(each.cluster) ? stored(each) : undefined, inGit];
   };
   const planOf = ({ addon, cluster }: PlannedChart): AddonPlan | undefined =>
-    (cluster ? plan.downstream?.addons[cluster] : plan.addons)?.find(({ name }) => name === addon);
+    (cluster ? managedNamed(plan, cluster) : plan)?.addons.find(({ name }) => name === addon);
   const storedValues = valueDigests((deployed.resources?.() ?? []).map(({ outputs }) => outputs));
-  const plannedValues = valueDigests(plan.downstream?.platform ?? []);
+  const plannedValues = valueDigests(deliveringObjects(plan));
   const isChanged = (each: PlannedChart): boolean => {
     const addon = planOf(each);
     if (!addon || (each.cluster && !deployed.downstream?.has(each.cluster))) return false;

@@ -4,9 +4,8 @@ import { releaseIn } from "../../../addons/delivery/release-inputs.ts";
 import { managementCluster } from "../../../addons/sveltos-cluster.ts";
 import { valuesInTemplate } from "../../../addons/template-values.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
-import { downstreamValues } from "../../../features/downstream/delivery/sveltos-downstream.ts";
 import type { PlannedRelease } from "../../charts/changed-releases.ts";
-import type { ChartsPlan } from "../../charts/planned-charts.ts";
+import { type ChartsPlan, managedNamed } from "../../charts/planned-charts.ts";
 import { versionsIn } from "../../charts/stored-charts.ts";
 
 export interface RequestedChart {
@@ -21,13 +20,14 @@ export function requestedIn(
 ): RequestedChart | undefined {
   const version = versionsIn(objects)({ addon: name, cluster });
   if (!version) return undefined;
-  const facts = (cluster && plan.downstream?.addonFacts[cluster]) || plan.facts;
+  const { facts, annotations } = managedNamed(plan, cluster) ?? { facts: plan.facts, annotations: {} };
   for (const prefix of cluster ? [`${cluster}-${name}`, `downstream-${name}`] : [name]) {
     for (const object of objects) {
       if (object.metadata?.name !== (object.kind === "ConfigMap" ? `${prefix}-values` : prefix)) continue;
       const text =
         valueAt(object.data, ["values.yaml"]) ?? valueAt(object.spec, ["template", "spec", "source", "helm", "values"]);
-      const values = typeof text === "string" ? valuesInTemplate(filled(text, facts)) : releaseIn(object).values;
+      const values =
+        typeof text === "string" ? valuesInTemplate(filled(text, facts, annotations)) : releaseIn(object).values;
       if (values) return { version, values };
     }
   }
@@ -35,8 +35,8 @@ export function requestedIn(
 }
 
 /** Evaluates the expressions that Orrery writes into templates for several clusters. */
-function filled(template: string, facts: ClusterFacts): string {
-  const annotations = { ...downstreamValues(facts, true), ...managementCluster(facts).metadata.annotations };
+function filled(template: string, facts: ClusterFacts, own: Readonly<Record<string, string>>): string {
+  const annotations = { ...own, ...managementCluster(facts).metadata.annotations };
   return template
     .replace(/\{\{ [$.]name \}\}/g, facts.name)
     .replaceAll("{{ $endpoint }}", facts.addresses.vip)

@@ -24,7 +24,7 @@ export function runChanges(
   secrets: Secrets,
   hasUnknownSteps: boolean,
 ): RunChange[] {
-  const { facts, config, addons, downstream } = plan;
+  const { facts, config, addons, managed = [] } = plan;
   const stored = storedInputs(deployed);
   const ifChanged = (resource: string, object: KubernetesObject, change: RunChange): RunChange[] => {
     const before = stored.get(resource) as KubernetesObject | undefined;
@@ -55,9 +55,7 @@ export function runChanges(
       .flatMap((addon) => addon.secrets)
       .flatMap((each) => ifChanged(secretResourceName(facts.name, each), secretOf(each, secrets), first)),
     ...addons.flatMap((addon) => objectsOf(addon)),
-    ...Object.entries(downstream?.addons ?? {}).flatMap(([cluster, all]) =>
-      all.flatMap((each) => objectsOf(each, cluster)),
-    ),
+    ...managed.flatMap((cluster) => cluster.addons.flatMap((each) => objectsOf(each, cluster.name))),
   ];
 }
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import type { ClusterPlan } from "../../../../src/program/plan/plan.ts";
 import type { ObjectSet } from "../../../../tools/charts/api/check-objects.ts";
-import { downstreamObjects, entryObjects } from "../../../../tools/charts/own-objects.ts";
+import { entryObjects, featureObjects } from "../../../../tools/charts/own-objects.ts";
 import { casesOf, entriesOf, type PlannedChart, plannedCharts } from "../../../../tools/charts/planned.ts";
 import { named, otherClusters, plannedClusters, variedDownstream } from "../../../../tools/charts/sample-clusters.ts";
 import { fleet } from "../../../support/fleet.ts";
@@ -129,14 +129,14 @@ describe("the scope of the check", () => {
   });
 
   it("includes downstream clusters", () => {
-    const kinds = kindsOf(downstreamObjects(named(plans)));
+    const kinds = kindsOf(featureObjects(named(plans)));
     assert.deepEqual(Object.keys(kinds), ["cluster media", "cluster dev", "platform"]);
     assert.ok(kinds["cluster media"]?.includes("TalosControlPlane"));
     assert.ok(kinds.platform?.includes("ClusterProfile"));
   });
 
   it("includes clusters on Harvester, the tenant interface and platforms by Argo CD, which no stack file has", () => {
-    const [varied, byArgo] = variedDownstream(fleet).map((one) => kindsOf(downstreamObjects([one])));
+    const [varied, byArgo] = variedDownstream(fleet).map((one) => kindsOf(featureObjects([one])));
     const kinds = varied ?? {};
     assert.ok(byArgo?.platform?.includes("ApplicationSet"), String(byArgo?.platform));
     assert.ok(byArgo?.["cluster media"]?.includes("ExternalSecret"), String(byArgo?.["cluster media"]));
