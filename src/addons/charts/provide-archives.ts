@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { Unavailable } from "../../util/download.ts";
 import { writeAtomically } from "../../util/write-atomically.ts";
 import type { AddonPlan } from "../addon.ts";
+import { isByPulumi } from "../delivery/delivery.ts";
 import { archivePath, type Chart, chartsFolder, packChart } from "./archive.ts";
 import { ChartStore } from "./chart-store.ts";
 
@@ -13,7 +14,7 @@ export interface UsedChart {
 /** Returns the charts that Pulumi installs itself. Argo CD, Flux and Sveltos download theirs in the cluster. */
 export function directCharts(addons: readonly AddonPlan[]): UsedChart[] {
   return addons.flatMap(({ name, chart, delivery, fromGit }) =>
-    chart && delivery === "direct" && !fromGit ? [{ usedBy: `add-on ${name}`, chart }] : [],
+    chart && isByPulumi(delivery) && !fromGit ? [{ usedBy: `add-on ${name}`, chart }] : [],
   );
 }
 

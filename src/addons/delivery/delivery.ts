@@ -1,4 +1,5 @@
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import type { ReleasePlace } from "../../operations/addons/helm-records.ts";
 import {
   type DeliveryStatus,
   deliveryStatus,
@@ -40,6 +41,8 @@ export interface Delivery extends DeliveryStatus {
   handover?(tools: HandoverTools): Handover;
   /** Returns the step without which the engine reverts a manual change at once. @param object of the kind `chartKind` */
   pauseStep?(object: Partial<KubernetesObject>): string;
+  /** Returns whether someone has paused the engine for a Helm release that has drifted. */
+  isPaused?(release: ReleasePlace): Promise<boolean>;
 }
 
 /** Objects that instruct an engine to install the chart of an add-on. */

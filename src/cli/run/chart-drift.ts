@@ -1,9 +1,10 @@
 /** Compares the charts of a cluster and of its downstream clusters with what runs. A refresh only reads Helm's records. */
 import { readFile } from "node:fs/promises";
 import type { AddonPlan } from "../../addons/addon.ts";
+import { deliveryNamed } from "../../addons/delivery/delivery.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { messageOf } from "../../model/message.ts";
-import { type DriftedObject, driftOfRelease, isSuspended } from "../../operations/addons/chart-drift.ts";
+import { type DriftedObject, driftOfRelease } from "../../operations/addons/chart-drift.ts";
 import { releasedObstacle } from "../../operations/addons/retained-volumes.ts";
 import { readRevisions } from "../../operations/addons/revisions.ts";
 import { readKubeconfig } from "../../operations/managed/connect.ts";
@@ -69,7 +70,7 @@ export async function readChartDrift(run: StackRun, stack: EngineStack): Promise
         const { drifted, unchecked } = await driftOfRelease(place, manifest, await secretsOf(stack)).catch(
           (error: unknown) => ({ drifted: [], unchecked: [messageOf(error)] }),
         );
-        const isPaused = drifted.length > 0 && addon.delivery === "flux" && (await isSuspended(place));
+        const isPaused = drifted.length > 0 && (await deliveryNamed(addon.delivery).isPaused?.(place)) === true;
         for (const each of drifted) {
           const { object, text } = findingOf(each, { cluster: cluster ?? run.stack, isPaused, restoreStep });
           drift.findings.push({ addon, cluster, object, text: about(addon, text) });

@@ -1,5 +1,6 @@
 /** Formats what was seen of the add-ons. Pure functions. */
 
+import { isByPulumi } from "../../addons/delivery/delivery.ts";
 import { truncateList } from "../../model/truncate-list.ts";
 import { causeLine, describeCause } from "../../operations/observed/platform/causes.ts";
 import type { Cause, PlatformHealth } from "../../operations/observed/platform/types.ts";
@@ -47,7 +48,7 @@ export function addonDetails(
 ): string {
   const { state = "ready", version: running } = platform?.addons.find((each) => each.name === name) ?? {};
   const words = [running ?? (state === "ready" || state === "unknown" ? version : "")];
-  return [...words, delivery !== "direct" && `by ${delivery}`, state !== "ready" && `(${state})`]
+  return [...words, !isByPulumi(delivery) && `by ${delivery}`, state !== "ready" && `(${state})`]
     .filter(Boolean)
     .join(" ");
 }

@@ -136,16 +136,6 @@ async function isAutoscaled({ kubeconfig }: ReleasePlace, { kind, metadata }: Ku
   );
 }
 
-/**
- * Returns whether the HelmRelease is suspended. Users and restores suspend it so that their changes are not reverted.
- */
-export async function isSuspended({ kubeconfig, name, namespace }: ReleasePlace): Promise<boolean> {
-  const releases = await withKubectl(kubeconfig, "cannot read the HelmReleases", (kubectl) =>
-    listType<{ spec: Record<string, unknown> }>(kubectl, engineTypes.flux),
-  );
-  return releases.some(({ spec }) => spec.suspend && spec.releaseName === name && spec.targetNamespace === namespace);
-}
-
 /** Returns the Applications of Argo CD, whose status has its own comparison. */
 export function readApplications(kubeconfig: KubeconfigText): Promise<object[]> {
   return withKubectl(kubeconfig, "cannot read the Applications", (kubectl) =>

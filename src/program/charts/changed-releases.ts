@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { AddonPlan, Chart, Values } from "../../addons/addon.ts";
 import { archivePath } from "../../addons/charts/archive.ts";
+import { deliveryNamed, isByPulumi } from "../../addons/delivery/delivery.ts";
 import { engineObjectsOf } from "../../addons/delivery/engine-objects.ts";
 import { releaseIn } from "../../addons/delivery/release-inputs.ts";
 import { hasSameValues, inputsField } from "../../addons/delivery/stored-inputs.ts";
@@ -62,8 +63,8 @@ export function plannedReleases(plan: ChartsPlan): PlannedRelease[] {
   const here = { kubernetes: facts.release.kubernetes, neighbors: addons };
   const own = addons.flatMap(({ name, chart, namespace, values, delivery, fromGit }): PlannedRelease | [] => {
     if (!chart) return [];
-    const source = fromGit ? "git" : delivery === "direct" ? "release" : "object";
-    const application = delivery === "argocd" ? name : undefined;
+    const source = fromGit ? "git" : isByPulumi(delivery) ? "release" : "object";
+    const application = deliveryNamed(delivery).bypassesHelm ? name : undefined;
     return {
       ...here,
       name,
@@ -87,7 +88,7 @@ export function plannedReleases(plan: ChartsPlan): PlannedRelease[] {
       return {
         ...{ name, namespace: namespace.name, cluster, chart, values: filled(values), neighbors },
         source: hasRenderedAddons(plan) ? "git" : "object",
-        application: config.downstream?.platform === "argocd" ? `${cluster}-${name}` : undefined,
+        application: deliveryNamed(config.downstream?.platform).bypassesHelm ? `${cluster}-${name}` : undefined,
         path: pathOf([...(written ?? place), "addons", name]),
         kubernetes: each.facts.release.kubernetes,
       };

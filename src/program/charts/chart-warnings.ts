@@ -5,6 +5,7 @@ import { archiveFile, archivePath, type Chart } from "../../addons/charts/archiv
 import { readChart } from "../../addons/charts/chart-files.ts";
 import { unknownValues } from "../../addons/charts/known-values.ts";
 import { withUnpacked } from "../../addons/charts/unpack.ts";
+import { isByPulumi } from "../../addons/delivery/delivery.ts";
 import { type ChartInputs, ownDefinitionsNotice } from "../../addons/delivery/own-definitions.ts";
 import { kubernetesOf, minorsOutside, rangeText, versionsFor } from "../../addons/versions/limits.ts";
 import { entryOf, hasUpgradeRule, versionGroup } from "../../addons/versions/upgrade-rules.ts";
@@ -93,7 +94,7 @@ export function definitionWarnings(addons: readonly AddonPlan[], deployed: Deplo
   return (deployed.resources?.() ?? []).flatMap(({ urn, type, outputs }) => {
     if (type !== types.helmRelease || !isPartOf(urn, types.platformAddons)) return [];
     const { name = "", chart, delivery, fromGit } = addons.find((addon) => addon.name === outputs.name) ?? {};
-    if (!chart || delivery !== "direct" || fromGit) return [];
+    if (!chart || !isByPulumi(delivery) || fromGit) return [];
     const before: ChartInputs = { name, chart: String(outputs.chart), version: String(outputs.version) };
     return ownDefinitionsNotice([before, { name, chart: archivePath(chart), version: chart.version }], project) ?? [];
   });

@@ -1,5 +1,6 @@
 /** Reads the charts that a cluster runs. After a manual upgrade or rollback, they differ from its state. */
 import { isDeepStrictEqual } from "node:util";
+import { isByPulumi } from "../../addons/delivery/delivery.ts";
 import { leavesOf } from "../../config/leaf-values.ts";
 import { pathOf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
@@ -73,9 +74,9 @@ export function isReconfigured(
   { chartOf }: Deployed,
 ): boolean {
   const stored = chartOf?.(name);
-  if (stored?.delivery !== "direct") return false;
+  if (!stored || !isByPulumi(stored.delivery)) return false;
   // Pulumi does not store null.
   const flat = (tree: object = {}): Map<string, unknown> =>
     new Map(leavesOf(tree).flatMap(({ path, leaf }) => (leaf == null ? [] : [[pathOf(path), leaf]])));
-  return delivery !== "direct" || !isDeepStrictEqual(flat(stored.values), flat(values));
+  return !isByPulumi(delivery) || !isDeepStrictEqual(flat(stored.values), flat(values));
 }

@@ -1,5 +1,6 @@
 /** Delays the new version of a chart until the cluster in `after` has run it for some time. */
 
+import { isByPulumi } from "../../addons/delivery/delivery.ts";
 import { releaseKeys } from "../../addons/versions/named-version.ts";
 import { installingAddon } from "../../addons/versions/providers.ts";
 import { versionGroup } from "../../addons/versions/upgrade-rules.ts";
@@ -151,9 +152,7 @@ async function liveCauses(
     if (!isSameVersion(stored({ addon }), version)) return undefined;
     const found = running.value(addon, predecessor.namespaceOf?.(addon));
     if (!found)
-      return predecessor.chartOf?.(addon)?.delivery === "direct"
-        ? `cluster ${after} no longer has ${addon}`
-        : undefined;
+      return isByPulumi(predecessor.chartOf?.(addon)?.delivery) ? `cluster ${after} no longer has ${addon}` : undefined;
     if (!isSameVersion(found.version, version)) return `cluster ${after} runs ${addon} ${found.version}`;
     return found.isDeployed === false ? `Helm has not finished ${addon} ${version} in cluster ${after}` : undefined;
   };

@@ -1,6 +1,7 @@
 /** Reads from a state what should run in its cluster. Changes of the stack file that are not deployed do not count. */
 
 import type { AddonPlan, Workload } from "../../addons/addon.ts";
+import { deliveries, deliveryNamed } from "../../addons/delivery/delivery.ts";
 import { engineReports, expectedAddon, knownWorkloads, workloadNames } from "../../addons/delivery/expected-addons.ts";
 import { addonOfResource } from "../../addons/delivery/object-names.ts";
 import { entryOf } from "../../addons/versions/upgrade-rules.ts";
@@ -13,7 +14,7 @@ import type { ExpectedAddon, ExpectedPlatform, ObjectName } from "../../operatio
 type Resource = ReturnType<NonNullable<Deployed["resources"]>>[number];
 type Listed = { name: string; version: string; delivery: string };
 
-const deliveries: Record<string, string> = { Application: "argocd", HelmRelease: "flux", ClusterProfile: "sveltos" };
+const deliveryBy = (kind: unknown) => deliveries().find(({ chartKind }) => chartKind && chartKind === kind)?.name;
 
 /** @param plans supply what the state lacks: the objects that only Git manages, and which add-ons are base add-ons */
 export function expectedPlatform(deployed: Deployed, plans: readonly AddonPlan[] = []): ExpectedPlatform {
@@ -53,10 +54,8 @@ export function expectedPlatform(deployed: Deployed, plans: readonly AddonPlan[]
 
 function storedAddon(name: string, listed: Listed | undefined, own: Resource[], deployed: Deployed): ExpectedAddon {
   const release = own.find(isRelease)?.outputs;
-  const handed = own.find(
-    (each) => each.name.endsWith(`-${name}-${kindOf(each)}`) && deliveries[`${each.outputs.kind}`],
-  );
-  const delivery = release ? "direct" : (deliveries[`${handed?.outputs.kind}`] ?? listed?.delivery ?? "direct");
+  const handed = own.find((each) => each.name.endsWith(`-${name}-${kindOf(each)}`) && deliveryBy(each.outputs.kind));
+  const delivery = release ? "direct" : (deliveryBy(handed?.outputs.kind) ?? listed?.delivery ?? "direct");
   const hasChart = Boolean(release ?? handed ?? listed?.version);
   const entry = entryOf(name);
   const namespace = deployed.namespaceOf?.(name) ?? entry?.namespace.name;
@@ -67,11 +66,12 @@ function storedAddon(name: string, listed: Listed | undefined, own: Resource[], 
     namespace,
     chart: hasChart ? { name: entry?.chart?.name, version: listed?.version ?? "" } : undefined,
     isBuiltIn: builtInFiles().has(name),
-    fromGit: ["argocd", "flux"].includes(delivery) && own.length === 0,
+    fromGit: deliveryNamed(delivery).ownedByGit !== undefined && own.length === 0,
     workloads: workloadNames(knownWorkloads(name, usual), namespace),
     rendered: workloadNames(renderedWorkloads(release?.resourceNames), namespace),
     objects: [
-      ...(hasChart && (!handed || delivery === "sveltos") ? engineReports(name, delivery) : []),
+      // The stored object can be the one in which the engine reports.
+      ...(hasChart ? engineReports(name, delivery) : []).filter(({ kind }) => kind !== handed?.outputs.kind),
       ...own.flatMap(objectsOf),
     ],
   };

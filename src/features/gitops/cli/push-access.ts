@@ -1,5 +1,6 @@
 /** Opens the repository of a cluster for `--push`. */
 
+import { isByPulumi } from "../../../addons/delivery/delivery.ts";
 import { dependsOnGit } from "../../../cli/run/depends-on-git.ts";
 import { type RunContext, StackRun } from "../../../cli/run/stack-run.ts";
 import { messageOf } from "../../../model/message.ts";
@@ -37,7 +38,7 @@ export async function withRepository(
   } catch (error) {
     // Only warn if the clone fails and no add-on needs it. A repository with only the user's applications must not
     // require credentials.
-    if (outcome.git || dependsOnGit(plan) || plan.addons.some(({ delivery }) => delivery !== "direct")) throw error;
+    if (outcome.git || dependsOnGit(plan) || plan.addons.some(({ delivery }) => !isByPulumi(delivery))) throw error;
     outcome.warnings.push(`nothing is pushed: ${messageOf(error)}`);
   }
 }

@@ -1,6 +1,7 @@
-/** Changes the objects by which Argo CD, Flux and Sveltos install an add-on, before Pulumi deletes them. */
+/** Reads and changes the objects by which Argo CD, Flux and Sveltos install an add-on. */
 
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import type { ReleasePlace } from "../../../operations/addons/helm-records.ts";
 import { engineTypes } from "../../../operations/clients/custom-objects.ts";
 import { failedWith } from "../../../operations/clients/errors.ts";
 import { listType, patchObject, withKubectl } from "../../../operations/clients/kubectl.ts";
@@ -50,6 +51,16 @@ export async function suspendRelease(
   suspended: boolean,
 ): Promise<void> {
   await patchObject(kubeconfig, { type: engineTypes.flux, ...release }, { spec: { suspend: suspended || null } });
+}
+
+/**
+ * Returns whether the HelmRelease is suspended. Users and restores suspend it so that their changes are not reverted.
+ */
+export async function isSuspended({ kubeconfig, name, namespace }: ReleasePlace): Promise<boolean> {
+  const releases = await withKubectl(kubeconfig, "cannot read the HelmReleases", (kubectl) =>
+    listType<{ spec: Record<string, unknown> }>(kubectl, engineTypes.flux),
+  );
+  return releases.some(({ spec }) => spec.suspend && spec.releaseName === name && spec.targetNamespace === namespace);
 }
 
 /** Deletes the HelmChart that Flux has created for a HelmRelease. Flux leaves that of a suspended one behind. */

@@ -13,6 +13,7 @@ import { fluxNamespaceName, fluxRelease } from "../delivery/flux.ts";
 import { selectorOf, sveltosAddons, sveltosChart } from "../delivery/sveltos.ts";
 import { templateFacts } from "../delivery/sveltos-templates.ts";
 import { argoReadiness } from "../operations/argocd-status.ts";
+import { isSuspended } from "../operations/engines.ts";
 import { sveltosReadiness } from "../operations/sveltos-status.ts";
 import { endTokenRenewal } from "../operations/sveltos-token.compat.ts";
 import { argoHandover } from "../resources/argocd-hooks.ts";
@@ -64,6 +65,7 @@ const flux: Delivery = {
   },
   installation: { title: engineNames.flux, namespace: fluxNamespaceName, type: engineTypes.flux },
   handover: fluxHandover,
+  isPaused: isSuspended,
   chartReport: (name) => ({
     apiVersion: "helm.toolkit.fluxcd.io/v2",
     kind: "HelmRelease",

@@ -6,6 +6,7 @@ import { readFileSync } from "node:fs";
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { filesIn } from "../../../addons/charts/archive.ts";
 import { definitionsIn } from "../../../addons/delivery/chart-definitions.ts";
+import { deliveryNamed } from "../../../addons/delivery/delivery.ts";
 import { waitsFor } from "../../../addons/plan/order.ts";
 import { entryOf } from "../../../addons/versions/upgrade-rules.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
@@ -100,7 +101,7 @@ async function kindWarnings(
 /** Argo CD and Sveltos retry until another tool has installed a kind, but no such tool runs without a network and DNS. */
 function isRetried({ name, neighbors, cluster }: PlannedRelease): boolean {
   const { delivery, provides = [] } = neighbors.find((each) => each.name === name) ?? {};
-  const retries = cluster !== undefined || delivery === "argocd" || delivery === "sveltos";
+  const retries = cluster !== undefined || deliveryNamed(delivery).retriesUnknownKinds === true;
   return retries && !provides.includes("cni") && !provides.includes("dns");
 }
 

@@ -2,6 +2,7 @@
 
 import { isIP } from "node:net";
 import type { AddonPlan } from "../../../addons/addon.ts";
+import { isByPulumi } from "../../../addons/delivery/delivery.ts";
 import { offersOf } from "../../../addons/plan/offers.ts";
 import type { ClusterConfig, SharedConfig } from "../../../config/index.ts";
 import { pathOf } from "../../../config/problems.ts";
@@ -58,7 +59,7 @@ function podTargets({ config, addons, downstream }: PlannedCluster): Target[] {
     if (typeof details !== "object") return [];
     const user = `the add-on ${name}`;
     // Pulumi downloads its charts on the user's machine.
-    const repository = delivery !== "direct" && "chart" in details ? chart?.repository : undefined;
+    const repository = !isByPulumi(delivery) && "chart" in details ? chart?.repository : undefined;
     return [
       ...serversIn(details.settings, ["addons", name, "settings"]).map((server) => ({ ...server, user })),
       { target: repository, path: pathOf(["addons", name, "chart", "repository"]), user: delivery },

@@ -1,3 +1,4 @@
+import { isByPulumi } from "../../../../addons/delivery/delivery.ts";
 import { fixedSettingProblems } from "../../../../addons/plan/fixed-settings.ts";
 import { exampleKey } from "../../../../catalogue/talos-backup/backup-store.ts";
 import { clusterKey, locate, type Problem, stackFileName } from "../../../../config/index.ts";
@@ -41,7 +42,7 @@ export function harmfulCommitProblems(
   const problems = [
     ...(hasOtherCni(config) && !config.allowNetworkPluginChange ? uninstalledChartProblems(own, addons) : []),
     ...addons.flatMap((addon) =>
-      addon.delivery === "direct" ? [] : fixedSettingProblems(addon, { chart: chartIn(own, { addon: addon.name }) }),
+      isByPulumi(addon.delivery) ? [] : fixedSettingProblems(addon, { chart: chartIn(own, { addon: addon.name }) }),
     ),
     ...renderSteps().flatMap((each) => each.problems?.(plan, before, after) ?? []),
     ...(hasExampleKey(after) && !hasExampleKey(before) ? exampleKeyProblems(plan) : []),
@@ -51,7 +52,7 @@ export function harmfulCommitProblems(
     const { addon, cluster, chart } = each;
     const isRendered = cluster
       ? hasRenderedAddons(plan)
-      : addons.some(({ name, delivery }) => name === addon && delivery !== "direct");
+      : addons.some(({ name, delivery }) => name === addon && !isByPulumi(delivery));
     // Only `up` knows whether a version is new if Pulumi applies it.
     const kept = !isRendered || isSameVersion(rendered(each), chart.version) ? chart.version : undefined;
     return [cluster === undefined || running.has(cluster) ? rendered(each) : undefined, kept];

@@ -1,5 +1,6 @@
 import { join, resolve } from "node:path";
 import { withExistingImages } from "../../../../../components/talos-image/late-digests.ts";
+import { isByPulumi } from "../../../../addons/delivery/delivery.ts";
 import { withoutPlan } from "../../../../cli/cluster-state/program-clusters.ts";
 import type { RenderRequest } from "../../../../cli/command-line/arguments.ts";
 import { foldersOf } from "../../../../cli/project/folders.ts";
@@ -233,7 +234,7 @@ export function renderStack(
   });
   const kept = filesToKeep(before, plan.managed, takenBack);
   const written = writePart(folder, { ...part, files: { ...part.files, ...kept } });
-  const rendered = addons.filter(({ delivery }) => delivery !== "direct");
+  const rendered = addons.filter(({ delivery }) => !isByPulumi(delivery));
   const charts = plannedCharts(plan);
   const ofDeployed = keptWarningsOf(rendered, hasRenderedAddons(plan) ? downstream?.addons : {});
   const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts), ...ofDeployed];
@@ -247,7 +248,7 @@ export function renderStack(
     to: folder,
     ...written,
     kept: Object.keys(kept),
-    direct: addons.filter(({ delivery }) => delivery === "direct").map(({ name }) => name),
+    direct: addons.filter(({ delivery }) => isByPulumi(delivery)).map(({ name }) => name),
     secrets: rendered.flatMap(({ secrets }) => secrets.map(({ namespace, name }) => `${namespace}/${name}`)).sort(),
     ...(warnings.length > 0 ? { warnings } : {}),
   };

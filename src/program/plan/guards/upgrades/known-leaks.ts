@@ -1,5 +1,6 @@
 /** Refuses chart and image versions that are known to expose or delete data, or to give access. Pure functions. */
 import { isDeepStrictEqual } from "node:util";
+import { isByPulumi } from "../../../../addons/delivery/delivery.ts";
 import type { Release } from "../../../../config/index.ts";
 import type { Decision } from "../../../../model/decisions.ts";
 import { knownLeaks } from "../../../charts/advisory-warnings.ts";
@@ -25,7 +26,7 @@ function waitsForRelease({ config, facts, shared }: ClusterPlan): boolean {
 
 /** Covers the versions that a commit deploys. Only the state has the others. */
 export function renderedLeakDecisions(plan: ClusterPlan): Decision[] {
-  const addons = plan.addons.filter(({ delivery }) => delivery !== "direct");
+  const addons = plan.addons.filter(({ delivery }) => !isByPulumi(delivery));
   return decisionsAbout({ ...plan, addons, ...(!hasRenderedAddons(plan) && { downstream: undefined, managed: [] }) });
 }
 
