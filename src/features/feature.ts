@@ -6,6 +6,7 @@ import type { NetworkTexts } from "../cli/cluster-state/network-texts.ts";
 import type { StackRecords } from "../cli/conditions/stack-records.ts";
 import type { ClusterAccess } from "../cli/context/cluster-access.ts";
 import type { CommandLines } from "../cli/dispatch/command-lines.ts";
+import type { Doctor } from "../cli/doctor/doctor.ts";
 import type { SiteStart } from "../cli/init/site-start.ts";
 import type { DeploySteps } from "../cli/run/deploy-steps.ts";
 import type { Status } from "../cli/run/status/feature-status.ts";
@@ -42,6 +43,8 @@ export interface Feature {
   clusterAccess?: () => ClusterAccess;
   /** Its steps around the commands that run the engine. */
   deploySteps?: () => DeploySteps;
+  /** Its checks in `doctor`, and the privileges that it needs in Proxmox VE. */
+  doctor?: () => Doctor;
   /** A further way for `init` to create a site. */
   siteStart?: () => SiteStart;
   /** Its parts of the command `network`. */

@@ -27,11 +27,12 @@ The exit code is 1 if a check finds an error. Warnings don't affect it.`,
       import("../doctor/findings.ts"),
       import("../progress/terminal.ts"),
     ]);
-    const { accessReader, checkStates } = await import("../doctor/states.ts");
-    const checks = await examine({ stacks: names, lab, folder }, undefined, accessReader({ lab, folder }));
+    const { deployedReader, checkStates } = await import("../doctor/states.ts");
+    const checks = await examine({ stacks: names, lab, folder }, undefined, deployedReader({ lab, folder }));
     if (!checks.some(({ name, result }) => name === "backend" && result === "failed"))
       checks.push(...(await checkStates({ lab, folder }, names)));
-    checks.push(...(await (await import("../doctor/recovery-file.ts")).checkRecoveryFile({ lab, folder })));
+    const { checkFeatures } = await import("../doctor/doctor.ts");
+    checks.push(...(await checkFeatures((part) => part.checkDeployed?.({ lab, folder }))));
     const ok = checks.every(({ result }) => result !== "failed");
     for (const { severity, message } of checks.flatMap(({ findings }) => findings))
       if (severity === "error") annotateErrorsIn(message);

@@ -1,51 +1,25 @@
 /** Runs the checks of each cluster that need more than Orrery's own access to Proxmox VE. */
 
-import { orrery } from "../../config/command-name.ts";
 import { clusterKey, locate, type Problem, sharedKey, stackFileName } from "../../config/index.ts";
 import { emptyPatches } from "../../config/patch-sources.ts";
 import { messageOf } from "../../model/message.ts";
 import { extensionHazards, repeatedDevices } from "../../program/guards/shared/repeated-entries.ts";
 import { sharedStack } from "../../program/names.ts";
+import type { Guest } from "../../program/plan/guards/proxmox/vm-id-conflicts.ts";
 import type { ClusterPlan } from "../../program/plan/plan.ts";
-import {
-  type CheckResult,
-  type Diagnosis,
-  error,
-  findingOf,
-  type Get,
-  type Planned,
-  resultOf,
-  skipped,
-  warning,
-} from "./findings.ts";
+import type { Access, Check } from "./access.ts";
+import { checkFeatures } from "./doctor.ts";
+import { type CheckResult, error, findingOf, type Planned, resultOf, skipped, warning } from "./findings.ts";
 import { checkNames } from "./names.ts";
-import {
-  checkClients,
-  checkDeployed,
-  checkDomain,
-  checkFrr,
-  checkGateway,
-  checkRepository,
-  isDeployed,
-} from "./platform.ts";
 import { tokensOf } from "./pod-tokens.ts";
-import type { Probes } from "./probes.ts";
-import { titleOf } from "./steps.ts";
-import { checkCertificates, checkTokens, type TokenAccess } from "./tokens.ts";
+import { checkTokens } from "./tokens.ts";
 
-export interface Access {
-  /** Undefined in the lab, which has no DNS servers, routers or further tokens. */
-  probes: Probes | undefined;
-  /** Undefined if the API cannot be used. */
-  api: ({ get: Get } & TokenAccess) | undefined;
-  secretOf(stack: string, key: string): Promise<string | undefined>;
+export function isDeployed({ facts }: ClusterPlan, guests: readonly Guest[]): boolean {
+  return facts.nodes.some(({ name, vm }) => guests.some((guest) => guest.vmId === vm?.vmId && guest.name === name));
 }
-
-type Check = (plan: ClusterPlan, stack: string) => Diagnosis[] | Promise<Diagnosis[]>;
 
 export async function checkClusters(planned: Planned, { probes, api, secretOf }: Access): Promise<CheckResult[]> {
   const plans = Object.entries(planned.plans);
-  const managers = plans.filter(([, { downstream }]) => downstream);
   const run = async (name: string, selected: typeof plans, check: Check | undefined): Promise<CheckResult> => {
     if (!check) return skipped(name, probes ? "needs the API" : "not part of the lab");
     const failed = (reason: unknown) => [warning(`the check failed: ${messageOf(reason)}`, "run it again")];
@@ -89,23 +63,12 @@ export async function checkClusters(planned: Planned, { probes, api, secretOf }:
     withTokens,
     online && ((_, stack) => checkTokens(planned, stack, (key) => secretOf(stack, key), api)),
   );
-  if (managers.length === 0) return Promise.all([...settings, names, ...(withTokens.length > 0 ? [tokens] : [])]);
-  const running = managers.filter(([, plan]) => api && isDeployed(plan, api.guests));
-  const [waiting] = managers.find((manager) => api && !running.includes(manager)) ?? [];
-  const afterUp = (name: string, check: Check | undefined) =>
-    waiting && running.length === 0
-      ? skipped(name, `${waiting} is not deployed; run \`${orrery("up")}\`, ${titleOf("deploy")}`)
-      : run(name, running, api && check);
-  return Promise.all([
+  const added = await checkFeatures((part) => part.checkClusters?.(planned, { probes, api, secretOf, run, tokens }));
+  const ofTokens = await tokens;
+  return [
     ...settings,
-    names,
-    run("domain", managers, probes && checkDomain),
-    run("certificates", managers, probes && ((plan) => checkCertificates(plan, probes.certificate))),
-    tokens,
-    run("FRR", managers, online && ((plan) => checkFrr(plan, api.get))),
-    run("router", managers, probes && ((plan) => checkGateway(plan, probes.port))),
-    run("repository", managers, probes && ((plan) => checkRepository(plan, probes.files))),
-    afterUp("services", probes && ((plan) => checkDeployed(plan, probes))),
-    afterUp("login", checkClients),
-  ]);
+    await names,
+    ...(withTokens.length > 0 && !added.includes(ofTokens) ? [ofTokens] : []),
+    ...added,
+  ];
 }

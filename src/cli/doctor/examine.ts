@@ -16,11 +16,11 @@ import { hasProxmoxKeys, secretProblems, usesEsc } from "../engine/stack-secrets
 import { configKeys } from "../engine/work-copy.ts";
 import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { invalidFiles } from "../project/own-files.ts";
+import type { Access } from "./access.ts";
 import { checkAddresses, probeInLab } from "./addresses.ts";
-import { checkBucketKeys } from "./bucket-keys.ts";
-import { type Access, checkClusters } from "./clusters.ts";
+import { checkClusters } from "./clusters.ts";
 import { withoutApi } from "./data-center.ts";
-import { type AccessReader, withDeployedPools } from "./deployed-pools.ts";
+import { checkFeatures, type DeployedReader, doctorParts, otherVmsOf } from "./doctor.ts";
 import { checkEtcd } from "./etcd.ts";
 import { type CheckResult, error, findingOf, type Get, resultOf, skipped, warning } from "./findings.ts";
 import { checkGroups } from "./groups.ts";
@@ -33,16 +33,14 @@ import { checkBackend, checkDownloads, checkTools, pulumiJson } from "./workstat
 export async function examine(
   request: Pick<RunRequest, "stacks" | "lab" | "folder">,
   probes: Probes = realProbes,
-  readAccess: AccessReader = async () => undefined,
+  readDeployed: DeployedReader = async () => undefined,
 ): Promise<CheckResult[]> {
   const project = projectFolder(request);
   const stacks = request.stacks.length > 0 ? [...new Set([sharedStack, ...request.stacks])] : [];
   // Like `status`, it accepts missing secrets and credentials. They are findings.
   const purpose = stacks.length > 0 ? "read" : undefined;
-  const selection = await withDeployedPools(
-    select(project, { ...request, stacks, verb: "status", purpose }),
-    readAccess,
-  );
+  let selection = select(project, { ...request, stacks, verb: "status", purpose });
+  for (const part of doctorParts()) selection = (await part.amend?.(selection, readDeployed)) ?? selection;
   const folders = foldersOf(project, request.lab);
   if (!request.lab) return runChecks(selection, project, folders, probes);
   return withEngine(request, { files: selection.files, skipped: invalidFiles(folders, selection.ignored) }, () =>
@@ -82,11 +80,11 @@ async function runChecks(
     ...results,
     isUnknown ? skipped("addresses", "needs the API") : resultOf("addresses", found),
     ...(await checkClusters(selection, { probes, api, secretOf })),
-    ...(await checkBucketKeys(selection, { probes, secretOf })),
+    ...(await checkFeatures((part) => part.checkSecrets?.(selection, { probes, secretOf }))),
     ...(await checkEtcd(plans, folders)),
     ...(await checkUserVolumes(plans, folders)),
   ];
-  return Object.values(plans).some(({ downstream }) => downstream) ? withSteps(checks) : withoutSteps(checks);
+  return Object.values(plans).some((plan) => otherVmsOf(plan).length > 0) ? withSteps(checks) : withoutSteps(checks);
 }
 
 /** Returns a function that reads a secret of a stack. Each stack is decrypted once. */

@@ -5,8 +5,8 @@ import type { ProxmoxApi } from "../../proxmox/api.ts";
 import { accountOf, groupVariables, type Variables } from "../../proxmox/credentials.ts";
 import { checkEndpoints } from "../../proxmox/group-access.ts";
 import { checkDataCenter } from "./data-center.ts";
+import { otherVmsOf } from "./doctor.ts";
 import { error, type Get, type Planned, resultOf } from "./findings.ts";
-import { placeOf } from "./pod-tokens.ts";
 
 export async function checkGroups(
   planned: Planned,
@@ -58,9 +58,11 @@ export function partOf({ files, plans }: Planned, { hosts }: Pick<HostGroup, "ho
   };
   const ownPlans = Object.entries(plans).flatMap(([stack, plan]): [string, ClusterPlan][] => {
     const facts = { ...plan.facts, nodes: plan.facts.nodes.filter(({ vm }) => vm && hosts.includes(vm.host)) };
-    if (plan.downstream && hosts.includes(placeOf(plan).hosts[0] ?? "")) return [[stack, { ...plan, facts }]];
+    const others = otherVmsOf(plan);
+    if (others.some(({ hosts: [first = ""] }) => hosts.includes(first))) return [[stack, { ...plan, facts }]];
     const config = { ...plan.config, downstream: undefined };
-    return facts.nodes.length > 0 ? [[stack, { ...plan, facts, config, downstream: undefined, managed: [] }]] : [];
+    const alone = others.reduce((rest, vms) => vms.omitFrom(rest), plan);
+    return facts.nodes.length > 0 ? [[stack, { ...alone, facts, config, managed: [] }]] : [];
   });
   return { files: { ...files, shared: { ...files.shared, proxmox: own } }, plans: Object.fromEntries(ownPlans) };
 }

@@ -8,16 +8,14 @@
 import { needsRealCluster } from "../../config/command-name.ts";
 import { suggestion } from "../../config/index.ts";
 import { imageStorageOf } from "../../config/shared.ts";
-import { ownPools } from "../../features/downstream/plan/resource-pools.ts";
 import { bridgeOf } from "../../model/addressing.ts";
 import { messageOf } from "../../model/message.ts";
 import { proxmoxFailedWith } from "../../proxmox/errors.ts";
 import { contentTypes } from "../../proxmox/storage-content.ts";
 import { mtuOf } from "../../proxmox/vms/vm-changes.ts";
+import { checkFeatures, otherVmsOf } from "./doctor.ts";
 import { type Diagnosis, error, type Get, type Planned, type PlannedVm, warning } from "./findings.ts";
 import { checkVlan, type Interface, networksOf, type VmLink } from "./host-networks.ts";
-import { checkLateStorage } from "./late-storage.ts";
-import { placeOf } from "./pod-tokens.ts";
 import { inStep } from "./steps.ts";
 
 export interface Host {
@@ -80,10 +78,10 @@ export function checkHosts({ files }: Planned, hosts: Host[], added: PlannedVm[]
 }
 
 export function poolsOf({ files, plans }: Planned): string[] {
-  const ofDownstream = Object.values(plans)
-    .filter(({ downstream }) => downstream)
-    .flatMap((plan) => [placeOf(plan).pool, placeOf(plan).templatePool, ...ownPools(plan)]);
-  return [...new Set([files.shared.proxmox.pool, ...ofDownstream].filter((pool) => pool !== undefined))];
+  const others = Object.values(plans)
+    .flatMap(otherVmsOf)
+    .flatMap(({ pools }) => pools);
+  return [...new Set([files.shared.proxmox.pool, ...others].filter((pool) => pool !== undefined))];
 }
 
 export async function checkPools(planned: Planned, get: Get): Promise<Diagnosis[]> {
@@ -143,7 +141,7 @@ export async function checkStorages(planned: Planned, get: Get, online: string[]
         "use smaller disks or another storage, unless this one allocates space on demand",
       );
     });
-    return [...findings, ...(await checkLateStorage(planned, get, host, found))];
+    return [...findings, ...(await checkFeatures((part) => part.checkStorages?.(planned, get, host, found)))];
   };
   return (await Promise.all(online.map(ofHost))).flat();
 }
@@ -163,11 +161,8 @@ export async function checkBridges(
         ...(facts.addresses.sdn ? [] : [{ ...facts.addresses, bridge: bridgeOf(facts.addresses, host) }]),
         ...(node.settings.networkDevices ?? []),
       ]);
-    for (const plan of Object.values(plans)) {
-      const { network } = plan.config.downstream ?? {};
-      const hasMachines = plan.downstream?.templates.length && placeOf(plan).hosts.includes(host);
-      if (network && hasMachines) cards.push({ ...network, vlanId: network.vlanId || undefined });
-    }
+    for (const { link, hosts } of Object.values(plans).flatMap(otherVmsOf))
+      if (link && hosts.includes(host)) cards.push(link);
     if (cards.length === 0) return [];
     const own = files.shared.proxmox.hosts[host];
     const setting = `bridge in the cluster's stack file${own?.endpoint || own?.bridge ? `, or proxmox.hosts.${host}.bridge` : ""}`;

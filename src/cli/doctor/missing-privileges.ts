@@ -79,3 +79,8 @@ export class Permissions {
     return [inStep("tokens", finding)];
   }
 }
+
+/** Returns the need of privileges on one path, which a role grants there. */
+export function on(path: string, privileges: string[], purpose: string, role: string): Need {
+  return { privileges, paths: [path], purpose, grant: [path, role] };
+}

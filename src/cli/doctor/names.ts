@@ -1,8 +1,7 @@
 /** Asks the DNS servers of the nodes, from this machine. They can give the nodes other answers, so findings are warnings. */
 
 import { offersOf } from "../../addons/plan/offers.ts";
-import { cli, orrery } from "../../config/command-name.ts";
-import { isInZone } from "../../model/dns-zones.ts";
+import { orrery } from "../../config/command-name.ts";
 import { forwardingOf } from "../../program/plan/dns/forwarding.ts";
 import { isPrivateRange, serviceNamesOf } from "../../program/plan/dns/local-names.ts";
 import type { Lookup } from "../../program/plan/dns/lookup.ts";
@@ -57,28 +56,6 @@ async function checkForwarding(plan: ClusterPlan, ask: Ask, fix: string): Promis
       const hint = `use ${servers[0] ?? address} as its DNS server for this zone`;
       findings.push(inStep("machine", warning(`this machine cannot resolve the names in ${zone}`, hint)));
     }
-  }
-  return findings;
-}
-
-/** Checks that the PowerDNS of a deployed cluster answers at its fixed address, and has the names of the services. */
-export async function checkPowerdns(plan: ClusterPlan, ask: Ask): Promise<Diagnosis[]> {
-  const { zones, address } = forwardingOf(plan);
-  const { name, domain, addresses } = plan.facts;
-  const [zone] = zones;
-  if (!address || !zone) return [];
-  if ((await ask(address, zone, "SOA")) !== "found") {
-    const message = `PowerDNS does not answer at ${address}`;
-    const pods = `check \`${cli("kubectl", name)} get pods,services -n powerdns\``;
-    if (!addresses.sdn || !addresses.bgp) return [inStep("deploy", warning(message, pods))];
-    const script = `the hosts only learn this address with the script of \`${orrery(`network ${name} hosts`)}\``;
-    return [inStep("hosts", warning(message, `${script}; if they have it, ${pods}`))];
-  }
-  const findings: Diagnosis[] = [];
-  for (const host of Object.values(serviceNamesOf(offersOf(plan.config), domain))) {
-    if (!host || !zones.some((each) => isInZone(host, each)) || (await ask(address, host, "A")) === "found") continue;
-    const fix = `check \`${cli("kubectl", name)} get gateways,certificates -A\` and the log of external-dns`;
-    findings.push(inStep("deploy", warning(`PowerDNS has no record for ${host}`, fix)));
   }
   return findings;
 }

@@ -2,16 +2,16 @@
 
 import { needsRealCluster, orrery } from "../../config/command-name.ts";
 import { imageStorageOf } from "../../config/shared.ts";
-import { ownPools } from "../../features/downstream/plan/resource-pools.ts";
 import { bridgeOf } from "../../model/addressing.ts";
 import { shellWord } from "../../model/shell-word.ts";
 import { reachOfOwnToken } from "../../program/guards/proxmox/storage-reach.ts";
 import type { Guest } from "../../program/plan/guards/proxmox/vm-id-conflicts.ts";
-import { downstreamVolumeStorages, volumeStorages } from "../../program/plan/volume-storages.ts";
+import { volumeStorages } from "../../program/plan/volume-storages.ts";
 import { readOptions, unreadOptions } from "./datacenter-options.ts";
+import { doctorParts, otherVmsOf } from "./doctor.ts";
 import { type Diagnosis, error, type Get, type Planned, plannedVms, warning } from "./findings.ts";
-import { type Need, Permissions } from "./missing-privileges.ts";
-import { pathOfPool, placeOf, tokensOf } from "./pod-tokens.ts";
+import { type Need, on, Permissions } from "./missing-privileges.ts";
+import { tokensOf } from "./pod-tokens.ts";
 import { grantCommands, type Role, rolePrivileges, vmPrivileges } from "./roles.ts";
 
 /**
@@ -78,7 +78,7 @@ export function ownNeeds(planned: Planned, version: number[]): Need[] {
   return [
     ...vmNeeds(planned, version),
     ...podVolumeNeeds(planned),
-    ...downstreamNeeds(planned),
+    ...Object.values(planned.plans).flatMap((plan) => doctorParts().flatMap((part) => part.privileges?.(plan) ?? [])),
     ...hostNeeds(planned),
     ...networkNeeds(planned),
   ];
@@ -142,8 +142,9 @@ function vmNeeds(planned: Planned, version: number[]): Need[] {
   });
   // Only warnings, because deployed clusters already have their templates.
   const ofTemplates = Object.values(planned.plans)
-    .flatMap(({ downstream }) => downstream?.templates ?? [])
-    .flatMap(({ storage }) => creationNeeds(planned, version, "/vms", [storage]))
+    .flatMap(otherVmsOf)
+    .flatMap(({ templateStorages }) => templateStorages)
+    .flatMap((storage) => creationNeeds(planned, version, "/vms", [storage]))
     .filter(({ grant }) => !ofNodes.some((need) => need.grant.join() === grant.join()))
     .map((need) => ({ ...need, isLater: true }));
   return [...ofNodes, ...ofTemplates];
@@ -164,28 +165,6 @@ function podVolumeNeeds({ plans }: Planned): Need[] {
       on(`/storage/${storage}`, ["Datastore.Audit"], purpose, "OrreryDisks"),
     ])
     .map((need) => ({ ...need, isLater: true }));
-}
-
-function downstreamNeeds({ plans }: Planned): Need[] {
-  return Object.values(plans)
-    .filter(({ config }) => config.downstream?.proxmox)
-    .flatMap((plan) => {
-      const { pool, templatePool } = placeOf(plan);
-      const ofMachines = [pool, ...ownPools(plan)].map(pathOfPool).map((path) => ({
-        ...on(path, ["VM.Migrate", "VM.PowerMgmt"], "migrate, stop and start downstream machines", "OrreryVMs"),
-        paths: [path, "/vms"],
-        isLater: true,
-      }));
-      const hasOwnPool = templatePool !== plan.shared.proxmox.pool;
-      return [
-        ...ofMachines,
-        ...downstreamVolumeStorages(plan).map((storage) => ({
-          ...on(`/storage/${storage}`, ["Datastore.Audit"], "check that it holds no backups", "OrreryStorages"),
-          isLater: true,
-        })),
-        ...(hasOwnPool ? [on(pathOfPool(templatePool), vmPrivileges, "create VM templates", "OrreryVMs")] : []),
-      ];
-    });
 }
 
 function hostNeeds({ files: { shared } }: Planned): Need[] {
@@ -241,8 +220,4 @@ export function bridgeNeed(zone: string | undefined, { bridge, vlanId }: { bridg
     purpose: `connect VMs to ${bridge}`,
     grant: ["/sdn", "OrreryNetworks"],
   };
-}
-
-function on(path: string, privileges: string[], purpose: string, role: string): Need {
-  return { privileges, paths: [path], purpose, grant: [path, role] };
 }

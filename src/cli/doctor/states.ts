@@ -1,16 +1,16 @@
 /** Checks that the backend is that of the site, and that its states can be read. */
 import { existsSync } from "node:fs";
 import { clusterStacksIn } from "../../config/load.ts";
-import { mapStacks } from "../../features/backups/cli/recovery-file/backend-states.ts";
-import { withSite } from "../../features/backups/cli/recovery-file.ts";
 import { messageOf } from "../../model/message.ts";
 import { sharedStack } from "../../program/names.ts";
 import { DamagedState, unreadableState } from "../backend/damaged-states.ts";
 import { askedBackend, backendPage, backendSource, describeBackend } from "../backend/missing-stack.ts";
 import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import type { ProjectRequest } from "../command-line/arguments.ts";
+import { withSite } from "../context/with-site.ts";
 import type { Engine } from "../engine/engine.ts";
-import type { AccessReader } from "./deployed-pools.ts";
+import { mapStacks } from "../engine/map-stacks.ts";
+import type { DeployedReader } from "./doctor.ts";
 import { type CheckResult, type Diagnosis, error, resultOf, warning } from "./findings.ts";
 
 /** Returns no result without a finding. @param names of stacks; empty for all */
@@ -32,8 +32,8 @@ export function checkStates(request: ProjectRequest, names: string[]): Promise<C
   });
 }
 
-export function accessReader(request: ProjectRequest): AccessReader {
-  return (stack) => withSite(request, async (engine) => (await engine.open(stack))?.deployed.downstreamAccess);
+export function deployedReader(request: ProjectRequest): DeployedReader {
+  return (stack) => withSite(request, async (engine) => (await engine.open(stack))?.deployed);
 }
 
 async function checkState(engine: Engine, stack: string): Promise<Diagnosis[]> {

@@ -1,28 +1,17 @@
-/** Checks the access that pods have to Proxmox VE: the tokens of Cluster API and of the add-on proxmox-csi. */
+/** Checks the access that pods have to Proxmox VE: the token of the add-on proxmox-csi, and those of features. */
 
-import { offersOf } from "../../addons/plan/offers.ts";
 import { cliWithoutStack, needsRealCluster, orrery } from "../../config/command-name.ts";
-import { withAccess } from "../../features/downstream/infrastructure/cluster-api-access.ts";
 import { hasStatus } from "../../model/request-error.ts";
 import { shellWord } from "../../model/shell-word.ts";
 import type { Guest } from "../../program/plan/guards/proxmox/vm-id-conflicts.ts";
 import type { ClusterPlan } from "../../program/plan/plan.ts";
-import { type Diagnosis, error, type Get, type Planned, warning } from "./findings.ts";
+import type { TokenAccess } from "./access.ts";
+import { type Diagnosis, error, type Planned, warning } from "./findings.ts";
 import { Permissions } from "./missing-privileges.ts";
-import { type PodToken, placeOf, tokensOf } from "./pod-tokens.ts";
-import type { Probes } from "./probes.ts";
+import { tokensOf } from "./pod-tokens.ts";
 import { inStep } from "./steps.ts";
+import type { PodToken } from "./token-needs.ts";
 import { checkExcess } from "./wide-tokens.ts";
-
-/** Returns a client for the endpoint of a host, with another token: `user@realm!token=<secret>`. */
-type Login = (token: string, host?: string) => Get;
-
-export interface TokenAccess {
-  login: Login;
-  guests: Guest[];
-  /** Orrery's own token, without its secret. @default unknown */
-  account?: string;
-}
 
 /** @param secretOf returns the value of a secret key of the stack; undefined if it is not set */
 export async function checkTokens(
@@ -34,7 +23,7 @@ export async function checkTokens(
   const plan = planned.plans[stack] as ClusterPlan;
   const findings: Diagnosis[] = [];
   for (const token of tokensOf(plan)) {
-    const { key, account, needs } = token;
+    const { key, account, needs, host } = token;
     const secret = await secretOf(key);
     if (!secret) continue;
     const [user, name] = account.split("!").map(shellWord);
@@ -47,7 +36,6 @@ export async function checkTokens(
             ),
           ]
         : Promise.reject(reason);
-    const host = key === "proxmoxCsiToken" ? plan.facts.nodes.find(({ vm }) => vm)?.vm?.host : placeOf(plan).hosts[0];
     const get = login(`${account}=${secret}`, host);
     const permissions = new Permissions(get, account);
     const check = async () => [
@@ -75,20 +63,4 @@ async function checkMembers({ reached }: PodToken, permissions: Permissions, gue
     );
   }
   return findings.map(({ message, fix }) => warning(message, fix));
-}
-
-/** Pods only trust public authorities, and the one in the stack file. */
-export async function checkCertificates({ config, shared }: ClusterPlan, probe: Probes["certificate"]) {
-  const servers = {
-    "addons.proxmox-csi.settings": offersOf(config)["proxmox-csi"],
-    "downstream.proxmox": config.downstream && withAccess(config.downstream, shared).proxmox,
-  };
-  const findings: Diagnosis[] = [];
-  for (const [path, server] of Object.entries(servers)) {
-    const problem = server && !server.insecure && (await probe(server.url, server.authority));
-    if (!problem) continue;
-    const fix = `set ${path}.authority to the content of /etc/pve/pve-root-ca.pem, and use a name from the certificate in ${path}.url`;
-    findings.push(warning(`pods cannot verify the certificate of ${path}.url: ${problem}`, fix));
-  }
-  return findings;
 }

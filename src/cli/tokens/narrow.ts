@@ -4,7 +4,7 @@
  * keeps the secret); github.com/proxmox/pve-manager, 9.2.11: PVE/API2/Cluster.pm (`resources`).
  */
 import { shellWord } from "../../model/shell-word.ts";
-import type { Members, PodToken } from "../doctor/pod-tokens.ts";
+import type { Members, PodToken } from "../doctor/token-needs.ts";
 
 const functions = String.raw`guests=$(pvesh get /cluster/resources --type vm --output-format json)
 

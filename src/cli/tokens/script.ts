@@ -12,9 +12,10 @@ import { placeholderCommand } from "../../proxmox/pod-volumes.ts";
 import { type Planned, plannedVms } from "../doctor/findings.ts";
 import { poolsOf } from "../doctor/hosts.ts";
 import type { Need } from "../doctor/missing-privileges.ts";
-import { type PodToken, tokensOf } from "../doctor/pod-tokens.ts";
+import { tokensOf } from "../doctor/pod-tokens.ts";
 import { creationNeeds, ownNeeds } from "../doctor/privileges.ts";
 import { isPropagated, rolePrivileges } from "../doctor/roles.ts";
+import type { PodToken } from "../doctor/token-needs.ts";
 import { needsPlaceholder } from "../doctor/vm-ids.ts";
 import { narrowingLines } from "./narrow.ts";
 

@@ -29,4 +29,6 @@ export default {
   deploySteps: () => require("./cli/deploy-steps.ts").default,
   /** Shows the tools the alerts about backups. */
   samples: () => require("./plan/samples.ts").default,
+  /** Checks the access keys of the bucket, and the recovery file. */
+  doctor: () => require("./cli/doctor/doctor.ts").default,
 } satisfies Feature;

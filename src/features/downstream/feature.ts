@@ -33,4 +33,6 @@ export default {
   lab: () => require("./plan/lab-support.ts").default,
   /** Shows the tools the objects of Cluster API, and the versions of the autoscaler. */
   samples: () => require("./plan/samples.ts").default,
+  /** Adds the machines, the tokens of Cluster API, and the checks of the steps in docs/platform.md. */
+  doctor: () => require("./cli/doctor/doctor.ts").default,
 } satisfies Feature;

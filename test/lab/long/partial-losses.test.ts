@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { globSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { checkRecoveryFile } from "../../../src/cli/doctor/recovery-file.ts";
+import { checkRecoveryFile } from "../../../src/features/backups/cli/doctor/recovery-file.ts";
 import type { Recovery } from "../../../src/features/backups/cli/recover/outcome.ts";
 import { drillRecoveryFile } from "../../../src/features/backups/cli/recovery-file.ts";
 import { Cluster } from "../../../src/program/public.ts";

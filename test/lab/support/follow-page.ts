@@ -27,7 +27,7 @@ const env: NodeJS.ProcessEnv = {
 /** Returns a new folder of tools. It has what set-up would download, and nothing that was built for tests. */
 function readersTools(): string {
   const folder = mkdtempSync(join(runFolder(), "tools-"));
-  for (const name of ["node", "talosctl"]) symlinkSync(join(toolsFolder(process.env), name), join(folder, name));
+  symlinkSync(join(toolsFolder(process.env), "talosctl"), join(folder, "talosctl"));
   return folder;
 }
 

@@ -4,6 +4,7 @@ import { NotDeployed } from "../../../cli/backend/missing-stack.ts";
 import { isBadInput, UsageError } from "../../../cli/command-line/arguments.ts";
 import { RefusedError } from "../../../cli/conditions/condition-reader.ts";
 import { type ClusterCommand, withStoredCluster } from "../../../cli/context/with-cluster.ts";
+import { withSite } from "../../../cli/context/with-site.ts";
 import type { Terminal } from "../../../cli/progress/terminal.ts";
 import { usableFiles } from "../../../cli/project/usable-files.ts";
 import { orrery } from "../../../config/command-name.ts";
@@ -16,7 +17,7 @@ import { acceptStates } from "./accept-states.ts";
 import { backUp } from "./commands.ts";
 import { markLostVolumes, withDataContext } from "./data-context.ts";
 import { chosenItems } from "./drill-data.ts";
-import { hasSiteBackup, type SaveRequest, saveRecoveryFile, withSite } from "./recovery-file.ts";
+import { hasSiteBackup, type SaveRequest, saveRecoveryFile } from "./recovery-file.ts";
 
 interface FullBackup {
   cluster?: string;

@@ -1,11 +1,9 @@
 /** The parts of `backup` and `drill` that concern the recovery file. */
 import { resolve } from "node:path";
 import type { ProjectRequest } from "../../../cli/command-line/arguments.ts";
-import { withEngine } from "../../../cli/context/with-engine.ts";
-import type { Engine } from "../../../cli/engine/engine.ts";
+import { withSite } from "../../../cli/context/with-site.ts";
 import { foldersOf, projectFolder } from "../../../cli/project/folders.ts";
 import { usableFiles } from "../../../cli/project/usable-files.ts";
-import { ConfigError } from "../../../config/problems.ts";
 import { messageOf } from "../../../model/message.ts";
 import { openRecoveryFile } from "./recovery-file/open.ts";
 import { saveInBucket, saveInPath } from "./recovery-file/save.ts";
@@ -18,13 +16,6 @@ export interface SaveRequest extends ProjectRequest {
   /** For `to`. @default that of the site */
   publicKey?: string;
   acceptsStates?: boolean;
-}
-
-/** Errors in stack files must not prevent a backup. */
-export function withSite<T>(request: ProjectRequest, work: (engine: Engine) => Promise<T>): Promise<T> {
-  const { shared, clusters, skipped, problems } = usableFiles(foldersOf(projectFolder(request), request.lab));
-  if (request.lab && !shared) throw new ConfigError(problems);
-  return withEngine(request, { files: shared && { shared, clusters }, skipped }, work);
 }
 
 /** Returns the location of the new file; undefined if the site has no bucket, or no deployed stack. */

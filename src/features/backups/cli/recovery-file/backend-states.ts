@@ -1,16 +1,14 @@
 /** Reads all states of a site. */
-import { Readable } from "node:stream";
+
 import { backendUrl, shownUrl } from "../../../../cli/backend/login.ts";
 import type { HistoryEntry } from "../../../../cli/backend/state-folder.ts";
 import type { Engine } from "../../../../cli/engine/engine.ts";
+import { mapStacks } from "../../../../cli/engine/map-stacks.ts";
 import { type ExportedState, resourcesOf } from "../../../../cli/state/format.ts";
 import { type Versions, versionOf } from "./versions.ts";
 
 /** By stack name, with encrypted secrets. */
 export type States = Record<string, ExportedState>;
-
-/** Number of stacks that are read at the same time. */
-const parallel = 4;
 
 /** @param wanted @default all stacks in the backend, including those without a stack file */
 export async function readStates(engine: Engine, wanted?: string[]): Promise<States> {
@@ -32,9 +30,4 @@ export function versionsOf(states: States): Versions {
 /** Returns the URL of the backend without credentials and parameters. */
 export function backendName({ folders }: Engine): string {
   return shownUrl(backendUrl(folders.work));
-}
-
-export async function mapStacks<T>(names: string[], read: (name: string) => Promise<T>): Promise<Record<string, T>> {
-  const entries = Readable.from(names).map(async (name: string) => [name, await read(name)], { concurrency: parallel });
-  return Object.fromEntries(await entries.toArray());
 }

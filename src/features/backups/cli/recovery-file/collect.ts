@@ -6,6 +6,7 @@ import { currentPassphrase, labKeyFile } from "../../../../cli/backend/state-key
 import { clusterFiles, hasClusterFiles } from "../../../../cli/cluster-state/cluster-files.ts";
 import { ClusterState } from "../../../../cli/cluster-state/cluster-state.ts";
 import { type Engine, EngineStack } from "../../../../cli/engine/engine.ts";
+import { mapStacks } from "../../../../cli/engine/map-stacks.ts";
 import { authoritiesFile, tokensFile } from "../../../../cli/project/saved-access.ts";
 import { type ExportedState, resourcesOf } from "../../../../cli/state/format.ts";
 import { saltOf } from "../../../../cli/state/passphrase.ts";
@@ -14,7 +15,7 @@ import { stackFileName } from "../../../../config/load.ts";
 import { revealed } from "../../../../model/secret-marks.ts";
 import { readDataPlaces } from "../../operations/data/places.ts";
 import type { RecoveryFile, SavedStack } from "./archive.ts";
-import { backendName, mapStacks, type States } from "./backend-states.ts";
+import { backendName, type States } from "./backend-states.ts";
 import { siteName } from "./destination.ts";
 import { readRecord, textIfAny, writeRecord } from "./records.ts";
 import { versionOf } from "./versions.ts";

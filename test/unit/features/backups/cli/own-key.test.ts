@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import { checkBucketKeys } from "../../../../../src/cli/doctor/bucket-keys.ts";
 import { realProbes } from "../../../../../src/cli/doctor/probes.ts";
+import { checkBucketKeys } from "../../../../../src/features/backups/cli/doctor/bucket-keys.ts";
 import { accessPolicy } from "../../../../../src/features/backups/operations/access-policy.ts";
 import { methodOf } from "../../../../../src/features/backups/operations/data/methods.ts";
 import { dataAccess, dataOwner } from "../../../../../src/features/backups/operations/data/record.ts";

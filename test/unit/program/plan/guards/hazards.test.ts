@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { type Access, checkClusters } from "../../../../../src/cli/doctor/clusters.ts";
+import type { Access } from "../../../../../src/cli/doctor/access.ts";
+import { checkClusters } from "../../../../../src/cli/doctor/clusters.ts";
 import talosBackup from "../../../../../src/features/backups/addons/talos-backup/talos-backup.ts";
 import type { Deployed } from "../../../../../src/model/facts.ts";
 import { types } from "../../../../../src/model/resource-types.ts";

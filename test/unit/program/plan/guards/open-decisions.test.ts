@@ -5,11 +5,12 @@ import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { stringify } from "yaml";
 import { exemptNamespaces, trustedNamespaces } from "../../../../../src/catalogue/network-policies.ts";
-import { withDeployedPools } from "../../../../../src/cli/doctor/deployed-pools.ts";
-import { placeOf, tokensOf } from "../../../../../src/cli/doctor/pod-tokens.ts";
+import { tokensOf } from "../../../../../src/cli/doctor/pod-tokens.ts";
 import { tokenScript } from "../../../../../src/cli/tokens/script.ts";
 import { readStackFiles } from "../../../../../src/config/load.ts";
 import { overridesIn } from "../../../../../src/config/overrides.ts";
+import { withDeployedPools } from "../../../../../src/features/downstream/cli/doctor/deployed-pools.ts";
+import { placeOf } from "../../../../../src/features/downstream/cli/doctor/place.ts";
 import {
   checkUnreadDownstream,
   formerPushes,

@@ -3,9 +3,10 @@
  * image is on a file server that starts later, and Cluster API does not start them again.
  * Source: github.com/proxmox/pve-manager: PVE/API2/Nodes.pm (`startall`), and NodeConfig.pm (needs `Sys.Audit` on `/`).
  */
-import { imageStorageOf } from "../../config/shared.ts";
-import { machineHosts } from "../../features/downstream/infrastructure/cluster-api-hosts.ts";
-import { type Diagnosis, type Get, type Planned, warning } from "./findings.ts";
+
+import { type Diagnosis, type Get, type Planned, warning } from "../../../../cli/doctor/findings.ts";
+import { imageStorageOf } from "../../../../config/shared.ts";
+import { machineHosts } from "../../infrastructure/cluster-api-hosts.ts";
 
 const fileServers = ["nfs", "cifs"];
 const delayOption = "startall-onboot-delay";

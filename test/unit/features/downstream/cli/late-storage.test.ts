@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import type { Get } from "../../../src/cli/doctor/findings.ts";
-import { checkStorages } from "../../../src/cli/doctor/hosts.ts";
-import { planCluster } from "../../../src/program/plan/plan.ts";
-import { testCluster, testShared } from "../../support/site.ts";
+import type { Get } from "../../../../../src/cli/doctor/findings.ts";
+import { checkStorages } from "../../../../../src/cli/doctor/hosts.ts";
+import { planCluster } from "../../../../../src/program/plan/plan.ts";
+import { testCluster, testShared } from "../../../../support/site.ts";
 
 describe("`doctor` with the boot image of downstream VMs on a file server", () => {
   async function check(type: string, options: object | undefined, hosts = ["pve01", "pve02"]) {

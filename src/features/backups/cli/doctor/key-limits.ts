@@ -2,7 +2,7 @@
  * How an S3 service limits an access key, if it has no policies.
  * Source: backblaze.com/apidocs/b2-create-key (a key has one `namePrefix`).
  */
-import type { BucketAccess } from "../../operations/snapshots/bucket.ts";
+import type { BucketAccess } from "../../../../operations/snapshots/bucket.ts";
 
 interface KeyLimits {
   service: string;

@@ -1,9 +1,9 @@
-import { readStates } from "../../features/backups/cli/recovery-file/backend-states.ts";
-import { recoveryStatus } from "../../features/backups/cli/recovery-file/status.ts";
-import { withSite } from "../../features/backups/cli/recovery-file.ts";
-import type { ProjectRequest } from "../command-line/arguments.ts";
-import { deployedOf } from "../state/deployed.ts";
-import { type CheckResult, resultOf, warning } from "./findings.ts";
+import type { ProjectRequest } from "../../../../cli/command-line/arguments.ts";
+import { withSite } from "../../../../cli/context/with-site.ts";
+import { type CheckResult, resultOf, warning } from "../../../../cli/doctor/findings.ts";
+import { deployedOf } from "../../../../cli/state/deployed.ts";
+import { readStates } from "../recovery-file/backend-states.ts";
+import { recoveryStatus } from "../recovery-file/status.ts";
 
 /** Returns no result before the first cluster, or without a backend, which another check reports. */
 export function checkRecoveryFile(request: ProjectRequest): Promise<CheckResult[]> {

@@ -4,15 +4,15 @@ import {
   backupSecretKey,
   downstreamSecretKey,
   snapshotPrefix,
-} from "../../catalogue/talos-backup/backup-store.ts";
-import { orrery } from "../../config/command-name.ts";
-import { pathOf, stackFileName } from "../../config/index.ts";
-import { dataOwner } from "../../features/backups/operations/data/record.ts";
-import { bucketOf, withBackupAddons } from "../../features/backups/plan/settings.ts";
-import { messageOf } from "../../model/message.ts";
-import type { BucketAccess } from "../../operations/snapshots/bucket.ts";
-import type { Access } from "./clusters.ts";
-import { type CheckResult, type Diagnosis, type Planned, resultOf, warning } from "./findings.ts";
+} from "../../../../catalogue/talos-backup/backup-store.ts";
+import type { Access } from "../../../../cli/doctor/access.ts";
+import { type CheckResult, type Diagnosis, type Planned, resultOf, warning } from "../../../../cli/doctor/findings.ts";
+import { orrery } from "../../../../config/command-name.ts";
+import { pathOf, stackFileName } from "../../../../config/index.ts";
+import { messageOf } from "../../../../model/message.ts";
+import type { BucketAccess } from "../../../../operations/snapshots/bucket.ts";
+import { dataOwner } from "../../operations/data/record.ts";
+import { bucketOf, withBackupAddons } from "../../plan/settings.ts";
 import { keyLimitsOf } from "./key-limits.ts";
 
 /** A cluster whose namespaces get an access key. */

@@ -1,10 +1,11 @@
 /** Deployed downstream clusters keep their pools until the stack file names others. Only the state shows that. */
-import type { Deployed } from "../../model/facts.ts";
-import { observe } from "../../operations/observed/observation.ts";
-import { checkCluster } from "../../program/plan/plan.ts";
-import type { Planned } from "./findings.ts";
 
-export type AccessReader = (stack: string) => Promise<Deployed["downstreamAccess"]>;
+import type { Planned } from "../../../../cli/doctor/findings.ts";
+import type { Deployed } from "../../../../model/facts.ts";
+import { observe } from "../../../../operations/observed/observation.ts";
+import { checkCluster } from "../../../../program/plan/plan.ts";
+
+type AccessReader = (stack: string) => Promise<Deployed["downstreamAccess"]>;
 
 /** Keeps the plan of a stack whose state cannot be read, which is another check's finding. */
 export async function withDeployedPools<T extends Planned>(planned: T, read: AccessReader): Promise<T> {
