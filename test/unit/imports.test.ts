@@ -76,6 +76,9 @@ describe("imports", () => {
   it("do not load the Pulumi SDK until an engine starts, so that unchanged stacks are skipped immediately", () => {
     const code = `
       await import("./src/cli/run/run.ts");
+      (await import("./src/cli/run/deploy-steps.ts")).deploySteps();
+      (await import("./src/cli/conditions/stack-records.ts")).stackRecords();
+      (await import("./src/cli/context/cluster-access.ts")).clusterAccess();
       await import("./src/proxmox/api.ts");
       (await import("./src/catalogue/index.ts")).catalogue();
       const { createRequire } = await import("node:module");
