@@ -21,9 +21,9 @@ export async function clustersWithStore(request: ProjectRequest, { options }: Te
   await readProgramOffline(project);
   try {
     const { plans, withoutCluster } = select(project, { ...request, verb: "status", stacks: [] });
-    for (const [stack, { addons, downstream }] of Object.entries(plans)) {
+    for (const [stack, { addons, managed = [] }] of Object.entries(plans)) {
       if (addons.some(({ name }) => name === backupAddon)) found.push(stack);
-      for (const { name, backups } of downstream?.clusters ?? [])
+      for (const { name, backups } of managed)
         if (backups) found.push(fullName({ stack, cluster: name }));
     }
     undecided = [...withoutCluster.keys()];

@@ -17,9 +17,9 @@ export function requireRehearsalBackend(site: string): void {
 }
 
 /** Returns why add-ons of a rehearsal would disturb production; undefined if they would not, or without a rehearsal. */
-export function rehearsalProblem({ addons, downstream, config }: ClusterPlan): string | undefined {
+export function rehearsalProblem({ addons, managed = [], config }: ClusterPlan): string | undefined {
   if (!isRehearsal()) return undefined;
-  const effects = [addons, ...Object.values(downstream?.addons ?? {})].flat().flatMap(({ name, values }) => {
+  const effects = [addons, ...managed.map((each) => each.addons)].flat().flatMap(({ name, values }) => {
     const effect = catalogue()
       .find((addon) => addon.name === name)
       ?.actsOutside?.(values);

@@ -15,7 +15,7 @@ export async function tenantDecisions(
   ask: TenantReader,
   warn: (text: string, downstream?: string) => void,
 ): Promise<Decision[]> {
-  const running = (plan.downstream?.clusters ?? []).filter(({ isParked }) => !isParked);
+  const running = (plan.managed ?? []).filter(({ isParked }) => !isParked);
   const found = [undefined, ...running].map(async (child) => {
     if (!hasCapsule(plan, child?.name)) return [];
     if (tenantKeyDecisions(plan, namespacesWithKey(child ?? plan), child).length === 0) return [];

@@ -17,7 +17,7 @@ export function upgradedData(
   outputs: Readonly<Record<string, unknown>>,
 ): (ChartId & { to: string; items: BackupItem[] })[] {
   return imageSteps(plan, before).flatMap(({ addon, cluster, to, isUpgrade }) => {
-    const addons = cluster ? plan.downstream?.addons[cluster] : plan.addons;
+    const addons = cluster ? plan.managed?.find(({ name }) => name === cluster)?.addons : plan.addons;
     const namespace = addons?.find(({ name }) => name === addon)?.namespace.name;
     const items = (backupsIn(outputs, cluster)?.items ?? []).filter(
       (item) => item.addon === addon || (item.kind === "volume" && item.namespace === namespace),
@@ -28,7 +28,7 @@ export function upgradedData(
 
 /** Like {@link upgradedData}, with the backups of the stack file, for a checkout without a state. */
 export function plannedUpgradedData(plan: ClusterPlan, before: Objects): ReturnType<typeof upgradedData> {
-  const backups = Object.fromEntries((plan.downstream?.clusters ?? []).map((each) => [each.name, each.backups]));
+  const backups = Object.fromEntries((plan.managed ?? []).map((each) => [each.name, each.backups]));
   return upgradedData(plan, before, { backups: plan.backups, downstream: { backups } });
 }
 

@@ -30,9 +30,9 @@ export function backupStoreOf({ facts, config, addons, secrets }: CheckedPlan): 
 }
 
 /** Returns the secrets of the access keys that downstream clusters have for themselves, by cluster. */
-export function downstreamBackupKeys({ downstream, secrets }: CheckedPlan): Record<string, pulumi.Output<string>> {
+export function downstreamBackupKeys({ managed = [], secrets }: CheckedPlan): Record<string, pulumi.Output<string>> {
   return Object.fromEntries(
-    (downstream?.clusters ?? []).flatMap(({ name, backups }) => {
+    managed.flatMap(({ name, backups }) => {
       const secret = backups?.accessKeyId && secrets[downstreamSecretKey(name)];
       return secret ? [[name, secret]] : [];
     }),

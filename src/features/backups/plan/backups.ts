@@ -14,6 +14,15 @@ import { withRestoreOrder } from "./restore-order.ts";
 import { withRestoredClaims } from "./restored-claims.ts";
 import { bucketOf } from "./settings.ts";
 
+declare module "../../../program/plan/managed-cluster.ts" {
+  interface ManagedCluster {
+    /** With it, etcd and the keys have backups too. @default nothing has */
+    backups?: DataBackups;
+    /** True if it is off, so that nothing can be asked of it. @default false */
+    isParked?: true;
+  }
+}
+
 /** Plans the backups of a cluster's data, and adds their order, network policies and alerts to its add-ons. */
 export function planBackups(
   cluster: string,

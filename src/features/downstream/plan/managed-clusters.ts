@@ -14,7 +14,7 @@ declare module "../../../program/charts/planned-charts.ts" {
 /** Describes the downstream clusters for the core, which checks their add-ons like those of the stack's own cluster. */
 export function managedClusters({ clusters, addons, addonFacts, platform }: Downstream): ManagedCluster[] {
   return clusters.map((cluster): ManagedCluster => {
-    const { name } = cluster;
+    const { name, backups, isParked } = cluster;
     const facts = addonFacts[name] as ClusterFacts;
     return {
       name,
@@ -26,6 +26,8 @@ export function managedClusters({ clusters, addons, addonFacts, platform }: Down
       deliveredBy: platform,
       helpers: helpersOf(cluster),
       services: cluster,
+      backups,
+      isParked,
     };
   });
 }

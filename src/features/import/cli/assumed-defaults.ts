@@ -12,7 +12,7 @@ export function assumedDefaultsWarnings(stack: string, files: StackFiles, { fact
   if (facts.release.defaults) return [];
   const [first, ...others] = defaultsVersions.map((defaults) => {
     const { plan } = checkCluster(stack, files, { kept: { defaults } });
-    return [plan?.addons, plan?.downstream?.addons];
+    return [plan?.addons, plan?.managed?.map(({ addons }) => addons)];
   });
   if (others.every((other) => isDeepStrictEqual(first, other))) return [];
   const setting = `${pathOf(["releases", facts.releaseName, "defaults"])} in ${stackFileName(sharedStack)}`;

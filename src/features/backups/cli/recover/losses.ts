@@ -30,7 +30,7 @@ type Place = DataList["items"][number];
 type Report = Required<Pick<DataReport, "restored" | "kept" | "missing">>;
 
 export function itemsIn(plan: ClusterPlan | undefined): Pick<Before, "items" | "downstream"> {
-  const clusters = plan?.downstream?.clusters ?? [];
+  const clusters = plan?.managed ?? [];
   return {
     items: plan?.backups?.items ?? [],
     downstream: clusters.map(({ name, backups }) => ({ name, items: backups?.items ?? [] })),

@@ -218,7 +218,7 @@ export function renderStack(
   chartRefusals: readonly string[] = [],
 ): Rendered {
   const { stack, to, takenBack = false } = request;
-  const { addons, downstream, part } = plan;
+  const { addons, managed = [], part } = plan;
   const folder = resolve(to);
   const before = applied(manifestsOf(noLongerRendered(folder, part), part), plan);
   const again = applied(renderedAgain(folder, part), plan);
@@ -232,11 +232,12 @@ export function renderStack(
     next: part.files,
     chartRefusals,
   });
-  const kept = filesToKeep(before, plan.managed, takenBack);
+  const kept = filesToKeep(before, managed, takenBack);
   const written = writePart(folder, { ...part, files: { ...part.files, ...kept } });
   const rendered = addons.filter(({ delivery }) => !isByPulumi(delivery));
   const charts = plannedCharts(plan);
-  const ofDeployed = keptWarningsOf(rendered, hasRenderedAddons(plan) ? downstream?.addons : {});
+  const ofManaged = hasRenderedAddons(plan) ? Object.fromEntries(managed.map((each) => [each.name, each.addons])) : {};
+  const ofDeployed = keptWarningsOf(rendered, ofManaged);
   const warnings = [...waiting, ...untestedWarnings(charts), ...limitWarnings(charts), ...ofDeployed];
   warnings.push(...pluginWarnings(plan, again));
   warnings.push(...announcedInFiles(plan, applied(plan.earlier, plan)).map(({ text }) => text));

@@ -89,15 +89,12 @@ describe("the bucket's access key in applications' namespaces", () => {
       tenants = ["shop"],
     }) => {
       const plan = planOf({ luna: { acceptRisks } });
-      const downstream = {
-        clusters: [{ name: "media", backups: plan.backups, isParked }],
-        addons: { media: [{ provides }] },
-      };
+      const managed = [{ name: "media", backups: plan.backups, isParked, addons: [{ provides }] }];
       const config = { ...plan.config, downstream: { provided } };
       const warnings: string[] = [];
       const ask = async (name) =>
         name === "media" && tenants ? { isKnown: true, value: tenants } : { isKnown: false, reason: "timeout" };
-      const found = await tenantDecisions({ ...plan, config, downstream }, ask, (text, name) =>
+      const found = await tenantDecisions({ ...plan, config, managed }, ask, (text, name) =>
         warnings.push(`${name}: ${text}`),
       );
       return [...found.flatMap(({ accept }) => Object.keys(accept.set)), ...warnings];

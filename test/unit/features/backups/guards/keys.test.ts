@@ -103,7 +103,7 @@ describe("a rehearsal", () => {
     [
       ["an add-on that acts outside the cluster", { addons: [harmless, tunnel] }, ofTunnel],
       ["nothing in production", { addons: [tunnel], isRehearsal: false }, undefined],
-      ["it once in downstream clusters", { downstream: { addons: { a: [tunnel], b: [tunnel] } } }, ofTunnel],
+      ["it once in downstream clusters", { managed: [{ addons: [tunnel] }, { addons: [tunnel] }] }, ofTunnel],
       ["no other add-on", { addons: [harmless, backups, { name: "mine" }] }, undefined],
       [
         "a key of the bucket that it cannot withhold",

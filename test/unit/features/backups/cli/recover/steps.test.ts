@@ -349,7 +349,7 @@ describe("a recovery", () => {
         "not with an old `startEmpty` for a downstream cluster",
         {
           isEmpty: true,
-          changes: { downstream: { clusters: [{ name: "a" }, { name: "media", ...withEmpty }] } },
+          changes: { managed: [{ name: "a" }, { name: "media", ...withEmpty }] },
           deployed: { resources: () => [record({ downstream: "media" })] },
         },
         stale,
