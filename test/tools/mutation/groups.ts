@@ -241,7 +241,7 @@ export const groups: Group[] = [
     ],
     tests: [
       "test/unit/operations/guards/volume-loss.test.ts",
-      "test/unit/operations/observed/lost-claims.test.ts",
+      "test/unit/features/backups/operations/data/lost-claims.test.ts",
       "test/unit/operations/observed/erased-claims.test.ts",
       "test/unit/operations/nodes/removal.test.ts",
       "test/lab/parts/talos/lost-claims.test.ts",
@@ -553,7 +553,7 @@ export const groups: Group[] = [
     ],
     tests: [
       "test/unit/features/gitops/delivery/deleted-with-root.test.ts",
-      "test/unit/addons/delivery/git-hooks.test.ts",
+      "test/unit/features/gitops/delivery/git-hooks.test.ts",
       "test/unit/features/gitops/resources/take-back.test.ts",
       "test/unit/features/gitops/delivery/left-in-git.test.ts",
     ],

@@ -23,8 +23,7 @@ export async function clustersWithStore(request: ProjectRequest, { options }: Te
     const { plans, withoutCluster } = select(project, { ...request, verb: "status", stacks: [] });
     for (const [stack, { addons, managed = [] }] of Object.entries(plans)) {
       if (addons.some(({ name }) => name === backupAddon)) found.push(stack);
-      for (const { name, backups } of managed)
-        if (backups) found.push(fullName({ stack, cluster: name }));
+      for (const { name, backups } of managed) if (backups) found.push(fullName({ stack, cluster: name }));
     }
     undecided = [...withoutCluster.keys()];
   } catch (error) {

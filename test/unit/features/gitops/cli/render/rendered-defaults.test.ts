@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { newestDefaults } from "../../../src/config/defaults.ts";
-import { planStaged, renderStack } from "../../../src/features/gitops/cli/render/render-stack.ts";
-import { deployedIn } from "../../../src/program/read/deployed.ts";
-import { defaultsSite } from "../../support/defaults-site.ts";
+import { newestDefaults } from "../../../../../../src/config/defaults.ts";
+import { planStaged, renderStack } from "../../../../../../src/features/gitops/cli/render/render-stack.ts";
+import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
+import { defaultsSite } from "../../../../../support/defaults-site.ts";
 
 describe("the defaults of rendered files", () => {
   const site = defaultsSite();

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { generateHybridIdentity, generateX25519Identity, identityToRecipient } from "age-encryption";
-import { planAddons } from "../../../src/addons/plan/addon-plan.ts";
-import { ConfigError } from "../../../src/config/problems.ts";
-import talosBackup from "../../../src/features/backups/addons/talos-backup/talos-backup.ts";
-import { configOf, factsOf } from "../addons/facts.ts";
-import { certificate, key as privateKey } from "../proxmox/test-certificate.ts";
-import { at, planned, refused, storage } from "./planned.ts";
+import { planAddons } from "../../../../../src/addons/plan/addon-plan.ts";
+import { ConfigError } from "../../../../../src/config/problems.ts";
+import talosBackup from "../../../../../src/features/backups/addons/talos-backup/talos-backup.ts";
+import { configOf, factsOf } from "../../../addons/facts.ts";
+import { at, planned, refused, storage } from "../../../catalogue/planned.ts";
+import { certificate, key as privateKey } from "../../../proxmox/test-certificate.ts";
 
 const backup = (more = {}) => ({ settings: { ...(talosBackup.example as object), ...more } });
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { firstRelease } from "../../../../src/cli/init/templates.ts";
-import { isCiliumTestedWith } from "../../../../src/config/compatibility.ts";
-import { releaseOf } from "../../../../src/features/import/cli/init/release.ts";
+import { firstRelease } from "../../../../../../src/cli/init/templates.ts";
+import { isCiliumTestedWith } from "../../../../../../src/config/compatibility.ts";
+import { releaseOf } from "../../../../../../src/features/import/cli/init/release.ts";
 
 const node = (name: string, image: object = {}, talos = "v1.12.4", kubernetes = "1.32.2") => ({
   name,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { isLostClaim, readLostClaims } from "../../../../src/features/backups/operations/data/lost-claims.ts";
-import { toolReplies } from "../../../support/guards.ts";
+import { isLostClaim, readLostClaims } from "../../../../../../src/features/backups/operations/data/lost-claims.ts";
+import { toolReplies } from "../../../../../support/guards.ts";
 
 describe("a PVC with two replicas", () => {
   const replies = toolReplies();

@@ -3,18 +3,18 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { parse, parseAllDocuments } from "yaml";
-import type { AddonPlan, KubernetesObject } from "../../../../src/addons/addon.ts";
-import { type DeliveredChart, deliveredBy, hasChart } from "../../../../src/addons/delivery/delivered.ts";
-import { manifestText } from "../../../../src/addons/delivery/manifests.ts";
-import { catalogue } from "../../../../src/catalogue/index.ts";
-import { argoApplication, argoObjects } from "../../../../src/features/gitops/delivery/argocd.ts";
-import { fluxNamespace, fluxObjects, fluxRelease } from "../../../../src/features/gitops/delivery/flux.ts";
-import { selectorOf, sveltosAddons, sveltosProfiles } from "../../../../src/features/gitops/delivery/sveltos.ts";
-import { templateFacts, templateText } from "../../../../src/features/gitops/delivery/sveltos-templates.ts";
-import { runMocked } from "../../../support/mocks.ts";
-import { wiredPlatform } from "../../../support/wired.ts";
-import { factsOf, newPlatform } from "../facts.ts";
-import { database, examplePlans, portal } from "./example.ts";
+import type { AddonPlan, KubernetesObject } from "../../../../../src/addons/addon.ts";
+import { type DeliveredChart, deliveredBy, hasChart } from "../../../../../src/addons/delivery/delivered.ts";
+import { manifestText } from "../../../../../src/addons/delivery/manifests.ts";
+import { catalogue } from "../../../../../src/catalogue/index.ts";
+import { argoApplication, argoObjects } from "../../../../../src/features/gitops/delivery/argocd.ts";
+import { fluxNamespace, fluxObjects, fluxRelease } from "../../../../../src/features/gitops/delivery/flux.ts";
+import { selectorOf, sveltosAddons, sveltosProfiles } from "../../../../../src/features/gitops/delivery/sveltos.ts";
+import { templateFacts, templateText } from "../../../../../src/features/gitops/delivery/sveltos-templates.ts";
+import { runMocked } from "../../../../support/mocks.ts";
+import { wiredPlatform } from "../../../../support/wired.ts";
+import { database, examplePlans, portal } from "../../../addons/delivery/example.ts";
+import { factsOf, newPlatform } from "../../../addons/facts.ts";
 
 /** Compares text with a golden file. Writes a missing file and fails, so that it is reviewed. */
 function golden(name: string, text: string): void {

@@ -1,14 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
-import { cascade } from "../../../../src/features/gitops/delivery/argocd.ts";
-import { gitHooks } from "../../../../src/features/gitops/delivery/left-in-git.ts";
-import { takeBackProblem, takenBackHook } from "../../../../src/features/gitops/resources/take-back.ts";
-import { types } from "../../../../src/model/resource-types.ts";
-import { urnOf } from "../../../../src/model/urn.ts";
-import { DeployedStack } from "../../../../src/operations/guards/deployed-stack.ts";
-import { readersIn } from "../../../../src/operations/observed/gitops-objects.ts";
-import { callHook, toolReplies } from "../../../support/guards.ts";
-import { runMocked } from "../../../support/mocks.ts";
-import { lines, table } from "../../../support/tables.ts";
+import { cascade } from "../../../../../src/features/gitops/delivery/argocd.ts";
+import { gitHooks } from "../../../../../src/features/gitops/delivery/left-in-git.ts";
+import { takeBackProblem, takenBackHook } from "../../../../../src/features/gitops/resources/take-back.ts";
+import { types } from "../../../../../src/model/resource-types.ts";
+import { urnOf } from "../../../../../src/model/urn.ts";
+import { DeployedStack } from "../../../../../src/operations/guards/deployed-stack.ts";
+import { readersIn } from "../../../../../src/operations/observed/gitops-objects.ts";
+import { callHook, toolReplies } from "../../../../support/guards.ts";
+import { runMocked } from "../../../../support/mocks.ts";
+import { lines, table } from "../../../../support/tables.ts";
 
 const urn = (name: string, ...chain: string[]): string => urnOf({ project: "orrery", stack: "x" }, chain, name);
 const object = (apiVersion: string, kind: string, name: string, namespace?: string, more = {}) => ({
