@@ -1,12 +1,5 @@
 import { GroupLegacy } from "@muhlba91/pulumi-proxmoxve/cluster/firewall/security/groupLegacy.js";
 import * as pulumi from "@pulumi/pulumi";
-import {
-  type RouterConfiguration,
-  type RouterFacts,
-  routerConfiguration,
-  routerSteps,
-} from "../src/features/router/resources/router.ts";
-import { configureRouter } from "../src/features/router/resources/router-command.ts";
 import { types } from "../src/model/resource-types.ts";
 import { refusalHook } from "../src/operations/hooks/guard-hooks.ts";
 import { whenKnown, whenRegistered } from "../src/operations/hooks/hooks.ts";
@@ -18,6 +11,7 @@ import type { NetworkArgs } from "./network/args.ts";
 import { foreignGroup, groupResourceName, groupsWithNodes, securityGroup } from "./network/firewall.ts";
 import { planSdn } from "./network/sdn.ts";
 import { SdnResources } from "./network/sdn-resources.ts";
+import { noUplink, type RouterConfiguration } from "./network/uplink.ts";
 import type { ComposedArgs } from "./stack-plan.ts";
 import { WiredPlan } from "./wiring.ts";
 
@@ -29,10 +23,10 @@ export class Network extends pulumi.ComponentResource {
   /** Resources that must exist before VMs are created. */
   readonly ready: pulumi.Resource[];
   /**
-   * Resources that must exist before machines of downstream clusters are created.
+   * Resources that must exist before machines of managed clusters are created.
    * @internal
    */
-  readonly downstreamReady: pulumi.Resource[];
+  readonly managedReady: pulumi.Resource[];
   /** Name of the security group; undefined if the firewall is disabled. */
   readonly securityGroup?: string;
   /** Configuration for the routers that you manage yourself. */
@@ -49,16 +43,15 @@ export class Network extends pulumi.ComponentResource {
     const wired = WiredPlan.wiringOf("Network", name, args).network(name, opts);
     super(types.network, name, {}, wired.opts);
     const planned = wired.args;
-    const facts = routerFactsOf(planned);
 
     const vnet = this.createVnet(name, planned);
     const group = this.createSecurityGroup(name, planned);
-    const routers = this.configureRouters(name, planned, facts);
+    const uplink = planned.uplink?.(name, this) ?? noUplink;
 
-    this.ready = [...vnet, ...group.resources, ...routers.own];
-    this.downstreamReady = routers.downstream;
+    this.ready = [...vnet, ...group.resources, ...uplink.ready];
+    this.managedReady = uplink.managedReady;
     this.securityGroup = planned.firewall ? group.name : undefined;
-    this.routerConfiguration = routerConfiguration(facts);
+    this.routerConfiguration = uplink.configuration;
     this.registerOutputs(planned.ruleLists?.outputs("group") ?? {});
     wired.created(this);
   }
@@ -127,23 +120,4 @@ export class Network extends pulumi.ComponentResource {
     });
     return { name: group.name, resources };
   }
-
-  /** Returns the resources for the routers of the cluster and of its downstream clusters, if Orrery configures them. */
-  private configureRouters(
-    name: string,
-    { router, downstreamRouter, proxmox }: NetworkArgs,
-    facts: RouterFacts,
-  ): { own: pulumi.Resource[]; downstream: pulumi.Resource[] } {
-    const steps = routerSteps(name, facts, router?.config, downstreamRouter);
-    const opts = { parent: this, state: proxmox.state };
-    const own = router && steps.own ? [configureRouter(steps.own, router.privateKey, opts)] : [];
-    if (!downstreamRouter || !steps.downstream) return { own, downstream: [] };
-    // One at a time, because both can be the same router, which accepts one commit at a time.
-    const downstream = configureRouter(steps.downstream, downstreamRouter.privateKey, { ...opts, dependsOn: own });
-    return { own, downstream: [downstream] };
-  }
-}
-
-function routerFactsOf({ addresses, nodes, shared, site, hostAddresses, router }: NetworkArgs): RouterFacts {
-  return { addresses, nodes, zone: shared.sdn?.zone, site, hostAddresses, router: router?.config };
 }

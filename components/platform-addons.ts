@@ -64,10 +64,9 @@ export class PlatformAddons extends pulumi.ComponentResource {
 
     const resources = new AddonResources(name, planned, { parent: this, provider });
     resources.createNamespaces();
-    // Data is restored before its add-on starts, and its backups are scheduled afterwards.
-    const backups = planned.backups && resources.createBackupSteps(planned.backups);
-    for (const addon of planned.addons) withShortTraces(() => resources.apply(addon, backups));
-    backups?.finish();
+    const steps = (planned.around ?? []).map((create) => resources.createSteps(create));
+    for (const addon of planned.addons) withShortTraces(() => resources.apply(addon, steps));
+    for (const each of steps) each.finish();
     resources.retainCiliumObjects();
     resources.retainCephDrivers();
     setFinalCheck(this, { resources: resources.all, failures: resources.hooks.failures });

@@ -19,13 +19,12 @@ import { updatedProvider } from "../../src/addons/delivery/provider-updates.ts";
 import { withResetProfiles } from "../../src/addons/delivery/release-options.ts";
 import { isKeptNamespace, namespacesOf } from "../../src/addons/plan/namespaces.ts";
 import { entryOf } from "../../src/addons/versions/upgrade-rules.ts";
-import { backupAddon } from "../../src/catalogue/talos-backup/backup-store.ts";
 import { valueAt } from "../../src/config/schema-tree.ts";
-import { BackupSteps, type BackupStepsArgs } from "../../src/features/backups/resources/backup-steps.ts";
 import { annotated } from "../../src/model/annotated.ts";
 import { groupOf } from "../../src/model/facts.ts";
 import { sendReport, whenRegistered } from "../../src/operations/hooks/hooks.ts";
 import { resolveValues, secretInputs } from "../secrets/secret-references.ts";
+import type { AddonSteps, AroundAddons } from "./addon-steps.ts";
 import { type Options, withWaits } from "./addon-wait.ts";
 import type { PlatformAddonsArgs } from "./args.ts";
 import { KubernetesResource } from "./kubernetes-object.ts";
@@ -95,10 +94,11 @@ export class AddonResources {
     return new Namespace(keptNamespaceResource(this.name, name), { metadata: { name } }, opts);
   }
 
-  createBackupSteps(args: BackupStepsArgs): BackupSteps {
-    return new BackupSteps(this.name, args, {
+  createSteps(create: AroundAddons): AddonSteps {
+    return create(this.name, {
       parent: this.parent,
-      clusterUid: (this.namespaces.get(backupAddon) as Namespace | undefined)?.metadata.uid ?? pulumi.output(""),
+      uidOf: (namespace) =>
+        (this.namespaces.get(namespace) as Namespace | undefined)?.metadata.uid ?? pulumi.output(""),
       resourcesOf: (addons) => this.resourcesOf(...addons),
       contentsOf: (namespace) => [
         ...this.inNamespace(namespace),
@@ -108,7 +108,7 @@ export class AddonResources {
   }
 
   /** Applies the Secrets, release and objects of an add-on. Its dependencies must be applied first. */
-  apply(addon: AddonPlan, backups?: BackupSteps): void {
+  apply(addon: AddonPlan, steps: readonly AddonSteps[]): void {
     const { nodes = [] } = this.args;
     const before = addon.after.flatMap((name) => [...this.resourcesOf(name), ...(name === "cilium" ? nodes : [])]);
     const secrets = addon.secrets.map((secret) => this.createSecret(addon, secret));
@@ -117,7 +117,7 @@ export class AddonResources {
       this.applied.set(addon.name, before);
       return;
     }
-    before.push(...(backups?.before(addon.name) ?? []));
+    before.push(...steps.flatMap((each) => each.before(addon.name)));
     const ready = [...before, ...this.inNamespace(addon.namespace.name), ...secrets, ...this.firstSecrets(addon)];
     const early = addon.objectsBefore.map((object) => this.createObject(addon, object, ready));
     const chart = this.createChart(addon, [...ready, ...early, ...this.afterNodes(addon)]);

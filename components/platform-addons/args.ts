@@ -2,10 +2,10 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { KubernetesObject } from "../../src/addons/addon.ts";
 import type { DeliveryHooksArgs } from "../../src/addons/delivery/delivery-hooks.ts";
 import type { ReleaseOptions } from "../../src/addons/delivery/release-options.ts";
-import type { BackupStepsArgs } from "../../src/features/backups/resources/backup-steps.ts";
 import type { RecordOutputs } from "../../src/model/addon-records.ts";
 import type { ClusterRelease } from "../../src/model/facts.ts";
 import type { SecretKeys } from "../secrets/secret-references.ts";
+import type { AroundAddons } from "./addon-steps.ts";
 import type { AddonWait } from "./addon-wait.ts";
 
 /** The complete arguments, from the plan and the cluster. */
@@ -34,6 +34,6 @@ export interface PlatformAddonsArgs extends Omit<DeliveryHooksArgs, "movedFrom">
   chartRecords: object;
   /** Outputs that record what the run deploys. */
   records: RecordOutputs<pulumi.Output<string>>;
-  /** Data that is restored before its add-ons, and backed up after them. @default none */
-  backups?: BackupStepsArgs;
+  /** Create the steps that run before and after the add-ons. @default none */
+  around?: readonly AroundAddons[];
 }

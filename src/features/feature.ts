@@ -11,8 +11,11 @@ import type { SiteStart } from "../cli/init/site-start.ts";
 import type { DeploySteps } from "../cli/run/deploy-steps.ts";
 import type { Status } from "../cli/run/status/feature-status.ts";
 import type { LabSupport } from "../lab/lab-support.ts";
+import type { ErasureSteps } from "../operations/nodes/erased-disks.ts";
 import type { Samples } from "../program/charts/samples.ts";
+import type { Checks } from "../program/guards/feature-checks.ts";
 import type { GuardedObjects } from "../program/guards/guarded-objects.ts";
+import type { RunSteps } from "../program/run-steps.ts";
 import type { Recovering } from "./backups/cli/recovering.ts";
 import type { RenderSteps } from "./gitops/cli/render/render-steps.ts";
 import type { FurtherFiles } from "./gitops/plan/further-files.ts";
@@ -29,6 +32,12 @@ export interface Feature {
   commands?: () => CommandLines[];
   /** What it reads and reports about a cluster, in `status`, after `up`, and in `drift`, `report` and `support`. */
   status?: () => Status;
+  /** Its steps in a run of the Pulumi program. */
+  run?: () => RunSteps;
+  /** Its warnings, and what the core's guards must know about it. */
+  checks?: () => Checks;
+  /** What it does before a node's disks are erased. */
+  erasures?: () => ErasureSteps;
   /** What it adds to the objects of every add-on. */
   addonAdditions?: () => AddonAdditions;
   /** Its engines, which can install add-ons in place of Pulumi. */

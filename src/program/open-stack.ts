@@ -3,7 +3,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type StackFiles, stackFileName } from "../config/load.ts";
 import { describe } from "../config/problems.ts";
-import { keepNodesUnchanged } from "../features/import/guards/running-import.ts";
 import { collectResources } from "../operations/guards/deletion-guard.ts";
 import { hookLog, whenRegistered } from "../operations/hooks/hooks.ts";
 import { readOwnState, type State } from "../operations/hooks/read-state.ts";
@@ -20,6 +19,7 @@ import { misspelledKeys } from "./guards/settings/misspelled-keys.ts";
 import type { ProgramOptions } from "./options.ts";
 import { connectGroups, type ProxmoxGroups } from "./proxmox-groups.ts";
 import { writtenConfig } from "./read/stack-config.ts";
+import { runSteps } from "./run-steps.ts";
 
 export interface OpenedStack {
   options: ProgramOptions;
@@ -49,7 +49,7 @@ export async function openStack(stack: string, files: StackFiles, options: Progr
   const proxmox = { ...(await connectGroups(files.shared, state)), api: apiOfRun(files.shared.proxmox) };
   const conditions = new ConditionGuard(stack, state, { destroying, importing });
   await conditions.checkState(new VmControl(proxmox.api));
-  if (importing) keepNodesUnchanged(importing.controlPlane);
+  for (const feature of runSteps()) feature.opened?.(options);
   const guardSettings = reportOverrides(files.clusters[stack] ?? files.shared, state, files.shared);
   return { options, state, proxmox, conditions, checkout, guardSettings, resources };
 }

@@ -88,6 +88,12 @@ export interface Purpose {
   };
 }
 
+/** What the features have found or opened at the start of a run. They add their own fields. */
+export interface Begun {
+  /** Whether a copy of the state exists elsewhere, and could not be compared with it. @default false */
+  isUncompared?: boolean;
+}
+
 /** Connects a run with a `Cluster` in the user's own program. */
 export interface OwnProgram {
   /** Parent of the cluster's components. */

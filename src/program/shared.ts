@@ -1,6 +1,5 @@
 /** The stack `shared`. */
 
-import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import type { ApiContext } from "../../components/network/api-resources.ts";
 import type { TalosImageArgs } from "../../components/talos-image/args.ts";
@@ -8,11 +7,8 @@ import { uploadGuard } from "../../components/talos-image/existing-upload.ts";
 import { type DeployedImages, ImageRecords } from "../../components/talos-image/image-checksums.ts";
 import { ImageFiles } from "../../components/talos-image/image-files.ts";
 import { TalosImage } from "../../components/talos-image.ts";
-import { backupSecretKey } from "../catalogue/talos-backup/backup-store.ts";
 import type { SharedConfig } from "../config/index.ts";
 import { clusterStacksIn, type StackFiles } from "../config/load.ts";
-import { RecoveryFileSaver } from "../features/backups/operations/recovery-file.ts";
-import { keyOutputs } from "../features/backups/resources/key-outputs.ts";
 import type { PublishedImage } from "../model/facts.ts";
 import { types } from "../model/resource-types.ts";
 import { DeployedStack } from "../operations/guards/deployed-stack.ts";
@@ -31,6 +27,8 @@ import type { Outputs, ProgramOptions } from "./options.ts";
 import { registerOutputChanges, registerReleases } from "./output-changes.ts";
 import { connectGroups, type ProxmoxGroups } from "./proxmox-groups.ts";
 import { isEmpty, scriptsIn } from "./read/deployed.ts";
+import { inTurn, runSteps } from "./run-steps.ts";
+import { publishBucketSecret, withSecretMarked } from "./shared/bucket-secret.ts";
 import { warnOfClusters } from "./shared/cluster-warnings.ts";
 import { runningPeers } from "./shared/evpn-routing.ts";
 import { clusterFirewall } from "./shared/firewall.ts";
@@ -40,8 +38,8 @@ import { pinnedImages } from "./shared/published-images.ts";
 import { evpnZone } from "./shared/sdn.ts";
 import { StateSerial } from "./state-serial.ts";
 
-/** All outputs except the secret of the bucket, which has its own resource. */
-const plainOutputs = ["releases", "retiredReleases", "images", "sdn", "orreryDefaults", "publicKeys", "retiredKeys"];
+/** All outputs of the core except the secret of the bucket, which has its own resource. */
+const plainOutputs = ["releases", "retiredReleases", "images", "sdn", "orreryDefaults"];
 
 /** Registers the resources of the stack `shared`, and returns its outputs. */
 export async function runShared(stack: string, files: StackFiles, options: ProgramOptions): Promise<Outputs> {
@@ -52,7 +50,7 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
   const { folder, destroying = false, importing } = options;
 
   // Read the state.
-  const recoveryFile = await RecoveryFileSaver.open(stack, files, options);
+  const begun = await inTurn((feature) => feature.begin?.(stack, files, options));
   const opened = await openStack(stack, files, options);
   const { state, proxmox } = opened;
   const storedOutputs = Object.values(state).find(({ type }) => type === types.stack)?.outputs ?? {};
@@ -62,10 +60,7 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     destroyProblem,
     protect: () => false,
     record: () => ({}),
-    keptOutputs: () => {
-      const { [backupSecretKey]: secret, ...plain } = storedOutputs;
-      return { ...plain, ...(secret !== undefined && { [backupSecretKey]: pulumi.secret(secret) }) };
-    },
+    keptOutputs: () => withSecretMarked(storedOutputs),
     isIndivisible: false,
     isRunning: !isEmpty(state),
     storedKubeconfig: undefined,
@@ -77,17 +72,17 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     const stacks = clusterStacksIn(folder);
     await checkSharedPlan(files, stacks, proxmox, guard.apiContext, options);
     if (!destroying) await warnOfClusters(files, state);
-    recoveryFile?.begin(false);
+    for (const feature of runSteps()) feature.sharedChecked?.(begun);
 
     // Plan which images stay, because clusters still use them.
     const config = await keepUnknownImages(files, proxmox, stacks);
     const usedFiles = config.retiredImages === "remove" ? await neededFiles(files.clusters, proxmox, stacks) : [];
 
     // Build the resources.
-    const keys = destroying ? {} : await keyOutputs(state, files);
+    const ofFeatures = destroying ? {} : await inTurn((feature) => feature.sharedOutputs?.(state, files));
     const serial = new StateSerial(state, guard.apiContext.deployed);
     // An older copy must not overtake the current state while the bucket cannot tell them apart.
-    const isUncompared = options.isUncompared || recoveryFile?.isUncompared;
+    const isUncompared = options.isUncompared || begun.isUncompared;
     const keepsSerial = destroying || importing || isUncompared || engineCommand().verb === "refresh";
     const recordDeployment = (): Promise<void> => (keepsSerial ? serial.keep() : serial.raise());
     const { preflight } = guard.apiContext.deployed;
@@ -95,13 +90,16 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     else await recordDeployment();
     const stored = { urns: Object.keys(state), builds: scriptsIn(state) };
     const project = { ...stored, folder, destroying, usedFiles, isImport: importing !== undefined };
-    const outputs = { ...(await shared(config, proxmox, project, guard.apiContext)), ...keys };
+    const outputs = await shared(config, proxmox, project, guard.apiContext);
+
+    // Apply: the engine now calls the providers. The program records which outputs change, and returns them.
     if (!destroying) {
       registerReleases(config.releases);
       const next = Object.fromEntries(plainOutputs.map((name) => [name, outputs[name]]));
-      registerOutputChanges(state, next, storedOutputs);
+      registerOutputChanges(state, { ...next, ...ofFeatures }, storedOutputs);
     }
-    return outputs;
+    const present = Object.entries(ofFeatures).filter(([, value]) => value !== undefined);
+    return { ...outputs, ...Object.fromEntries(present) };
   });
 }
 
@@ -149,17 +147,14 @@ export async function shared(
   const retiredReleases = Object.fromEntries(
     Object.values(retired).map(({ releaseName, release }) => [releaseName, release]),
   );
-  // Clusters read it from here, so that it is set once.
-  const secret = config.backup && new pulumi.Config("orrery").getSecret(backupSecretKey);
-  // The events of a preview hide a change of a secret output, but not that of a resource.
-  if (secret) new Command("backup-secret", { environment: { ORRERY_SECRET: secret }, addPreviousOutputInEnv: false });
+  const secret = publishBucketSecret(config);
   return {
     releases: config.releases,
     ...defaultsOutput(siteDefaults({ ...previous, releases: running })),
     images: pinned,
     ...(zone ? { sdn: zone } : {}),
     retiredReleases,
-    ...(secret ? { [backupSecretKey]: secret } : {}),
+    ...secret,
   };
 }
 

@@ -7,7 +7,6 @@ import { asTransformation } from "../../components/transforms.ts";
 import { useAddonsOf } from "../addons/plan/addon-folder.ts";
 import { aboutStack } from "../config/hint-context.ts";
 import type { StackFiles } from "../config/load.ts";
-import { requireRehearsalBackend } from "../features/backups/guards/rehearsal-isolation.ts";
 import { messageOf } from "../model/message.ts";
 import { programObjects } from "../operations/guards/own-objects/program-objects.ts";
 import { engineCommand } from "../operations/hooks/engine-command.ts";
@@ -26,6 +25,7 @@ import { guardOwnResources } from "./guards/own-resources/own-resources.ts";
 import { sharedStack } from "./names.ts";
 import type { Outputs, OwnProgram, ProgramOptions, SiteOptions } from "./options.ts";
 import { readExistingImages } from "./read/existing-images.ts";
+import { runSteps } from "./run-steps.ts";
 import { withStackFiles } from "./stack-files.ts";
 import { withClosingSummary } from "./summary/closing-summary.ts";
 
@@ -53,7 +53,7 @@ export async function runInSite(
   checkSdk();
   hideOwnFrames();
   for (const warning of sdkWarnings()) void pulumi.log.warn(warning);
-  if (!isMocked()) requireRehearsalBackend(options.folder);
+  if (!isMocked()) for (const feature of runSteps()) feature.checkSite?.(options.folder);
   if (!isMocked()) guardOwnResources(options.folder);
 
   const stack = pulumi.getStack();

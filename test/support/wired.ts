@@ -3,6 +3,7 @@ import { Network } from "../../components/network.ts";
 import { PlatformAddons } from "../../components/platform-addons.ts";
 import { TalosCluster } from "../../components/talos-cluster.ts";
 import { WiredPlan } from "../../components/wiring.ts";
+import { routerUplink } from "../../src/features/router/resources/uplink.ts";
 import { DeployedStack } from "../../src/operations/guards/deployed-stack.ts";
 import { deployedIn } from "../../src/program/read/deployed.ts";
 import { ProxmoxApi } from "../../src/proxmox/api.ts";
@@ -14,7 +15,9 @@ function withPlan(args) {
 
 export function wiredNetwork(name, args) {
   const proxmox = { api: new ProxmoxApi({ insecure: false }, {}), state: {}, deployed: new DeployedStack() };
-  return new Network(name, withPlan({ hostAddresses: [], proxmox, ...args }));
+  const all = { hostAddresses: [], proxmox, ...args };
+  const uplink = routerUplink({ ...all, zone: all.shared.sdn?.zone, state: all.proxmox.state });
+  return new Network(name, withPlan({ ...all, uplink }));
 }
 
 /** Without `deployed`, the cluster is new. */

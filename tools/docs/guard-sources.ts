@@ -12,6 +12,9 @@ const call =
 const table = /^const \w+Guards\b(?:.*\n)*?.* = \{\n((?: {2}.*\n)+)\}/gm;
 const entry = /^ {2}"?([\w-]+)"?:(.*\n(?: {3}.*\n)*)/gm;
 
+/** The step `decisions` in a feature's part of a run, whose results the guard `open-decisions` judges. */
+const decisions = /^ {2}async decisions\(.*\n(?: {3}.*\n)*(?=(?:.*\n)*\} satisfies RunSteps;)/gm;
+
 /**
  * Returns the files of each guard by its name. For an entry of a list of guards, they are the files in a folder `guards`
  * whose functions it calls. Otherwise, they are the files that publish its verdict.
@@ -38,7 +41,8 @@ function usesIn(text: string): { name: string; code?: string }[] {
     return { name, code: /\.|^enforce(Findings|OnPlan)/.test(runner) ? statement : undefined };
   });
   const entries = [...text.matchAll(table)].flatMap(([, body = ""]) => [...body.matchAll(entry)]);
-  return [...calls, ...entries.map(([, name = "", code]) => ({ name, code }))];
+  const ofDecisions = [...text.matchAll(decisions)].map(([code]) => ({ name: "open-decisions", code }));
+  return [...calls, ...entries.map(([, name = "", code]) => ({ name, code })), ...ofDecisions];
 }
 
 /** Follows the names in some code, and in the functions of the same file that it calls, to their imports. */

@@ -19,6 +19,12 @@ export default {
   ],
   /** Reports the age of backups, and data that is lost or not covered. */
   status: () => require("./cli/status.ts").default,
+  /** Saves the recovery file, guards the keys, and restores and backs up data around the add-ons. */
+  run: () => require("./resources/run.ts").default,
+  /** Warns about the bucket's region and endpoint. */
+  checks: () => require("./guards/checks.ts").default,
+  /** Marks the PVCs that lose their data, so that no backup saves them empty. */
+  erasures: () => require("./operations/data/erasure-steps.ts").default,
   /** Gives the databases of all add-ons WAL archiving and a daily backup. */
   addonAdditions: () => require("./plan/postgres-backups.ts").default,
   /** Refuses a state that is older than the recovery file, saves that file, and finds an unfinished restore. */

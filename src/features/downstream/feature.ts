@@ -7,6 +7,10 @@ const require = createRequire(import.meta.url);
 export default {
   /** Reports the machines, add-ons and backups of downstream clusters. */
   status: () => require("./cli/status.ts").default,
+  /** Builds the component `DownstreamClusters`, and postpones the changes of clusters that are off. */
+  run: () => require("./resources/run.ts").default,
+  /** Adds the templates, versions, hazards and warnings of downstream clusters to the checks. */
+  checks: () => require("./guards/checks.ts").default,
   /** Names the objects of new downstream clusters, and the changes of their add-ons. */
   guardedObjects: () => require("./guards/guarded-objects.ts").default,
   /** Lets commands open a downstream cluster, and read its credentials. */

@@ -16,6 +16,8 @@ export default {
   ],
   /** Compares Git with the stack file, and reports Applications that are paused or out of sync. */
   status: () => require("./cli/status.ts").default,
+  /** Refuses a move to another repository, branch or folder that nobody has checked. */
+  run: () => require("./guards/run.ts").default,
   /** Adds the deliveries `argocd`, `flux` and `sveltos`. */
   deliveries: () => require("./plan/deliveries.ts").default,
   /** Refuses to move or delete what Git still contains. */

@@ -14,6 +14,8 @@ export default {
       },
     },
   ],
+  /** Keeps an import from changing nodes. */
+  run: () => require("./guards/run.ts").default,
   /** Lets `init` start from a running cluster. */
   siteStart: () => require("./cli/init/site-start.ts").default,
 } satisfies Feature;

@@ -5,6 +5,8 @@ import type { Feature } from "../feature.ts";
 const require = createRequire(import.meta.url);
 
 export default {
+  /** Configures the routers as part of `Network`, and protects the lines that others have written there. */
+  run: () => require("./resources/run.ts").default,
   /** Lets `network` print the configuration for VyOS and FRR, and the script for the hosts. */
   networkTexts: () => require("./cli/network-texts.ts").default,
 } satisfies Feature;

@@ -4,7 +4,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { aboutThisStack } from "../../config/hint-context.ts";
 import { separation } from "../../config/host-groups.ts";
-import { erasuresIn } from "../../features/backups/operations/data/erasures.ts";
 import type { Canaries } from "../../model/canaries.ts";
 import { requireCredential } from "../../model/credentials.ts";
 import type { PlannedChange } from "../../model/effects.ts";
@@ -115,8 +114,8 @@ export class NodeHooks {
   private readonly stack = pulumi.getStack();
   private readonly reportDeletion = deletionLog();
   private readonly proxmox: ProxmoxApi;
-  /** File that lists the nodes with erased disks. A recovery of etcd keeps its own list. */
-  private readonly erasures?: string;
+  /** Folder for the record of erased disks. A recovery of etcd keeps its own record. */
+  private readonly erasureFolder?: string;
   private readonly lock: RolloutLock;
   private readonly repairs: Repairs;
   private readonly operations: () => Promise<NodeOperations>;
@@ -130,7 +129,7 @@ export class NodeHooks {
     this.args = args;
     this.proxmox = apiOfRun(args.shared.proxmox);
     // The folder with the cluster's credentials is next to that of the snapshots.
-    if (deployed.isBootstrapped && !args.awaitsEtcd) this.erasures = erasuresIn(join(dirname(snapshots.folder), name));
+    if (deployed.isBootstrapped && !args.awaitsEtcd) this.erasureFolder = join(dirname(snapshots.folder), name);
     const [log, report] = [hookLog("warn", component), hookLog("info", component)];
     // `orrery` has announced the whole plan, and only shows the messages of components.
     const announce = hookLog("info");
@@ -160,7 +159,7 @@ export class NodeHooks {
             return canStayUnknown ? requireKnown(text, `the installer of ${node} does not exist yet`) : whenKnown(text);
           },
           values,
-          erasures: this.erasures,
+          erasureFolder: this.erasureFolder,
           reportUpgrade,
           snapshot: {
             folder: snapshots.folder,
@@ -310,13 +309,13 @@ export class NodeHooks {
 
   private withErasure(hooks: pulumi.ResourceHookBinding): pulumi.ResourceHookBinding {
     const { facts, deployed, configurations } = this.args;
-    if (this.isPreview || !this.erasures) return hooks;
+    if (this.isPreview || !this.erasureFolder) return hooks;
     return withErasureMarks(this.name, hooks, {
       api: this.proxmox,
       deployed,
       talos: facts.release.talos,
       isImported: (node) => facts.nodes.some((each) => each.name === node && each.vm?.isImported),
-      erasures: this.erasures,
+      erasureFolder: this.erasureFolder,
       configurationOf: (node) =>
         requireKnown(configurations.get(node) ?? pulumi.output(""), "its configuration is not known yet"),
     });

@@ -55,8 +55,8 @@ interface NodeOperationsArgs
   proxmox: ProxmoxApi;
   cluster: RunningCluster;
   snapshot: SnapshotOptions;
-  /** File that lists the nodes with erased disks. @default no PVC is marked as lost */
-  erasures?: string;
+  /** Folder for the record of erased disks. @default there is no record */
+  erasureFolder?: string;
   values: ConfigurationPreviewOptions["values"];
   /** Logs what the user should see without a warning. */
   report: (message: string) => void;
@@ -204,7 +204,7 @@ function createFirstBoots(
 
 /** Creates the operations for new and absent nodes, which need no gate. */
 function createRepairs(
-  { facts, deployed, image, systems, proxmox: api, beforeRepair, erasures }: NodeOperationsArgs,
+  { facts, deployed, image, systems, proxmox: api, beforeRepair, erasureFolder }: NodeOperationsArgs,
   options: OperationOptions,
   created: Created,
   firstBoots: FirstBoots,
@@ -227,7 +227,7 @@ function createRepairs(
       bootImages,
       volumeCordon,
       firstBoots,
-      erasures,
+      erasureFolder,
     }),
     setAside: new SetAside(options),
     readmission: new Readmission({ ...options, systems }),

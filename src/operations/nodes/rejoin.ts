@@ -8,8 +8,6 @@
 import { RunError } from "@pulumi/pulumi";
 import { cli, orrery, stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
-import { markErasures, noteErasure, recordErasure, through } from "../../features/backups/operations/data/erasures.ts";
-import { describeUnmarked } from "../../features/backups/operations/data/mark-erased.ts";
 import { messageOf } from "../../model/message.ts";
 import { shortName } from "../../model/node-names.ts";
 import { failureMessage } from "../../model/reports.ts";
@@ -60,6 +58,7 @@ import { otherSystemDisk } from "../observed/install-disk.ts";
 import { answerOf } from "../observed/liveness/talos-probe.ts";
 import { readDisks } from "../observed/storage/disk-contents.ts";
 import { erasureOn } from "../observed/storage/erased-claims.ts";
+import { beforeErasure, catchUpOnErasures, describeUnmarked, type ErasureAccess } from "./erased-disks.ts";
 import { dataOf } from "./etcd/lost-etcd.ts";
 import { waitForJoining } from "./etcd/wait-for-members.ts";
 import { Installations } from "./installations.ts";
@@ -80,8 +79,8 @@ interface RejoinOptions extends Omit<OperationOptions, "drainTimeoutSeconds" | "
   firstBoots?: Pick<FirstBoots, "requireIfCreated" | "exempt">;
   /** Cordons a node whose user volumes are not ready. */
   volumeCordon: Pick<VolumeCordon, "check">;
-  /** File that lists the nodes with erased disks. @default no PVC is marked as lost */
-  erasures?: string;
+  /** Folder for the record of erased disks. @default there is no record */
+  erasureFolder?: string;
 }
 
 const answerSeconds = 30;
@@ -122,7 +121,7 @@ export class Rejoin extends Operation<RejoinOptions> {
       await new Arrival(this.options).afterBootstrap(absent, isInstalling);
       await waitForJoining(this.options, membership.members, isInstalling, tools.talosctl);
       // A webhook for PVCs can have needed a restored node.
-      await markErasures(this.options.erasures, { withKubectl: through(tools), warn: log });
+      await catchUpOnErasures(this.options.erasureFolder, { withTools: (work) => work(tools), warn: log });
     });
   }
 
@@ -203,7 +202,7 @@ export class Rejoin extends Operation<RejoinOptions> {
     const { cluster, created, healthTimeoutSeconds, log } = this.options;
     const membership = await this.membership(tools);
     if (!membership) return undefined;
-    await markErasures(this.options.erasures, { withKubectl: through(tools) });
+    await catchUpOnErasures(this.options.erasureFolder, { withTools: (work) => work(tools) });
     // After a boot, a kubelet on a slow machine registers its node minutes after Talos is running.
     const registration = cluster.isNew ? 0 : Math.max(2 * answerSeconds, healthTimeoutSeconds / 6);
     const timeouts = { boot: healthTimeoutSeconds, answer: answerSeconds, registration };
@@ -441,13 +440,13 @@ export class Rejoin extends Operation<RejoinOptions> {
     tools: Tools,
     hasEtcd = true,
   ): Promise<void> {
-    const { erasures, log } = this.options;
-    if (!erasures || !this.isRecordedMetal(node)) return;
+    const { erasureFolder, log } = this.options;
+    if (!erasureFolder || !this.isRecordedMetal(node)) return;
     try {
       const erasure = erasureOn(await readDisks(at, tools.talosctl), configuration);
       if (!erasure) return;
-      if (hasEtcd) await recordErasure(erasures, node.name, erasure, { withKubectl: through(tools), warn: log });
-      else noteErasure(erasures, node.name, erasure);
+      const access: ErasureAccess = { withTools: (work) => work(tools), warn: log };
+      await beforeErasure(erasureFolder, node.name, erasure, hasEtcd ? access : undefined);
     } catch (error) {
       log(describeUnmarked(node.name, messageOf(error)));
     }

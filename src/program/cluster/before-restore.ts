@@ -8,7 +8,7 @@ import { platformArgs } from "./component-args.ts";
 import { recordOf } from "./record.ts";
 
 export function platformBeforeRestore(plan: CheckedPlan, talos: TalosCluster): PlatformAddonsArgs {
-  return { ...platformArgs(plan, talos), addons: [], backups: undefined, ciliumObjects: undefined };
+  return { ...platformArgs(plan, talos), addons: [], around: [], ciliumObjects: undefined };
 }
 
 /** Returns the outputs of the last `up`, which the cluster keeps in this run. */

@@ -11,13 +11,12 @@ import type { TalosImageArgs } from "../../../components/talos-image/args.ts";
 import type { TalosImage } from "../../../components/talos-image.ts";
 import type { Given, GivenOptions, Wired, Wiring } from "../../../components/wiring.ts";
 import { machineRequirements } from "../../addons/plan/addon-plan.ts";
-import { guardEmptyData } from "../../features/backups/guards/empty-data.ts";
-import { backupStoreOf } from "../../features/backups/plan/backup-store.ts";
 import type { SharedFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import type { HeldResources } from "../../operations/guards/held-resources.ts";
 import { refuseRemovedStorage } from "../guards/storage/removed-storage.ts";
 import { withRevertedImages } from "../plan/images/reverted.ts";
+import { merged } from "../run-steps.ts";
 import { platformBeforeRestore } from "./before-restore.ts";
 import { canaryImages } from "./canary-images.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
@@ -102,7 +101,7 @@ export class ComponentWiring implements Wiring {
       deployedStack: plan.deployedStack,
       secretKeys: plan.secrets,
       snapshotFolder: snapshotFolder(plan.folder),
-      backupStore: backupStoreOf(plan),
+      ...merged((feature) => feature.clusterArgs?.(plan)),
       beforeChanges: () => refuseRemovedStorageOf(plan),
       emptiedNode: plan.emptiedNode,
       isImport: plan.importing !== undefined,
@@ -145,7 +144,6 @@ export class ComponentWiring implements Wiring {
     // wait for the nodes, which would be a dependency cycle.
     const own = areAddonsFirst(this.beforeNodes()) ? calls.own.before(talos, dependsOn) : dependsOn;
     deleteCopiesAtExit(talos.kubeconfig);
-    guardEmptyData(plan, talos.kubeconfig);
     return complete({
       args: {
         ...platformArgs(plan, talos),

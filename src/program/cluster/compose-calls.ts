@@ -7,8 +7,8 @@ import type { TalosImage } from "../../../components/talos-image.ts";
 import type { ComponentKind, GivenOptions, Wired } from "../../../components/wiring.ts";
 import { programObjects } from "../../operations/guards/own-objects/program-objects.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
-import type { Components } from "./component-args.ts";
 import { checkedOptions, unusedProviders, withOwnOptions } from "./component-options.ts";
+import type { Components } from "./components.ts";
 import { composeError } from "./compose-checks.ts";
 import { OwnDependencies, type OwnDependency } from "./own-dependencies.ts";
 

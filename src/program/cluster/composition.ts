@@ -3,20 +3,19 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { addonSummaries, type StackPlan, versionsOf } from "../../../components/stack-plan.ts";
 import { WiredPlan } from "../../../components/wiring.ts";
-import { DownstreamClusters } from "../../features/downstream/resources/downstream-clusters.ts";
 import type { SharedFacts } from "../../model/facts.ts";
-import { types } from "../../model/resource-types.ts";
 import { HeldResources } from "../../operations/guards/held-resources.ts";
 import { programObjects } from "../../operations/guards/own-objects/program-objects.ts";
 import { abandonRegistrations } from "../../operations/sdk-patches/whole-program.ts";
 import { withShortTraces } from "../../util/short-traces.ts";
 import type { Compose, ProgramOptions } from "../options.ts";
+import { runSteps } from "../run-steps.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
-import { downstreamArgs } from "./component-args.ts";
 import { ComponentWiring } from "./component-wiring.ts";
+import type { Composed } from "./components.ts";
 import { ComposeCalls } from "./compose-calls.ts";
 import { ownOutputs } from "./compose-checks.ts";
-import { type Composed, nodeOutputs } from "./outputs.ts";
+import { nodeOutputs } from "./outputs.ts";
 import { placementOf } from "./placement.ts";
 
 /**
@@ -44,10 +43,13 @@ export async function composeCluster(
     const components = calls.end();
     await checkProviders?.();
     if (plan.checkComposed) await plan.checkComposed(calls.own.hasResources);
-    const downstream = !plan.recovery?.awaitsEtcd && downstreamArgs(plan, components);
-    objects.isInComponent = true;
-    if (downstream) withShortTraces(() => new DownstreamClusters(name, downstream, place(types.downstreamClusters)));
-    objects.isInComponent = false;
+    // The run before a restore of etcd excludes all that needs Kubernetes.
+    for (const feature of plan.recovery?.awaitsEtcd ? [] : runSteps()) {
+      const create = feature.component?.(plan, components, place);
+      objects.isInComponent = true;
+      if (create) withShortTraces(create);
+      objects.isInComponent = false;
+    }
     await held.run();
     plan.own?.onComponents(components);
     return { ...components, canaries: wiring.canaries, outputs };

@@ -5,7 +5,7 @@ import { nameOf } from "../../model/urn.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
 import { observe } from "../../operations/observed/observation.ts";
 import { inventoryOf } from "../../operations/observed/owner-inventory.ts";
-import type { RunKind } from "../guards/cluster-guards.ts";
+import type { RunKind } from "../guards/guard-context.ts";
 import { existingNamespaces } from "../guards/owners/findings.ts";
 import { ownershipQuestion } from "../guards/owners/ownership.ts";
 import type { ClusterPlan } from "../plan/plan.ts";

@@ -2,57 +2,56 @@ import * as pulumi from "@pulumi/pulumi";
 import { checkChangedAddons } from "../../../components/platform-addons/final-check.ts";
 import { addonSummaries } from "../../../components/stack-plan.ts";
 import type { NodeSummary } from "../../../components/talos-cluster.ts";
-import { manifestText } from "../../addons/delivery/manifests.ts";
 import { providerVersions } from "../../addons/versions/providers.ts";
 import { ownNetworkPlugin } from "../../config/network-plugin.ts";
-import { dataPassword } from "../../features/backups/operations/data/record.ts";
-import { earlierPasswordsIn } from "../../features/backups/operations/earlier-keys.ts";
-import { backupStoreOf, downstreamBackupKeys } from "../../features/backups/plan/backup-store.ts";
-import { type Canaries, hasCanaries, unfinished } from "../../model/canaries.ts";
+import { hasCanaries, unfinished } from "../../model/canaries.ts";
 import { defaultsOf } from "../../model/defaults/defaults.ts";
 import { afterUp, savesPlan } from "../../operations/hooks/after-up.ts";
+import { sendReport } from "../../operations/hooks/hooks.ts";
 import { defaultsOutput } from "../charts/kept-defaults.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
 import { chartChanges } from "../charts/stored-charts.ts";
 import { fixesOutput } from "../fixes/pending-fixes.ts";
 import type { Outputs } from "../options.ts";
+import { registerOutputChanges } from "../output-changes.ts";
+import { clusterOutputsIn } from "../read/cluster-outputs.ts";
+import { merged } from "../run-steps.ts";
 import { isSameRelease } from "../staging/release-record.ts";
+import { viewOf } from "../summary/comparison.ts";
+import { outputsBeforeRestore } from "./before-restore.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
-import type { Components } from "./component-args.ts";
+import type { Composed } from "./components.ts";
 import { warnOfRemaining } from "./pending-settings.ts";
+import { plannedRecords } from "./record.ts";
 import { warnOfFailedVolumes } from "./volume-order.ts";
 
-export interface Composed extends Components {
-  canaries?: Canaries;
-  /** Result of the function `compose`. */
-  outputs: Outputs;
+/** Returns all outputs of a cluster stack. `nodeChanges` resolves when the engine has changed the nodes. */
+export function outputsOfRun(plan: CheckedPlan, composed: Composed): Outputs {
+  if (plan.recovery?.awaitsEtcd) return outputsBeforeRestore(plan, composed.talos);
+  const outputs = clusterOutputs(plan, composed);
+  const { state } = plan.apiContext;
+  if (!plan.destroying) registerOutputChanges(state, plannedRecords(outputs), clusterOutputsIn(state));
+  // The outputs of the stack are those of the user's program.
+  if (plan.own) sendReport({ kind: "cluster-view", view: viewOf(outputs) });
+  const nodeChanges = outputsAfterNodes(plan, composed).then(async (late) => {
+    await plan.deployment?.end(composed.talos.kubeconfig);
+    return late;
+  });
+  return { ...outputs, nodeChanges };
 }
 
 /** Returns the outputs of a cluster stack that do not wait for changes of the nodes. */
-export function clusterOutputs(plan: CheckedPlan, { image, network, talos, outputs }: Composed): Outputs {
-  const { facts, addons, downstream, published, deployed } = plan;
+export function clusterOutputs(plan: CheckedPlan, composed: Composed): Outputs {
+  const { image, talos, outputs } = composed;
+  const { facts, addons, published, deployed } = plan;
   const plugin = ownNetworkPlugin(plan.config);
-  const backupStore = backupStoreOf(plan);
-  const ownKeys = downstreamBackupKeys(plan);
-  const earlier = earlierPasswordsIn(deployed.resources?.());
   const changes = chartChanges(plannedCharts(plan), deployed, afterUp(new Date().toISOString()));
   const clusterApiProviders = providerVersions(addons);
-  const requests = (downstream?.clusters ?? []).flatMap(({ name, isByTenant, tenant }) =>
-    isByTenant && tenant ? [[name, manifestText([tenant])]] : [],
-  );
-  const saved = (downstream?.clusters ?? []).flatMap(({ name, backups }) => (backups ? [[name, backups]] : []));
   return {
     ...outputs,
     kubeconfig: pulumi.secret(talos.kubeconfig),
     talosconfig: pulumi.secret(talos.talosconfig),
     snapshotPassword: talos.snapshotPassword,
-    ...(backupStore ? { backupStore } : {}),
-    ...(Object.keys(ownKeys).length > 0 ? { downstreamBackupKeys: pulumi.secret(ownKeys) } : {}),
-    ...(plan.retiredKeys?.length ? { retiredKeys: plan.retiredKeys } : {}),
-    ...(plan.backups
-      ? { backups: plan.backups, backupPassword: talos.snapshotPassword.apply((password) => dataPassword(password)) }
-      : {}),
-    ...(earlier.length > 0 ? { earlierBackupPasswords: pulumi.secret(earlier.map((each) => dataPassword(each))) } : {}),
     purpose: facts.purpose,
     owner: facts.owner,
     contacts: facts.contacts,
@@ -78,18 +77,7 @@ export function clusterOutputs(plan: CheckedPlan, { image, network, talos, outpu
     ...(changes ? { chartChanges: changes } : {}),
     ...(plan.config.rollout.healthChecks.length > 0 ? { healthChecks: plan.config.rollout.healthChecks } : {}),
     ...(plan.isReleasePaused ? { releasePaused: true } : {}),
-    routerConfiguration: network.routerConfiguration,
-    ...(requests.length > 0 ? { tenantClusters: Object.fromEntries(requests) } : {}),
-    ...(downstream
-      ? {
-          downstream: {
-            clusters: downstream.clusters.map(({ name }) => name),
-            router: downstream.router,
-            ...(downstream.keptForms ? { keptForms: downstream.keptForms } : {}),
-            ...(saved.length > 0 ? { backups: Object.fromEntries(saved) } : {}),
-          },
-        }
-      : {}),
+    ...merged((feature) => feature.outputs?.(plan, composed)),
   };
 }
 
@@ -112,7 +100,7 @@ export function keepsNodes({ destroying, emptiedNode, importing }: CheckedPlan):
  * Waits until the engine has changed the nodes, restores absent ones, and returns the remaining outputs. Only a preview
  * has absent and pending nodes.
  */
-export async function outputsAfterNodes(
+async function outputsAfterNodes(
   plan: CheckedPlan,
   { talos, platform, canaries: planned }: Composed,
 ): Promise<Outputs> {

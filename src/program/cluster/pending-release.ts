@@ -5,7 +5,6 @@ import { installerOf } from "../../../components/talos-image/image-plan.ts";
 import { deployCommand } from "../../config/command-name.ts";
 import type { SharedConfig, StackFiles } from "../../config/index.ts";
 import { describe } from "../../config/problems.ts";
-import { deployedDownstream } from "../../features/downstream/resources/deployed.ts";
 import type { Deployed, SharedFacts } from "../../model/facts.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { includesEdits } from "../../model/preview-variables.ts";
@@ -17,6 +16,7 @@ import { hookLog } from "../../operations/hooks/hooks.ts";
 import { isSameInstaller } from "../../operations/observed/configured-versions.ts";
 import { storedSystem } from "../../operations/observed/running-differences.ts";
 import { keptInstaller } from "../../talos/config/kept-nodes.ts";
+import { featureChecks } from "../guards/feature-checks.ts";
 import { irreversibleSteps, versionsInState } from "../guards/upgrades/irreversible-steps.ts";
 import { sharedStack } from "../names.ts";
 import { unpublishedReleases } from "../plan/guards/upgrades/version-changes.ts";
@@ -90,15 +90,16 @@ function effectsOf(plan: ClusterPlan, deployed: Deployed): string[] {
     nodes
       ? `a drain and a reboot of ${nodes}${delay ? ` (${delay})` : ""}`
       : `no new Talos image, so no node of ${facts.name} reboots for an upgrade`,
-    ...replacedDownstream(plan, deployed),
+    ...replacedMachines(plan, deployed),
     ...irreversibleSteps(plan, versionsInState(deployed)),
   ];
 }
 
-/** Cluster API upgrades a cluster by replacing its machines. */
-function replacedDownstream({ downstream }: ClusterPlan, deployed: Deployed): string[] {
-  return (downstream?.clusters ?? []).flatMap(({ name, steps }) => {
-    const [before, next] = [deployed.downstream?.get(name), deployedDownstream(steps.flat()).get(name)];
+/** An upgrade of a managed cluster replaces its machines. */
+function replacedMachines(plan: ClusterPlan, deployed: Deployed): string[] {
+  const systems = featureChecks().flatMap((feature) => feature.systems?.(plan) ?? []);
+  return systems.flatMap(([name, next]) => {
+    const before = deployed.downstream?.get(name);
     if (!before || !next) return [];
     const hasOtherImage = before.image !== undefined && before.image !== next.image;
     const changes = versionChanges(before, next).join(", ") || (hasOtherImage && "another image");

@@ -1,32 +1,22 @@
 import type { ApiContext } from "../../../components/network/api-resources.ts";
-import { RuleLists } from "../../../components/network/rule-lists.ts";
-import type { StackFiles } from "../../config/load.ts";
-import { destroyedRoutersCheck } from "../../features/router/guards/router-lines.ts";
+import type { RuleLists } from "../../../components/network/rule-lists.ts";
 import type { Deployed } from "../../model/facts.ts";
 import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
-import { OwnVms } from "../../operations/nodes/vms/own-vms.ts";
-import { registerStorageHooks } from "../../operations/nodes/vms/storage-hooks.ts";
-import { wantedVms } from "../../operations/observed/vm-claims.ts";
+import type { OwnVms } from "../../operations/nodes/vms/own-vms.ts";
 import type { Leftovers } from "../../proxmox/leftovers.ts";
 import type { ConditionGuard } from "../guards/condition-guard.ts";
-import { guardStack, type StackGuard } from "../guards/stack-guard.ts";
-import { openStack } from "../open-stack.ts";
-import type { ProgramOptions, Purpose } from "../options.ts";
+import type { Begun, ProgramOptions, Purpose } from "../options.ts";
 import type { ConnectedGroup, ProxmoxGroups } from "../proxmox-groups.ts";
 import type { ProxmoxProvider } from "../proxmox-provider.ts";
-import { clusterOutputsIn } from "../read/cluster-outputs.ts";
-import { deployedIn, scriptsIn } from "../read/deployed.ts";
-import { DeploymentRecord } from "./deployment-record.ts";
-import { Protection } from "./protection.ts";
-import { withStoredPlan } from "./record.ts";
-import { vnetUsersProblem } from "./vnet-users.ts";
+import type { DeploymentRecord } from "./deployment-record.ts";
+import type { Protection } from "./protection.ts";
 
-type ClusterPurpose = Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">> &
+export type ClusterPurpose = Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">> &
   Omit<Purpose, "unprotected"> &
   Pick<ProgramOptions, "own" | "signal" | "compose">;
 
 /** Purpose of the run, and the state of the stack before it. */
-export interface ClusterRun extends ClusterPurpose {
+export interface ClusterRun extends ClusterPurpose, Begun {
   deployed: Deployed;
   /** Scripts of the commands in the state, by resource name. */
   builds: Readonly<Record<string, string>>;
@@ -46,95 +36,4 @@ export interface ClusterRun extends ClusterPurpose {
   formerGroups?: ProxmoxGroups["former"];
   /** Keeps the firewall rules that administrators add; undefined with mocks. */
   ruleLists: RuleLists | undefined;
-}
-
-/**
- * Reads the state of a cluster, and sets up its guards.
- * @returns also the stack files, in which the cluster has the protection of this run
- * @throws pulumi.RunError if the run must not begin
- */
-export async function beginClusterRun(
-  stack: string,
-  files: StackFiles,
-  options: ProgramOptions,
-): Promise<{ run: ClusterRun; guard: StackGuard; files: StackFiles }> {
-  const opened = await openStack(stack, files, options);
-  const { state, proxmox, conditions } = opened;
-  const config = files.clusters[stack];
-  const protection = new Protection(stack, config?.protect === true, options);
-  const deployed = deployedIn(state);
-  const wanted = wantedVms(config, stack, deployed, files.shared.proxmox.pool);
-  const ownVms = new OwnVms(proxmox.api, deployed, wanted, config?.allowDataLoss, config?.machine.diskEncryption);
-  const routerProblem = destroyedRoutersCheck(state, config?.allowDataLoss ?? []);
-  const guard = await guardStack(opened, {
-    destroyProblem: async () =>
-      protection.problem ??
-      conditions.destroyProblem ??
-      (await vnetUsersProblem({ api: proxmox.api, state }, deployed)) ??
-      (await ownVms.destroyProblem()) ??
-      routerProblem(),
-    protect: () => protection.isProtected,
-    record: () => ({
-      ...protection.recordAfter(state),
-      ...run.ruleLists?.outputs("vm"),
-      vmRecords: ownVms.recordsAtEnd(),
-    }),
-    keptOutputs: (planned) => withStoredPlan(planned, clusterOutputsIn(state)),
-    isIndivisible: true,
-    isRunning: deployed.isBootstrapped === true,
-    storedKubeconfig: deployed.kubeconfig,
-    beforeVmDeletion: async (step) => {
-      await ownVms.requireDeletable(step);
-      await waitForStorage(step);
-    },
-  });
-  const { apiContext, leftovers } = guard;
-  ownVms.registerHooks();
-  apiContext.deployed.newVms = ownVms;
-  apiContext.deployed.keptInputs = ownVms.kept.ignored;
-  const waitForStorage = registerStorageHooks(proxmox.api, files.shared.proxmox.storages);
-  const run: ClusterRun = {
-    ...purposeOf(options),
-    deployed,
-    builds: scriptsIn(state),
-    leftovers,
-    ownVms,
-    apiContext,
-    deployedStack: apiContext.deployed,
-    conditions,
-    deployment: new DeploymentRecord(stack, state, Boolean(options.importing || options.recovery?.awaitsEtcd)),
-    protection,
-    providers: proxmox.groups[0] ? { proxmoxve: proxmox.groups[0].provider } : {},
-    groups: proxmox.groups,
-    formerGroups: proxmox.former,
-    ruleLists: new RuleLists(apiContext),
-  };
-  const protect = protection.isProtected;
-  const clusters = config ? { ...files.clusters, [stack]: { ...config, protect } } : files.clusters;
-  return { run, guard, files: { ...files, clusters } };
-}
-
-function purposeOf(options: ProgramOptions): ClusterPurpose {
-  const { folder, destroying = false, afterShared = false, afterRefresh, reportsRemaining } = options;
-  const { emptiedNode, importing, recovery, chartChecks, own, signal, compose } = options;
-  return {
-    folder,
-    destroying,
-    afterShared,
-    afterRefresh,
-    isRefreshed: options.isRefreshed || afterRefresh,
-    correctsState: options.correctsState || importing !== undefined,
-    checksRepository: options.checksRepository,
-    comparesData: options.comparesData,
-    reportsRemaining,
-    emptiedNode,
-    importing,
-    recovery,
-    isRepair: options.isRepair || recovery !== undefined,
-    chartChecks,
-    upgradeBackups: options.upgradeBackups,
-    own,
-    signal,
-    compose,
-  };
 }

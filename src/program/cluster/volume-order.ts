@@ -1,8 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonWait } from "../../../components/platform-addons/addon-wait.ts";
 import type { TalosCluster } from "../../../components/talos-cluster.ts";
-import { hintedStack } from "../../config/hint-context.ts";
-import { readLostCausesWith } from "../../features/backups/operations/data/lost-causes.ts";
 import { messageOf } from "../../model/message.ts";
 import { once } from "../../model/once.ts";
 import { waitForVolumes } from "../../operations/addons/volume-wait.ts";
@@ -13,6 +11,7 @@ import { describeVolumeCause, readVolumeCauses } from "../../operations/observed
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { nodesWithVolumes } from "../../talos/config/planned-volumes.ts";
 import { volumeNeeds } from "../guards/storage/user-volumes.ts";
+import { runSteps } from "../run-steps.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
 /**
@@ -54,12 +53,9 @@ export async function warnOfFailedVolumes(plan: CheckedPlan, talos: TalosCluster
   // An `up --target` can skip the secrets.
   const talosconfig = (): Promise<string> => requireKnown(talos.talosconfig, "the cluster has no secrets yet");
   const cluster = { ...runningCluster(plan.facts, talos.talosconfig), talosconfig };
-  // A recovery restores data after its last `up`.
-  const kubeconfig = plan.recovery ? undefined : plan.deployed.kubeconfig?.();
-  const backups = { cluster: hintedStack(plan.facts.name), items: plan.backups?.items };
   const causes = await Promise.all([
     readVolumeCauses(cluster, nodesWithVolumes(plan)),
-    kubeconfig ? readLostCausesWith(cluster, kubeconfig, backups) : [],
+    ...runSteps().map((feature) => feature.volumeCauses?.(plan, cluster) ?? []),
   ]);
   for (const cause of causes.flat()) if (cause.state === "failed") hookLog("warn")(describeVolumeCause(cause));
 }

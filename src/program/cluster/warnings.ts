@@ -3,29 +3,19 @@ import { ineffectiveLabels } from "../../addons/plan/label-typos.ts";
 import { catalogue } from "../../catalogue/index.ts";
 import { newestDefaults, nextDefaults } from "../../config/defaults.ts";
 import { describe } from "../../config/problems.ts";
-import { bucketEndpointWarnings } from "../../features/backups/guards/bucket-endpoint.ts";
-import { bucketRegionWarnings } from "../../features/backups/guards/bucket-region.ts";
-import { disabledAddonWarnings } from "../../features/downstream/guards/disabled-addons.ts";
-import { downstreamDatapathWarnings, downstreamDataWarnings } from "../../features/downstream/guards/fixed-settings.ts";
-import { machinePlacement } from "../../features/downstream/plan/placement.ts";
-import { unstagedWarnings } from "../../features/downstream/plan/unstaged-downstream.ts";
 import { defaultsOf } from "../../model/defaults/defaults.ts";
 import type { Warning } from "../../model/effects.ts";
-import type { SharedFacts } from "../../model/facts.ts";
-import type { Observed } from "../../model/observed.ts";
 import { onlineNodes } from "../../model/offline.ts";
-import { types } from "../../model/resource-types.ts";
-import type { UnfinishedVm } from "../../proxmox/leftovers.ts";
-import { downstreamTimeoutWarnings } from "../../talos/config/boot-timeout.ts";
 import { evenCountWarnings } from "../../talos/nodes/control-plane-count.ts";
 import { ignoredDomainWarnings } from "../../talos/nodes/node-names.ts";
 import { advisoryWarnings } from "../charts/advisory-warnings.ts";
 import { limitWarnings, untestedWarnings } from "../charts/chart-warnings.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
-import { storedCharts, type VersionOf } from "../charts/stored-charts.ts";
+import type { VersionOf } from "../charts/stored-charts.ts";
 import { openbaoSetUpWarnings } from "../guards/addons/openbao-set-up.ts";
 import { partialLabelWarnings } from "../guards/addons/partial-labels.ts";
 import { fitWarnings } from "../guards/addons/resource-requests.ts";
+import { type Found, featureChecks } from "../guards/feature-checks.ts";
 import { abandonedRecordWarnings } from "../guards/network/abandoned-records.ts";
 import { leavingPolicyWarnings } from "../guards/network/removed-policies.ts";
 import { onlyKeptWarnings } from "../guards/nodes/joining-control-planes.ts";
@@ -35,12 +25,7 @@ import { receiverWarnings } from "../plan/guards/addons/alert-receivers.ts";
 import { addressChangeWarnings } from "../plan/guards/network/address-changes.ts";
 import { datapathWarnings } from "../plan/guards/network/cilium-datapath.ts";
 import { networkPluginWarnings } from "../plan/guards/network/cni-change.ts";
-import {
-  type Guest,
-  lostVmWarnings,
-  movedVmWarnings,
-  templateWarnings,
-} from "../plan/guards/proxmox/vm-id-conflicts.ts";
+import { lostVmWarnings, movedVmWarnings, templateWarnings } from "../plan/guards/proxmox/vm-id-conflicts.ts";
 import { schedulingWarnings } from "../plan/guards/settings/immutable-settings.ts";
 import { volumeOwnerWarnings } from "../plan/guards/storage/csi-vm-id.ts";
 import { kernelDiskWarnings } from "../plan/guards/storage/kernel-disk-names.ts";
@@ -48,20 +33,10 @@ import { addonWarnings, releaseWarnings } from "../plan/guards/upgrades/version-
 import { networkWarnings } from "../plan/network/warnings.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { deliveredIn } from "../read/delivered.ts";
-import { storedObjects } from "../read/stored-objects.ts";
-
-interface Found {
-  published: SharedFacts;
-  guests: Guest[];
-  deployed: Observed;
-  unfinished: readonly UnfinishedVm[];
-  /** Why the cluster keeps its release; undefined if it gets the published one. */
-  heldBecause: Warning | undefined;
-}
 
 /** Returns the warnings that a preview and an `up` show for a cluster. */
 export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found): (string | Warning)[] {
-  const { facts, addons, downstream, config, shared } = plan;
+  const { facts, addons, config, shared } = plan;
   const { published, guests, deployed, unfinished, heldBecause } = found;
   const online = onlineNodes(facts.nodes);
   return [
@@ -80,8 +55,6 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...(plan.riskWarnings ?? []),
     ...nameServerWarnings(plan),
     ...ineffectiveLabels(config, catalogue()).map(describe),
-    ...bucketRegionWarnings(config),
-    ...bucketEndpointWarnings(config),
     ...addonWarnings(addons),
     ...partialLabelWarnings(config),
     ...receiverWarnings(addons, config.provided),
@@ -93,22 +66,20 @@ export function clusterWarnings(stack: string, plan: ClusterPlan, found: Found):
     ...lostVmWarnings(online, guests, deployed, stack).map((text): Warning => ({ text, reason: "lost-vm" })),
     ...movedVmWarnings(online, guests, deployed, stack),
     ...postponedWarnings(online, deployed, stack),
-    ...(downstream && config.downstream ? machinePlacement(config.downstream, shared, deployed).warnings : []),
     ...addressChangeWarnings(deployed, facts),
     ...schedulingWarnings(deployed, config, facts.nodes),
     ...networkPluginWarnings(deployed, config),
     ...datapathWarnings(deployed, config, addons),
-    ...templateWarnings(downstream?.templates ?? [], guests, deployed),
+    ...templateWarnings(
+      featureChecks().flatMap((feature) => feature.templates?.(plan) ?? []),
+      guests,
+      deployed,
+    ),
     ...volumeOwnerWarnings(plan, deployed),
     ...unfinished.map(
       ({ name }) => `the VM of ${name} was left by an interrupted \`up\` and contains no data; \`up\` creates it again`,
     ),
-    ...(downstream ? unstagedWarnings(plan, deployed.downstream, storedCharts(deployed)) : []),
-    ...(downstream ? disabledAddonWarnings(downstream, storedObjects(deployed, types.downstreamClusters).outputs) : []),
-    ...(downstream ? downstreamDatapathWarnings(deployed, config, downstream) : []),
-    ...(downstream ? downstreamDataWarnings(deployed, downstream) : []),
-    ...downstreamTimeoutWarnings({ downstream: downstream?.settings }),
-    ...(downstream?.warnings ?? []),
+    ...featureChecks().flatMap((feature) => feature.warnings?.(plan, found) ?? []),
   ];
 }
 

@@ -10,19 +10,19 @@ import type { ClusterPlan } from "../plan/cluster-plan.ts";
 interface Fix {
   /** The change, its reason and any restarts, without a full stop. Begin with the add-on or the object. */
   text: string;
-  /** Returns whether the fix changes anything in this cluster or its downstream clusters. */
-  concerns: (plan: ClusterPlan) => boolean;
+  /** Returns whether the fix changes the nodes or an add-on. @default it only changes the objects of a feature */
+  concerns?: (plan: ClusterPlan) => boolean;
   /** Defaults with which a cluster has the fix, even if its state does not list it. @default none */
   inDefaults?: Defaults;
 }
 
-/** Matches a plan in which the cluster or one of its downstream clusters has such an add-on. */
-function withAddon(name: string, test: (addon: AddonPlan) => unknown = () => true): Fix["concerns"] {
-  return ({ addons, downstream }) =>
-    [...addons, ...Object.values(downstream?.addons ?? {}).flat()].some((each) => each.name === name && test(each));
+/** Matches a plan in which the cluster or one of its managed clusters has such an add-on. */
+function withAddon(name: string, test: (addon: AddonPlan) => unknown = () => true): (plan: ClusterPlan) => boolean {
+  return ({ addons, managed = [] }) =>
+    [...addons, ...managed.flatMap((each) => each.addons)].some((each) => each.name === name && test(each));
 }
 
-const mentions = (value: unknown, text: string): boolean => JSON.stringify(value ?? null).includes(text);
+export const mentions = (value: unknown, text: string): boolean => JSON.stringify(value ?? null).includes(text);
 
 /** States store the keys, so never rename one. */
 export const fixes: Readonly<Record<string, Fix>> = {
@@ -61,8 +61,6 @@ export const fixes: Readonly<Record<string, Fix>> = {
   },
   fileServers: {
     text: "downstream clusters: a machine that Git or the autoscaler deletes now stays if it runs an NFS or SMB server without a PVC. The pods that check this restart once",
-    concerns: ({ downstream }) =>
-      Boolean(downstream?.clusters.some(({ services }) => mentions(services, "CLUSTER_KUBECONFIG"))),
   },
   loginReaders: {
     text: "argocd, kube-prometheus-stack: only login.adminGroup and login.readerGroup get access, instead of every account at the issuer. Grafana restarts",
@@ -121,12 +119,9 @@ export const fixes: Readonly<Record<string, Fix>> = {
   },
   tenantCredentials: {
     text: "crossplane: an admission policy refuses a new Secret <cluster>-proxmox without the key insecure, because Cluster API then skips TLS verification. Add that key to those that you wrote",
-    concerns: ({ downstream }) => mentions(downstream?.interfaces, "orrery-proxmox-credentials"),
   },
   tenantIds: {
     text: "crossplane: an admission policy keeps tenants from requesting the ID, and thus the addresses, of another cluster",
-    concerns: ({ config, downstream }) =>
-      !config.downstream?.tenantLimits && mentions(downstream?.interfaces, '"ValidatingAdmissionPolicy"'),
     inDefaults: "v1.6",
   },
   tenantPodSecurity: {
@@ -135,9 +130,7 @@ export const fixes: Readonly<Record<string, Fix>> = {
   },
   tenantVolumes: {
     text: "crossplane: a new PlatformService for Prometheus keeps its metrics on a volume. Existing services do not change",
-    concerns: (plan) =>
-      mentions(plan.downstream?.interfaces, "PlatformService") ||
-      withAddon("crossplane-helm", ({ template }) => template)(plan),
+    concerns: withAddon("crossplane-helm", ({ template }) => template),
   },
   upgradeStep: {
     text: "upgrades: Pulumi's diff now shows them as an update of the cluster's upgrade step. Adding it changes no node",
@@ -147,7 +140,6 @@ export const fixes: Readonly<Record<string, Fix>> = {
     text: "zitadel: a job closes the form with which anyone could register an organization and become its owner. Check Zitadel's console for organizations that you don't know",
     concerns: (plan) =>
       withAddon("zitadel", ({ values }) => closesRegistration(values))(plan) ||
-      mentions(plan.downstream?.interfaces, "close-registration") ||
       withAddon("crossplane-helm", (addon) => mentions(addon, "close-registration"))(plan),
   },
   zitadelSchema: {

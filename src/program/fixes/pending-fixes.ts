@@ -2,6 +2,7 @@
 import { includesDefaults } from "../../model/defaults/defaults.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { deployedDefaults } from "../charts/kept-defaults.ts";
+import { featureChecks } from "../guards/feature-checks.ts";
 import type { ClusterPlan } from "../plan/cluster-plan.ts";
 import { fixes } from "./fixes.ts";
 
@@ -17,7 +18,9 @@ export function lacksFix(deployed: Deployed, name: string): boolean {
 
 /** Returns the reasons for the fixes that the cluster gets with this plan. */
 export function pendingFixes(plan: ClusterPlan, deployed: Deployed): string[] {
+  const concerns = (name: string): boolean =>
+    fixes[name]?.concerns?.(plan) || featureChecks().some((feature) => feature.fixes?.[name]?.(plan));
   return Object.entries(fixes)
-    .flatMap(([name, { concerns, text }]) => (lacksFix(deployed, name) && concerns(plan) ? text : []))
+    .flatMap(([name, { text }]) => (lacksFix(deployed, name) && concerns(name) ? text : []))
     .sort();
 }

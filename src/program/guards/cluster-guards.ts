@@ -1,17 +1,8 @@
-/** The guards that compare a cluster's plan with what runs, in their order. See "Add a guard" in docs/contributing.md. */
+/** The guards that compare a cluster's plan with what runs. See "Add a guard" in docs/contributing.md. */
 
 import { join } from "node:path";
-import { rehearsalProblem } from "../../features/backups/guards/rehearsal-isolation.ts";
-import { tenantDecisions } from "../../features/backups/guards/tenant-keys.ts";
-import { tenantReader } from "../../features/backups/operations/tenant-namespaces.ts";
-import { checkUnreadDownstream } from "../../features/downstream/guards/former-downstream.compat.ts";
-import { checkRepositoryMove } from "../../features/gitops/guards/repository-move.ts";
-import { checkRemovedRouters, checkRouterLines } from "../../features/router/guards/router-lines.ts";
-import type { Warning, WarningLog } from "../../model/effects.ts";
-import type { SharedFacts } from "../../model/facts.ts";
 import { type Finding, finding, refusals, warnings } from "../../model/findings.ts";
-import type { GuardName } from "../../model/guards.ts";
-import type { Confirmed, Located } from "../../model/observed.ts";
+import { type GuardName, guardGroups } from "../../model/guards.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { liveFacts } from "../../operations/guards/live-facts.ts";
 import { PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
@@ -22,23 +13,21 @@ import { unprovenProblem } from "../../operations/observed/owned-vms.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { exposedWarnings } from "../../operations/snapshots/exposed-snapshots.compat.ts";
 import type { UnfinishedVm } from "../../proxmox/leftovers.ts";
-import type { ForcedReleases } from "../charts/changed-releases.ts";
 import { definitionWarnings, lostValueWarnings } from "../charts/chart-warnings.ts";
 import { defaultChangeWarnings } from "../charts/default-changes.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
-import type { ClusterRun } from "../cluster/run.ts";
-import type { StackInputs } from "../cluster/stack-inputs.ts";
 import { clusterWarnings, versionWarnings } from "../cluster/warnings.ts";
 import { pendingFixes } from "../fixes/pending-fixes.ts";
 import { decisionsProblem } from "../plan/guards/open-decisions.ts";
 import { settingsRefusal } from "../plan/guards/settings/settings-verdict.ts";
 import { keptDiskWarnings } from "../plan/guards/storage/disk-changes.ts";
-import type { ClusterPlan } from "../plan/plan.ts";
+import { runSteps } from "../run-steps.ts";
 import { unstartedWarnings } from "./addons/unstarted-addons.ts";
 import { checkChartSteps } from "./charts/chart-steps.ts";
 import { provideCharts } from "./charts/missing-charts.ts";
 import { ReleaseGuard } from "./charts/release-guard.ts";
+import type { CheckContext, ComposedCheck, GuardContext, RunKind } from "./guard-context.ts";
 import { checkLiveHazards } from "./live-hazards.ts";
 import { checkInstallDisks } from "./nodes/install-disks.ts";
 import { checkJoiningControlPlanes } from "./nodes/joining-control-planes.ts";
@@ -59,37 +48,11 @@ import { deletedDisks } from "./storage/disks-deleted-with-vm.ts";
 import { checkStorageFit } from "./storage/node-requirements.ts";
 import { leftDiskWarnings, observeRemovedDisks } from "./storage/removed-disk-use.ts";
 import { checkUserVolumes } from "./storage/user-volumes.ts";
-import { type PlannedCanaries, returnProblem } from "./upgrades/canaries.ts";
+import { returnProblem } from "./upgrades/canaries.ts";
 import { versionsInState } from "./upgrades/irreversible-steps.ts";
 import { jobReleaseProblem } from "./upgrades/job-release.ts";
 import { checkUnpausedUpgrade } from "./upgrades/unpaused-canaries.ts";
 import { announcedSteps } from "./upgrades/upgrade-notes.ts";
-
-/** The purpose of a run, which selects its guards. A preview has the kind of the run that it previews. */
-export type RunKind = "up" | "import" | "destroy";
-
-interface CheckContext {
-  stack: string;
-  plan: ClusterPlan;
-  run: ClusterRun;
-  isPreview: boolean;
-  deployed: Located;
-  /** Like `deployed`, with the versions and the Secure Boot status that the nodes report; absent in a destroy. */
-  confirmed?: Confirmed;
-  guests: StackInputs["guests"];
-  owned: StackInputs["owned"];
-  published: SharedFacts;
-  /** The outputs of the stack `shared`. `published` differs while the cluster keeps its release. */
-  available: SharedFacts;
-  canaries?: PlannedCanaries;
-  /** Why the cluster keeps its current release. */
-  heldBecause?: Warning;
-  releases?: ForcedReleases;
-  warn: WarningLog;
-}
-
-/** A guard returns its warnings as findings. */
-type GuardContext = Omit<CheckContext, "warn">;
 
 type PlanGuard = (context: GuardContext, releases: ReleaseGuard) => Finding[] | Promise<Finding[]>;
 
@@ -97,9 +60,6 @@ const planGuards = {
   state: checkOwnState,
   conditions: ({ run, plan, canaries, deployed }) => run.conditions.check({ ...plan, canaries }, deployed),
   "open-decisions": checkDecisions,
-  rehearsal: ({ plan }) => refusals(rehearsalProblem(plan)),
-  "repository-move": ({ run, plan, deployed }) =>
-    run.checksRepository || run.recovery ? [] : checkRepositoryMove(plan, deployed),
   canaries: ({ deployed, plan, canaries }) => refusals(returnProblem(deployed, plan.facts, canaries)),
   hosts: (context) => refusals(placementProblem(context)),
   "removed-vms": checkRemovedVms,
@@ -116,16 +76,11 @@ const planGuards = {
     checkUnpausedUpgrade(stack, plan, deployed, published.images[plan.facts.releaseName]?.schematic),
   "offline-nodes": checkOfflineNodes,
   "secure-boot": checkSecureBoot,
-  "router-lines": ({ plan, run }) => checkRouterLines(plan, run.apiContext.state),
-  "router-script": ({ plan, run }) => checkRemovedRouters(plan, run.apiContext.state),
   owners: ({ stack, plan, deployed }) => checkOwners(stack, plan, deployed),
   "joining-control-planes": ({ stack, plan, deployed, run }) =>
     checkJoiningControlPlanes(stack, plan, deployed, run.emptiedNode),
   "chart-versions": ({ stack, plan, deployed }) => checkChartSteps(stack, plan, deployed),
-  hazards: async ({ stack, plan, deployed, isPreview, run }) => [
-    ...(await checkLiveHazards(stack, plan, deployed, isPreview)),
-    ...(await checkUnreadDownstream(stack, plan, deployed, { isPreview, isRepair: run.isRepair })),
-  ],
+  hazards: ({ stack, plan, deployed, isPreview }) => checkLiveHazards(stack, plan, deployed, isPreview),
   "used-objects": checkReferences,
   storage: checkStorage,
   disks: checkDisks,
@@ -138,19 +93,31 @@ const planGuards = {
   "chart-changes": checkChartChanges,
 } satisfies Partial<Record<GuardName<"plan">, PlanGuard>>;
 
-type Name = keyof typeof planGuards;
+type Name = GuardName<"plan">;
 
-const guardsOf: Record<RunKind, Name[]> = {
-  up: Object.keys(planGuards) as Name[],
-  import: ["state", "conditions", "rehearsal", "canaries", "talosctl", "disks", "running-nodes", "charts"],
-  destroy: ["state", "conditions"],
-};
+/** These start VMs, and download and render charts, so they follow all other guards. */
+const last: Name[] = ["running-nodes", "charts", "chart-changes"];
 
-/**
- * Finishes the checks that depend on whether `compose` adds resources.
- * Must be called after the function `compose`, and before its resources can change.
- */
-export type ComposedCheck = (hasOwnResources: boolean) => Promise<void>;
+const inImport: Name[] = ["state", "conditions", "canaries", "talosctl", "disks", "running-nodes", "charts"];
+
+/** Returns the guards of the core and of the features for a kind of run, in the order of src/model/guards.ts. */
+function guardsOf(kind: RunKind): Name[] {
+  const names: Record<RunKind, Name[]> = {
+    up: [...Object.keys(planGuards), ...runSteps().flatMap(({ guards = {} }) => Object.keys(guards))] as Name[],
+    import: [...inImport, ...runSteps().flatMap(({ importGuards = [] }) => importGuards)],
+    destroy: ["state", "conditions"],
+  };
+  const others = (Object.keys(guardGroups.plan) as Name[]).filter((name) => !last.includes(name));
+  return [...others, ...last].filter((name) => names[kind].includes(name));
+}
+
+/** Runs the checks that the core and the features have under one name. */
+async function findingsOf(name: Name, context: GuardContext, releases: ReleaseGuard): Promise<Finding[]> {
+  const tables: Partial<Record<Name, PlanGuard>>[] = [planGuards, ...runSteps().flatMap(({ guards }) => guards ?? [])];
+  const findings: Finding[] = [];
+  for (const table of tables) findings.push(...((await table[name]?.(context, releases)) ?? []));
+  return findings;
+}
 
 /**
  * Asks all guards, and fails the run with all refusals.
@@ -159,10 +126,10 @@ export type ComposedCheck = (hasOwnResources: boolean) => Promise<void>;
 export async function checkPlan(kind: RunKind, context: CheckContext): Promise<ComposedCheck | undefined> {
   const verdicts = new PlanVerdicts(context.stack, context);
   const releases = new ReleaseGuard(context.stack, context.plan, context.deployed, context.run.folder);
-  for (const name of guardsOf[kind]) {
-    // The last guards start VMs, and download and render charts. A refused update must do none of this.
+  for (const name of guardsOf(kind)) {
+    // A refused update must not reach the last guards.
     if (name === "running-nodes" || name === "chart-changes") await verdicts.enforce();
-    await verdicts.ask(name, () => planGuards[name](context, releases));
+    await verdicts.ask(name, () => findingsOf(name, context, releases));
     // After a refusal of these two, the others would ask the wrong cluster, or one that is stopped.
     if (name === "state" || name === "conditions")
       await verdicts.enforce(Boolean(context.run.conditions.destroyProblem));
@@ -198,15 +165,14 @@ async function checkOwnState({ plan, deployed, guests, run }: GuardContext): Pro
 }
 
 /** A repair does not wait for the decisions. */
-async function checkDecisions({ stack, plan, run, deployed, isPreview }: GuardContext): Promise<Finding[]> {
+async function checkDecisions(context: GuardContext): Promise<Finding[]> {
+  const { stack, plan, run } = context;
   const unknowns: Finding[] = [];
-  // A downstream cluster that is down must not block its repair. Its backup step checks again before it writes the key.
-  const warn = (text: string, downstream?: string) =>
-    unknowns.push(downstream ? finding.warning(text) : finding.unknown(text));
-  const ofHosts = await hostDecisions(run.apiContext.api, plan, warn);
-  const ask = tenantReader(plan.facts.name, deployed, isPreview ? 15 : 60);
-  const ofTenants = deployed.isBootstrapped && !run.isRepair ? await tenantDecisions(plan, ask, warn) : [];
-  const problem = decisionsProblem(stack, { decisions: [...(plan.decisions ?? []), ...ofHosts, ...ofTenants] });
+  const report = (found: Finding): void => void unknowns.push(found);
+  const ofHosts = await hostDecisions(run.apiContext.api, plan, (text) => report(finding.unknown(text)));
+  const decisions = [...(plan.decisions ?? []), ...ofHosts];
+  for (const feature of runSteps()) decisions.push(...((await feature.decisions?.(context, report)) ?? []));
+  const problem = decisionsProblem(stack, { decisions });
   return [...unknowns, ...(run.isRepair ? warnings(problem) : refusals(problem))];
 }
 

@@ -2,8 +2,6 @@
 
 import { isNetworkObject } from "../../addons/plan/network-installers.ts";
 import { describe } from "../../config/index.ts";
-import { appsLayoutHazards } from "../../features/downstream/guards/apps-layout.ts";
-import { renameHint } from "../../features/downstream/resources/misnamed-control-planes.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { type Finding, finding, warnings } from "../../model/findings.ts";
 import type { Hazard } from "../../model/hazard.ts";
@@ -16,12 +14,11 @@ import { possiblePlugins, runningChartProblem } from "../plan/guards/network/cni
 import { schedulingWarnings } from "../plan/guards/settings/immutable-settings.ts";
 import { settingsRefusal } from "../plan/guards/settings/settings-verdict.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
+import { featureChecks, type HazardCheck } from "./feature-checks.ts";
 import { dnsOwnerHazards } from "./network/dns-owner.ts";
 import { podFamilyHazards } from "./network/pod-ip-families.ts";
 
-type Check = (plan: ClusterPlan, deployed: Deployed, live: LiveFacts) => Promise<Observation<Hazard[]>>;
-
-const firstWorkerHazards: Check = async ({ config, facts }, deployed, live) => {
+const firstWorkerHazards: HazardCheck = async ({ config, facts }, deployed, live) => {
   if (facts.podsOnControlPlanes || schedulingWarnings(deployed, config, facts.nodes).length === 0) return known([]);
   const claims = await live.claimsOnControlPlanes();
   if (!claims.isKnown) return claims;
@@ -33,16 +30,7 @@ const firstWorkerHazards: Check = async ({ config, facts }, deployed, live) => {
   return known(claims.value.length > 0 ? [{ problem, isNew: true }] : []);
 };
 
-const renameHazards: Check = async ({ config }, { downstreamAccess }, live) => {
-  if (!downstreamAccess?.hasMachineNames || config.downstream?.proxmox?.controlPlaneNames !== "vm") return known([]);
-  const machines = await live.misnamedMachines();
-  if (!machines.isKnown) return machines;
-  const message = `would make Cluster API remove ${machines.value.join(", ")} from etcd too early, because the provider reports other names`;
-  const problem = { path: "downstream.proxmox.controlPlaneNames", message, hint: renameHint };
-  return known(machines.value.length > 0 ? [{ problem, isNew: true }] : []);
-};
-
-const unknownPluginHazards: Check = async ({ config, addons }, deployed, live) => {
+const unknownPluginHazards: HazardCheck = async ({ config, addons }, deployed, live) => {
   const charts = possiblePlugins(deployed, config, addons);
   if (charts.length === 0) return known([]);
   const workloads = await live.workloads();
@@ -55,15 +43,11 @@ const unknownPluginHazards: Check = async ({ config, addons }, deployed, live) =
   );
 };
 
-const layoutSubject = "whether the applications of a downstream cluster have a kustomization";
-
-const checks: Record<string, Check> = {
+const checks: Record<string, HazardCheck> = {
   "whether a removed chart is the network plugin": unknownPluginHazards,
   "the pod ranges of the nodes before Cilium gets another address family": podFamilyHazards,
   "the volumes on control plane nodes before the first workers join": firstWorkerHazards,
-  "the names of downstream control plane nodes before they are replaced": renameHazards,
   "the owner of the DNS records": dnsOwnerHazards,
-  [layoutSubject]: appsLayoutHazards,
 };
 
 export async function checkLiveHazards(
@@ -74,10 +58,8 @@ export async function checkLiveHazards(
   live: LiveFacts = liveFacts(plan.facts.name, deployed, isPreview ? 15 : 60),
 ): Promise<Finding[]> {
   if (!deployed.isBootstrapped) return [];
-  const found = await Promise.all(
-    Object.entries(checks).map(async ([subject, check]) => ({ subject, seen: await check(plan, deployed, live) })),
-  );
-  return findingsOf(stack, found);
+  const all = [checks, ...featureChecks().map(({ hazards = {} }) => hazards)];
+  return findingsOf(stack, all, (check) => check(plan, deployed, live));
 }
 
 /** Runs the checks whose earlier settings only the repository shows. @param inGit objects of the last rendering */
@@ -88,11 +70,17 @@ export async function checkRenderedHazards(
   live: LiveFacts = liveFacts(plan.facts.name, deployed, 60),
 ): Promise<Finding[]> {
   if (!deployed.isBootstrapped) return [];
-  const seen = await appsLayoutHazards(plan, deployed, live, inGit);
-  return findingsOf(plan.facts.name, [{ subject: layoutSubject, seen }]);
+  const all = featureChecks().map(({ renderedHazards = {} }) => renderedHazards);
+  return findingsOf(plan.facts.name, all, (check) => check(plan, deployed, live, inGit));
 }
 
-function findingsOf(stack: string, found: { subject: string; seen: Observation<Hazard[]> }[]): Finding[] {
+async function findingsOf(
+  stack: string,
+  tables: Record<string, HazardCheck>[],
+  ask: (check: HazardCheck) => Promise<Observation<Hazard[]>>,
+): Promise<Finding[]> {
+  const entries = tables.flatMap((table) => Object.entries(table));
+  const found = await Promise.all(entries.map(async ([subject, check]) => ({ subject, seen: await ask(check) })));
   const { refused, tolerated } = splitHazards(found.flatMap(({ seen }) => (seen.isKnown ? seen.value : [])));
   const hint = "make this change while the cluster is available";
   const unknowns = found.flatMap(({ subject, seen }) =>

@@ -301,6 +301,7 @@ export const groups: Group[] = [
       "src/program/plan/guards/storage/ceph-selectors.ts",
       "src/program/plan/guards/storage/csi-vm-id.ts",
       "src/program/guards/proxmox/storage-reach.ts",
+      "src/features/downstream/guards/image-storage.ts",
       "src/program/guards/proxmox/host-decisions.ts",
     ],
     tests: [

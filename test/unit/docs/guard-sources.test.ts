@@ -25,9 +25,9 @@ describe("the sources in docs/guards.md", () => {
     );
   });
 
-  it("are in src/program/guards for each guard of the plan", () => {
+  it("are in a folder `guards` for each guard of the plan", () => {
     const elsewhere = Object.keys(guardGroups.plan).filter(
-      (name) => !sources.get(name).some((file) => file.startsWith("src/program/guards/")),
+      (name) => !sources.get(name).some((file) => /^src\/(program|features\/\w+)\/guards\//.test(file)),
     );
     assert.deepEqual(elsewhere, []);
   });

@@ -2,7 +2,7 @@ import { mock } from "node:test";
 import { deployedOf } from "../../../src/cli/state/deployed.ts";
 import { types } from "../../../src/model/resource-types.ts";
 import { urnOf } from "../../../src/model/urn.ts";
-import { checkedPlan } from "../../../src/program/cluster/checked-plan.ts";
+import { checkedPlan } from "../../../src/program/cluster/plan-and-check.ts";
 import { readStackInputs } from "../../../src/program/cluster/stack-inputs.ts";
 import { connectGroups, formerGroup } from "../../../src/program/proxmox-groups.ts";
 import { ProxmoxApi } from "../../../src/proxmox/api.ts";

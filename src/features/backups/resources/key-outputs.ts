@@ -8,12 +8,15 @@ import { checkRetiredKeys } from "../guards/retired-keys.ts";
 import { historyIn } from "../operations/retired-keys.ts";
 import { withKeysOfClusters } from "./deployed-keys.compat.ts";
 
-/** Refuses a retired key, and returns the outputs with the current and the retired keys of the site. */
+/** Refuses a retired key, and returns the outputs with the current and the retired keys of the site, or undefined. */
 export async function keyOutputs(state: State, files: StackFiles): Promise<Outputs> {
   const { backup } = files.shared;
   const before = Object.values(state).find(({ type }) => type === types.stack)?.outputs ?? {};
   const history = await withKeysOfClusters(historyIn(before), files);
   const retiredKeys = await checkRetiredKeys(sharedStack, history, backup);
   const publicKeys = keysIn(backup?.publicKey ?? history.deployed);
-  return { ...(publicKeys.length > 0 && { publicKeys }), ...(retiredKeys.length > 0 && { retiredKeys }) };
+  return {
+    publicKeys: publicKeys.length > 0 ? publicKeys : undefined,
+    retiredKeys: retiredKeys.length > 0 ? retiredKeys : undefined,
+  };
 }

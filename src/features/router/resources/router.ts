@@ -5,6 +5,7 @@
 
 import { hostScript } from "../../../../components/network/host-script.ts";
 import { globalSubnet } from "../../../../components/network/sdn.ts";
+import type { RouterConfiguration } from "../../../../components/network/uplink.ts";
 import type { RouterConfig, SharedConfig } from "../../../config/index.ts";
 import { linkLocalAddress } from "../../../model/addressing.ts";
 import type { AddressPlan, NodePlan } from "../../../model/facts.ts";
@@ -13,16 +14,6 @@ import type { Router, RouterVlan } from "./router-model.ts";
 import type { RouterStep } from "./router-record.ts";
 import { addLeases, addNat } from "./router-services.ts";
 import { planVyos, type VyosPlan, vyosCommands } from "./router-vyos.ts";
-
-/** Router configuration as text. If there's nothing to configure, the text says so. */
-export interface RouterConfiguration {
-  /** Commands for VyOS in configuration mode; for version 1.4, unless the cluster has a router with another version. */
-  vyos: string;
-  /** FRR configuration; in mode `sdn` it is for `/etc/frr/frr.conf.local` on the Proxmox hosts. */
-  frr: string;
-  /** Shell script for each Proxmox host, which contains `frr`; only in mode `sdn`. */
-  hosts?: string;
-}
 
 export interface RouterFacts {
   addresses: AddressPlan;

@@ -3,8 +3,6 @@
  * exists needs no marks, because `replace` refuses to erase the only copy of a volume.
  */
 import type * as pulumi from "@pulumi/pulumi";
-import { noteErasure, recordErasure, through } from "../../../features/backups/operations/data/erasures.ts";
-import { describeUnmarked } from "../../../features/backups/operations/data/mark-erased.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
 import { hasStatus } from "../../../model/request-error.ts";
@@ -16,13 +14,14 @@ import { hookLog, resourceHook } from "../../hooks/hooks.ts";
 import { clusterInState } from "../../observed/deployed-nodes.ts";
 import { type Erasure, erasureOf, outlivesVm } from "../../observed/storage/erased-claims.ts";
 import { observeConfig } from "../../observed/vm-devices.ts";
+import { beforeErasure, describeUnmarked } from "../erased-disks.ts";
 
 interface Sources {
   api: ProxmoxApi;
   deployed: Deployed;
   talos: string;
-  /** File that lists the nodes with erased disks. */
-  erasures: string;
+  /** Folder for the record of erased disks. */
+  erasureFolder: string;
   isImported: (node: string) => boolean;
   configurationOf: (node: string) => Promise<string>;
 }
@@ -32,7 +31,7 @@ const answerMs = 120_000;
 export function withErasureMarks(
   name: string,
   hooks: pulumi.ResourceHookBinding,
-  { api, deployed, talos, erasures, isImported, configurationOf }: Sources,
+  { api, deployed, talos, erasureFolder, isImported, configurationOf }: Sources,
 ): pulumi.ResourceHookBinding {
   const warn = hookLog("warn");
   const warnUnmarked = (node: string, reason: string): void => warn(describeUnmarked(node, reason));
@@ -44,13 +43,11 @@ export function withErasureMarks(
     );
     const cluster = clusterInState(deployed, name);
     const nodes = cluster.nodes.filter((each) => each.name !== node);
-    if (!nodes.some(({ role }) => role === "controlplane")) return void noteErasure(erasures, node, erasure);
+    if (!nodes.some(({ role }) => role === "controlplane"))
+      return beforeErasure(erasureFolder, node, erasure, undefined);
     const tools = new ClusterTools({ ...cluster, talos, nodes }, AbortSignal.timeout(answerMs));
     // A failure only warns, because Kubernetes can need this node to answer again.
-    await recordErasure(erasures, node, erasure, {
-      withKubectl: (work) => tools.use((each) => through(each)(work)),
-      warn,
-    });
+    await beforeErasure(erasureFolder, node, erasure, { withTools: (work) => tools.use(work), warn });
   };
   const created = resourceHook(`${name}-new-disks`, async ({ name: node, newInputs = {} }) => {
     const [before, record] = [deployed.nodes.get(node), deployed.vmRecords?.vms[node]];

@@ -6,20 +6,21 @@
 import type { AddonPlan, Values } from "../../../addons/addon.ts";
 import { isInZone } from "../../../model/dns-zones.ts";
 import { chartIn, downstreamChart, type Objects } from "../../charts/delivered-addons.ts";
+import type { ManagedCluster } from "../../plan/managed-cluster.ts";
 
 interface Planned {
   addons: readonly AddonPlan[];
-  downstream?: { addons: Record<string, readonly AddonPlan[]> };
+  managed?: readonly Pick<ManagedCluster, "name" | "addons">[];
 }
 
 /** @param before objects in the state or in Git */
-export function abandonedRecordWarnings({ addons, downstream }: Planned, before: Objects): string[] {
+export function abandonedRecordWarnings({ addons, managed = [] }: Planned, before: Objects): string[] {
   const isDns = ({ values }: AddonPlan): boolean => isExternalDns(values);
   return [
     ...addons
       .filter(isDns)
       .flatMap(({ name, values }) => abandoned(name, chartIn(before, { addon: name }).values, values)),
-    ...Object.entries(downstream?.addons ?? {}).flatMap(([cluster, planned]) =>
+    ...managed.flatMap(({ name: cluster, addons: planned }) =>
       planned
         .filter(isDns)
         .flatMap(({ name, values }) =>

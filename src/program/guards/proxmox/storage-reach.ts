@@ -6,7 +6,6 @@
  */
 import { needsRealCluster, orrery } from "../../../config/command-name.ts";
 import { imageStorageOf } from "../../../config/shared.ts";
-import { machineHosts } from "../../../features/downstream/infrastructure/cluster-api-hosts.ts";
 import type { Decision } from "../../../model/decisions.ts";
 import { shellWord } from "../../../model/shell-word.ts";
 import { observe } from "../../../operations/observed/observation.ts";
@@ -15,9 +14,11 @@ import { type Client, clientOf } from "../../../proxmox/group-access.ts";
 import type { ClusterPlan } from "../../plan/cluster-plan.ts";
 import { unlessAccepted } from "../../plan/guards/accepted-risks.ts";
 import { expectedSecrets } from "../../plan/secrets.ts";
-import { downstreamVolumeStorages, volumeStorages } from "../../plan/volume-storages.ts";
+import { volumeStorages } from "../../plan/volume-storages.ts";
+import { featureChecks } from "../feature-checks.ts";
 
-const exposed: Record<string, string> = {
+/** The content types of a storage that a token must not reach, as words. */
+export const exposed: Record<string, string> = {
   backup: "backups",
   images: "VM disks",
   "vm-vol": "VM disks",
@@ -26,24 +27,20 @@ const exposed: Record<string, string> = {
   "ct-vol": "container disks",
 };
 
-const separate = "orrery-iso";
-
-type Plan = Pick<ClusterPlan, "config" | "shared" | "downstream" | "facts">;
 type Warn = (text: string) => void;
 
 /** Returns a decision for each token of pods that reaches more than it needs. A host that is down is skipped. */
-export async function storageDecisions(api: Client, plan: Plan, warn: Warn): Promise<Decision[]> {
-  return [...(await imageStorageDecisions(api, plan, warn)), ...(await volumeStorageDecisions(api, plan, warn))];
+export async function storageDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
+  const decisions: Decision[] = [];
+  for (const feature of featureChecks()) decisions.push(...((await feature.storageDecisions?.(api, plan, warn)) ?? []));
+  return [...decisions, ...(await volumeStorageDecisions(api, plan, warn))];
 }
 
-async function volumeStorageDecisions(api: Client, plan: Plan, warn: Warn): Promise<Decision[]> {
+async function volumeStorageDecisions(api: Client, plan: ClusterPlan, warn: Warn): Promise<Decision[]> {
   const { config, shared, facts } = plan;
   const uses = [
     ...volumeStorages(plan).map((storage) => ({ storage, hosts: facts.nodes.flatMap(({ vm }) => vm?.host ?? []) })),
-    ...downstreamVolumeStorages(plan).map((storage) => ({
-      storage,
-      hosts: config.downstream?.proxmox ? machineHosts(config.downstream, shared).hosts : [],
-    })),
+    ...featureChecks().flatMap((feature) => feature.volumeStorages?.(plan) ?? []),
   ];
   const decisions: Decision[] = [];
   for (const [storage, group] of Map.groupBy(uses, (use) => use.storage)) {
@@ -62,52 +59,6 @@ async function volumeStorageDecisions(api: Client, plan: Plan, warn: Warn): Prom
     decisions.push(...unlessAccepted(config, name, risk, fix));
   }
   return decisions;
-}
-
-async function imageStorageDecisions(api: Client, plan: Plan, warn: Warn): Promise<Decision[]> {
-  const { downstream } = plan.config;
-  const { proxmox } = plan.shared;
-  if (!downstream?.proxmox || downstream.proxmox.allowMixedImageStorage || !plan.downstream?.templates.length)
-    return [];
-  const hosts = machineHosts(downstream, plan.shared).hosts.filter((host) => !proxmox.hosts[host]?.offline);
-  const mixed = new Map<string, string[]>();
-  // A storage has the same content types on all hosts.
-  for (const [storage, users] of Map.groupBy(hosts, (host) => imageStorageOf(proxmox, host))) {
-    const content = await observe(() => contentOf(api, storage, users));
-    if (!content.isKnown)
-      warn(`cannot check whether the image storage ${storage} also holds backups or disks: ${content.reason}`);
-    const kinds = content.isKnown ? content.value.flatMap((type) => exposed[type] ?? []) : [];
-    if (kinds.length > 0) mixed.set(storage, kinds);
-  }
-  if (mixed.size === 0) return [];
-
-  const paths = [
-    ...(mixed.has(proxmox.imageStorage) ? ["proxmox.imageStorage"] : []),
-    ...hosts
-      .filter((host) => mixed.has(proxmox.hosts[host]?.imageStorage ?? ""))
-      .map((host) => `proxmox.hosts.${host}.imageStorage`),
-  ];
-  // Another kind of storage would change how the machines are spread over the hosts.
-  const shared = [...mixed.keys()].every((storage) => proxmox.storages[storage]?.shared);
-  const create = shared
-    ? "create this shared storage with only the content type iso"
-    : `run \`${needsRealCluster(`pvesm add dir ${separate} --path /var/lib/${separate} --content iso`)}\` on a host`;
-  const narrow = orrery(`tokens --narrow ${shellWord(downstream.proxmox.tokenId)}`);
-  const reached = [...mixed].map(([storage, kinds]) => `the ${kinds.join(" and ")} on ${storage}`).join(", and ");
-  return [
-    {
-      risk: `Cluster API's token can read and delete ${reached}, because it needs Datastore.Allocate on the image storage`,
-      fix: {
-        set: {
-          [`proxmox.storages.${separate}`]: { shared, content: ["iso"] },
-          ...Object.fromEntries(paths.map((path) => [path, separate])),
-        },
-        note: `then ${create}, and run the scripts of \`${orrery("tokens")}\` and \`${narrow}\``,
-        isShared: true,
-      },
-      accept: { set: { "downstream.proxmox.allowMixedImageStorage": true } },
-    },
-  ];
 }
 
 /**
@@ -162,7 +113,7 @@ function riskName(kind: string, storage: string): string {
 }
 
 /** @throws Error if none of the hosts lists the storage */
-async function contentOf(api: Client, storage: string, [host, ...others]: string[]): Promise<string[]> {
+export async function contentOf(api: Client, storage: string, [host, ...others]: string[]): Promise<string[]> {
   try {
     const all = await clientOf(api, host).call<{ storage: string; content: string }[]>("GET", `/nodes/${host}/storage`);
     const found = all.find((each) => each.storage === storage);

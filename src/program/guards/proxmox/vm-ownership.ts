@@ -13,6 +13,7 @@ import { deviceEntries } from "../../../proxmox/vms/host-devices.ts";
 import { templateDisk } from "../../../proxmox/vms/template-disk.ts";
 import { hostDevices } from "../../../proxmox/vms/vm-arguments.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
+import { featureChecks } from "../feature-checks.ts";
 import { earlierClusterProblem } from "../outdated-state.ts";
 import { decideVm, reusedIdProblem, twinProblem } from "./reused-vms.ts";
 
@@ -44,11 +45,13 @@ export function removedVms(owned: Owned, plan: ClusterPlan): Owned {
   return owned.filter(({ claim }) => claim.isStored && !planned.has(claim.name));
 }
 
-function plannedVms({ facts, downstream }: ClusterPlan): Map<string, PlannedVm> {
+function plannedVms(plan: ClusterPlan): Map<string, PlannedVm> {
+  const { facts } = plan;
   const nodes = facts.nodes.flatMap((node): [string, PlannedVm][] =>
     node.vm ? [[node.name, { ...node.vm, devices: deviceEntries(hostDevices(node)) }]] : [],
   );
-  const templates = (downstream?.templates ?? []).map(({ name, host, storage }): [string, PlannedVm] => [
+  const ofFeatures = featureChecks().flatMap((feature) => feature.templates?.(plan) ?? []);
+  const templates = ofFeatures.map(({ name, host, storage }): [string, PlannedVm] => [
     `${facts.name}-template-${name}`,
     { disks: [{ ...templateDisk, storage }], fixedHost: host },
   ]);

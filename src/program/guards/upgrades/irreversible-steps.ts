@@ -4,7 +4,6 @@ import { providerNamed } from "../../../addons/versions/providers.ts";
 import { refusedStep } from "../../../addons/versions/upgrade-rules.ts";
 import { compareVersions } from "../../../config/compatibility.ts";
 import { stackFileName } from "../../../config/index.ts";
-import { deployedDownstream } from "../../../features/downstream/resources/deployed.ts";
 import type { Canaries } from "../../../model/canaries.ts";
 import type { Deployed, Versions } from "../../../model/facts.ts";
 import type { Objects } from "../../charts/delivered-addons.ts";
@@ -12,8 +11,10 @@ import { imageSteps } from "../../charts/image-steps.ts";
 import { type ChartsPlan, chartKey, oneOfEachGroup, plannedCharts, versionEdit } from "../../charts/planned-charts.ts";
 import { changedCharts, storedCharts, type VersionOf } from "../../charts/stored-charts.ts";
 import { sharedStack } from "../../names.ts";
+import type { ClusterPlan } from "../../plan/cluster-plan.ts";
 import { stepProblem } from "../../plan/guards/upgrades/version-changes.ts";
 import { deliveredIn } from "../../read/delivered.ts";
+import { featureChecks } from "../feature-checks.ts";
 
 /** The versions before a change, from the state or from rendered files. */
 export interface EarlierVersions extends Pick<Deployed, "downstream" | "canaries"> {
@@ -29,16 +30,16 @@ export function versionsInState(deployed: Deployed): EarlierVersions {
 }
 
 /** Returns a sentence for each step. @param canaries nodes that get a newer Talos than the plan has */
-export function irreversibleSteps(plan: ChartsPlan, before: EarlierVersions, canaries?: Canaries): string[] {
-  const downstream = (plan.downstream?.clusters ?? []).flatMap(({ name, steps }) =>
-    systemSteps(name, before.downstream?.get(name), deployedDownstream(steps.flat()).get(name)),
-  );
+export function irreversibleSteps(plan: ClusterPlan, before: EarlierVersions, canaries?: Canaries): string[] {
+  const managed = featureChecks()
+    .flatMap((feature) => feature.systems?.(plan) ?? [])
+    .flatMap(([name, next]) => systemSteps(name, before.downstream?.get(name), next));
   const images = imageSteps(plan, before.objects ?? []).flatMap((step) => {
     const { from, to, isUpgrade, releasePath } = step;
     const edit = `${releasePath} to "${from}" in ${stackFileName(sharedStack)}`;
     return isUpgrade ? `${stepText(`image ${chartKey(step)}`, from, to)}; to postpone it, set ${edit}` : [];
   });
-  return [...ownSteps(plan, before, canaries), ...downstream, ...chartSteps(plan, before), ...images];
+  return [...ownSteps(plan, before, canaries), ...managed, ...chartSteps(plan, before), ...images];
 }
 
 function ownSteps({ facts }: ChartsPlan, before: EarlierVersions, canaries?: Canaries): string[] {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { NetworkArgs } from "../../../../components/network/args.ts";
+import type { RouterArgs } from "../../../../src/features/router/resources/uplink.ts";
 import { settingsIn } from "../../../../src/model/api-settings.ts";
 import type { SharedFacts } from "../../../../src/model/facts.ts";
 import { planAddresses } from "../../../../src/program/plan/network/addresses.ts";
@@ -15,7 +16,7 @@ const group = "proxmoxve:cluster/firewall/security/groupLegacy:GroupLegacy";
 
 const facts: SharedFacts = { releases: {}, images: {}, sdn: { zone: "evpnz1", mtu: 1450 } };
 
-function run(cluster: Record<string, unknown> = {}, args: Partial<NetworkArgs> = {}) {
+function run(cluster: Record<string, unknown> = {}, args: Partial<NetworkArgs & RouterArgs> = {}) {
   const { plan } = planAddresses(testCluster(cluster), testShared(), "sol");
   const all = { addresses: plan, nodes: [], shared: facts, managementRanges: [], firewall: true, ...args };
   return runMocked(() => wiredNetwork("sol", all), {}, "sol");
@@ -148,7 +149,7 @@ describe("Network", () => {
     const plan = { notes: [], own, need: [], prefer: [], set };
     const downstreamRouter = { ...access, plan };
     const { result, resources } = await run({ network: { mode: "vlan" } }, { router: access, downstreamRouter });
-    assert.deepEqual(result.downstreamReady.map(nameOf), ["sol-downstream-router"]);
+    assert.deepEqual(result.managedReady.map(nameOf), ["sol-downstream-router"]);
     assert.ok(!result.ready.map(nameOf).includes("sol-downstream-router"), "the cluster's own machines do not need it");
     const command = resources.find(({ name }) => name === "sol-downstream-router");
     assert.match(String(command?.inputs.stdin), /^set interfaces ethernet eth0 vif 40 mtu '1500'$/m);

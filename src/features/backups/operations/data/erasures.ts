@@ -7,10 +7,11 @@ import { dirname, join } from "node:path";
 import { messageOf } from "../../../../model/message.ts";
 import type { Tools } from "../../../../operations/clients/cluster-tools.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
+import { describeUnmarked } from "../../../../operations/nodes/erased-disks.ts";
 import type { Erasure } from "../../../../operations/observed/storage/erased-claims.ts";
 import { readClaimCopies } from "../../../../operations/observed/storage/volume-copies.ts";
 import { writeAtomically } from "../../../../util/write-atomically.ts";
-import { applyMarks, describeUnmarked, planMarks, type RecordedErasure } from "./mark-erased.ts";
+import { applyMarks, planMarks, type RecordedErasure } from "./mark-erased.ts";
 
 /** After this time, a volume that never had a mark can have been restored from another directory. */
 const validMs = 24 * 3_600_000;

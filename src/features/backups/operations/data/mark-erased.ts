@@ -79,7 +79,3 @@ export async function applyMarks({ held }: MarkPlan, kubectl: Kubectl): Promise<
   for (const { name, namespace } of held.map(({ claim }) => claim.metadata))
     await new Mover({ kind: "volume", namespace, name }, "backup", kubectl).remove();
 }
-
-export function describeUnmarked(node: string, reason: string): string {
-  return `cannot record which PVCs lose their data with the disks of ${node}: ${reason}; check its LVM, ZFS, hostPath and local volumes, and restore a backup from before the loss`;
-}

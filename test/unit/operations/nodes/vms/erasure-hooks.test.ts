@@ -34,7 +34,7 @@ describe("the PVCs of a VM that is created again", () => {
         api: { call: async () => (error ? Promise.reject(error) : {}) },
         deployed: { ...deployedIn({}), nodes: new Map([["lunacp01", node]]) },
         talos: "v1.14.0",
-        erasures,
+        erasureFolder: folder,
         isImported: () => isImported,
         configurationOf: async () => (isPlanned ? Promise.reject(new Error("unknown")) : ""),
       };

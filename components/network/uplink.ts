@@ -1,0 +1,23 @@
+import type * as pulumi from "@pulumi/pulumi";
+
+/** Router configuration as text. If there's nothing to configure, the text says so. */
+export interface RouterConfiguration {
+  /** Commands for VyOS in configuration mode; for version 1.4, unless the cluster has a router with another version. */
+  vyos: string;
+  /** FRR configuration; in mode `sdn` it is for `/etc/frr/frr.conf.local` on the Proxmox hosts. */
+  frr: string;
+  /** Shell script for each Proxmox host, which contains `frr`; only in mode `sdn`. */
+  hosts?: string;
+}
+
+/** What connects the network of a cluster with the rest of the site. */
+export interface Uplink {
+  /** Resources that must exist before the cluster's VMs are created. */
+  ready: pulumi.Resource[];
+  /** Resources that must exist before machines of managed clusters are created. */
+  managedReady: pulumi.Resource[];
+  /** What users configure themselves. */
+  configuration: RouterConfiguration;
+}
+
+export const noUplink: Uplink = { ready: [], managedReady: [], configuration: { vyos: "", frr: "" } };

@@ -1,0 +1,22 @@
+import type * as pulumi from "@pulumi/pulumi";
+
+/** Steps of its own that a feature runs around the add-ons. */
+export interface AddonSteps {
+  /** Returns the resources that an add-on waits for, and can register them. */
+  before(addon: string): pulumi.Resource[];
+  /** Registers the steps that follow all add-ons. */
+  finish(): void;
+}
+
+/** What such steps can depend on. */
+export interface StepPlace {
+  parent: pulumi.Resource;
+  /** Returns the UID of a namespace; an empty text if no add-on has that namespace. */
+  uidOf(namespace: string): pulumi.Output<string>;
+  resourcesOf(addons: string[]): pulumi.Resource[];
+  /** Returns a namespace and its Secrets, if Pulumi has registered them. */
+  contentsOf(namespace: string): pulumi.Resource[];
+}
+
+/** Is called after the namespaces are registered, and before the first add-on. */
+export type AroundAddons = (name: string, place: StepPlace) => AddonSteps;

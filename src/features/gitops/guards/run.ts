@@ -1,0 +1,10 @@
+import type { PlanGuards } from "../../../program/guards/guard-context.ts";
+import type { RunSteps } from "../../../program/run-steps.ts";
+import { checkRepositoryMove } from "./repository-move.ts";
+
+const planGuards = {
+  "repository-move": ({ run, plan, deployed }) =>
+    run.checksRepository || run.recovery ? [] : checkRepositoryMove(plan, deployed),
+} satisfies PlanGuards;
+
+export default { guards: planGuards } satisfies RunSteps;

@@ -1,0 +1,36 @@
+/** What a feature does when a run gives a node empty disks. */
+import { featureParts } from "../../features.ts";
+import type { Tools } from "../clients/cluster-tools.ts";
+import type { Erasure } from "../observed/storage/erased-claims.ts";
+
+export interface ErasureAccess {
+  /** Runs `work` with access to the cluster. */
+  withTools: (work: (tools: Tools) => Promise<void>) => Promise<void>;
+  /** @default another attempt follows, which reports the failures */
+  warn?: (message: string) => void;
+}
+
+/** `folder` has the cluster's local files. */
+export interface ErasureSteps {
+  /** Runs before a pod can use the new disks. It gets no access while the cluster has no Kubernetes API. */
+  beforeErasure(folder: string, node: string, erasure: Erasure, access: ErasureAccess | undefined): Promise<void>;
+  /** Finishes what earlier calls could not, once the cluster answers. It never throws. */
+  catchUp(folder: string, access: ErasureAccess): Promise<void>;
+}
+
+function erasureSteps(): readonly ErasureSteps[] {
+  return featureParts("erasures");
+}
+
+export async function beforeErasure(...args: Parameters<ErasureSteps["beforeErasure"]>): Promise<void> {
+  for (const feature of erasureSteps()) await feature.beforeErasure(...args);
+}
+
+/** @param folder undefined if the run keeps no record of erased disks */
+export async function catchUpOnErasures(folder: string | undefined, access: ErasureAccess): Promise<void> {
+  if (folder !== undefined) for (const feature of erasureSteps()) await feature.catchUp(folder, access);
+}
+
+export function describeUnmarked(node: string, reason: string): string {
+  return `cannot record which PVCs lose their data with the disks of ${node}: ${reason}; check its LVM, ZFS, hostPath and local volumes, and restore a backup from before the loss`;
+}

@@ -1,0 +1,55 @@
+/** What a feature adds to the core's checks of a plan. `orrery validate` loads it, so it must not load Pulumi's SDK. */
+import { featureParts } from "../../features.ts";
+import type { Decision } from "../../model/decisions.ts";
+import type { Warning } from "../../model/effects.ts";
+import type { Deployed, DeployedDownstream, SharedFacts } from "../../model/facts.ts";
+import type { Hazard } from "../../model/hazard.ts";
+import type { Observed } from "../../model/observed.ts";
+import type { LiveFacts } from "../../operations/guards/live-facts.ts";
+import type { Observation } from "../../operations/observed/observation.ts";
+import type { Client } from "../../proxmox/group-access.ts";
+import type { UnfinishedVm } from "../../proxmox/leftovers.ts";
+import type { Objects } from "../charts/delivered-addons.ts";
+import type { ClusterPlan } from "../plan/cluster-plan.ts";
+import type { Guest } from "../plan/guards/proxmox/vm-id-conflicts.ts";
+
+/** What a run has found, besides the plan. */
+export interface Found {
+  published: SharedFacts;
+  guests: Guest[];
+  deployed: Observed;
+  unfinished: readonly UnfinishedVm[];
+  /** Why the cluster keeps its release; undefined if it gets the published one. */
+  heldBecause: Warning | undefined;
+}
+
+/** @param inGit objects of the last rendering, if the repository has the earlier settings */
+export type HazardCheck = (
+  plan: ClusterPlan,
+  deployed: Deployed,
+  live: LiveFacts,
+  inGit?: Objects,
+) => Promise<Observation<Hazard[]>>;
+
+export interface Checks {
+  /** Returns the VM templates that the stack has besides its nodes. */
+  templates?(plan: ClusterPlan): readonly { name: string; tags: string[]; host: string; storage: string }[];
+  /** Returns the versions and images that managed clusters get, by cluster. */
+  systems?(plan: ClusterPlan): [cluster: string, system: DeployedDownstream | undefined][];
+  /** Returns the storages in which managed clusters create volumes with a token of the stack, each with its hosts. */
+  volumeStorages?(plan: ClusterPlan): { storage: string; hosts: string[] }[];
+  /** Returns the open decisions about its own tokens and storages, which only Proxmox VE can reveal. */
+  storageDecisions?(api: Client, plan: ClusterPlan, warn: (text: string) => void): Promise<Decision[]>;
+  /** Its checks of changes whose harm depends on the running cluster, by what they read. */
+  hazards?: Record<string, HazardCheck>;
+  /** Those of them that also run before files are written to Git. */
+  renderedHazards?: Record<string, HazardCheck>;
+  /** Returns its warnings, which follow those of the core. */
+  warnings?(plan: ClusterPlan, found: Found): (string | Warning)[];
+  /** Says whether a fix changes its objects, by the fix's key in src/program/fixes/fixes.ts. */
+  fixes?: Record<string, (plan: ClusterPlan) => boolean>;
+}
+
+export function featureChecks(): readonly Checks[] {
+  return featureParts("checks");
+}

@@ -1,0 +1,103 @@
+/** What a feature adds to a run of the program. The five steps are those in docs/design.md. */
+import type { StackReference } from "@pulumi/pulumi";
+import type { NetworkArgs } from "../../components/network/args.ts";
+import type { PlatformAddonsArgs } from "../../components/platform-addons/args.ts";
+import type { TalosClusterArgs } from "../../components/talos-cluster/args.ts";
+import type { TalosCluster } from "../../components/talos-cluster.ts";
+import type { ClusterConfig, StackFiles } from "../config/index.ts";
+import { featureParts } from "../features.ts";
+import type { Decision } from "../model/decisions.ts";
+import type { Deployed } from "../model/facts.ts";
+import type { Finding } from "../model/findings.ts";
+import type { GuardName } from "../model/guards.ts";
+import type { State } from "../operations/hooks/read-state.ts";
+import type { runningCluster } from "../operations/nodes/running-cluster.ts";
+import type { Cause } from "../operations/observed/platform/types.ts";
+import type { CheckedPlan } from "./cluster/checked-plan.ts";
+import type { Components } from "./cluster/components.ts";
+import type { Placement } from "./cluster/placement.ts";
+import type { ClusterRun } from "./cluster/run.ts";
+import type { CheckContext, GuardContext, PlanGuards, RunKind } from "./guards/guard-context.ts";
+import type { Begun, Outputs, ProgramOptions } from "./options.ts";
+import type { ClusterPlan, Existing } from "./plan/plan.ts";
+
+type Later<Value> = Value | Promise<Value>;
+
+/** The stack `shared` only has `checkSite`, `begin`, `opened`, and the two at the end. */
+export interface RunSteps {
+  // 1. Read
+
+  /** Throws if the program must not run in this folder. */
+  checkSite?(folder: string): void;
+  /** Runs before any resource is registered or read, and returns what its later steps need. */
+  begin?(stack: string, files: StackFiles, options: ProgramOptions): Promise<Begun>;
+  /** Runs once the state is read, and before the stack's guards add their transformations. */
+  opened?(options: ProgramOptions): void;
+  /** Returns a function that says why the cluster must not be destroyed. */
+  destroyCheck?(state: State, config: ClusterConfig | undefined): () => Promise<string | undefined>;
+  /** Registers its records in the state again, so that they also survive a plan that is refused. */
+  keep?(stack: string, run: ClusterRun): Promise<void>;
+
+  // 2. Plan
+
+  /** Examines the first plan of an `up`, and returns the facts with which the cluster must be planned again. */
+  replan?(first: ClusterPlan, deployed: Deployed): Promise<Partial<Existing> | undefined>;
+
+  // 3. Check
+
+  /** Its guards of an `up`, which run in the order of src/model/guards.ts. */
+  guards?: PlanGuards;
+  /** Those of its guards that also run in an import. */
+  importGuards?: readonly GuardName<"plan">[];
+  /** Returns the open decisions that only the running cluster reveals, and reports what it could not read. */
+  decisions?(context: GuardContext, report: (finding: Finding) => void): Promise<Decision[]>;
+  /** Returns the plan to build, after the guards have passed. */
+  amend?(plan: ClusterPlan, context: CheckContext & { kind: RunKind; reference: StackReference }): Later<ClusterPlan>;
+
+  // 4. Build
+
+  /** Does the work that must precede every change. Tests with mocks skip it. */
+  beforeBuild?(plan: CheckedPlan): Promise<void>;
+  /** Returns further arguments of `Network`. */
+  networkArgs?(plan: CheckedPlan): Partial<NetworkArgs>;
+  /** Returns further arguments of `TalosCluster`. */
+  clusterArgs?(plan: CheckedPlan): Partial<TalosClusterArgs>;
+  /** Returns the arguments of `PlatformAddons`, with its own changes. */
+  platformArgs?(args: PlatformAddonsArgs, plan: CheckedPlan, talos: TalosCluster): PlatformAddonsArgs;
+  /** Prepares its own component, and returns the function that creates it after the four others. */
+  component?(plan: CheckedPlan, components: Components, place: Placement): (() => void) | undefined;
+
+  // 5. Apply
+
+  /** Runs when the engine may begin to change the resources. Tests with mocks skip it. */
+  applying?(plan: CheckedPlan, components: Components): void;
+  /** Returns its outputs of the cluster's stack, whose names must be in cluster/record.ts. */
+  outputs?(plan: CheckedPlan, components: Components): Outputs;
+  /** Returns why volumes are unusable after the nodes have changed. */
+  volumeCauses?(plan: CheckedPlan, cluster: ReturnType<typeof runningCluster>): Later<Cause[]>;
+
+  // The stack `shared`
+
+  /** Runs after the guards have passed. */
+  sharedChecked?(begun: Begun): void;
+  /** Returns its outputs, with undefined for absent ones and without secrets. A destroy skips it. */
+  sharedOutputs?(state: State, files: StackFiles): Promise<Outputs>;
+}
+
+export function runSteps(): readonly RunSteps[] {
+  return featureParts("run");
+}
+
+/** Calls one step of each feature, one after the other, and merges the objects that they return. */
+export async function inTurn<Result>(
+  step: (feature: RunSteps) => Promise<Result> | undefined,
+): Promise<Partial<Result>> {
+  const all = {};
+  for (const feature of runSteps()) Object.assign(all, await step(feature));
+  return all;
+}
+
+/** Like {@link inTurn}, for a step that is synchronous. */
+export function merged<Result extends object>(step: (feature: RunSteps) => Result | undefined): Partial<Result> {
+  return Object.assign({}, ...runSteps().map(step));
+}

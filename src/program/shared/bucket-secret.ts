@@ -1,0 +1,20 @@
+/** The secret of the bucket for snapshots, which is the only secret output of the stack `shared`. */
+import { Command } from "@pulumi/command/local/command.js";
+import * as pulumi from "@pulumi/pulumi";
+import { backupSecretKey } from "../../catalogue/talos-backup/backup-store.ts";
+import type { SharedConfig } from "../../config/index.ts";
+import type { Outputs } from "../options.ts";
+
+/** Registers the secret, and returns its output. */
+export function publishBucketSecret(config: SharedConfig): Outputs {
+  // Clusters read it from here, so that it is set once.
+  const secret = config.backup && new pulumi.Config("orrery").getSecret(backupSecretKey);
+  // The events of a preview hide a change of a secret output, but not that of a resource.
+  if (secret) new Command("backup-secret", { environment: { ORRERY_SECRET: secret }, addPreviousOutputInEnv: false });
+  return secret ? { [backupSecretKey]: secret } : {};
+}
+
+/** Marks the secret again, because values from a state are no longer secret. */
+export function withSecretMarked({ [backupSecretKey]: secret, ...plain }: Record<string, unknown>): Outputs {
+  return { ...plain, ...(secret !== undefined && { [backupSecretKey]: pulumi.secret(secret) }) };
+}
