@@ -6,6 +6,7 @@ import type { TalosClusterArgs } from "../../components/talos-cluster/args.ts";
 import type { TalosCluster } from "../../components/talos-cluster.ts";
 import type { ClusterConfig, StackFiles } from "../config/index.ts";
 import { featureParts } from "../features.ts";
+import type { AddonRecords } from "../model/addon-records.ts";
 import type { Decision } from "../model/decisions.ts";
 import type { Deployed } from "../model/facts.ts";
 import type { Finding } from "../model/findings.ts";
@@ -62,6 +63,8 @@ export interface RunSteps {
   networkArgs?(plan: CheckedPlan): Partial<NetworkArgs>;
   /** Returns further arguments of `TalosCluster`. */
   clusterArgs?(plan: CheckedPlan): Partial<TalosClusterArgs>;
+  /** Returns the fixed settings of each managed cluster, which `PlatformAddons` records in the state. */
+  records?(plan: CheckedPlan): AddonRecords["downstream"];
   /** Returns the arguments of `PlatformAddons`, with its own changes. */
   platformArgs?(args: PlatformAddonsArgs, plan: CheckedPlan, talos: TalosCluster): PlatformAddonsArgs;
   /** Prepares its own component, and returns the function that creates it after the four others. */

@@ -8,6 +8,7 @@ import type { Bag, ChartFiles } from "../../src/addons/charts/chart-files.ts";
 import { catalogue } from "../../src/catalogue/index.ts";
 import { newestDefaults } from "../../src/config/defaults.ts";
 import { images } from "../../src/model/defaults/images.ts";
+import { samplesOfFeatures } from "../../src/program/charts/samples.ts";
 import { Unavailable } from "../../src/util/download.ts";
 import { fetchDefinitions, fetchOpenApi, readDefinitions, readOpenApi, readRelease } from "./api/api-sources.ts";
 import { checkObjects, type ObjectSet } from "./api/check-objects.ts";
@@ -102,7 +103,7 @@ async function main(): Promise<number> {
     const example = whole ? platformExample() : undefined;
     const services = example
       ? [
-          { entry: "downstream", objects: example.downstream },
+          ...samplesOfFeatures().flatMap(({ withImages }) => withImages?.(example) ?? []),
           { entry: "talos-backup", objects: example.addons.find(({ name }) => name === "talos-backup")?.objects },
           { entry: "imageTags", objects: Object.values(images) },
         ]

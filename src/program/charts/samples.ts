@@ -9,6 +9,8 @@ export interface Samples {
   manifests?(facts: ClusterFacts, addon: AddonPlan): string[];
   /** Returns the objects that it creates for a plan, in groups that a report names by `entry` and `from`. */
   objects?(plan: ClusterPlan): { entry: string; from: string; objects: readonly object[] }[];
+  /** Returns all that it plans for a cluster, which is searched for images that must be published. */
+  withImages?(plan: ClusterPlan): { entry: string; objects: unknown };
   /** Returns its rules for Prometheus, with the default schedules. */
   alerts?(): Values[];
   /** Versions that new defaults store, besides those of charts and images. */

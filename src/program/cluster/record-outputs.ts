@@ -5,8 +5,9 @@ import type { AddonRecords, RecordOutputs } from "../../model/addon-records.ts";
 import { types } from "../../model/resource-types.ts";
 import { keysToRecord } from "../../operations/addons/key-records.ts";
 import { sendReport } from "../../operations/hooks/hooks.ts";
-import { chartsToRecord, downstreamToRecord } from "../charts/addon-records.ts";
+import { chartsToRecord } from "../charts/addon-records.ts";
 import { storedObjects } from "../read/stored-objects.ts";
+import { merged } from "../run-steps.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
 /**
@@ -16,7 +17,8 @@ import type { CheckedPlan } from "./checked-plan.ts";
 export function recordOutputs(plan: CheckedPlan): RecordOutputs<pulumi.Output<string>> {
   const { facts, config, addons, deployed, secrets } = plan;
   const stored: Partial<AddonRecords> = deployed.records?.() ?? {};
-  const [charts, downstream] = [chartsToRecord(plan, deployed), downstreamToRecord(plan, deployed)];
+  const charts = chartsToRecord(plan, deployed);
+  const downstream = merged((feature) => feature.records?.(plan)) as AddonRecords["downstream"];
   reportNew(charts.addons, stored.addons);
   reportNew(downstream, stored.downstream);
 

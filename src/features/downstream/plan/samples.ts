@@ -11,5 +11,6 @@ export default {
     );
     return shared.length > 0 ? [...made, set("platform", shared)] : made;
   },
+  withImages: ({ downstream }) => ({ entry: "downstream", objects: downstream }),
   versions: { autoscalers: autoscalerTags },
 } satisfies Samples;

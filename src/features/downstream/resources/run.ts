@@ -6,6 +6,7 @@ import { checkUnreadDownstream } from "../guards/former-downstream.compat.ts";
 import { withParkedClusters } from "../plan/parked-clusters.ts";
 import { downstreamArgs } from "./component-args.ts";
 import { DownstreamClusters } from "./downstream-clusters.ts";
+import { downstreamToRecord } from "./records.ts";
 
 const planGuards = {
   hazards: ({ stack, plan, deployed, isPreview, run }) =>
@@ -16,6 +17,8 @@ export default {
   guards: planGuards,
   amend: (plan, { kind, deployed, guests, warn }) =>
     kind === "up" ? withParkedClusters(plan, deployed, guests, warn) : plan,
+
+  records: (plan) => downstreamToRecord(plan, plan.deployed),
 
   component(plan, components, place) {
     const args = downstreamArgs(plan, components);

@@ -5,9 +5,10 @@ import { deployedAddon, unprovenSettingWarnings } from "../../../../src/addons/p
 import { newestDefaults } from "../../../../src/config/defaults.ts";
 import { readStackFiles } from "../../../../src/config/load.ts";
 import { repositoryObjects } from "../../../../src/features/downstream/resources/cluster-plan.ts";
+import { downstreamToRecord } from "../../../../src/features/downstream/resources/records.ts";
 import { harmfulCommitProblems } from "../../../../src/features/gitops/cli/render/harmful-commits.ts";
 import { types } from "../../../../src/model/resource-types.ts";
-import { chartsToRecord, downstreamToRecord } from "../../../../src/program/charts/addon-records.ts";
+import { chartsToRecord } from "../../../../src/program/charts/addon-records.ts";
 import { chartRecords } from "../../../../src/program/charts/changed-releases.ts";
 import { checkCluster } from "../../../../src/program/plan/plan.ts";
 import { deployedIn, type State } from "../../../../src/program/read/deployed.ts";

@@ -27,7 +27,7 @@ function waitsForRelease({ config, facts, shared }: ClusterPlan): boolean {
 /** Covers the versions that a commit deploys. Only the state has the others. */
 export function renderedLeakDecisions(plan: ClusterPlan): Decision[] {
   const addons = plan.addons.filter(({ delivery }) => !isByPulumi(delivery));
-  return decisionsAbout({ ...plan, addons, ...(!hasRenderedAddons(plan) && { downstream: undefined, managed: [] }) });
+  return decisionsAbout({ ...plan, addons, managed: hasRenderedAddons(plan) ? plan.managed : [] });
 }
 
 /** Describes the versions that a deployed cluster would be refused. */
