@@ -15,6 +15,8 @@ import type { ErasureSteps } from "../operations/nodes/erased-disks.ts";
 import type { Samples } from "../program/charts/samples.ts";
 import type { Checks } from "../program/guards/feature-checks.ts";
 import type { GuardedObjects } from "../program/guards/guarded-objects.ts";
+import type { Planning } from "../program/plan/planning.ts";
+import type { Reading } from "../program/read/reading.ts";
 import type { RunSteps } from "../program/run-steps.ts";
 import type { Recovering } from "./backups/cli/recovering.ts";
 import type { RenderSteps } from "./gitops/cli/render/render-steps.ts";
@@ -28,6 +30,10 @@ import type { Importing } from "./import/operations/importing.ts";
  * one part. The entry file itself only imports types, because every command loads it.
  */
 export interface Feature {
+  /** What it reads from a state, and from the running cluster. */
+  reading?: () => Reading;
+  /** What it adds to the plan of a cluster. */
+  planning?: () => Planning;
   /** Its commands. They are in the entry file itself, because `--help` lists them. */
   commands?: () => CommandLines[];
   /** What it reads and reports about a cluster, in `status`, after `up`, and in `drift`, `report` and `support`. */

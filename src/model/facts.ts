@@ -415,8 +415,6 @@ export interface Deployed {
   tokenIssuer?: string;
   /** Downstream clusters that Pulumi applies, by name. @default none */
   downstream?: ReadonlyMap<string, DeployedDownstream>;
-  /** Defaults that the downstream clusters on Proxmox VE were created without, with any delivery. @default none */
-  downstreamAccess?: DeployedAccess;
   /** Versions and schematic of the upgrade that the last `up` has started and not finished. @default none */
   upgradingTo?: Versions & { schematic?: string };
   /** Nodes that are ahead of `release`. @default none */

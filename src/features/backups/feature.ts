@@ -5,6 +5,10 @@ import type { Feature } from "../feature.ts";
 const require = createRequire(import.meta.url);
 
 export default {
+  /** Reads the version that earlier keys were created with. */
+  reading: () => require("./operations/reading.ts").default,
+  /** Adds the add-ons that backups need, plans what is backed up, and checks who can read the backups. */
+  planning: () => require("./plan/planning.ts").default,
   commands: () => [
     {
       heading: "Back up and recover",

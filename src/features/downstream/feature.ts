@@ -5,6 +5,10 @@ import type { Feature } from "../feature.ts";
 const require = createRequire(import.meta.url);
 
 export default {
+  /** Finds the downstream clusters in a state, and checks their add-ons for staging and for pending settings. */
+  reading: () => require("./operations/reading.ts").default,
+  /** Plans the downstream clusters, and finds their conflicts, hazards, decisions and secrets. */
+  planning: () => require("./plan/planning.ts").default,
   /** Reports the machines, add-ons and backups of downstream clusters. */
   status: () => require("./cli/status.ts").default,
   /** Builds the component `DownstreamClusters`, and postpones the changes of clusters that are off. */

@@ -1,21 +1,17 @@
 import type { AddonPlan } from "../../addons/plan/addon-plan.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
-import type { DataBackups } from "../../features/backups/operations/data/record.ts";
-import type { Downstream } from "../../features/downstream/plan/downstream.ts";
 import type { Decision } from "../../model/decisions.ts";
 import type { ClusterFacts } from "../../model/facts.ts";
 import type { ManagedCluster } from "./managed-cluster.ts";
 
+/** A feature declares its own fields in its `plan/planning.ts`. */
 export interface ClusterPlan {
   facts: ClusterFacts;
   /** In the order of their installation. */
   addons: AddonPlan[];
   /** The other clusters that get add-ons from this stack. @default none */
   managed?: ManagedCluster[];
-  downstream?: Downstream;
-  /** @default only etcd can have backups */
-  backups?: DataBackups;
   config: ClusterConfig;
   shared: SharedConfig;
   /** Warnings about the patches of the nodes. @default none */

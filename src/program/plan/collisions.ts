@@ -10,11 +10,6 @@ import {
   uniqueByPath,
 } from "../../config/index.ts";
 import { hasOtherCni } from "../../config/network-plugin.ts";
-import {
-  downstreamHostProblems,
-  downstreamPairProblems,
-  downstreamProblems,
-} from "../../features/downstream/plan/collisions.ts";
 import type { AddressPlan } from "../../model/facts.ts";
 import { contains, overlap, parseRange } from "../../model/ranges.ts";
 import { additionalRangeProblems, deviceProblems, sameMachineProblems } from "./device-collisions.ts";
@@ -24,6 +19,7 @@ import { reservedIdProblems } from "./identifier-collisions.ts";
 import { nameProblems } from "./name-collisions.ts";
 import { asnRanges } from "./network/bgp.ts";
 import { internalRanges, unroutingHint } from "./network/internal-ranges.ts";
+import { planningSteps } from "./planning.ts";
 import { rangesOf, type Side, type Site, sidesOf } from "./site.ts";
 import { addressesIn } from "./used-addresses.ts";
 import { vnetCollisions } from "./vnet-collisions.ts";
@@ -38,11 +34,13 @@ export function collisionProblems(stack: string, site: Site): Problem[] {
   const own = sides.find((side) => side.stack === stack);
   if (!own) return [];
   const others = sides.filter((side) => side !== own);
+  const ofFeatures = (one: Side, two: Side): Problem[] =>
+    planningSteps("collisions").flatMap((find) => find(one, two, site.shared));
   return [
     ...others.flatMap((other) => {
       const problems = (one: Side, two: Side) => [
         ...pairProblems(one, two, site),
-        ...downstreamPairProblems(one, two, site.shared),
+        ...ofFeatures(one, two),
         ...nameProblems(one, two, site.shared),
         ...deviceProblems(one, two, site),
       ];
@@ -53,8 +51,7 @@ export function collisionProblems(stack: string, site: Site): Problem[] {
     ...reservedIdProblems(own, own, site),
     ...additionalRangeProblems(own, site),
     ...siteProblems(own, site.shared),
-    ...downstreamProblems(own, own, site.shared),
-    ...downstreamHostProblems(own, site.shared),
+    ...ofFeatures(own, own),
     ...vnetCollisions(own, site.shared),
   ];
 }

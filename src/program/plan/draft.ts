@@ -2,13 +2,11 @@
 
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
-import { withBackupAddons } from "../../features/backups/plan/settings.ts";
-import type { ClusterFacts, Deployed, SharedFacts } from "../../model/facts.ts";
+import type { ClusterFacts, SharedFacts } from "../../model/facts.ts";
 import type { MaybeObserved } from "../../model/observed.ts";
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf } from "../../model/urn.ts";
 import type { WithGroups } from "../../proxmox/group-providers.ts";
-import { withPatchedScheduling } from "../../talos/config/patches/patched-scheduling.ts";
 import type { KeptDefaults } from "../charts/kept-defaults.ts";
 import { type Delivered, deliveredIn } from "../read/delivered.ts";
 import type { Guest } from "./guards/proxmox/vm-id-conflicts.ts";
@@ -24,21 +22,13 @@ export interface Existing extends WithGroups {
   heldCharts?: ClusterFacts["heldCharts"];
   /** Defaults for a release that names none. @default those in `deployed`, or else in `published` */
   kept?: KeptDefaults;
-  /** Whether backups of databases must not bring the Barman Cloud plugin. @default false */
-  keepsBuiltInBarman?: boolean;
-  /** Installers with digests for downstream clusters. @default those that were published */
-  installers?: readonly string[];
   /** VMs and containers on the hosts. Without them, the hosts of nodes are unknown. */
   guests?: Guest[];
   /** A destroy creates no VM, so other guests can have the IDs of VMs that it has already deleted. @default false */
   destroying?: boolean;
   deployed?: MaybeObserved;
-  /** The same as in `deployed`, for a plan without a state. */
-  downstreamAccess?: Deployed["downstreamAccess"];
   /** The objects in the repository, for a plan without a state. @default those in `deployed` */
   delivered?: Delivered;
-  /** Talos versions whose downstream machines have their own form. @default those in `deployed` */
-  forms?: () => string[];
   /** Purpose of the plan: the stack, or the Git repository that an engine in the cluster reads. @default cluster */
   target?: "cluster" | "repository";
 }
@@ -47,7 +37,7 @@ export interface Draft {
   stack: string;
   site: Site;
   existing: Existing;
-  /** The stack file, with the settings that follow from its patches and backups. */
+  /** The stack file, with the settings that follow from its other settings. */
   config: ClusterConfig;
   /** As deployed. `site.shared` is the file. */
   shared: SharedConfig;
@@ -60,14 +50,14 @@ export interface Draft {
   guards: SettingsGuards;
 }
 
-export function draftOf(stack: string, written: ClusterConfig, site: Site, existing: Existing): Draft {
+export function draftOf(stack: string, config: ClusterConfig, site: Site, existing: Existing): Draft {
   const { published, deployed, delivered = deliveredIn(deployed) } = existing;
   const isImporting = deployed?.urns?.some((urn) => fullTypeOf(urn) === types.unfinishedImport);
   return {
     stack,
     site,
     existing,
-    config: withBackupAddons(withPatchedScheduling(written, stack), site.shared),
+    config,
     shared: published ? withPublished(site.shared, published) : site.shared,
     known: isImporting ? undefined : deployed,
     delivered,

@@ -2,7 +2,6 @@
 
 import { type ClusterConfig, unknownName } from "../../config/index.ts";
 import { type Problem, problemIf } from "../../config/problems.ts";
-import { routerProblems } from "../../features/router/plan/router-access.ts";
 import type { AddressPlan, NodePlan } from "../../model/facts.ts";
 import { contains, parseRange } from "../../model/ranges.ts";
 import { planNodes } from "../../talos/nodes/node-plan.ts";
@@ -23,6 +22,7 @@ import { fixedDiskProblems, takenDiskProblems } from "./guards/storage/disk-chan
 import { versionProblems } from "./guards/upgrades/version-changes.ts";
 import { memoryProblems } from "./host-capacity.ts";
 import { planAddresses } from "./network/addresses.ts";
+import { planningSteps } from "./planning.ts";
 import { releaseNameProblems } from "./release-name.ts";
 
 export interface Machines {
@@ -51,7 +51,7 @@ export function planMachines(draft: Draft): Machines {
       ? guards.by("versions", versionProblems(deployed, config, addresses.clusterName, wanted, published))
       : []),
     ...addressProblems,
-    ...routerProblems(config, site.shared, addresses),
+    ...planningSteps("problems").flatMap((find) => find(draft, addresses)),
     ...collisionProblems(stack, { ...site, guests, newStack, ...(keepsItsId ? { deployedStacks: [stack] } : {}) }),
     ...addonStorageProblems(config, site.shared, draft.known),
     ...(nodeProblems.length > 0 ? nodeProblems : canaryProblems(config, nodes)),

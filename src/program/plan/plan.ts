@@ -14,13 +14,10 @@ import {
 } from "../../config/index.ts";
 import { ConfigError, describe, type Problem } from "../../config/problems.ts";
 import { withWrittenIndexes } from "../../config/valid-part.ts";
-import { withPing } from "../../features/backups/plan/ping.ts";
-import { downstreamMachineProblems } from "../../features/downstream/guards/new-machines.ts";
-import { managedClusters } from "../../features/downstream/plan/managed-clusters.ts";
-import { routerAsnProblems } from "../../features/router/plan/router-asn.ts";
 import type { Decision } from "../../model/decisions.ts";
 import type { GuardName } from "../../model/guards.ts";
 import { checkConfigurations } from "../../talos/config/checks/index.ts";
+import { withPatchedScheduling } from "../../talos/config/patches/patched-scheduling.ts";
 import { repeatedSettings } from "../../talos/config/repeated-settings.ts";
 import type { PatchContext } from "../../talos/config/types.ts";
 import { withSourcePositions } from "../../util/source-positions.ts";
@@ -42,7 +39,8 @@ import { planMachines } from "./machines.ts";
 import { checkOwnFiles } from "./neighbor-files.ts";
 import { netbootProblems } from "./netboot.ts";
 import { withoutRangeEffects } from "./network/range-causes.ts";
-import { completeAddons, planManagedClusters, planPlatform } from "./platform.ts";
+import { planningSteps } from "./planning.ts";
+import { completeAddons, completePlan, planPlatform } from "./platform.ts";
 import type { Site } from "./site.ts";
 
 export type { ClusterPlan, Existing };
@@ -144,7 +142,7 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     const problems = unknownName("", stack, "cluster", Object.keys(site.clusters));
     return { problems: problems.map((problem) => ({ file, ...problem })) };
   }
-  const draft = draftOf(stack, written, site, existing);
+  const draft = draftOf(stack, amendSettings(stack, written, site), site, existing);
   const { config, shared } = draft;
   const machines = planMachines(draft);
   // If the release is unknown, another one is used to find problems of the add-ons for the same error message.
@@ -153,30 +151,21 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
 
   const facts = planFacts(draft, machines, release);
   const readers = undecidedReaders(config, draft.known, draft.delivered);
-  const { addons: chosen, backups } = planPlatform({ ...draft, config: readers.config }, facts);
-  const context = { facts, config, shared, requirements: machineRequirements(chosen), deployed: existing.deployed };
+  const platform = planPlatform({ ...draft, config: readers.config }, facts);
+  const requirements = machineRequirements(platform.addons);
+  const context = { facts, config, shared, requirements, deployed: existing.deployed };
   const imageWarnings = planImages(draft, context);
-  const addons = completeAddons(draft, context, chosen, (other) => planAlone(other, draft));
+  const addons = completeAddons(draft, context, platform.addons, (other) => planAlone(other, draft));
   const { patchWarnings = [], patchRisks = [] } =
     machines.addressProblems.length === 0 ? checkPatches(draft, context) : {};
-  const downstream = planManagedClusters(
+  const plan = completePlan(
     { ...draft, config: readers.config },
-    { facts, addons, backups },
-    machines.nodes,
+    { facts, ...platform, addons, config, shared: site.shared, ...withoutEmpty({ patchWarnings, imageWarnings }) },
   );
-  const plan: ClusterPlan = {
-    facts,
-    addons: withPing(addons, config, { ...facts, backups }, downstream?.clusters),
-    ...(downstream && { downstream, managed: managedClusters(downstream) }),
-    config,
-    shared: site.shared,
-    ...withoutEmpty({ patchWarnings, imageWarnings }),
-  };
+
   const nameWarnings = checkNames(draft, plan);
   const { folderDecisions, folderWarnings } = checkAddonFolders(draft, plan);
-  const tolerated = checkHazards(draft, plan);
-
-  const complete = { ...plan, ...(backups && { backups }), ...withoutEmpty({ tolerated }) };
+  const complete = { ...plan, ...withoutEmpty({ tolerated: checkHazards(draft, plan) }) };
   const decisionsOf = (planned: ClusterPlan): Decision[] => [
     ...openDecisions(planned, draft.known, draft.existing.guests, site.clusters),
     ...readers.decisions,
@@ -191,6 +180,12 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
     problems: locate(reported, file, clusterKey),
     refusedBy: reported.map((problem) => draft.guards.guardOf.get(problem)),
   };
+}
+
+/** Adds the settings that follow from the patches, and those that features need. */
+function amendSettings(stack: string, written: ClusterConfig, { shared }: Site): ClusterConfig {
+  const own = withPatchedScheduling(written, stack);
+  return planningSteps("settings").reduce((config, amend) => amend(config, shared), own);
 }
 
 /**
@@ -243,13 +238,12 @@ function checkNames({ site, config, existing, problems }: Draft, plan: ClusterPl
   return [];
 }
 
-/** Refuses settings that would harm the cluster or its downstream machines. @returns those that are tolerated */
-function checkHazards({ stack, site, existing, known, guards, problems }: Draft, plan: ClusterPlan): Problem[] {
-  const { refused, tolerated } = splitHazards(hazardsOf(plan, known, routerAsnProblems(stack, site)));
-  problems.push(...guards.by("harmful-settings", refused));
-  // Without the published digests of installers, all machines would seem to change.
-  if (known && existing.published)
-    problems.push(...guards.by("downstream-settings", downstreamMachineProblems(known, plan)));
+/** Refuses settings that would do harm. @returns those that are tolerated */
+function checkHazards(draft: Draft, plan: ClusterPlan): Problem[] {
+  const ofNewCluster = planningSteps("newClusterProblems").flatMap((find) => find(draft));
+  const { refused, tolerated } = splitHazards(hazardsOf(plan, draft.known, ofNewCluster));
+  draft.problems.push(...draft.guards.by("harmful-settings", refused));
+  draft.problems.push(...planningSteps("guards").flatMap((guard) => guard(plan, draft)));
   return tolerated;
 }
 

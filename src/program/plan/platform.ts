@@ -1,4 +1,4 @@
-/** The steps of a plan for what runs in a cluster: add-ons, their backups, and downstream clusters. */
+/** The steps of a plan for what runs in a cluster: its add-ons, and the clusters that it manages. */
 
 import { type AddonPlan, planAddons } from "../../addons/plan/addon-plan.ts";
 import { withCephSizes } from "../../addons/plan/ceph-sizes.ts";
@@ -6,21 +6,11 @@ import { dataProblems } from "../../addons/plan/fixed-settings.ts";
 import { withHostSpread } from "../../addons/plan/host-spread.ts";
 import { withSpegelMirrors } from "../../addons/plan/spegel-mirrors.ts";
 import type { ClusterConfig } from "../../config/index.ts";
-import { type DataBackups, withRcloneImage } from "../../features/backups/operations/data/record.ts";
-import { withAllAlerts } from "../../features/backups/plan/alerts.ts";
-import { planBackups } from "../../features/backups/plan/backups.ts";
-import { planWithBarman } from "../../features/backups/plan/barman-plugin.ts";
-import { planItems } from "../../features/backups/plan/items.ts";
-import { contractProblems } from "../../features/downstream/guards/cluster-api-versions.ts";
-import { downstreamDataProblems, downstreamDatapathProblems } from "../../features/downstream/guards/fixed-settings.ts";
-import { capacityWarnings } from "../../features/downstream/plan/capacity.ts";
-import { type Downstream, planDownstream } from "../../features/downstream/plan/downstream.ts";
-import { deployedForms } from "../../features/downstream/plan/talos-form.compat.ts";
-import { pinnableInstallers } from "../../features/downstream/plan/unpinned-installers.compat.ts";
-import type { ClusterFacts, NodePlan } from "../../model/facts.ts";
+import type { ClusterFacts } from "../../model/facts.ts";
 import { registryPatches } from "../../talos/config/patches/patches.ts";
 import type { PatchContext } from "../../talos/config/types.ts";
 import { finishedCharts } from "../charts/stored-charts.ts";
+import type { ClusterPlan } from "./cluster-plan.ts";
 import { withDeployedPrefix } from "./dns/annotation-prefix.compat.ts";
 import type { Draft } from "./draft.ts";
 import { datapathProblems } from "./guards/network/cilium-datapath.ts";
@@ -33,37 +23,45 @@ import { withDeployedListeners } from "./kept/listeners.ts";
 import { withDeployedLogin } from "./kept/spegel-login.ts";
 import { withTrustedNamespaces } from "./kept/trusted-namespaces.ts";
 import { withNetbootMachines } from "./netboot.ts";
+import { type Chosen, planningSteps } from "./planning.ts";
 
-interface Platform {
-  /** In the order of their installation. */
-  addons: AddonPlan[];
-  backups: DataBackups | undefined;
-}
-
-/** Selects the add-ons and the backups of their data. The images and configurations of the nodes depend on them. */
-export function planPlatform(draft: Draft, facts: ClusterFacts): Platform {
+/**
+ * Selects the add-ons. The images and configurations of the nodes depend on them.
+ * @returns the add-ons, and the data that features have planned with them
+ */
+export function planPlatform(draft: Draft, facts: ClusterFacts): Partial<ClusterPlan> & Pick<ClusterPlan, "addons"> {
   const { config, shared, guards, problems } = draft;
-  const { deployed, target, keepsBuiltInBarman } = draft.existing;
-  const { addons: chosen, problems: addonProblems } = planWithBarman(
-    config,
-    (each) => planAddons(withDeployedLogin(each, draft.delivered, deployed), facts, undefined, target),
-    (addons) => (keepsBuiltInBarman ? undefined : planItems(config, shared, addons).backups),
-  );
-  const { backups: saved, addons: ordered, problems: backupProblems } = planBackups(facts.name, config, shared, chosen);
-  const backups = saved && withRcloneImage(saved, facts);
-  const alerted = withAllAlerts({ addons: ordered, backups }, config);
-  const addons = withHostSpread(withCephSizes(alerted, config, facts, deployed), config, facts, deployed);
+  const { deployed } = draft.existing;
+  const { isComplete, forPlan, ...chosen } = chooseAddons(draft, facts);
+  const addons = withHostSpread(withCephSizes(chosen.addons, config, facts, deployed), config, facts, deployed);
   const names = addons.map(({ name }) => name);
-  // The plan lacks invalid add-ons.
-  const isComplete = addonProblems.length === 0;
-  problems.push(...(isComplete ? backupProblems : addonProblems));
+  problems.push(...chosen.problems);
   problems.push(...oneGroupProblems(config, shared.proxmox, facts.nodes, names));
   problems.push(...cephDefaultDiskProblems({ config, facts, addons }));
   if (deployed) problems.push(...guards.by("addon-data", dataProblems(deployed, addons)));
   if (deployed) problems.push(...guards.by("network-plugin", datapathProblems(deployed, config, addons)));
   if (deployed && isComplete)
     problems.push(...guards.by("network-plugin", uninstalledPluginProblems(deployed, config, addons)));
-  return { addons, backups };
+  return { ...forPlan, addons };
+}
+
+/** Each feature gets the choice of those before it, and can repeat it with other settings. */
+function chooseAddons(draft: Draft, facts: ClusterFacts): Chosen {
+  const { deployed, target } = draft.existing;
+  const own = (config: ClusterConfig): Chosen => {
+    const { addons, problems } = planAddons(
+      withDeployedLogin(config, draft.delivered, deployed),
+      facts,
+      undefined,
+      target,
+    );
+    return { addons, problems, isComplete: problems.length === 0 };
+  };
+  const choose = planningSteps("addons").reduce(
+    (earlier, step) => (config: ClusterConfig) => step({ ...draft, config }, facts, earlier),
+    own,
+  );
+  return choose(draft.config);
 }
 
 /**
@@ -89,45 +87,8 @@ export function completeAddons(
   return withNetbootMachines(stack, { ...context, addons: mirrored }, site.clusters, planOther);
 }
 
-/** Plans the clusters that this one manages. @returns undefined if it has none */
-export function planManagedClusters(
-  draft: Draft,
-  { facts, addons, backups }: Platform & { facts: ClusterFacts },
-  nodes: NodePlan[],
-): Downstream | undefined {
-  const { stack, site, config, shared, existing, delivered } = draft;
-  const { deployed, published, installers, guests } = existing;
-  const others = Object.entries(site.clusters).filter(([name]) => name !== stack);
-  const ofShared = Object.values(published?.images ?? {}).flatMap((image) => image.downstreamInstaller ?? []);
-  const { downstream, problems: downstreamProblems } = planDownstream({
-    config,
-    shared,
-    writtenReleases: site.shared.releases,
-    facts,
-    taken: { names: others.map(([name, other]) => other.name ?? name), ids: others.map(([, { id }]) => id) },
-    hasOlderTemplates: others.some(([, other]) => other.id < config.id && hasMachineTemplates(other)),
-    addons,
-    backups,
-    addonNames: addons.map(({ name }) => name),
-    provided: addons.flatMap(({ provides }) => provides),
-    ...(deployed?.downstream ? { running: deployed.downstream } : {}),
-    observed: deployed,
-    delivered,
-    forms: existing.forms ?? (() => deployedForms(deployed)),
-    access: deployed?.downstreamAccess ?? existing.downstreamAccess,
-    installers: installers ?? pinnableInstallers(ofShared, config.downstream ? delivered() : []),
-  });
-  draft.problems.push(...contractProblems(addons), ...downstreamProblems);
-  if (downstream && deployed) {
-    draft.problems.push(
-      ...draft.guards.by("addon-data", downstreamDataProblems(deployed, config, downstream)),
-      ...draft.guards.by("network-plugin", downstreamDatapathProblems(deployed, config, downstream)),
-    );
-  }
-  downstream?.warnings.push(...capacityWarnings(stack, { ...site, guests }, nodes));
-  return downstream;
-}
-
-function hasMachineTemplates({ downstream }: ClusterConfig): boolean {
-  return Object.values(downstream?.clusters ?? {}).some(({ infrastructure }) => infrastructure === "proxmox");
+/** Adds the clusters that this one manages, and then what the features derive from all clusters. */
+export function completePlan(draft: Draft, own: ClusterPlan): ClusterPlan {
+  const withManaged = planningSteps("managed").reduce((plan, add) => add(plan, draft), own);
+  return planningSteps("amend").reduce((plan, amend) => amend(plan), withManaged);
 }

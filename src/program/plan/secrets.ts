@@ -1,5 +1,4 @@
 import { z } from "zod";
-import { backupSecretKey, downstreamSecretKey } from "../../catalogue/talos-backup/backup-store.ts";
 import { exposedSecret } from "../../config/check-file.ts";
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { isObject } from "../../config/is-object.ts";
@@ -7,37 +6,23 @@ import { clusterKey, stackFileName } from "../../config/load.ts";
 import { secretReferences } from "../../config/plain-secrets.ts";
 import type { Problem } from "../../config/problems.ts";
 import { referenceTo } from "../../config/secret-text.ts";
-import { usesSiteBucket } from "../../features/backups/plan/settings.ts";
-import { routerKey } from "../../features/router/plan/router-access.ts";
 import { sharedStack } from "../names.ts";
 import { type Expected, neededBy } from "./expected-secret.ts";
 import type { ClusterPlan } from "./plan.ts";
+import { planningSteps } from "./planning.ts";
 
-export function expectedSecrets(plan: Pick<ClusterPlan, "addons" | "downstream" | "config">): Expected[] {
-  const { addons, downstream, config } = plan;
-  const own = config.network.mode === "external" ? undefined : config.network.router;
-  const ofDownstream = downstream && config.downstream?.network.router;
-  const routers = new Set([own, ofDownstream].filter((router) => router !== undefined));
-  const key = { configKey: routerKey, description: "private SSH key of the router's user" };
+export function expectedSecrets(plan: ClusterPlan): Expected[] {
+  const { addons, config } = plan;
+  const ofFeatures = planningSteps("secrets").map((find) => find(plan));
   return [
     ...[...secretReferences(withoutManifests(config))].map(([configKey, path]) => ({
       configKey,
       description: `the text that replaces ${referenceTo(configKey)}`,
       neededBy: `${clusterKey}.${path}`,
     })),
-    ...[...routers].map((router) => ({ ...key, neededBy: `the router ${router}` })),
+    ...ofFeatures.flatMap(({ beforeAddons = [] }) => beforeAddons),
     ...addons.flatMap(({ name, secrets }) => neededBy(`the add-on ${name}`, secrets)),
-    ...neededBy("the management of downstream clusters", downstream?.services?.secrets ?? []),
-    ...(downstream?.clusters ?? []).flatMap(({ name, secrets }) => neededBy(`the downstream cluster ${name}`, secrets)),
-    ...(downstream?.clusters ?? []).flatMap(({ name, backups }) =>
-      backups?.accessKeyId
-        ? {
-            configKey: downstreamSecretKey(name),
-            description: `secret of the access key ${backups.accessKeyId} for the bucket with backups`,
-            neededBy: `the downstream cluster ${name}`,
-          }
-        : [],
-    ),
+    ...ofFeatures.flatMap(({ afterAddons = [] }) => afterAddons),
   ];
 }
 
@@ -78,7 +63,7 @@ export function exposedSecrets(expected: Expected[], stack: string, written: Rec
 
 /** Returns the keys whose values a cluster takes from the stack `shared`, unless it has its own. */
 export function inheritedKeys({ config, shared }: Pick<ClusterPlan, "config" | "shared">): string[] {
-  return usesSiteBucket(config, shared) ? [backupSecretKey] : [];
+  return planningSteps("inheritedKeys").flatMap((find) => find(config, shared));
 }
 
 /** @param inherited keys that belong into the stack `shared` */

@@ -1,12 +1,10 @@
-/** Reads from a state which add-ons and downstream clusters are deployed. Pure functions. */
+/** Reads from a state which add-ons are deployed. Pure functions. */
 
 import type { StoredResource } from "../../../components/talos-cluster/deployed-cluster.ts";
 import { releaseIn } from "../../addons/delivery/release-inputs.ts";
 import { deployedNamespaces } from "../../addons/plan/addon-namespaces.ts";
-import { deployedAccess } from "../../features/downstream/infrastructure/cluster-api-access.compat.ts";
-import { deployedDownstream } from "../../features/downstream/resources/deployed.ts";
 import type { AddonRecords } from "../../model/addon-records.ts";
-import type { Deployed, DeployedChart, DeployedDownstream, KubernetesObject } from "../../model/facts.ts";
+import type { Deployed, DeployedChart, KubernetesObject } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import { isPartOf } from "../../model/urn.ts";
 import { deliveredAddons } from "../charts/delivered-addons.ts";
@@ -14,12 +12,18 @@ import { recordOutputsIn, recordsIn } from "./addon-records.ts";
 
 type Outputs = Record<string, unknown>;
 
-/** @param stack outputs of the last successful `up` */
-export function deployedAddons(all: readonly StoredResource[], stack: Outputs): Partial<Deployed> {
+/**
+ * @param stack outputs of the last successful `up`
+ * @param managed the managed clusters in the state, by name
+ */
+export function deployedAddons(
+  all: readonly StoredResource[],
+  stack: Outputs,
+  managed?: ReadonlyMap<string, unknown>,
+): Partial<Deployed> {
   const partOf = (component: string): Outputs[] =>
     all.filter(({ urn }) => isPartOf(urn, component)).map(({ outputs }) => outputs);
-  const [objects, platform] = [all.map(({ outputs }) => outputs), partOf(types.platformAddons)];
-  const [found, outputs] = [deployedDownstream(objects), recordOutputsIn(all)];
+  const [platform, outputs] = [partOf(types.platformAddons), recordOutputsIn(all)];
   const charts = platform.map((resource) => ({ resource, release: releaseIn(resource) }));
 
   let counted: AddonRecords | undefined;
@@ -27,14 +31,10 @@ export function deployedAddons(all: readonly StoredResource[], stack: Outputs): 
     (counted ??= recordsIn(outputs, stack, {
       hasAddon: (name) => charts.some(({ release }) => release.name === name && release.values),
       hasSecret: (place) => platform.some((each) => placeOfSecret(each) === place),
-      hasCluster: (name) => found.has(name),
+      hasCluster: (name) => managed?.has(name) ?? false,
       hasDownstreamAddon: (cluster, name) => deliveredAddons(cluster, partOf(types.downstreamClusters)).includes(name),
     }));
   const hasAddons = platform.length > 0 || outputs.addonRecords !== undefined;
-  const withRecord = ([name, each]: [string, DeployedDownstream]): [string, DeployedDownstream] => [
-    name,
-    { ...each, ...(outputs.downstreamRecords?.[name] as Partial<DeployedDownstream>) },
-  ];
   return {
     hasOtherCni: (Array.isArray(stack.addons) && !stack.addons.some(({ name }) => name === "cilium")) || undefined,
     cniAddon: Array.isArray(stack.addons) ? stack.addons.find(({ isCni }) => isCni)?.name : undefined,
@@ -43,8 +43,6 @@ export function deployedAddons(all: readonly StoredResource[], stack: Outputs): 
       ? (addon) => records().addons[addon]?.namespace ?? deployedNamespaces(platform).get(addon)
       : undefined,
     records: outputs.addonRecords || outputs.keyRecords ? records : undefined,
-    downstream: found.size > 0 ? new Map([...found].map(withRecord)) : undefined,
-    downstreamAccess: deployedAccess(objects, stack),
   };
 }
 

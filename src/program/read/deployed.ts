@@ -6,7 +6,6 @@ import {
   resourcesIn,
   type StoredResource,
 } from "../../../components/talos-cluster/deployed-cluster.ts";
-import { earlierKeysIn } from "../../features/backups/operations/earlier-keys.ts";
 import { settingsIn } from "../../model/api-settings.ts";
 import { deployedCanaries } from "../../model/canaries.ts";
 import { endpointIn, withEndpoint } from "../../model/endpoint.ts";
@@ -20,6 +19,7 @@ import { repairedKey, revertsKey } from "../../operations/nodes/bootstrap-reques
 import { publicPassword } from "../../operations/snapshots/identity.ts";
 import { clusterOutputsIn } from "./cluster-outputs.ts";
 import { deployedAddons } from "./deployed-addons.ts";
+import { readingOfFeatures } from "./reading.ts";
 
 export type { State };
 
@@ -56,13 +56,19 @@ export function deployedIn(state: State): Deployed {
   // Nodes without a configuration do not run a release yet.
   const hasRelease = bootstrap.isBootstrapped ?? [...nodes.values()].some(({ address }) => address !== undefined);
   const unrecorded = Object.keys(cluster?.nodes ?? {}).filter((name) => !nodes.has(name));
+  const ofFeatures: Partial<Deployed> = Object.assign(
+    {},
+    ...readingOfFeatures().map(({ deployed }) => deployed?.(all, records.stack)),
+  );
   const optional: Partial<Deployed> = {
+    ...ofFeatures,
+    firstTalos: (keys?.talosVersion as string | undefined) ?? ofFeatures.firstTalos,
     unrecordedNodes: unrecorded.length > 0 ? unrecorded : undefined,
     ...bootstrap,
     ...recordedRelease(records, hasRelease),
     ...recordedAccess(records),
     vmRecords: recordedVms(records),
-    ...deployedAddons(all, records.stack),
+    ...deployedAddons(all, records.stack, ofFeatures.downstream),
     ciliumObjects: ciliumObjectsIn(state),
     resources: all.length > 0 ? () => all : undefined,
     outputs: "nodes" in records.stack ? () => records.stack : undefined,
@@ -104,12 +110,11 @@ function recordedVms({ all }: Records): VmRecords | undefined {
 }
 
 /** Returns how the cluster was created, and how it was repaired since. */
-function recordedBootstrap({ all, own, stack, cluster, keys }: Records): Partial<Deployed> {
+function recordedBootstrap({ own, stack, cluster }: Records): Partial<Deployed> {
   const commands = ofType(own, types.localCommand).filter(({ outputs }) => !settingsIn(outputs));
   const variable = (key: string): string | undefined =>
     commands.map(({ outputs }) => (outputs.environment as Record<string, string> | undefined)?.[key]).find(Boolean);
   return {
-    firstTalos: (keys?.talosVersion as string | undefined) ?? earlierKeysIn(all)?.firstTalos,
     isBootstrapped: commands.some(({ name }) => !/-(repairs|upgrade)$/.test(name)) || undefined,
     isRebuilt: (Array.isArray(stack.addons) && !stack.release) || undefined,
     isCiliumFirst: cluster?.isCiliumFirst as true | undefined,

@@ -1,22 +1,20 @@
 /** Checks the add-ons and health checks of a staging cluster: the one that another cluster names in `after`. */
 
-import { workloadNames } from "../../addons/delivery/expected-addons.ts";
 import { installingAddon } from "../../addons/versions/providers.ts";
-import { entryOf, versionGroup } from "../../addons/versions/upgrade-rules.ts";
+import { versionGroup } from "../../addons/versions/upgrade-rules.ts";
 import { builtInFiles } from "../../catalogue/index.ts";
 import type { Release } from "../../config/index.ts";
-import { observeStaging, type StagingProblem } from "../../features/downstream/operations/observe-staging.ts";
 import type { Deployed } from "../../model/facts.ts";
-import type { ExpectedAddon } from "../../operations/observed/platform/types.ts";
-import { storedCharts } from "../charts/stored-charts.ts";
+import { observeStaging, type StagingProblem } from "../../operations/upgrade/observe-staging.ts";
 import { expectedPlatform } from "../read/expected-platform.ts";
+import { readingOfFeatures } from "../read/reading.ts";
 import { isSameRelease } from "./release-record.ts";
 
 /** @param changed names of the add-ons whose changes wait for that cluster */
 export function readStaging(name: string, deployed: Deployed, changed: readonly string[]): Promise<StagingProblem> {
-  return observeStaging(name, deployed, expectedPlatform(deployed), (cluster) =>
-    downstreamAddons(deployed, cluster, changed),
-  );
+  return observeStaging(name, deployed, expectedPlatform(deployed), async (cluster) => {
+    for (const { staging } of readingOfFeatures()) await staging?.(cluster, changed);
+  });
 }
 
 /** Returns which health check fails in the staging cluster, or which add-on that the release affects in the waiting one. */
@@ -44,26 +42,4 @@ export function affectedAddons({ release: current, outputs }: Deployed, next: Re
   const affected = new Set(changesOnlyCharts ? withNewChart : [...withNewChart, ...builtInFiles().keys()]);
   const installed = (outputs?.().addons ?? []) as { name: string }[];
   return installed.map(({ name }) => name).filter((name) => affected.has(name));
-}
-
-/**
- * Returns the add-ons to check in a downstream cluster. Their workloads are optional, because the cluster's labels may
- * not select the add-on.
- */
-function downstreamAddons(deployed: Deployed, cluster: string, names: readonly string[]): ExpectedAddon[] {
-  const stored = storedCharts(deployed);
-  return [...new Set(names)].flatMap((name) => {
-    const [version, entry] = [stored({ addon: name, cluster }), entryOf(name)];
-    if (!version) return [];
-    const namespace = entry?.namespace.name;
-    const optional = workloadNames(entry?.workloads?.({}) ?? [], namespace);
-    return {
-      name,
-      namespace,
-      delivery: "downstream",
-      chart: { name: entry?.chart?.name, version },
-      objects: [],
-      optional,
-    };
-  });
 }

@@ -341,7 +341,11 @@ export const groups: Group[] = [
   {
     name: "harmful settings",
     guards: ["harmful-settings", "open-decisions"],
-    sources: ["src/program/plan/guards/hazards.ts"],
+    sources: [
+      "src/program/plan/guards/hazards.ts",
+      "src/features/backups/guards/example-key.ts",
+      "src/features/downstream/guards/hazards.ts",
+    ],
     tests: ["test/unit/program/plan/guards/hazard-tables.test.ts"],
   },
   {

@@ -100,21 +100,21 @@ function onHosts({ local = "iso", lvm = "images", privileges = {}, isIdFree = fa
 
 export const decisionCases: DecisionCase[] = [
   {
-    source: `${guards}/downstream/access-decisions.ts`,
+    source: "src/features/downstream/guards/access-decisions.ts",
     risk: /^turning off the firewall/,
     cluster: management(),
     shared: firewall(false),
     existing: (planOf) => renderedBy(planOf({ cluster: management(), shared: firewall(true) })),
   },
   {
-    source: `${guards}/downstream/access-decisions.ts`,
+    source: "src/features/downstream/guards/access-decisions.ts",
     risk: /^the firewall does not cover/,
     cluster: management(),
     shared: firewall(true),
     existing: (planOf) => renderedBy(planOf({ cluster: management() })),
   },
   {
-    source: `${guards}/downstream/access-decisions.ts`,
+    source: "src/features/downstream/guards/access-decisions.ts",
     risk: /^Cluster API's token can copy the disks/,
     cluster: management(),
     existing: (planOf) => {
@@ -123,29 +123,29 @@ export const decisionCases: DecisionCase[] = [
     },
   },
   {
-    source: `${guards}/downstream/access-decisions.ts`,
+    source: "src/features/downstream/guards/access-decisions.ts",
     risk: /without verifying the certificate/,
     cluster: management(),
     existing: () => ({ downstreamAccess: { unverified: true } }),
   },
   {
-    source: `${guards}/downstream/access-decisions.ts`,
+    source: "src/features/downstream/guards/access-decisions.ts",
     risk: /^the downstream cluster demo gets the access key/,
     cluster: management({ backup: { volumes: ["shop/files"] }, addons: storage }),
     shared: bucket,
   },
   {
-    source: `${guards}/downstream/shared-disks.ts`,
+    source: "src/features/downstream/guards/shared-disks.ts",
     risk: /^the tenant of demo gets the credentials/,
     cluster: management({ addons: csiOn("tank"), createdBy: "tenant" }, { crossplane: true }, { crossplane: true }),
   },
   {
-    source: `${guards}/downstream/shared-disks.ts`,
+    source: "src/features/downstream/guards/shared-disks.ts",
     risk: /^proxmox-csi in the downstream cluster demo shares the storage lvm and the token/,
     cluster: management({ labels: { "proxmox-csi": "true" } }, {}, csi),
   },
   {
-    source: `${guards}/downstream/shared-disks.ts`,
+    source: "src/features/downstream/guards/shared-disks.ts",
     risk: /^the downstream clusters demo, second share/,
     cluster: management(
       {},
@@ -153,7 +153,7 @@ export const decisionCases: DecisionCase[] = [
     ),
   },
   {
-    source: `${guards}/downstream/shared-disks.ts`,
+    source: "src/features/downstream/guards/shared-disks.ts",
     risk: /^proxmox-csi in the downstream cluster demo shares a storage and a resource pool with second,/,
     cluster: management(
       {},
@@ -161,7 +161,7 @@ export const decisionCases: DecisionCase[] = [
     ),
   },
   {
-    source: `${guards}/downstream/shared-disks.ts`,
+    source: "src/features/downstream/guards/shared-disks.ts",
     risk: /^proxmox-csi in the downstream cluster demo shares a resource pool with second, so/,
     cluster: management(
       {},
@@ -174,12 +174,12 @@ export const decisionCases: DecisionCase[] = [
     ),
   },
   {
-    source: `${guards}/downstream/shared-disks.ts`,
+    source: "src/features/downstream/guards/shared-disks.ts",
     risk: /^proxmox-csi in the downstream cluster demo shares a resource pool with any cluster that a tenant creates/,
     cluster: management({ addons: csiOn("tank") }, { crossplane: true }, { crossplane: true }),
   },
   {
-    source: `${guards}/downstream/shared-secrets.ts`,
+    source: "src/features/downstream/guards/shared-secrets.ts",
     risk: /^the tenant of the downstream cluster demo can read/,
     cluster: management(
       { addons: { "external-dns-cloudflare": true }, createdBy: "tenant" },
@@ -188,14 +188,14 @@ export const decisionCases: DecisionCase[] = [
     ),
   },
   {
-    source: `${guards}/storage/backup-key.ts`,
+    source: "src/features/backups/guards/backup-key.ts",
     risk: /^anyone who can read Secrets in shop/,
     cluster: { backup: { volumes: ["shop/files"] } },
     other: { purpose: "production" },
     shared: bucket,
   },
   {
-    source: `${guards}/storage/backup-key.ts`,
+    source: "src/features/backups/guards/backup-key.ts",
     risk: /^the tenant that owns the namespace shop/,
     cluster: { backup: { volumes: ["shop/files"] }, addons: capsule },
     shared: bucket,

@@ -101,7 +101,10 @@ describe("every answer of every decision", function () {
 
   it("has a case for each place in the source that opens a decision", () => {
     const opens = /(?<!function )\bunlessAccepted\(|\baccept: \{|, accept \}(?!\))/g;
-    const sources = globSync("{catalogue,cli,components,machines,operations,stacks}/**/*.ts", { cwd: projectFolder });
+    const sources = globSync(
+      "{components,src/{addons,catalogue,cli,features,operations,program,proxmox,talos,util}}/**/*.ts",
+      { cwd: projectFolder },
+    );
     const missing = sources.flatMap((source) => {
       const text = readFileSync(join(projectFolder, source), "utf8");
       const places = /\bDecision\b|unlessAccepted|\bdecisions\b/.test(text) ? (text.match(opens)?.length ?? 0) : 0;

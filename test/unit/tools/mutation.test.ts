@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { guards } from "../../../src/model/guards.ts";
 import { projectFolder } from "../../../src/setup/places.js";
@@ -28,9 +28,12 @@ describe("the mutation tests", () => {
   });
 
   it("have a group for each finder of open decisions", () => {
-    const list = "src/program/plan/guards/open-decisions.ts";
-    const imports = [...read(list).matchAll(/import \{[^}]*\b[a-z]\w*Decisions\b[^}]*\} from "(.+)"/g)];
-    const finders = imports.map(([, path]) => posix.join(posix.dirname(list), path));
+    const ofFeatures = globSync("src/features/*/plan/planning.ts", { cwd: projectFolder });
+    const finders = ["src/program/plan/guards/open-decisions.ts", ...ofFeatures].flatMap((list) =>
+      [...read(list).matchAll(/import \{[^}]*\b[a-z]\w*Decisions\b[^}]*\} from "(.+)"/g)].map(([, path]) =>
+        posix.join(posix.dirname(list), path),
+      ),
+    );
     assert.ok(finders.includes("src/features/downstream/guards/access-decisions.ts"));
     const missing = finders.filter((file) => !files.includes(file) && !file.startsWith("src/model/"));
     assert.deepEqual(missing, [], "add them to test/tools/mutation/groups.ts");

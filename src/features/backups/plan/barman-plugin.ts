@@ -28,11 +28,11 @@ const firstOperator = 29;
  * Plans the add-ons, and adds the plugin for backups of databases. It is left out if it would cause a problem, such as a
  * missing cert-manager, or if the stack file shows another installation.
  */
-export function planWithBarman(
+export function planWithBarman<Result extends Planned>(
   config: ClusterConfig,
-  plan: (config: ClusterConfig) => Planned,
+  plan: (config: ClusterConfig) => Result,
   backupsOf: (addons: AddonPlan[]) => DataBackups | undefined,
-): Planned {
+): Result {
   const first = plan(config);
   const [operator, plugin] = [named(first.addons, operatorAddon), named(first.addons, pluginAddon)];
   if (!operator || first.problems.length > 0) return first;

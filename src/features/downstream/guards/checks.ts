@@ -3,12 +3,13 @@ import { known } from "../../../operations/observed/observation.ts";
 import { storedCharts } from "../../../program/charts/stored-charts.ts";
 import { mentions } from "../../../program/fixes/fixes.ts";
 import type { Checks, HazardCheck } from "../../../program/guards/feature-checks.ts";
-import { downstreamVolumeStorages } from "../../../program/plan/volume-storages.ts";
 import { storedObjects } from "../../../program/read/stored-objects.ts";
 import { downstreamTimeoutWarnings } from "../../../talos/config/boot-timeout.ts";
 import { machineHosts } from "../infrastructure/cluster-api-hosts.ts";
+import { downstreamServerWarnings } from "../plan/dns-names.ts";
 import { machinePlacement } from "../plan/placement.ts";
 import { unstagedWarnings } from "../plan/unstaged-downstream.ts";
+import { downstreamVolumeStorages } from "../plan/volume-storages.ts";
 import { deployedDownstream } from "../resources/deployed.ts";
 import { renameHint } from "../resources/misnamed-control-planes.ts";
 import { appsLayoutHazards } from "./apps-layout.ts";
@@ -41,8 +42,9 @@ export default {
   renderedHazards: layout,
   warnings(plan, { deployed }) {
     const { downstream, config, shared } = plan;
-    if (!downstream) return [];
+    if (!downstream) return downstreamServerWarnings(plan);
     return [
+      ...downstreamServerWarnings(plan),
       ...(config.downstream ? machinePlacement(config.downstream, shared, deployed).warnings : []),
       ...unstagedWarnings(plan, deployed.downstream, storedCharts(deployed)),
       ...disabledAddonWarnings(downstream, storedObjects(deployed, types.downstreamClusters).outputs),

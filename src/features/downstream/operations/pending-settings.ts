@@ -1,4 +1,5 @@
 /** Runs the checks for settings that are not in effect in the downstream clusters of a cluster. */
+
 import { aboutStack } from "../../../config/hint-context.ts";
 import { messageOf } from "../../../model/message.ts";
 import type { RunningCluster } from "../../../operations/clients/cluster-tools.ts";
@@ -10,7 +11,17 @@ import type { RemainingOptions } from "../../../operations/pending-settings/chec
 import { toolFor } from "../../../operations/pending-settings/cluster-view.ts";
 import { findRemaining, isSilent } from "../../../operations/pending-settings/find-pending.ts";
 import type { Remaining } from "../../../operations/pending-settings/finding.ts";
+import { addonsToCheck } from "../../../program/read/pending-settings.ts";
+import type { RemainingRequest } from "../../../program/read/reading.ts";
 import { whileAnswering } from "../../../util/idle-timeout.ts";
+
+/** Checks the clusters of the last `up`. */
+export function readDownstreamRemaining({ stack, cluster, plan, deployed }: RemainingRequest): Promise<Remaining[]> {
+  const stored = (deployed?.outputs?.().downstream as { clusters?: string[] } | undefined)?.clusters;
+  const names = deployed ? stored : plan?.downstream?.clusters.map(({ name }) => name);
+  const clusters = (names ?? []).map((name) => [name, addonsToCheck(plan?.downstream?.addons[name], deployed)]);
+  return findDownstreamRemaining(stack, cluster, Object.fromEntries(clusters));
+}
 
 /**
  * Finds the settings of downstream clusters that are not in effect.
@@ -18,7 +29,7 @@ import { whileAnswering } from "../../../util/idle-timeout.ts";
  * answer is only listed if one of its add-ons has a check. Never throws.
  * @param clusters the add-ons by the name of their cluster
  */
-export async function findDownstreamRemaining(
+async function findDownstreamRemaining(
   stack: string,
   own: RunningCluster,
   clusters: Readonly<Record<string, NonNullable<RemainingOptions["addons"]>>>,

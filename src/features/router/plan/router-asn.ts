@@ -3,8 +3,10 @@
  * In mode `sdn`, the Proxmox hosts have external BGP sessions with the router. FRR closes such a session with "Bad Peer
  * AS" if both ends have the same ASN, and the ASNs of hosts and routers have the same default.
  */
+
 import type { ClusterConfig, StackFiles } from "../../../config/index.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
+import type { NodePlan } from "../../../model/facts.ts";
 
 /** An ASN that a stack file sets for a router, or for the hosts that peer with it. */
 interface AsnUse {
@@ -62,7 +64,8 @@ function asnUses(stack: string, { network, downstream, release }: ClusterConfig,
  * Warns if the router of downstream clusters has the ASN of the hosts.
  * Unless both routers have a name, they can be two routers, or one with static routes to the hosts.
  */
-export function routerAsnWarnings({ network, downstream }: ClusterConfig, hasSpeaker: boolean): string[] {
+export function routerAsnWarnings({ network, downstream }: ClusterConfig, nodes: readonly NodePlan[]): string[] {
+  const hasSpeaker = nodes.some(({ asn }) => asn !== undefined);
   if (network.mode !== "sdn" || !hasSpeaker || downstream?.network.announcements !== "bgp") return [];
   const { router, routerAsn, gateway } = downstream.network;
   if (routerAsn !== network.bgp.peerAsn || (router !== undefined && network.router !== undefined)) return [];

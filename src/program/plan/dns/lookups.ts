@@ -1,46 +1,33 @@
-/** Lists the host names that the nodes and pods of a cluster, and its downstream clusters, must resolve. */
+/** Lists the host names that the nodes and pods of a cluster must resolve. */
 
 import { isIP } from "node:net";
-import type { AddonPlan } from "../../../addons/addon.ts";
 import { isByPulumi } from "../../../addons/delivery/delivery.ts";
-import { offersOf } from "../../../addons/plan/offers.ts";
-import type { ClusterConfig, SharedConfig } from "../../../config/index.ts";
 import { pathOf } from "../../../config/problems.ts";
-import type { Downstream } from "../../../features/downstream/plan/downstream.ts";
-import { addonsOf } from "../../../features/downstream/plan/implied-addons.ts";
-import type { ClusterFacts } from "../../../model/facts.ts";
 import { resolverOf } from "../../../talos/config/network/node-network.ts";
-import { serviceNamesOf } from "./local-names.ts";
+import type { ClusterPlan } from "../cluster-plan.ts";
+import { planningSteps } from "../planning.ts";
 import { asking, type Lookup, serversIn, type Target } from "./lookup.ts";
-
-export interface PlannedCluster {
-  facts: ClusterFacts;
-  addons: AddonPlan[];
-  downstream?: Downstream;
-  config: ClusterConfig;
-  shared: SharedConfig;
-}
 
 export const nodesUser = "the nodes";
 
 /** Returns the nameservers of the cluster's nodes, and of those of its downstream clusters. */
-export function nameServersOf({ facts, config, shared }: PlannedCluster): { own: string[]; ofDownstream: string[] } {
+export function nameServersOf({ facts, config, shared }: ClusterPlan): { own: string[]; ofDownstream: string[] } {
   return {
     own: resolverOf({ facts, config, shared, requirements: [] }).nameservers,
     ofDownstream: config.downstream?.network.dnsServers ?? shared.dns.servers.filter((each) => isIP(each) === 4),
   };
 }
 
-export function lookupsOf(plan: PlannedCluster): Lookup[] {
-  const { own, ofDownstream } = nameServersOf(plan);
+export function lookupsOf(plan: ClusterPlan): Lookup[] {
+  const { own } = nameServersOf(plan);
   return [
     ...asking(plan, own, "machine.dnsServers", [...nodeTargets(plan), ...podTargets(plan)]),
-    ...asking(plan, ofDownstream, "downstream.network.dnsServers", downstreamTargets(plan)),
+    ...planningSteps("lookups").flatMap((find) => find(plan)),
   ];
 }
 
 /** Registry mirrors are not listed, because nodes then ask the registry itself. */
-function nodeTargets({ facts, config: { machine }, shared }: PlannedCluster): Target[] {
+function nodeTargets({ facts, config: { machine }, shared }: ClusterPlan): Target[] {
   const { image } = facts.release;
   const registry = image.source === "factory" ? new URL(image.url).host : (image.repository.split("/")[0] ?? "");
   const mirrors = { ...shared.registryMirrors, ...machine.registryMirrors };
@@ -53,8 +40,8 @@ function nodeTargets({ facts, config: { machine }, shared }: PlannedCluster): Ta
   ];
 }
 
-function podTargets({ config, addons, downstream }: PlannedCluster): Target[] {
-  const ofAddons = addons.flatMap(({ name, delivery, chart }): Target[] => {
+function podTargets({ config, addons }: ClusterPlan): Target[] {
+  return addons.flatMap(({ name, delivery, chart }): Target[] => {
     const details = config.addons[name];
     if (typeof details !== "object") return [];
     const user = `the add-on ${name}`;
@@ -64,27 +51,5 @@ function podTargets({ config, addons, downstream }: PlannedCluster): Target[] {
       ...serversIn(details.settings, ["addons", name, "settings"]).map((server) => ({ ...server, user })),
       { target: repository, path: pathOf(["addons", name, "chart", "repository"]), user: delivery },
     ];
-  });
-  const { proxmox, harvester, vault } = (downstream && config.downstream) ?? {};
-  const ofManagement = serversIn({ proxmox, harvester, vault }, ["downstream"]);
-  return [...ofAddons, ...ofManagement.map((server) => ({ ...server, user: "the management of downstream clusters" }))];
-}
-
-function downstreamTargets({ config, shared, facts, addons, downstream: planned }: PlannedCluster): Target[] {
-  const { downstream } = config;
-  if (!planned || !downstream) return [];
-  const site = { facts, addons, downstream, offers: offersOf(config), storage: shared.proxmox.diskStorage };
-  return Object.entries(downstream.clusters).flatMap(([name, { bucket }]) => {
-    const settings = addonsOf(name, site);
-    const targets = [
-      downstream.login ? config.machine.oidc?.issuerUrl : undefined,
-      bucket && serviceNamesOf(site.offers, facts.domain).seaweedfs,
-      ...(planned.addons[name] ?? []).flatMap((addon) => {
-        const details = settings[addon.name];
-        return typeof details === "object" ? serversIn(details.settings).map(({ target }) => target) : [];
-      }),
-    ];
-    const path = pathOf(["downstream", "clusters", name]);
-    return targets.map((target) => ({ target, path, user: `the downstream cluster ${name}` }));
   });
 }

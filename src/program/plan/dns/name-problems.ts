@@ -5,10 +5,11 @@ import type { StackFiles } from "../../../config/index.ts";
 import type { Problem } from "../../../config/problems.ts";
 import { isInZone } from "../../../model/dns-zones.ts";
 import { canonicalAddress } from "../../../model/ranges.ts";
+import type { ClusterPlan } from "../cluster-plan.ts";
 import { addressesOf } from "../site.ts";
 import { isPrivateName, localNamesOf } from "./local-names.ts";
 import type { Lookup } from "./lookup.ts";
-import { lookupsOf, nodesUser, type PlannedCluster } from "./lookups.ts";
+import { lookupsOf, nodesUser } from "./lookups.ts";
 
 /** Cloudflare, Google, Quad9 and OpenDNS. Any other address can be a DNS server with local names. */
 const publicServers = new Set(
@@ -23,7 +24,7 @@ const ownResolution = /nameservers|extraHostEntries|StaticHostConfig|hostAliases
 const listOf = (items: Iterable<string>): string => new Intl.ListFormat("en-GB").format(items);
 
 /** Returns the lookups that depend on the DNS servers alone. */
-export function checkedLookups(plan: PlannedCluster): Lookup[] {
+export function checkedLookups(plan: ClusterPlan): Lookup[] {
   const { config } = plan;
   const { coredns } = config.addons;
   if (ownResolution.test(JSON.stringify(config)) || (typeof coredns === "object" && coredns.values?.servers)) return [];
@@ -54,7 +55,7 @@ export function localNameProblems(lookups: readonly Lookup[], { clusters, shared
 }
 
 /** Returns the lookups that must succeed before the cluster's own PowerDNS can start, and are in one of its zones. */
-export function circularLookups(lookups: readonly Lookup[], { config, addons }: PlannedCluster): Lookup[] {
+export function circularLookups(lookups: readonly Lookup[], { config, addons }: ClusterPlan): Lookup[] {
   const { powerdns } = config.addons.powerdns ? offersOf(config) : {};
   if (!powerdns) return [];
   const volumes = powerdns.storageClass ? `storage-class:${powerdns.storageClass}` : "default-storage-class";
@@ -68,7 +69,7 @@ export function circularLookups(lookups: readonly Lookup[], { config, addons }: 
  * Refuses names in a zone of PowerDNS that must resolve before PowerDNS can start.
  * With a fixed address, the DNS server forwards the zones to PowerDNS. Without one, that is not known.
  */
-export function deadlockProblems(lookups: readonly Lookup[], plan: PlannedCluster): Problem[] {
+export function deadlockProblems(lookups: readonly Lookup[], plan: ClusterPlan): Problem[] {
   const circular = circularLookups(lookups, plan);
   if (circular.length === 0 || !offersOf(plan.config).powerdns?.address) return [];
   return circular.map(({ path, name, user }) => ({

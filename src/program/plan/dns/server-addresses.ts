@@ -1,8 +1,8 @@
 /** Compares DNS servers with the addresses of the cluster that asks them, for own and downstream clusters. */
 
-import { planDownstreamAddresses } from "../../../features/downstream/plan/network/downstream.ts";
 import { contains, parseRange, type Range } from "../../../model/ranges.ts";
-import { nameServersOf, type PlannedCluster } from "./lookups.ts";
+import type { ClusterPlan } from "../cluster-plan.ts";
+import { nameServersOf } from "./lookups.ts";
 
 /** A DNS server can be a service of the cluster, or another machine in the network of its nodes. */
 const openRanges: readonly string[] = ["loadBalancerRanges", "nodeSubnets"];
@@ -19,23 +19,19 @@ export function hiddenNameServers<T extends { key?: string; range: Range }>(
   );
 }
 
-/** Warns about clusters that only ask their own services. */
-export function nameServerWarnings(plan: PlannedCluster): string[] {
-  const { own, ofDownstream } = nameServersOf(plan);
-  const { facts, config } = plan;
-  const claims = config.downstream ? planDownstreamAddresses(config.downstream).claims : [];
-  return [
-    ...ifAllInside(facts.name, facts.addresses.loadBalancerRanges.map(parseRange), own, "machine.dnsServers"),
-    ...Object.entries(config.downstream?.clusters ?? {}).flatMap(([name, cluster]) => {
-      const ranges = claims.flatMap(({ id, key, range }) =>
-        id === cluster.id && key === "loadBalancerRanges" ? range : [],
-      );
-      return ifAllInside(name, ranges, ofDownstream, "downstream.network.dnsServers");
-    }),
-  ];
+/** Warns about a cluster that only asks its own services. */
+export function nameServerWarnings(plan: ClusterPlan): string[] {
+  const { name, addresses } = plan.facts;
+  return ifAllInside(name, addresses.loadBalancerRanges.map(parseRange), nameServersOf(plan).own, "machine.dnsServers");
 }
 
-function ifAllInside(cluster: string, ranges: readonly Range[], servers: readonly string[], path: string): string[] {
+/** Returns that warning for one cluster. @param ranges of its load balancers */
+export function ifAllInside(
+  cluster: string,
+  ranges: readonly Range[],
+  servers: readonly string[],
+  path: string,
+): string[] {
   const isInside = (server: string): boolean => ranges.some((range) => contains(range, parseRange(server)));
   if (servers.length === 0 || !servers.every(isInside)) return [];
   return [

@@ -1,13 +1,10 @@
 /** Warns about network settings that have another effect than their author probably expects. */
 import type { ClusterConfig } from "../../../config/index.ts";
-import { routerAsnWarnings } from "../../../features/router/plan/router-asn.ts";
 import type { NodePlan } from "../../../model/facts.ts";
 import { familyOf } from "../../../model/ranges.ts";
 
-export function networkWarnings(config: ClusterConfig, nodes: readonly NodePlan[]): string[] {
-  const { network } = config;
-  const hasSpeaker = nodes.some(({ asn }) => asn !== undefined);
-  const warnings = routerAsnWarnings(config, hasSpeaker);
+export function networkWarnings({ network }: ClusterConfig, nodes: readonly NodePlan[]): string[] {
+  const warnings: string[] = [];
   if (network.mode === "external" && network.primaryFamily === undefined) {
     const [first, second] = network.nodeSubnets.map(familyOf);
     if (first === "ipv4" && second === "ipv6") {

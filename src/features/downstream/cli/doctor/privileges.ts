@@ -4,9 +4,9 @@ import { vmPrivileges } from "../../../../cli/doctor/roles.ts";
 import { type Members, need, pathOfPool, type TokenUse, volumeNeeds } from "../../../../cli/doctor/token-needs.ts";
 import { imageStorageOf } from "../../../../config/shared.ts";
 import type { ClusterPlan } from "../../../../program/plan/plan.ts";
-import { downstreamVolumeStorages } from "../../../../program/plan/volume-storages.ts";
 import { machineStorages } from "../../infrastructure/cluster-api-hosts.ts";
 import { machinePoolOf, ownPools } from "../../plan/resource-pools.ts";
+import { downstreamVolumeStorages } from "../../plan/volume-storages.ts";
 import { placeOf } from "./place.ts";
 
 /** Returns the privileges that Orrery's own token needs for the machines and their templates. */

@@ -12,9 +12,9 @@ import { hasRenderedAddons } from "../../../../program/charts/rendered-addons.ts
 import { isSameVersion, type VersionOf, versionsIn } from "../../../../program/charts/stored-charts.ts";
 import { chartStepProblems } from "../../../../program/guards/charts/chart-steps.ts";
 import { announcedSteps } from "../../../../program/guards/upgrades/upgrade-notes.ts";
-import { exampleKeyProblems } from "../../../../program/plan/guards/hazards.ts";
 import { uninstalledChartProblems } from "../../../../program/plan/guards/network/cni-change.ts";
 import type { ClusterPlan } from "../../../../program/plan/plan.ts";
+import { exampleKeyProblems } from "../../../backups/guards/example-key.ts";
 import { hasClustersInGit } from "../../plan/further-files.ts";
 import { objectsIn } from "./removed-files.ts";
 import { type CommitPlan, renderSteps } from "./render-steps.ts";

@@ -22,7 +22,7 @@ export function isInstalled(cluster: string, addon: AddonPlan, { chartOf, output
  */
 export function isFirstInstallation(
   { known, delivered, existing }: Pick<Draft, "known" | "delivered" | "existing">,
-  { facts, config, downstream }: Pick<ClusterPlan, "facts" | "config" | "downstream">,
+  { facts, config }: Pick<ClusterPlan, "facts" | "config">,
   addon: AddonPlan,
   child?: string,
 ): boolean {
@@ -30,7 +30,8 @@ export function isFirstInstallation(
   if (!known) {
     // Without earlier files, anything can already run.
     if (existing.target !== "repository" || delivered().length === 0) return false;
-    if (child) return downstream?.delivery === "git" && !deliveredAddons(child, delivered()).includes(addon.name);
+    if (child)
+      return config.downstream?.delivery === "git" && !deliveredAddons(child, delivered()).includes(addon.name);
     return addon.fromGit === true && objectsOfAddon(delivered(), { addon: addon.name }, "-values").length === 0;
   }
   if (!child) return !isInstalled(facts.name, addon, known);

@@ -21,7 +21,8 @@ export function sharedClaimDecisions(draft: Draft, plan: ClusterPlan): Decision[
     const { cluster, addon, isDownstream } = claim;
     const riskWith = (other: SiteClaim): string =>
       `${addon}-${isDownstream ? `of-${cluster}-` : ""}shared-with-${other.cluster}`;
-    const planned = (isDownstream ? plan.downstream?.addons[cluster] : plan.addons)?.find(({ name }) => name === addon);
+    const owner = isDownstream ? plan.managed?.find(({ name }) => name === cluster) : plan;
+    const planned = owner?.addons.find(({ name }) => name === addon);
     const isNew =
       planned !== undefined && isFirstInstallation(draft, plan, planned, isDownstream ? cluster : undefined);
     const others = (bySystem.get(claim.system) ?? [])

@@ -15,14 +15,13 @@ import { hasCapsule } from "../../tenants.ts";
 import { unlessAccepted } from "../accepted-risks.ts";
 
 export function sharedImageDecisions(plan: ClusterPlan): Decision[] {
-  const { addons, config, downstream, facts } = plan;
-  const clusters = [[undefined, addons] as const, ...Object.entries(downstream?.addons ?? {})].flatMap(
-    ([child, planned]) => {
-      const spegel = planned.find(({ name }) => name === "spegel");
-      const path = child ? `downstream.clusters.${child}.addons` : "addons";
-      return spegel ? { name: child ?? facts.name, child, path, secret: spegel.values.basicAuthSecretName } : [];
-    },
-  );
+  const { addons, config, managed = [], facts } = plan;
+  const ofManaged = managed.map((cluster) => [cluster.name, cluster.addons] as const);
+  const clusters = [[undefined, addons] as const, ...ofManaged].flatMap(([child, planned]) => {
+    const spegel = planned.find(({ name }) => name === "spegel");
+    const path = child ? `downstream.clusters.${child}.addons` : "addons";
+    return spegel ? { name: child ?? facts.name, child, path, secret: spegel.values.basicAuthSecretName } : [];
+  });
   const open = clusters.filter(({ secret }) => !secret);
   const withTenants = clusters.filter(({ secret, child }) => secret === loginSecret && hasCapsule(plan, child));
   const namesOf = (found: typeof clusters): string => found.map(({ name }) => name).join(", ");

@@ -27,7 +27,7 @@ export function checkAddonFolders(draft: Pick<Draft, "known" | "delivered" | "ex
   const { known } = draft;
   const isNewNode = (name: string): boolean =>
     known?.isBootstrapped === true && !known.isRebuilt && !known.nodes.has(name);
-  for (const [child, cluster] of [[undefined, ownCluster(plan)] as const, ...downstreamClusters(plan)]) {
+  for (const [child, cluster] of [[undefined, ownCluster(plan)] as const, ...managedClusters(plan)]) {
     for (const addon of cluster.addons) {
       const found = misplacedFolder(cluster, addon);
       const name = `${addon.name}-on-system-disk${child ? `-in-${child}` : ""}`;
@@ -79,20 +79,20 @@ export function canUseEmptyDisks({ name, values, provides }: AddonPlan): boolean
 }
 
 /** One node stands for each pool. Its volumes come from patches. */
-function downstreamClusters({ downstream }: ClusterPlan): [string, FolderCluster][] {
-  return Object.entries(downstream?.addonFacts ?? {}).flatMap(([child, { clusterApi: _, ...facts }]) => {
-    const config = downstream?.settings.clusters[child] as DownstreamClusterConfig;
+function managedClusters({ managed = [], config: { downstream } }: ClusterPlan): [string, FolderCluster][] {
+  return managed.flatMap(({ name: child, addons, facts: { clusterApi: _, ...facts } }) => {
+    const config = downstream?.clusters[child] as DownstreamClusterConfig;
     const nodes = inUse(poolsOf(config)).map(({ role, pool, settings }) => {
       const name = role === "controlplane" ? "the control plane nodes" : `pool ${pool}`;
       return { ...facts.nodes[0], name, role, pool, settings } as NodePlan;
     });
     const cluster: FolderCluster = {
       facts: { ...facts, nodes },
-      addons: downstream?.addons[child] ?? [],
+      addons,
       usesEmptyDisks: false,
       patchesOf: ({ settings }) => [...config.patches, ...(settings.patches ?? [])].flat() as Plain[],
       placeOf: () => undefined,
-      settingOf: settingIn(mergeAddons(downstream?.settings.addons ?? {}, config.addons), child),
+      settingOf: settingIn(mergeAddons(downstream?.addons ?? {}, config.addons), child),
     };
     return [[child, cluster]];
   });

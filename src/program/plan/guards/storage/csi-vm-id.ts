@@ -11,7 +11,7 @@ import type { Guest } from "../proxmox/vm-id-conflicts.ts";
 interface Planned {
   facts: ClusterFacts;
   addons: readonly AddonPlan[];
-  downstream?: { addons: Record<string, readonly AddonPlan[]> };
+  managed?: readonly { addons: readonly AddonPlan[] }[];
 }
 
 const danger = `has the VM ID ${ownerId}, so its deletion can delete all volumes of proxmox-csi`;
@@ -56,6 +56,6 @@ function isNode({ nodes }: Deployed): boolean {
   return [...nodes.values()].some(({ vmId }) => vmId === ownerId);
 }
 
-export function hasPodVolumes({ addons, downstream }: Planned): boolean {
-  return [addons, ...Object.values(downstream?.addons ?? {})].flat().some(({ name }) => name === "proxmox-csi");
+export function hasPodVolumes({ addons, managed = [] }: Planned): boolean {
+  return [...addons, ...managed.flatMap((cluster) => cluster.addons)].some(({ name }) => name === "proxmox-csi");
 }

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import { observeStaging } from "../../../../../src/features/downstream/operations/observe-staging.ts";
+import { observeDownstream } from "../../../../../src/features/downstream/operations/observe-staging.ts";
 import { ClusterTools } from "../../../../../src/operations/clients/cluster-tools.ts";
+import { observeStaging } from "../../../../../src/operations/upgrade/observe-staging.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 
 describe("a downstream cluster of staging that has no resources in the state", () => {
@@ -11,7 +12,9 @@ describe("a downstream cluster of staging that has no resources in the state", (
 
   async function problemWith(outputs) {
     const deployed = { ...deployedIn({}), outputs: () => ({ downstream: { clusters: ["media"] }, ...outputs }) };
-    const problemOf = await observeStaging("luna", deployed, { addons: [] }, () => [{ name: "reloader" }]);
+    const problemOf = await observeStaging("luna", deployed, { addons: [] }, (staging) =>
+      observeDownstream(staging, () => [{ name: "reloader" }]),
+    );
     return problemOf(["reloader"]);
   }
 

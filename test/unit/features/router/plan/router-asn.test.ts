@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { readStackFiles } from "../../../../../src/config/index.ts";
 import { describe as sentence } from "../../../../../src/config/problems.ts";
 import { routerAsnProblems, routerAsnWarnings } from "../../../../../src/features/router/plan/router-asn.ts";
-import { networkWarnings } from "../../../../../src/program/plan/network/warnings.ts";
 import { checkCluster, planCluster } from "../../../../../src/program/plan/plan.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
@@ -75,14 +74,14 @@ describe("the ASN of a router that peers with the Proxmox hosts", () => {
   })) {
     it(`causes no problem or warning with ${what}`, () => {
       assert.deepEqual(routerAsnProblems("sol", site({ sol })), []);
-      assert.deepEqual(routerAsnWarnings(testCluster(sol), true), []);
+      assert.deepEqual(routerAsnWarnings(testCluster(sol), [{ asn: 4210101011 }]), []);
     });
   }
 
   it("differs in the platform example, and causes a warning with the default", () => {
     const { config, facts } = planCluster("sol", readStackFiles("examples/platform"));
-    assert.deepEqual(networkWarnings(config, facts.nodes), []);
-    assert.deepEqual(networkWarnings(testCluster(management({ mode: "sdn" }, {})), facts.nodes), [
+    assert.deepEqual(routerAsnWarnings(config, facts.nodes), []);
+    assert.deepEqual(routerAsnWarnings(testCluster(management({ mode: "sdn" }, {})), facts.nodes), [
       "downstream.network.routerAsn is 4200001000, the ASN of the Proxmox hosts, so the hosts cannot peer with the router 10.10.40.1; set it to another ASN for the router, such as 65000",
     ]);
   });

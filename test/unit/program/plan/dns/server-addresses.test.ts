@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { readStackFiles } from "../../../../../src/config/load.ts";
+import { downstreamServerWarnings } from "../../../../../src/features/downstream/plan/dns-names.ts";
 import { nameServerWarnings } from "../../../../../src/program/plan/dns/server-addresses.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
 
@@ -22,6 +23,6 @@ describe("a DNS server with a load-balancer address of its cluster", () => {
     const files = structuredClone(readStackFiles("examples/sveltos-flux"));
     const range = planCluster("hub", files).downstream?.addonFacts.shop?.addresses.loadBalancerRanges[0];
     Object.assign(files.clusters.hub?.downstream?.network ?? {}, { dnsServers: range?.split(/[/-]/, 1) });
-    assert.match(nameServerWarnings(planCluster("hub", files)).join(), /^all DNS servers of shop /);
+    assert.match(downstreamServerWarnings(planCluster("hub", files)).join(), /^all DNS servers of shop /);
   });
 });

@@ -35,12 +35,10 @@ describe("the decisions of add-ons", () => {
     [
       "once for all downstream clusters",
       {
-        downstream: {
-          clusters: [],
-          templates: [],
-          stackSecrets: [],
-          addons: { x: withDecisions(first, second), y: withDecisions(first) },
-        },
+        managed: [
+          { name: "x", addons: withDecisions(first, second) },
+          { name: "y", addons: withDecisions(first) },
+        ],
       },
       ["a", "b"],
     ],
@@ -427,8 +425,8 @@ describe("the VM ID that owns the volumes of proxmox-csi", () => {
   const guest = (vmId: number, name = "web") => ({ kind: "VM", vmId, name, host: "pve" });
   table(
     "leads to",
-    ({ nodes = [], addons = csi, downstream, deployed = stateWith(100), guests = [] }) => {
-      const plan = { config: {}, facts: { nodes: [{ name: "box" }, ...nodes] }, addons, downstream };
+    ({ nodes = [], addons = csi, managed, deployed = stateWith(100), guests = [] }) => {
+      const plan = { config: {}, facts: { nodes: [{ name: "box" }, ...nodes] }, addons, managed };
       return [
         ...volumeOwnerHazards(plan, deployed ?? undefined).map(({ isNew, onlyWarns, problem }) =>
           isNew ? `refusal: ${problem.hint}` : `${onlyWarns ? "warning" : "decision"}: ${problem.hint.slice(0, 16)}`,
@@ -458,7 +456,7 @@ describe("the VM ID that owns the volumes of proxmox-csi", () => {
       ["a decision for another guest", { guests: [guest(1, "db"), guest(9999)] }, ['the VM "web" on host pve']],
       [
         "a decision for the volumes of downstream clusters",
-        { addons: [], downstream: { addons: { a: csi } }, guests: [guest(9999)] },
+        { addons: [], managed: [{ name: "a", addons: csi }], guests: [guest(9999)] },
         ['the VM "web" on host pve'],
       ],
       ["nothing for the VM that reserves it", { guests: [guest(9999, "proxmox-csi-volumes")] }, []],

@@ -1,12 +1,8 @@
 import { exampleKey } from "../../../../../src/catalogue/talos-backup/backup-store.ts";
+import { exampleKeyProblems } from "../../../../../src/features/backups/guards/example-key.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
 import { urnOf } from "../../../../../src/model/urn.ts";
-import {
-  exampleKeyProblems,
-  hazardDecisions,
-  hazardsOf,
-  splitHazards,
-} from "../../../../../src/program/plan/guards/hazards.ts";
+import { hazardDecisions, hazardsOf, splitHazards } from "../../../../../src/program/plan/guards/hazards.ts";
 import { table } from "../../../../support/tables.ts";
 import { check, clusterWith } from "../images/site.ts";
 

@@ -1,0 +1,20 @@
+/** The secrets that a stack needs for its downstream clusters. */
+import { downstreamSecretKey } from "../../../catalogue/talos-backup/backup-store.ts";
+import type { ClusterPlan } from "../../../program/plan/cluster-plan.ts";
+import { type Expected, neededBy } from "../../../program/plan/expected-secret.ts";
+
+export function downstreamSecrets({ downstream }: ClusterPlan): Expected[] {
+  return [
+    ...neededBy("the management of downstream clusters", downstream?.services?.secrets ?? []),
+    ...(downstream?.clusters ?? []).flatMap(({ name, secrets }) => neededBy(`the downstream cluster ${name}`, secrets)),
+    ...(downstream?.clusters ?? []).flatMap(({ name, backups }) =>
+      backups?.accessKeyId
+        ? {
+            configKey: downstreamSecretKey(name),
+            description: `secret of the access key ${backups.accessKeyId} for the bucket with backups`,
+            neededBy: `the downstream cluster ${name}`,
+          }
+        : [],
+    ),
+  ];
+}

@@ -1,0 +1,30 @@
+/** What a feature reads from a state, and from the running cluster of a state. */
+import type { StoredResource } from "../../../components/talos-cluster/deployed-cluster.ts";
+import { featureParts } from "../../features.ts";
+import type { Deployed } from "../../model/facts.ts";
+import type { RemainingOptions } from "../../operations/pending-settings/checks.ts";
+import type { Remaining } from "../../operations/pending-settings/finding.ts";
+import type { Staging } from "../../operations/upgrade/observe-staging.ts";
+import type { ClusterPlan } from "../plan/cluster-plan.ts";
+
+/** Every command that opens a state loads these parts, so they import their clients on demand. */
+export interface Reading {
+  /** Returns what the resources and the outputs of a state say about the feature. */
+  deployed?: (resources: readonly StoredResource[], outputs: Record<string, unknown>) => Partial<Deployed>;
+  /** Adds the problems of its clusters to those of a staging cluster, for the add-ons whose changes wait for it. */
+  staging?: (staging: Staging, changed: readonly string[]) => Promise<void>;
+  /** Returns the settings that are not in effect in its clusters, and never throws. */
+  remaining?: (request: RemainingRequest) => Promise<Remaining[]>;
+}
+
+export interface RemainingRequest
+  extends Pick<RemainingOptions, "stack" | "cluster" | "vms" | "state" | "configurationOf"> {
+  /** @default the stack has no valid stack file */
+  plan?: ClusterPlan;
+  /** @default an `up` has just deployed `plan` */
+  deployed?: Deployed;
+}
+
+export function readingOfFeatures(): readonly Reading[] {
+  return featureParts("reading");
+}
