@@ -35,7 +35,7 @@ import { openDecisions } from "./guards/open-decisions.ts";
 import { checkAddonFolders } from "./guards/storage/addon-folders.ts";
 import { unusedRiskWarnings } from "./guards/unused-risks.ts";
 import { planNodeImages } from "./images/node-images.ts";
-import { planMachines } from "./machines.ts";
+import { type Machines, planMachines } from "./machines.ts";
 import { checkOwnFiles } from "./neighbor-files.ts";
 import { netbootProblems } from "./netboot.ts";
 import { withoutRangeEffects } from "./network/range-causes.ts";
@@ -151,32 +151,13 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
 
   const facts = planFacts(draft, machines, release);
   const readers = undecidedReaders(config, draft.known, draft.delivered);
-  const platform = planPlatform({ ...draft, config: readers.config }, facts);
-  const requirements = machineRequirements(platform.addons);
-  const context = { facts, config, shared, requirements, deployed: existing.deployed };
-  const imageWarnings = planImages(draft, context);
-  const addons = completeAddons(draft, context, platform.addons, (other) => planAlone(other, draft));
-  const { patchWarnings = [], patchRisks = [] } =
-    machines.addressProblems.length === 0 ? checkPatches(draft, context) : {};
-  const plan = completePlan(
-    { ...draft, config: readers.config },
-    { facts, ...platform, addons, config, shared: site.shared, ...withoutEmpty({ patchWarnings, imageWarnings }) },
-  );
-
-  const nameWarnings = checkNames(draft, plan);
-  const { folderDecisions, folderWarnings } = checkAddonFolders(draft, plan);
-  const complete = { ...plan, ...withoutEmpty({ tolerated: checkHazards(draft, plan) }) };
-  const decisionsOf = (planned: ClusterPlan): Decision[] => [
-    ...openDecisions(planned, draft.known, draft.existing.guests, site.clusters),
-    ...readers.decisions,
-    ...patchRisks.flatMap(({ name, risk, fix }) => unlessAccepted(planned.config, name, risk, fix)),
-  ];
-  const decisions = [...decisionsOf(complete), ...folderDecisions, ...sharedClaimDecisions(draft, plan)];
-  const riskWarnings = unusedRiskWarnings(draft, complete, decisionsOf);
+  const { own, patchRisks } = planSoftware(draft, machines, facts, readers.config);
+  const complete = completePlan({ ...draft, config: readers.config }, own);
+  const plan = checkPlan(draft, complete, readers.decisions, patchRisks);
 
   const reported = withoutRangeEffects(draft.problems, machines.addressProblems, config);
   return {
-    plan: { ...complete, ...withoutEmpty({ nameWarnings, folderWarnings, riskWarnings, decisions }) },
+    plan,
     problems: locate(reported, file, clusterKey),
     refusedBy: reported.map((problem) => draft.guards.guardOf.get(problem)),
   };
@@ -186,6 +167,42 @@ function tryCluster(stack: string, site: Site, existing: Existing): Checked {
 function amendSettings(stack: string, written: ClusterConfig, { shared }: Site): ClusterConfig {
   const own = withPatchedScheduling(written, stack);
   return planningSteps("settings").reduce((config, amend) => amend(config, shared), own);
+}
+
+/**
+ * Plans the add-ons, and the images and configurations of the nodes, which depend on each other.
+ * @param ofAddons the settings, with the values that add-ons keep while a decision is open
+ */
+function planSoftware(
+  draft: Draft,
+  { addressProblems }: Machines,
+  facts: ClusterPlan["facts"],
+  ofAddons: ClusterConfig,
+): { own: ClusterPlan; patchRisks: PatchRisk[] } {
+  const { config, shared, site, existing } = draft;
+  const platform = planPlatform({ ...draft, config: ofAddons }, facts);
+  const requirements = machineRequirements(platform.addons);
+  const context = { facts, config, shared, requirements, deployed: existing.deployed };
+  const imageWarnings = planImages(draft, context);
+  const addons = completeAddons(draft, context, platform.addons, (other) => planAlone(other, draft));
+  const { patchWarnings = [], patchRisks = [] } = addressProblems.length === 0 ? checkPatches(draft, context) : {};
+  const warnings = withoutEmpty({ patchWarnings, imageWarnings });
+  return { own: { facts, ...platform, addons, config, shared: site.shared, ...warnings }, patchRisks };
+}
+
+/** Adds the problems of a complete plan to the draft, and returns the plan with its warnings and open decisions. */
+function checkPlan(draft: Draft, plan: ClusterPlan, ofLogins: Decision[], patchRisks: PatchRisk[]): ClusterPlan {
+  const nameWarnings = checkNames(draft, plan);
+  const { folderDecisions, folderWarnings } = checkAddonFolders(draft, plan);
+  const checked = { ...plan, ...withoutEmpty({ tolerated: checkHazards(draft, plan) }) };
+  const decisionsOf = (planned: ClusterPlan): Decision[] => [
+    ...openDecisions(planned, draft.known, draft.existing.guests, draft.site.clusters),
+    ...ofLogins,
+    ...patchRisks.flatMap(({ name, risk, fix }) => unlessAccepted(planned.config, name, risk, fix)),
+  ];
+  const decisions = [...decisionsOf(checked), ...folderDecisions, ...sharedClaimDecisions(draft, plan)];
+  const riskWarnings = unusedRiskWarnings(draft, checked, decisionsOf);
+  return { ...checked, ...withoutEmpty({ nameWarnings, folderWarnings, riskWarnings, decisions }) };
 }
 
 /**

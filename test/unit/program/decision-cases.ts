@@ -329,7 +329,7 @@ export const decisionCases: DecisionCase[] = [
     byHand: {},
   },
   {
-    source: "src/program/guards/proxmox/storage-reach.ts",
+    source: "src/features/downstream/guards/image-storage.ts",
     risk: /^Cluster API's token can read and delete the backups/,
     cluster: management(),
     // The lines alone must do: the old storage keeps its backups.
