@@ -7,7 +7,8 @@ import { duration } from "../src/setup/progress.ts";
 
 const mocha = ["mocha/bin/mocha.js", "--reporter", "dot", "--timeout", "20000", "test/unit/**/*.test.ts"];
 const steps = {
-  types: ["typescript/bin/tsc", "--noEmit"],
+  // `npx tsc` is version 6, which Pulumi and the tools that use the compiler's API need.
+  types: ["typescript7/bin/tsc", "--noEmit"],
   lint: ["@biomejs/biome/bin/biome", "check", "--error-on-warnings"],
   "unit tests": mocha,
 };

@@ -68,9 +68,12 @@ describe(".ci/run", () => {
     assert.match(output, /failed: long tests: core skipped 3 of its tests/);
   });
 
-  for (const tool of ["biome", "tsc"]) {
+  for (const [tool, starter] of [
+    ["biome", "npx"],
+    ["typescript7/bin/tsc", "node"],
+  ] as const) {
     it(`starts nothing slow after an error of ${tool}`, async () => {
-      program("npx", `[ "$2" != ${tool} ]`);
+      program(starter, `case "$*" in *${tool}*) exit 1 ;; esac`);
       const { output, result } = await run();
       assert.equal(result, "1: 0 passed, 1 failed");
       assert.doesNotMatch(output, /npm start|mocha/);

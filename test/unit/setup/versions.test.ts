@@ -80,7 +80,7 @@ describe("pins", () => {
   it("has exact versions in package.json", () => {
     const manifest = JSON.parse(readFileSync(path.join(projectFolder, "package.json"), "utf8"));
     for (const [name, version] of Object.entries({ ...manifest.dependencies, ...manifest.devDependencies })) {
-      assert.match(String(version), /^(\d+\.\d+\.\d+|file:\S+)$/, name);
+      assert.match(String(version), /^((npm:[\w-]+@)?\d+\.\d+\.\d+|file:\S+)$/, name);
     }
   });
 });
