@@ -17,7 +17,7 @@ export interface Source {
   module: string;
   /** A package, or a source file. */
   package: string;
-  /** What the user can do instead of installing Go. */
+  /** The alternative to installing Go. */
   alternative: string;
 }
 

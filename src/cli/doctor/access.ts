@@ -1,4 +1,4 @@
-/** What the checks of a cluster can use in addition to the stack files. */
+/** Probes and credentials that the checks of a cluster can use in addition to the stack files. */
 import type { Guest } from "../../program/plan/guards/proxmox/vm-id-conflicts.ts";
 import type { ClusterPlan } from "../../program/plan/plan.ts";
 import type { CheckResult, Diagnosis, Get } from "./findings.ts";

@@ -1,4 +1,4 @@
-/** What features add to `doctor`, and to the script of `tokens`, which grants the same privileges. */
+/** Checks and privileges that features add to `doctor`. The script of `tokens` grants the same privileges. */
 import { featureParts } from "../../features.ts";
 import type { Deployed } from "../../model/facts.ts";
 import type { ClusterPlan } from "../../program/plan/plan.ts";

@@ -90,7 +90,7 @@ describe("tools while tests run", () => {
     await assert.rejects(task.run(assert.fail, AbortSignal.abort()), /talosctl v\S+ is not installed, and a test must/);
     const etcd = 'import("./tools/test-tools.ts").then(({ testTool }) => testTool("etcd"))';
     assert.match(node("--eval", etcd).stderr, /is not installed, and a test must not install it/);
-    const query = 'import("./lab/kubernetes/crossplane/functions.ts").then(({ holds }) => holds("true", {}))';
+    const query = 'import("./src/lab/kubernetes/crossplane/functions.ts").then(({ holds }) => holds("true", {}))';
     assert.match(
       node("--eval", query).stderr,
       /lacks its Go program; install Go 1.27 or newer, and run .* setup --lab/,
