@@ -1,7 +1,7 @@
+import { backupAddon } from "../../src/addons/backup-store.ts";
 import { dataRules } from "../../src/catalogue/kube-prometheus-stack/data-alerts.ts";
 import { missingClusterAlert } from "../../src/catalogue/kube-prometheus-stack/metrics-receiver.ts";
 import { syncRules } from "../../src/catalogue/kube-prometheus-stack/sync-alerts.ts";
-import { backupAddon } from "../../src/catalogue/talos-backup/backup-store.ts";
 import { valueAt } from "../../src/config/schema-tree.ts";
 import { samplesOfFeatures } from "../../src/program/charts/samples.ts";
 

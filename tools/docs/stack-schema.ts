@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { z } from "zod";
+import { backupAddon } from "../../src/addons/backup-store.ts";
 import { builtInFiles, catalogue } from "../../src/catalogue/index.ts";
-import { backupAddon } from "../../src/catalogue/talos-backup/backup-store.ts";
 import { clusterKey, clusterSchema, sharedKey, sharedSchema } from "../../src/config/index.ts";
 import { patch } from "../../src/config/values.ts";
 import { type Commented, readComments, readSettingComments } from "./comments.ts";

@@ -1,9 +1,9 @@
 import { stringify } from "yaml";
-import { exampleKey } from "../../catalogue/talos-backup/backup-store.ts";
 import { type ClusterConfig, either, type Problem, pathOf, suggestion } from "../../config/index.ts";
 import { problemsOf } from "../../config/issues.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Addon, DeliveryName, Values } from "../addon.ts";
+import { exampleKey } from "../backup-store.ts";
 import { isByPulumi } from "../delivery/delivery.ts";
 import { labelTypos } from "./label-typos.ts";
 

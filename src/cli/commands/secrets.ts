@@ -1,4 +1,4 @@
-import { backupSecretDescription, backupSecretKey } from "../../catalogue/talos-backup/backup-store.ts";
+import { backupSecretDescription, backupSecretKey } from "../../addons/backup-store.ts";
 import { printable } from "../../config/printable.ts";
 import { sharedStack } from "../../program/names.ts";
 import { select } from "../cluster-state/stack-selection.ts";

@@ -1,7 +1,7 @@
 /** Runs a command on one cluster. The state has everything, so errors in stack files must not prevent a backup. */
 
 import { join } from "node:path";
-import { backupAddon } from "../../catalogue/talos-backup/backup-store.ts";
+import { backupAddon } from "../../addons/backup-store.ts";
 import { checkFile } from "../../config/check-file.ts";
 import { orrery } from "../../config/command-name.ts";
 import { aboutStack } from "../../config/hint-context.ts";

@@ -1,4 +1,4 @@
-import { backupAddon } from "../../catalogue/talos-backup/backup-store.ts";
+import { backupAddon } from "../../addons/backup-store.ts";
 import { counted } from "../../model/counted.ts";
 import { factsOfState } from "../../operations/health/node-states.ts";
 import { causeLine } from "../../operations/observed/platform/causes.ts";

@@ -1,7 +1,7 @@
 /** The secret of the bucket for snapshots, which is the only secret output of the stack `shared`. */
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
-import { backupSecretKey } from "../../catalogue/talos-backup/backup-store.ts";
+import { backupSecretKey } from "../../addons/backup-store.ts";
 import type { SharedConfig } from "../../config/index.ts";
 import type { Outputs } from "../options.ts";
 

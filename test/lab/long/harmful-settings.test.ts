@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
-import { exampleKey } from "../../../src/catalogue/talos-backup/backup-store.ts";
+import { exampleKey } from "../../../src/addons/backup-store.ts";
 import { ConfigError } from "../../../src/config/problems.ts";
 import { backUp } from "../../../src/features/backups/cli/commands.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";

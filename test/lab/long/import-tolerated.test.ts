@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { exampleKey } from "../../../src/catalogue/talos-backup/backup-store.ts";
+import { exampleKey } from "../../../src/addons/backup-store.ts";
 import { readRecord, recordOf, recordType } from "../../../src/lab/kubernetes/helm-record.ts";
 import { ownBackupSettings } from "../../support/backup-settings.ts";
 import { answerDecisions } from "../../support/decisions.ts";

@@ -1,7 +1,7 @@
 /** The commands `backup`, `restore` and `drill`, without their command lines. */
 
 import { resolve } from "node:path";
-import { exampleKey, exampleKeyProblem } from "../../../catalogue/talos-backup/backup-store.ts";
+import { exampleKey, exampleKeyProblem } from "../../../addons/backup-store.ts";
 import { type ProjectRequest, UsageError } from "../../../cli/command-line/arguments.ts";
 import { publishSerial } from "../../../cli/context/last-deployment.ts";
 import { type ClusterCommand, notDeployed, withCluster, withStoredCluster } from "../../../cli/context/with-cluster.ts";

@@ -1,4 +1,4 @@
-import { backupAddon } from "../../../catalogue/talos-backup/backup-store.ts";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import { select } from "../../../cli/cluster-state/stack-selection.ts";
 import type { ProjectRequest } from "../../../cli/command-line/arguments.ts";
 import { readProgramOffline } from "../../../cli/context/read-program.ts";

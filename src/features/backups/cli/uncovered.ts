@@ -1,6 +1,6 @@
 /** Finds the PVCs and databases that a cluster with a bucket would lose, for `status --strict`. */
 
-import { backupAddon } from "../../../catalogue/talos-backup/backup-store.ts";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import { orrery, settingsPlace } from "../../../config/command-name.ts";
 import { hasArguments } from "../../../config/hint-context.ts";
 import type { ClusterConfig } from "../../../config/index.ts";

@@ -2,7 +2,7 @@
  * Asks before applications' namespaces get an access key that opens other backups than theirs. Barman and VolSync read
  * it from a Secret next to the data, and Barman encrypts nothing. Pure functions.
  */
-import { backupAddon } from "../../../catalogue/talos-backup/backup-store.ts";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import { orrery } from "../../../config/command-name.ts";
 import type { ClusterConfig, StackFiles } from "../../../config/index.ts";
 import type { Decision } from "../../../model/decisions.ts";

@@ -1,6 +1,6 @@
 /** Effects of the setting `databases` of talos-backup on a database. CloudNativePG only reads `restoreFrom` for a new one. */
 
-import { type BackupSettings, backupAddon } from "../../../catalogue/talos-backup/backup-store.ts";
+import { type BackupSettings, backupAddon } from "../../../addons/backup-store.ts";
 import { cli, orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import type { Observation } from "../../../operations/observed/observation.ts";

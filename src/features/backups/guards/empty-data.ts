@@ -1,7 +1,7 @@
 /** Keeps a rebuilt cluster from starting empty unnoticed, where `up` does not restore the data itself. */
 import * as pulumi from "@pulumi/pulumi";
+import { storeSecretName } from "../../../addons/backup-store.ts";
 import { catalogue } from "../../../catalogue/index.ts";
-import { storeSecretName } from "../../../catalogue/talos-backup/backup-store.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { isOfFamily } from "../../../model/resource-types.ts";

@@ -1,5 +1,5 @@
 /** Finds backups that are encrypted with the public key of the examples. Pure functions. */
-import { backupAddon, exampleKey, exampleKeyProblem } from "../../../catalogue/talos-backup/backup-store.ts";
+import { backupAddon, exampleKey, exampleKeyProblem } from "../../../addons/backup-store.ts";
 import { leavesOf } from "../../../config/leaf-values.ts";
 import { type Problem, pathOf, problemIf } from "../../../config/problems.ts";
 import { keysIn } from "../../../config/public-keys.ts";

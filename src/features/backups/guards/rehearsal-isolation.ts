@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { RunError } from "@pulumi/pulumi";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import { catalogue } from "../../../catalogue/index.ts";
-import { backupAddon } from "../../../catalogue/talos-backup/backup-store.ts";
 import { isRehearsal, rehearsalFolder } from "../../../operations/snapshots/rehearsal.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { entryOf } from "../plan/settings.ts";

@@ -1,7 +1,7 @@
 /** Completes the alerts of a cluster for backups, storage, renewals and syncs, so that some Prometheus evaluates each of them. */
 import type { AddonPlan } from "../../../addons/addon.ts";
+import { backupAddon, maxAgeHours } from "../../../addons/backup-store.ts";
 import { withSyncAlerts } from "../../../catalogue/kube-prometheus-stack/sync-alerts.ts";
-import { backupAddon, maxAgeHours } from "../../../catalogue/talos-backup/backup-store.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import { withDataAlerts } from "../addons/kube-prometheus-stack/backup-alerts.ts";
 import { type ExpectedBackup, withReportedAlerts } from "../addons/kube-prometheus-stack/reported-alerts.ts";

@@ -5,7 +5,7 @@ import {
   downstreamSecretKey,
   maxAgeHours,
   snapshotPrefix,
-} from "../../../catalogue/talos-backup/backup-store.ts";
+} from "../../../addons/backup-store.ts";
 import { isRehearsal } from "../../../operations/snapshots/rehearsal.ts";
 import type { StoreAccess } from "../../../operations/snapshots/store.ts";
 import type { CheckedPlan } from "../../../program/cluster/checked-plan.ts";

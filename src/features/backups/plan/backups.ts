@@ -1,7 +1,7 @@
 import type { AddonPlan } from "../../../addons/addon.ts";
+import type { BackupSettings } from "../../../addons/backup-store.ts";
 import { mergeValues } from "../../../addons/merge.ts";
 import { withContent } from "../../../addons/plan/addon-content.ts";
-import type { BackupSettings } from "../../../catalogue/talos-backup/backup-store.ts";
 import type { ClusterConfig, Problem, SharedConfig } from "../../../config/index.ts";
 import { withDataAlerts } from "../addons/kube-prometheus-stack/backup-alerts.ts";
 import { missingRule } from "../addons/talos-backup/snapshot-job.ts";

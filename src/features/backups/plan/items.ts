@@ -1,7 +1,7 @@
 /** Lists the volumes, databases and other data of a cluster that get backups. */
 
 import type { AddonPlan, KubernetesObject } from "../../../addons/addon.ts";
-import { backupAddon } from "../../../catalogue/talos-backup/backup-store.ts";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import { type ClusterConfig, type Problem, problemIf, type SharedConfig, unknownName } from "../../../config/index.ts";
 import { toEnable } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";

@@ -1,7 +1,7 @@
 /** Plans the job of `backup.ping`, which watches the backups of a cluster and of its downstream clusters. */
 import type { AddonPlan } from "../../../addons/addon.ts";
+import { backupAddon, maxAgeHours, snapshotPrefix } from "../../../addons/backup-store.ts";
 import { withContent } from "../../../addons/plan/addon-content.ts";
-import { backupAddon, maxAgeHours, snapshotPrefix } from "../../../catalogue/talos-backup/backup-store.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import type { DefaultsFacts } from "../../../model/defaults/defaults.ts";
 import { downstreamPrefix } from "../../../operations/snapshots/store.ts";

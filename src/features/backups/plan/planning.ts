@@ -1,4 +1,4 @@
-import { backupSecretKey } from "../../../catalogue/talos-backup/backup-store.ts";
+import { backupSecretKey } from "../../../addons/backup-store.ts";
 import type { Planning } from "../../../program/plan/planning.ts";
 import { productionKeyDecisions } from "../guards/backup-key.ts";
 import { exampleKeyHazards } from "../guards/example-key.ts";

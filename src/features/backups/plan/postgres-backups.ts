@@ -5,13 +5,8 @@
  */
 
 import type { ClusterFacts, ExpectedSecret, KubernetesObject, Values } from "../../../addons/addon.ts";
+import { type BackupSettings, backupAddon, storeSecret, storeSecretName } from "../../../addons/backup-store.ts";
 import type { AddonAdditions } from "../../../addons/plan/addon-additions.ts";
-import {
-  type BackupSettings,
-  backupAddon,
-  storeSecret,
-  storeSecretName,
-} from "../../../catalogue/talos-backup/backup-store.ts";
 import { objectStore, storeKeys, withChecksumVariables } from "../operations/data/postgres/barman.ts";
 import { generationFolder } from "../operations/data/postgres/generations.ts";
 

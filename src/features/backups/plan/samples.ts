@@ -1,5 +1,5 @@
+import { backupAddon, backupSettings } from "../../../addons/backup-store.ts";
 import { dataRules } from "../../../catalogue/kube-prometheus-stack/data-alerts.ts";
-import { backupAddon, backupSettings } from "../../../catalogue/talos-backup/backup-store.ts";
 import type { Samples } from "../../../program/charts/samples.ts";
 import { backupAlerts } from "../addons/kube-prometheus-stack/backup-alerts.ts";
 import { missingRule } from "../addons/talos-backup/snapshot-job.ts";

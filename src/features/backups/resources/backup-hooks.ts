@@ -1,7 +1,7 @@
 /** Hooks of the steps in `backup-steps.ts`. */
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../../addons/addon.ts";
-import { downstreamSecretKey } from "../../../catalogue/talos-backup/backup-store.ts";
+import { downstreamSecretKey } from "../../../addons/backup-store.ts";
 import { orrery } from "../../../config/command-name.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import type { WarningLog } from "../../../model/effects.ts";

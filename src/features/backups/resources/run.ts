@@ -1,5 +1,5 @@
 import type { AroundAddons } from "../../../../components/platform-addons/addon-steps.ts";
-import { backupAddon } from "../../../catalogue/talos-backup/backup-store.ts";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import { finding, refusals } from "../../../model/findings.ts";
 import { hookLog } from "../../../operations/hooks/hooks.ts";

@@ -1,6 +1,6 @@
 /** Plans the backups of a downstream cluster, which use the bucket of its management cluster. */
 import type { AddonPlan } from "../../../addons/addon.ts";
-import { backupAddon } from "../../../catalogue/talos-backup/backup-store.ts";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import {
   type ClusterConfig,
   type DownstreamClusterConfig,

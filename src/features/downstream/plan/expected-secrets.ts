@@ -1,5 +1,5 @@
 /** The secrets that a stack needs for its downstream clusters. */
-import { downstreamSecretKey } from "../../../catalogue/talos-backup/backup-store.ts";
+import { downstreamSecretKey } from "../../../addons/backup-store.ts";
 import type { ClusterPlan } from "../../../program/plan/cluster-plan.ts";
 import { type Expected, neededBy } from "../../../program/plan/expected-secret.ts";
 

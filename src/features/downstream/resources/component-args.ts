@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import { withResetProfiles } from "../../../addons/delivery/release-options.ts";
 import { storedInputs } from "../../../addons/delivery/stored-inputs.ts";
-import { backupAddon } from "../../../catalogue/talos-backup/backup-store.ts";
 import { whenKnown } from "../../../operations/hooks/hooks.ts";
 import { runningCluster } from "../../../operations/nodes/running-cluster.ts";
 import type { CheckedPlan } from "../../../program/cluster/checked-plan.ts";

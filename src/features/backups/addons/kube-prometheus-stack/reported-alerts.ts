@@ -8,11 +8,11 @@
  */
 
 import type { AddonPlan, Values } from "../../../../addons/addon.ts";
+import { backupAddon } from "../../../../addons/backup-store.ts";
 import { mergeValues } from "../../../../addons/merge.ts";
 import { withContent } from "../../../../addons/plan/addon-content.ts";
 import { rule, type Source, withGroup, withMetrics } from "../../../../catalogue/kube-prometheus-stack/data-alerts.ts";
 import { missingClusterAlert } from "../../../../catalogue/kube-prometheus-stack/metrics-receiver.ts";
-import { backupAddon } from "../../../../catalogue/talos-backup/backup-store.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
 import { listAt } from "../../../../talos/config/patches/stack-patches.ts";
 import { backupTimes, failedJob, jobTimes, sourceRules } from "./backup-alerts.ts";

@@ -5,8 +5,8 @@
  */
 
 import { type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../../../addons/addon.ts";
+import { type BackupSettings, backupAddon } from "../../../../addons/backup-store.ts";
 import { shellScript } from "../../../../addons/shell-script.ts";
-import { type BackupSettings, backupAddon } from "../../../../catalogue/talos-backup/backup-store.ts";
 import type { DefaultsFacts } from "../../../../model/defaults/defaults.ts";
 import { imageOf } from "../../../../model/defaults/images.ts";
 import { podTrust } from "../../../../operations/snapshots/authority.ts";

@@ -1,12 +1,7 @@
 /** The CronJob that saves snapshots of etcd, for the cluster itself or for one of its downstream clusters. */
 
 import type { KubernetesObject, Values } from "../../../../addons/addon.ts";
-import {
-  type BackupSettings,
-  backupAddon,
-  maxAgeHours,
-  storeSecretName,
-} from "../../../../catalogue/talos-backup/backup-store.ts";
+import { type BackupSettings, backupAddon, maxAgeHours, storeSecretName } from "../../../../addons/backup-store.ts";
 import { keysIn } from "../../../../config/public-keys.ts";
 import type { DefaultsFacts } from "../../../../model/defaults/defaults.ts";
 import { imageOf } from "../../../../model/defaults/images.ts";

@@ -5,7 +5,7 @@ import {
   backupAddon as name,
   snapshotPrefix,
   storeSecret,
-} from "../../../../catalogue/talos-backup/backup-store.ts";
+} from "../../../../addons/backup-store.ts";
 import { pingSecret } from "./ping-job.ts";
 import { missingRule, snapshotJob } from "./snapshot-job.ts";
 

@@ -1,10 +1,5 @@
 /** Finds access keys of the bucket with which a cluster reaches more than its own backups. */
-import {
-  backupAddon,
-  backupSecretKey,
-  downstreamSecretKey,
-  snapshotPrefix,
-} from "../../../../catalogue/talos-backup/backup-store.ts";
+import { backupAddon, backupSecretKey, downstreamSecretKey, snapshotPrefix } from "../../../../addons/backup-store.ts";
 import type { Access } from "../../../../cli/doctor/access.ts";
 import { type CheckResult, type Diagnosis, type Planned, resultOf, warning } from "../../../../cli/doctor/findings.ts";
 import { orrery } from "../../../../config/command-name.ts";

@@ -1,5 +1,5 @@
 /** Reads the backups of a cluster in the bucket that the stack files name, which can be a copy of the deployed one. */
-import { maxAgeHours, snapshotPrefix } from "../../../../catalogue/talos-backup/backup-store.ts";
+import { maxAgeHours, snapshotPrefix } from "../../../../addons/backup-store.ts";
 import type { ClusterState } from "../../../../cli/cluster-state/cluster-state.ts";
 import { resourcesOf } from "../../../../cli/state/format.ts";
 import { machineSecretsIn } from "../../../../cli/state/key-edits.ts";

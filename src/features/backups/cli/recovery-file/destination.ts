@@ -1,6 +1,6 @@
 /** Finds the bucket for a site's recovery files. */
 import { basename } from "node:path";
-import { backupSecretKey } from "../../../../catalogue/talos-backup/backup-store.ts";
+import { backupSecretKey } from "../../../../addons/backup-store.ts";
 import { localBackendOf } from "../../../../cli/backend/local-backend.ts";
 import { storeOf } from "../../../../cli/cluster-state/cluster-files.ts";
 import type { Engine } from "../../../../cli/engine/engine.ts";

@@ -6,8 +6,8 @@
  * `<name>-talosconfig` follow the control planes).
  */
 
+import { type BackupSettings, backupAddon, snapshotPrefix } from "../../../../addons/backup-store.ts";
 import { shellScript } from "../../../../addons/shell-script.ts";
-import { type BackupSettings, backupAddon, snapshotPrefix } from "../../../../catalogue/talos-backup/backup-store.ts";
 import { imageOf } from "../../../../model/defaults/images.ts";
 import type { ClusterFacts, KubernetesObject } from "../../../../model/facts.ts";
 import { downstreamPrefix } from "../../../../operations/snapshots/store.ts";

@@ -1,6 +1,6 @@
+import { exampleKey } from "../../../../addons/backup-store.ts";
 import { isByPulumi } from "../../../../addons/delivery/delivery.ts";
 import { fixedSettingProblems } from "../../../../addons/plan/fixed-settings.ts";
-import { exampleKey } from "../../../../catalogue/talos-backup/backup-store.ts";
 import { clusterKey, locate, type Problem, stackFileName } from "../../../../config/index.ts";
 import { hasOtherCni } from "../../../../config/network-plugin.ts";
 import type { Effect } from "../../../../model/effects.ts";

@@ -1,6 +1,6 @@
 import { mock } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
-import { backupSecretKey, storeSecretName } from "../../../../../src/catalogue/talos-backup/backup-store.ts";
+import { backupSecretKey, storeSecretName } from "../../../../../src/addons/backup-store.ts";
 import { creationVerdict } from "../../../../../src/features/backups/guards/database-restore.ts";
 import { guardEmptyData } from "../../../../../src/features/backups/guards/empty-data.ts";
 import { Bucket } from "../../../../../src/operations/snapshots/bucket.ts";

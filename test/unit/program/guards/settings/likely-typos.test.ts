@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { exampleKey } from "../../../../../src/catalogue/talos-backup/backup-store.ts";
+import { exampleKey } from "../../../../../src/addons/backup-store.ts";
 import { clusterWarnings } from "../../../../../src/program/cluster/warnings.ts";
 import { deployedIn } from "../../../../../src/program/read/deployed.ts";
 import { check } from "../../plan/images/site.ts";

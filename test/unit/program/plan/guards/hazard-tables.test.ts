@@ -1,4 +1,4 @@
-import { exampleKey } from "../../../../../src/catalogue/talos-backup/backup-store.ts";
+import { exampleKey } from "../../../../../src/addons/backup-store.ts";
 import { exampleKeyProblems } from "../../../../../src/features/backups/guards/example-key.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
 import { urnOf } from "../../../../../src/model/urn.ts";

@@ -1,9 +1,9 @@
 /** Settings of the add-on talos-backup, which databases and the Orrery CLI also use. */
 import { z } from "zod";
-import { type ExpectedSecret, secretPlaceholder } from "../../addons/addon.ts";
-import { bucketSettings } from "../../config/backup.ts";
+import { bucketSettings } from "../config/backup.ts";
+import { type ExpectedSecret, secretPlaceholder } from "./addon.ts";
 
-export { exampleKey } from "../../config/backup.ts";
+export { exampleKey } from "../config/backup.ts";
 
 export const backupAddon = "talos-backup";
 export const backupSecretKey = "backupSecretKey";
