@@ -8,9 +8,6 @@ const root = resolve(import.meta.dirname, "../../..");
 /** A command in the states runs this file, so it cannot move into its feature. */
 const storedEntry = "components/downstream-clusters/lifecycle/replace.ts";
 
-/** Imports that break the rules. This list can only shrink. */
-const remaining = readFileSync(resolve(import.meta.dirname, "remaining-imports.txt"), "utf8").split("\n");
-
 const featureOf = (file: string) => (file === storedEntry ? "downstream" : /^src\/features\/(\w+)\//.exec(file)?.[1]);
 
 describe("features", () => {
@@ -27,8 +24,7 @@ describe("features", () => {
       ].map(([, path = ""]) => ({ file, target: posix.join(posix.dirname(file), path) })),
     )
     .filter(({ target }) => target.startsWith("src/features/"));
-  const unlisted = (wrong: typeof imports) =>
-    [...new Set(wrong.map(({ file, target }) => `${file} ${target}`))].filter((line) => !remaining.includes(line));
+  const lines = (wrong: typeof imports) => wrong.map(({ file, target }) => `${file} imports ${target}`);
 
   it("are all in the list", () => {
     const entries = readdirSync(resolve(root, "src/features"), { withFileTypes: true });
@@ -37,12 +33,12 @@ describe("features", () => {
   });
 
   it("are not imported by the core", () => {
-    assert.deepEqual(unlisted(imports.filter(({ file }) => !featureOf(file) && !file.startsWith("src/features/"))), []);
+    assert.deepEqual(lines(imports.filter(({ file }) => !featureOf(file) && !file.startsWith("src/features/"))), []);
   });
 
   it("only import those before them in the list", () => {
     const position = (file: string) => featureNames.indexOf(featureOf(file) ?? "");
     const wrong = imports.filter(({ file, target }) => featureOf(file) && position(target) > position(file));
-    assert.deepEqual(unlisted(wrong), []);
+    assert.deepEqual(lines(wrong), []);
   });
 });

@@ -85,7 +85,7 @@ describe("the question before reboots and deletions", () => {
   it("is asked on the terminal if the output is redirected", async function () {
     if (spawnSync("script", ["--version"]).status !== 0) this.skip();
     const program = `
-      const { openTerminal } = await import("./cli/progress/terminal.ts");
+      const { openTerminal } = await import("./src/cli/progress/terminal.ts");
       const { ask } = openTerminal({ json: false, lab: false }).options;
       process.exitCode = (await ask(["This reboots lunacp01."])) ? 7 : 8;`;
     const env = { ...process.env, NODE: process.execPath, PROGRAM: program };
