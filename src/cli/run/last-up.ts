@@ -37,6 +37,7 @@ const programFiles = [
   "*.{ts,mts,js,mjs,cjs}",
   "package{,-lock}.json",
   "{components,sdks}/**/*.{ts,js,json,sh}",
+  "src/*.ts",
   "src/!(cli|lab)/**/*.{ts,js,json,sh}",
 ];
 

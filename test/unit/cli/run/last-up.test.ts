@@ -171,6 +171,7 @@ describe("cli/last-up", () => {
       "index.ts",
       "apps.ts",
       "package-lock.json",
+      "src/features.ts",
       "src/talos/config/new.ts",
       "src/features/backups/plan/new.ts",
       "sdks/talos/new.js",
