@@ -32,6 +32,17 @@ describe("imports", () => {
     });
   }
 
+  it("of src/cli, tools and tests are only in the folder cli of a feature", () => {
+    const files = globSync("src/features/*/!(cli)/**/*.ts", { cwd: root });
+    assert.notEqual(files.length, 0);
+    const wrong = files.flatMap((file) =>
+      importsOf(file)
+        .filter((other) => ["src/cli", "tools", "test"].some((name) => other.startsWith(name + sep)))
+        .map((other) => `${file} imports ${other}`),
+    );
+    assert.deepEqual(wrong, []);
+  });
+
   for (const folder of ["src/operations", "src/cli"]) {
     it(`inside ${folder} follow the order in contributing.md`, () => {
       const page = readFileSync(resolve(root, "docs/contributing.md"), "utf8");

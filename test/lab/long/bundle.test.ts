@@ -110,7 +110,7 @@ describe("the package's bundle", () => {
 
   it("reports a crash in the plan of a cluster with the source position", () => {
     const [{ hint }] = evaluate('modules["src/program/plan/plan.ts"]().checkCluster("a", {}).problems');
-    assert.match(hint, /the program failed at orrery\/stacks\/plan\/plan\.ts:\d+/);
+    assert.match(hint, /the program failed at orrery\/src\/program\/plan\/plan\.ts:\d+/);
   });
 
   it("reports a crash of a command with the source position", () => {

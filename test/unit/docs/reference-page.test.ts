@@ -15,7 +15,8 @@ function variablesIn(text: string): string[] {
 describe("docs/reference.md", () => {
   it("lists every variable that the manual or the help of a command tells users to set", () => {
     const forContributors = ["docs/contributing.md", "docs/design.md"];
-    const files = globSync(["docs/*.md", "src/cli/commands/*.ts", "src/proxmox/credentials.ts"], { cwd: root });
+    const commands = "src/{cli,features/*/cli}/commands/*.ts";
+    const files = globSync(["docs/*.md", commands, "src/proxmox/credentials.ts"], { cwd: root });
     const named = files.filter((file) => !forContributors.includes(file)).flatMap((file) => variablesIn(read(file)));
     const listed = variablesIn(reference);
     assert.deepEqual(

@@ -65,12 +65,14 @@ describe("the check of Pulumi's SDK", () => {
 
   it("covers the only folder that uses private parts of the SDK", () => {
     const root = resolve(import.meta.dirname, "../../../..");
-    const files = globSync("{stacks,components,catalogue,operations,machines,cli,setup,tools}/**/*.{ts,js}", {
+    const files = globSync("{components,src,tools}/**/*.{ts,js}", {
       cwd: root,
+      exclude: ["**/node_modules", "src/lab"],
     });
     const privateUse =
       /["'`]@pulumi\/pulumi\/(?!package\.json)|@pulumi\[|\.promise\(\)|\.getEngine\(|pulumi:pulumi:[a-z]/;
     const loading = files.filter((file) => privateUse.test(readFileSync(resolve(root, file), "utf8")));
+    assert.notEqual(loading.length, 0);
     assert.deepEqual(
       loading.filter((file) => !file.startsWith("src/operations/sdk-patches/")),
       [],
