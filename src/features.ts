@@ -24,7 +24,7 @@ const loaded = new Map<string, unknown[]>();
 /**
  * Returns what the features add to one step, in their order. A part is loaded when the core first asks for it, so a
  * command doesn't wait for code that it never runs. It uses `require`, because planning is synchronous.
- * @param name a key of `Feature`. Only the file with that key's interface calls this function for it.
+ * @param name a key of `Feature`. Only the files that declare the members of its part call this function for it.
  */
 export function featureParts<Part>(name: string): readonly Part[] {
   const load = (feature: string): unknown[] => {

@@ -7,6 +7,7 @@ import { catalogue } from "../catalogue/index.ts";
 import { bridgeOn, type HostGroup, hostGroups } from "../config/host-groups.ts";
 import type { ClusterConfig, Release, SharedConfig } from "../config/index.ts";
 import type { NodePlan } from "../model/facts.ts";
+import { samplesOfFeatures } from "../program/charts/samples.ts";
 import { variantOf } from "../program/plan/images/variants.ts";
 import { planAddresses } from "../program/plan/network/addresses.ts";
 import { stackPatches } from "../talos/config/patches/stack-patches.ts";
@@ -14,7 +15,6 @@ import { ownExtensions } from "../talos/nodes/node-extensions.ts";
 import { planNodes } from "../talos/nodes/node-plan.ts";
 import { loadedModules } from "../talos/nodes/node-provisions.ts";
 import { type NamedVersions, namedVersions } from "./charts/other-versions.ts";
-import { labSupport } from "./lab-support.ts";
 import type { HostState, ProxmoxState } from "./proxmox/state.ts";
 import { diskFor } from "./talos/disks.ts";
 import type { MachineHardware } from "./talos/interface.ts";
@@ -54,7 +54,7 @@ const defaultAsn = 4_200_001_000;
 export function siteOf(files: { shared: SharedConfig; clusters: Record<string, ClusterConfig> }): Site {
   const { proxmox } = files.shared;
   const clusters = Object.values(files.clusters);
-  const ofFeatures = labSupport().flatMap(({ resourcePools }) =>
+  const ofFeatures = samplesOfFeatures().flatMap(({ resourcePools }) =>
     clusters.flatMap((config) => resourcePools?.(config, files.shared) ?? []),
   );
   const ownPools = clusters.flatMap(({ downstream }) =>

@@ -1,9 +1,11 @@
 /** What a feature adds to a run of the program. The five steps are those in docs/design.md. */
+
 import type { StackReference } from "@pulumi/pulumi";
 import type { NetworkArgs } from "../../components/network/args.ts";
 import type { PlatformAddonsArgs } from "../../components/platform-addons/args.ts";
 import type { TalosClusterArgs } from "../../components/talos-cluster/args.ts";
 import type { TalosCluster } from "../../components/talos-cluster.ts";
+import type { DeliveryGuards } from "../addons/delivery/delivery-hooks.ts";
 import type { ClusterConfig, StackFiles } from "../config/index.ts";
 import { featureParts } from "../features.ts";
 import type { AddonRecords } from "../model/addon-records.ts";
@@ -12,6 +14,7 @@ import type { Deployed } from "../model/facts.ts";
 import type { Finding } from "../model/findings.ts";
 import type { GuardName } from "../model/guards.ts";
 import type { State } from "../operations/hooks/read-state.ts";
+import type { ErasureSteps } from "../operations/nodes/erased-disks.ts";
 import type { runningCluster } from "../operations/nodes/running-cluster.ts";
 import type { Cause } from "../operations/observed/platform/types.ts";
 import type { CheckedPlan } from "./cluster/checked-plan.ts";
@@ -25,7 +28,7 @@ import type { ClusterPlan, Existing } from "./plan/plan.ts";
 type Later<Value> = Value | Promise<Value>;
 
 /** The stack `shared` only has `checkSite`, `begin`, `opened`, and the two at the end. */
-export interface RunSteps {
+export interface RunSteps extends DeliveryGuards, ErasureSteps {
   // 1. Read
 
   /** Throws if the program must not run in this folder. */

@@ -88,8 +88,10 @@ describe("imports", () => {
     const code = `
       await import("./src/cli/run/run.ts");
       (await import("./src/cli/run/deploy-steps.ts")).deploySteps();
-      (await import("./src/cli/conditions/stack-records.ts")).stackRecords();
-      (await import("./src/cli/context/cluster-access.ts")).clusterAccess();
+      (await import("./src/cli/run/status/feature-status.ts")).statusOfFeatures();
+      (await import("./src/program/plan/planning.ts")).planningSteps("amend");
+      (await import("./src/addons/plan/feature-addons.ts")).addonParts();
+      (await import("./src/cli/context/feature-context.ts")).contextOfFeatures();
       await import("./src/proxmox/api.ts");
       (await import("./src/catalogue/index.ts")).catalogue();
       const { createRequire } = await import("node:module");

@@ -48,17 +48,18 @@ import { retainHook } from "./retained-volumes.ts";
 import { fixedClaimsHook, quorumHook } from "./stateful-sets.ts";
 import { removeChangedClasses, usedPoolsHook } from "./storage-classes.ts";
 
-/** Creates the hooks that refuse a change which an engine would revert, whichever delivery the add-on has. */
-export type DeliveryGuards = (
-  name: string,
-  platform: PlatformHookArgs,
-  provided?: readonly string[],
-) => {
+/** The member of `RunSteps` that `PlatformAddons` calls. */
+export interface DeliveryGuards {
+  /** Creates the hooks that refuse a change which an engine would revert, whichever delivery the add-on has. */
+  addonHooks?(name: string, platform: PlatformHookArgs, provided?: readonly string[]): AddonHooks;
+}
+
+export interface AddonHooks {
   /** Runs before a chart is installed. */
   bring: pulumi.ResourceHook;
   /** Runs before a namespace or an object is deleted. */
   remove: pulumi.ResourceHook;
-};
+}
 
 /**
  * Hooks for an add-on's resources: by delivery for its chart, and by type for all others; `values` is for the ConfigMap
@@ -188,7 +189,9 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   });
 
   const platform = { ...args, cluster: name };
-  const guards = featureParts<DeliveryGuards>("deliveryGuards").map((create) => create(name, platform, args.provided));
+  const guards = featureParts<DeliveryGuards>("run").flatMap(
+    (part) => part.addonHooks?.(name, platform, args.provided) ?? [],
+  );
   const [mayBring, mayRemove] = [guards.map(({ bring }) => bring), guards.map(({ remove }) => remove)];
   const keep = keepHook(`${name}-keep-for-git`, platform);
 

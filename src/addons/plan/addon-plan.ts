@@ -15,7 +15,6 @@ import {
 } from "../versions/chart-version.ts";
 import { hasListedKeys } from "../versions/listed-keys.ts";
 import { overrideProblems } from "../versions/version-problems.ts";
-import { addonAdditions } from "./addon-additions.ts";
 import { hasAddonFile } from "./addon-folder.ts";
 import { withNamespaces } from "./addon-namespaces.ts";
 import { detailsOf, isChosen, type Selected, selectAddons } from "./addon-selection.ts";
@@ -23,6 +22,7 @@ import { dependenciesOf } from "./capabilities.ts";
 import { withCephDrivers } from "./ceph-drivers.ts";
 import { gitDependencyProblems, isByGit, missingEngines, undeliverable } from "./delivery-problems.ts";
 import { dnsDomainProblems, dnsDomainValues } from "./dns-domain.ts";
+import { addonParts } from "./feature-addons.ts";
 import { allowDataLossProblems } from "./lost-volumes.ts";
 import { nameCollisions, repeatedObjects } from "./name-collisions.ts";
 import { inOrder, withoutTransitive } from "./order.ts";
@@ -218,7 +218,7 @@ function contentFor(
 ): (one: Selected) => { catalogueValues: Values; content: Content } {
   const wanted = valuesOfOthers(selected, facts);
   const withAdditions = (objects: KubernetesObject[] = []) =>
-    withoutUndefined(addonAdditions().reduce((all, part) => part.objects(all, facts, platform.settings), objects));
+    withoutUndefined(addonParts().reduce((all, part) => part.objects?.(all, facts, platform.settings) ?? all, objects));
   return ({ addon, settings, values, omitValues }) => {
     const own = [
       addon.values?.(facts, settings, values) ?? {},
@@ -258,7 +258,7 @@ function planAddon(
   platform: Platform,
 ): AddonPlan {
   const objects = [...content.objectsBefore, ...content.objects];
-  const ofFeatures = addonAdditions().flatMap((part) => part.secrets(objects, platform.settings));
+  const ofFeatures = addonParts().flatMap((part) => part.secrets?.(objects, platform.settings) ?? []);
   const chart = effectiveChart(addon, facts);
   const warnings = [
     ...(addon.retired ? [addon.retired] : []),

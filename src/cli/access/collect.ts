@@ -5,7 +5,7 @@ import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import { readClusterStates } from "../cluster-state/many-stacks.ts";
 import { select } from "../cluster-state/stack-selection.ts";
 import { type RunRequest, UsageError } from "../command-line/arguments.ts";
-import { clusterAccess } from "../context/cluster-access.ts";
+import { contextOfFeatures } from "../context/feature-context.ts";
 import { unfinishedUp } from "../context/with-cluster.ts";
 import { withEngine } from "../context/with-engine.ts";
 import type { RunOptions } from "../progress/run-options.ts";
@@ -46,7 +46,7 @@ export async function collectAccess(
       ];
       const oidc = config?.machine.oidc;
       found.push({ name: stack, kubeconfig, talosconfig, oidc });
-      for (const access of clusterAccess()) {
+      for (const access of contextOfFeatures()) {
         const managed = config && (await access.managedCredentials?.(stack, config, paths.kubeconfig));
         problems.push(...(managed?.problems ?? []));
         for (const child of managed?.found ?? []) {

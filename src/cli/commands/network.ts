@@ -1,7 +1,7 @@
 import { hostPreparation } from "../../../components/network/host-script.ts";
 import { staticRoutes, vyosRoutes } from "../../../components/network/routes.ts";
 import { either } from "../../config/suggest.ts";
-import { networkTextsOf } from "../cluster-state/network-texts.ts";
+import { planningSteps } from "../../program/plan/planning.ts";
 import { planFromFiles } from "../cluster-state/planned-cluster.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { commonOptions, defineCommand, exitCodes } from "../command-line/command.ts";
@@ -34,7 +34,8 @@ export default defineCommand({
     const { plan, shared } = planFromFiles(projectFolder(options), stack, options.lab);
     const { addresses } = plan.facts;
     const routes = staticRoutes(addresses, shared);
-    const added: Partial<Record<string, string>> = networkTextsOf(plan, shared);
+    const texts = planningSteps("networkTexts").map((textsOf) => textsOf(plan, shared));
+    const added: Partial<Record<string, string>> = Object.assign({}, ...texts);
     const hosts = addresses.sdn ? added.hosts : `# cluster ${addresses.clusterName} needs no script on the hosts\n`;
     const parts: typeof added = {
       ...added,

@@ -1,7 +1,7 @@
 import { featureParts } from "../../features.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
 
-/** What a feature records about the stacks outside of their states, such as a copy of them. */
+/** The members of `Context` for what a feature records outside of the states, such as a copy of them. */
 export interface StackRecords {
   /** Returns the restore of a cluster that can continue, from the folder with its credentials. */
   unfinishedRestore?(files: string): { startedAt: string; snapshot?: string } | undefined;
@@ -14,7 +14,7 @@ export interface StackRecords {
 }
 
 export function stackRecords(): readonly StackRecords[] {
-  return featureParts("stackRecords");
+  return featureParts("context");
 }
 
 /** @throws Error if a copy of the state has changes that the state lacks */

@@ -31,7 +31,7 @@ import { refuseOtherName } from "../project/other-names.ts";
 import { filesWith, ignoredWarnings } from "../project/own-files.ts";
 import { resourcesOf } from "../state/format.ts";
 import { authorityIn, machineSecretsIn } from "../state/key-edits.ts";
-import { clusterAccess } from "./cluster-access.ts";
+import { contextOfFeatures } from "./feature-context.ts";
 import { requireLastDeployed } from "./last-deployment.ts";
 import { withEngine } from "./with-engine.ts";
 
@@ -98,7 +98,7 @@ function withDownstream<T>(
   // Like a backup, each action needs Kubernetes in the management cluster, but no particular node.
   return withStack(name.stack, { ...request, action: action && "backup" }, terminal, async (parent) => {
     await requireCurrentFor(action, parent.clusterState.stack);
-    const access = clusterAccess().find(({ openManaged }) => openManaged);
+    const access = contextOfFeatures().find(({ openManaged }) => openManaged);
     const found = await access?.openManaged?.(
       parent,
       name,
@@ -150,7 +150,7 @@ async function withStack<T>(
       files: join(folders.root, name),
       folder: join(folders.root, "snapshots"),
       earlierFolder: join(project, ".orrery", "snapshots"),
-      store: clusterAccess().reduce(
+      store: contextOfFeatures().reduce(
         (store, access) => access.amendStore?.(store, shared, config) ?? store,
         storeOf(folders, name),
       ),

@@ -1,5 +1,6 @@
 import { featureParts } from "../../features.ts";
 import type { Command } from "../command-line/command.ts";
+import type { FurtherStart } from "../init/site-start.ts";
 
 /** A command's line in the help text, and the function that imports its file. */
 export type Line = [summary: string, load: () => Promise<{ default: Command }>];
@@ -14,7 +15,7 @@ export type Heading =
   | "Automate with Git and CI";
 
 /** Commands of a feature that follow each other in the help text. */
-export interface CommandLines {
+export interface CommandLines extends FurtherStart {
   heading: Heading;
   /** The core's command under that heading that follows them. @default they come last */
   before?: string;

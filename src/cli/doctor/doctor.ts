@@ -9,9 +9,10 @@ import type { VmLink } from "./host-networks.ts";
 import type { Need } from "./missing-privileges.ts";
 import type { TokenUse } from "./token-needs.ts";
 
+/** The members of `Status` that examine a site before and after it is deployed. */
 export interface Doctor {
   /** Corrects the plans with what only the state shows. */
-  amend?<T extends Planned>(planned: T, read: DeployedReader): Promise<T>;
+  amendPlans?<T extends Planned>(planned: T, read: DeployedReader): Promise<T>;
   /** Returns the VMs that a cluster creates in addition to its nodes. */
   otherVms?(plan: ClusterPlan): OtherVms | undefined;
   /** Returns further privileges that Orrery's own token needs for a cluster. */
@@ -49,7 +50,7 @@ export interface OtherVms {
 }
 
 export function doctorParts(): readonly Doctor[] {
-  return featureParts("doctor");
+  return featureParts("status");
 }
 
 export function otherVmsOf(plan: ClusterPlan): OtherVms[] {

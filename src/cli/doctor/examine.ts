@@ -40,7 +40,7 @@ export async function examine(
   // Like `status`, it accepts missing secrets and credentials. They are findings.
   const purpose = stacks.length > 0 ? "read" : undefined;
   let selection = select(project, { ...request, stacks, verb: "status", purpose });
-  for (const part of doctorParts()) selection = (await part.amend?.(selection, readDeployed)) ?? selection;
+  for (const part of doctorParts()) selection = (await part.amendPlans?.(selection, readDeployed)) ?? selection;
   const folders = foldersOf(project, request.lab);
   if (!request.lab) return runChecks(selection, project, folders, probes);
   return withEngine(request, { files: selection.files, skipped: invalidFiles(folders, selection.ignored) }, () =>

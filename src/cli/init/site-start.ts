@@ -18,6 +18,14 @@ export interface SiteStart {
   run(folder: string, options: InitOptions, dialog: Dialog): Promise<NewSite>;
 }
 
+/** The member of `CommandLines` that `init` calls. */
+export interface FurtherStart {
+  /** Loads a further way for `init` to create a site, which prepares it for these commands. */
+  siteStart?(): SiteStart;
+}
+
 export function startsOfFeatures(): readonly SiteStart[] {
-  return featureParts("siteStart");
+  return featureParts<FurtherStart[]>("commands")
+    .flat()
+    .flatMap((each) => each.siteStart?.() ?? []);
 }

@@ -9,6 +9,12 @@ export default {
   reading: () => require("./operations/reading.ts").default,
   /** Adds the add-ons that backups need, plans what is backed up, and checks who can read the backups. */
   planning: () => require("./plan/planning.ts").default,
+  /** Gives the databases of all add-ons WAL archiving and a daily backup. */
+  addons: () => require("./plan/postgres-backups.ts").default,
+  /** Warns about the bucket's region and endpoint. */
+  checks: () => require("./guards/checks.ts").default,
+  /** Saves the recovery file, guards the keys, restores and backs up data, and marks the PVCs that lose theirs. */
+  run: () => require("./resources/run.ts").default,
   commands: () => [
     {
       heading: "Back up and recover",
@@ -21,24 +27,12 @@ export default {
       },
     },
   ],
-  /** Reports the age of backups, and data that is lost or not covered. */
-  status: () => require("./cli/status.ts").default,
-  /** Saves the recovery file, guards the keys, and restores and backs up data around the add-ons. */
-  run: () => require("./resources/run.ts").default,
-  /** Warns about the bucket's region and endpoint. */
-  checks: () => require("./guards/checks.ts").default,
-  /** Marks the PVCs that lose their data, so that no backup saves them empty. */
-  erasures: () => require("./operations/data/erasure-steps.ts").default,
-  /** Gives the databases of all add-ons WAL archiving and a daily backup. */
-  addonAdditions: () => require("./plan/postgres-backups.ts").default,
-  /** Refuses a state that is older than the recovery file, saves that file, and finds an unfinished restore. */
-  stackRecords: () => require("./cli/stack-records.ts").default,
-  /** Prefers a given secret for the site's bucket to the one in the state. */
-  clusterAccess: () => require("./cli/cluster-access.ts").default,
+  /** Saves the recovery file, refuses an older state, finds an unfinished restore, and prefers a given bucket key. */
+  context: () => require("./cli/context.ts").default,
   /** Backs up add-ons before their upgrade, and keeps the local records that a recovery needs. */
   deploySteps: () => require("./cli/deploy-steps.ts").default,
+  /** Reports the age of backups and data that is lost or not covered, and checks the bucket's keys. */
+  status: () => require("./cli/status.ts").default,
   /** Shows the tools the alerts about backups. */
   samples: () => require("./plan/samples.ts").default,
-  /** Checks the access keys of the bucket, and the recovery file. */
-  doctor: () => require("./cli/doctor/doctor.ts").default,
 } satisfies Feature;

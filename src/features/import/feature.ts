@@ -5,6 +5,8 @@ import type { Feature } from "../feature.ts";
 const require = createRequire(import.meta.url);
 
 export default {
+  /** Keeps an import from changing nodes. */
+  run: () => require("./guards/run.ts").default,
   commands: () => [
     {
       heading: "Try and set up",
@@ -12,10 +14,8 @@ export default {
       lines: {
         import: ["bring a running Talos cluster under Orrery's management", () => import("./cli/commands/import.ts")],
       },
+      /** Lets `init` start from a running cluster. */
+      siteStart: () => require("./cli/init/site-start.ts").default,
     },
   ],
-  /** Keeps an import from changing nodes. */
-  run: () => require("./guards/run.ts").default,
-  /** Lets `init` start from a running cluster. */
-  siteStart: () => require("./cli/init/site-start.ts").default,
 } satisfies Feature;

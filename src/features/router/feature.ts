@@ -5,12 +5,10 @@ import type { Feature } from "../feature.ts";
 const require = createRequire(import.meta.url);
 
 export default {
-  /** Checks the router's settings and ASNs, and asks for its SSH key. */
+  /** Checks the router's settings and ASNs, asks for its SSH key, and writes the texts that `network` prints. */
   planning: () => require("./plan/planning.ts").default,
-  /** Configures the routers as part of `Network`, and protects the lines that others have written there. */
-  run: () => require("./resources/run.ts").default,
   /** Warns if a router can have the ASN of the hosts. */
   checks: () => require("./guards/checks.ts").default,
-  /** Lets `network` print the configuration for VyOS and FRR, and the script for the hosts. */
-  networkTexts: () => require("./cli/network-texts.ts").default,
+  /** Configures the routers as part of `Network`, and protects the lines that others have written there. */
+  run: () => require("./resources/run.ts").default,
 } satisfies Feature;

@@ -10,25 +10,25 @@ export interface ErasureAccess {
   warn?: (message: string) => void;
 }
 
-/** `folder` has the cluster's local files. */
+/** The members of `RunSteps` that the operations on nodes call. `folder` has the cluster's local files. */
 export interface ErasureSteps {
   /** Runs before a pod can use the new disks. It gets no access while the cluster has no Kubernetes API. */
-  beforeErasure(folder: string, node: string, erasure: Erasure, access: ErasureAccess | undefined): Promise<void>;
+  beforeErasure?(folder: string, node: string, erasure: Erasure, access: ErasureAccess | undefined): Promise<void>;
   /** Finishes what earlier calls could not, once the cluster answers. It never throws. */
-  catchUp(folder: string, access: ErasureAccess): Promise<void>;
+  catchUpOnErasures?(folder: string, access: ErasureAccess): Promise<void>;
 }
 
 function erasureSteps(): readonly ErasureSteps[] {
-  return featureParts("erasures");
+  return featureParts("run");
 }
 
-export async function beforeErasure(...args: Parameters<ErasureSteps["beforeErasure"]>): Promise<void> {
-  for (const feature of erasureSteps()) await feature.beforeErasure(...args);
+export async function beforeErasure(...args: Parameters<Required<ErasureSteps>["beforeErasure"]>): Promise<void> {
+  for (const feature of erasureSteps()) await feature.beforeErasure?.(...args);
 }
 
 /** @param folder undefined if the run keeps no record of erased disks */
 export async function catchUpOnErasures(folder: string | undefined, access: ErasureAccess): Promise<void> {
-  if (folder !== undefined) for (const feature of erasureSteps()) await feature.catchUp(folder, access);
+  if (folder !== undefined) for (const feature of erasureSteps()) await feature.catchUpOnErasures?.(folder, access);
 }
 
 export function describeUnmarked(node: string, reason: string): string {

@@ -1,9 +1,10 @@
 import type { AddonPlan, ClusterFacts, Values } from "../../addons/addon.ts";
+import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import { featureParts } from "../../features.ts";
 import type { ReleasedVersions } from "../../model/defaults/defaults.ts";
 import type { ClusterPlan } from "../plan/cluster-plan.ts";
 
-/** What a feature deploys, for the tools that check the catalogue, document it and record its versions. No run uses it. */
+/** What a feature deploys, for the lab, and for the tools that check and document the catalogue. No run uses it. */
 export interface Samples {
   /** Returns the manifests with which it delivers an add-on. */
   manifests?(facts: ClusterFacts, addon: AddonPlan): string[];
@@ -15,6 +16,10 @@ export interface Samples {
   alerts?(): Values[];
   /** Versions that new defaults store, besides those of charts and images. */
   versions?: Omit<ReleasedVersions, "charts" | "images">;
+  /** Returns the resource pools that the lab must have on Proxmox VE before the first `up`. */
+  resourcePools?(cluster: ClusterConfig, shared: SharedConfig): string[];
+  /** Scripts of its pods that the lab runs instead of imitating them, by the names of their files. */
+  scripts?: Readonly<Record<string, string>>;
 }
 
 export function samplesOfFeatures(): readonly Samples[] {

@@ -1,4 +1,5 @@
 /** What a feature adds to the core's checks of a plan. `orrery validate` loads it, so it must not load Pulumi's SDK. */
+import type { Footprint } from "../../addons/ownership/footprints.ts";
 import { featureParts } from "../../features.ts";
 import type { Decision } from "../../model/decisions.ts";
 import type { Warning } from "../../model/effects.ts";
@@ -12,6 +13,7 @@ import type { UnfinishedVm } from "../../proxmox/leftovers.ts";
 import type { Objects } from "../charts/delivered-addons.ts";
 import type { ClusterPlan } from "../plan/cluster-plan.ts";
 import type { Guest } from "../plan/guards/proxmox/vm-id-conflicts.ts";
+import type { InGit, PlatformChange, PlatformPlan } from "./references/deliveries.ts";
 
 /** What a run has found, besides the plan. */
 export interface Found {
@@ -40,6 +42,10 @@ export interface Checks {
   volumeStorages?(plan: ClusterPlan): { storage: string; hosts: string[] }[];
   /** Returns the open decisions about its own tokens and storages, which only Proxmox VE can reveal. */
   storageDecisions?(api: Client, plan: ClusterPlan, warn: (text: string) => void): Promise<Decision[]>;
+  /** Returns what the run creates in the stack's cluster for the first time, which another tool may own. */
+  newFootprints?(plan: ClusterPlan, deployed: Pick<Deployed, "resources">): Footprint[];
+  /** Returns the add-ons of other clusters before and after the run, to which users' objects may refer. */
+  platformChanges?(plan: PlatformPlan, deployed: Deployed, inGit?: InGit): PlatformChange[];
   /** Its checks of changes whose harm depends on the running cluster, by what they read. */
   hazards?: Record<string, HazardCheck>;
   /** Those of them that also run before files are written to Git. */

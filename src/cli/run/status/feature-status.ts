@@ -8,6 +8,7 @@ import type { Cause } from "../../../operations/observed/platform/types.ts";
 import type { Store } from "../../../operations/snapshots/store.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
+import type { Doctor } from "../../doctor/doctor.ts";
 import type { EngineStack } from "../../engine/engine.ts";
 import type { StatusText } from "../../summary/feature-text.ts";
 import type { ClusterSummary } from "../../summary/stack-summary.ts";
@@ -15,7 +16,7 @@ import type { StackRun } from "../stack-run.ts";
 import type { ChartCheck } from "./chart-check.ts";
 
 /** What a feature adds when a command reads and reports a cluster. Members without a result complete the run's outcome. */
-export interface Status extends StatusText {
+export interface Status extends StatusText, Doctor {
   /** Finds lost data while `status` and `up` check the add-ons' health. It never throws. */
   losses?(run: StackRun, deployed: Deployed, cluster: Nodes, kubeconfig: KubeconfigPath): Promise<Cause[]>;
   /** `status` calls it after it has read etcd and the add-ons. */

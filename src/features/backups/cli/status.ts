@@ -37,4 +37,6 @@ export default {
       isOk: item.backup === "found" && !item.problem,
     })),
   }),
+  checkSecrets: async (planned, access) => (await import("./doctor/bucket-keys.ts")).checkBucketKeys(planned, access),
+  checkDeployed: async (request) => (await import("./doctor/recovery-file.ts")).checkRecoveryFile(request),
 } satisfies Status;

@@ -6,13 +6,13 @@
 
 import type { ClusterFacts, ExpectedSecret, KubernetesObject, Values } from "../../../addons/addon.ts";
 import { type BackupSettings, backupAddon, storeSecret, storeSecretName } from "../../../addons/backup-store.ts";
-import type { AddonAdditions } from "../../../addons/plan/addon-additions.ts";
+import type { Addons } from "../../../addons/plan/feature-addons.ts";
 import { objectStore, storeKeys, withChecksumVariables } from "../operations/data/postgres/barman.ts";
 import { generationFolder } from "../operations/data/postgres/generations.ts";
 
 const apiVersion = "postgresql.cnpg.io/v1";
 
-export default { objects: withDatabaseBackups, secrets: databaseSecrets } satisfies AddonAdditions;
+export default { objects: withDatabaseBackups, secrets: databaseSecrets } satisfies Addons;
 
 /** Adds WAL archiving and a daily backup to each database without its own. @param settings of all add-ons */
 export function withDatabaseBackups(

@@ -11,6 +11,7 @@ import { guardEmptyData } from "../guards/empty-data.ts";
 import { rehearsalProblem, requireRehearsalBackend } from "../guards/rehearsal-isolation.ts";
 import { checkRetiredKeys } from "../guards/retired-keys.ts";
 import { tenantDecisions } from "../guards/tenant-keys.ts";
+import { erasureSteps } from "../operations/data/erasure-steps.ts";
 import { readLostCausesWith } from "../operations/data/lost-causes.ts";
 import { RecoveryFileSaver } from "../operations/recovery-file.ts";
 import { historyIn } from "../operations/retired-keys.ts";
@@ -90,6 +91,7 @@ export default {
 
   sharedChecked: ({ recoveryFile }) => recoveryFile?.begin(false),
   sharedOutputs: keyOutputs,
+  ...erasureSteps,
 } satisfies RunSteps;
 
 /** Data is restored before its add-on starts, and its backups are scheduled afterwards. */

@@ -7,7 +7,7 @@ import { type DownstreamName, fullName } from "../../../cli/project/downstream-n
 import { requireCredential } from "../../../model/credentials.ts";
 import { Reboot } from "../../../operations/gate/reboot.ts";
 import { requireKnown } from "../../hosts/cli/hosted-clusters.ts";
-import type { NodeChoice, RebootSteps } from "../../hosts/cli/managed-names.ts";
+import type { NodeChoice, RebootSteps } from "../../hosts/cli/hosting.ts";
 import { whilePaused } from "../operations/pause.ts";
 
 export async function rebootDownstream(

@@ -2,6 +2,10 @@ import type { Status } from "../../../cli/run/status/feature-status.ts";
 import { leavesOf } from "../../../config/leaf-values.ts";
 import { authorityInBundle, parseBundle, readBundle } from "../operations/keys.ts";
 import { downstreamCheck } from "./chart-check.ts";
+import { withDeployedPools } from "./doctor/deployed-pools.ts";
+import { checkLateStorage } from "./doctor/late-storage.ts";
+import { machinesOf } from "./doctor/place.ts";
+import { ownPrivileges, tokenUses } from "./doctor/privileges.ts";
 import { reportDownstreamAddons } from "./downstream-addons.ts";
 import { downstreamDrift, downstreamPauses } from "./downstream-drift.ts";
 import { addDownstreamNodes } from "./downstream-nodes.ts";
@@ -36,4 +40,10 @@ export default {
   },
   describe: ({ downstream }) => ({ clusters: downstream.flatMap(downstreamLines) }),
   plannedClusters,
+  amendPlans: (planned, read) => withDeployedPools(planned, async (stack) => (await read(stack))?.downstreamAccess),
+  otherVms: machinesOf,
+  privileges: ownPrivileges,
+  podTokens: tokenUses,
+  checkStorages: checkLateStorage,
+  checkClusters: async (planned, checks) => (await import("./doctor/platform.ts")).checkPlatform(planned, checks),
 } satisfies Status;

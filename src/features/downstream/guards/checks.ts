@@ -14,8 +14,10 @@ import { deployedDownstream } from "../resources/deployed.ts";
 import { renameHint } from "../resources/misnamed-control-planes.ts";
 import { appsLayoutHazards } from "./apps-layout.ts";
 import { disabledAddonWarnings } from "./disabled-addons.ts";
+import { downstreamChanges } from "./downstream-deliveries.ts";
 import { downstreamDatapathWarnings, downstreamDataWarnings } from "./fixed-settings.ts";
 import { imageStorageDecisions } from "./image-storage.ts";
+import { newFootprints } from "./new-footprints.ts";
 
 const renameHazards: HazardCheck = async ({ config }, { downstreamAccess }, live) => {
   if (!downstreamAccess?.hasMachineNames || config.downstream?.proxmox?.controlPlaneNames !== "vm") return known([]);
@@ -38,6 +40,8 @@ export default {
       hosts: plan.config.downstream?.proxmox ? machineHosts(plan.config.downstream, plan.shared).hosts : [],
     })),
   storageDecisions: imageStorageDecisions,
+  newFootprints,
+  platformChanges: downstreamChanges,
   hazards: { "the names of downstream control plane nodes before they are replaced": renameHazards, ...layout },
   renderedHazards: layout,
   warnings(plan, { deployed }) {

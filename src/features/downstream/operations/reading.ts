@@ -1,6 +1,7 @@
 import type { DeployedDownstream } from "../../../model/facts.ts";
 import { recordOutputsIn } from "../../../program/read/addon-records.ts";
 import type { Reading } from "../../../program/read/reading.ts";
+import type { Importing } from "../../import/operations/importing.ts";
 import { deployedAccess } from "../infrastructure/cluster-api-access.compat.ts";
 import { deployedDownstream } from "../resources/deployed.ts";
 
@@ -29,4 +30,5 @@ export default {
     await observeDownstream(staging, (cluster) => downstreamAddons(staging.deployed, cluster, changed));
   },
   remaining: async (request) => (await import("./pending-settings.ts")).readDownstreamRemaining(request),
-} satisfies Reading;
+  records: async (plan, cluster) => (await import("./former-records.ts")).readFormerRecords(plan, cluster),
+} satisfies Reading & Importing;

@@ -12,8 +12,8 @@ import { controlPlaneOf } from "../resources/misnamed-control-planes.ts";
 import type { Downstream } from "./downstream.ts";
 import { fluxClusterObjects, fluxReaderFiles } from "./flux-files.ts";
 
-export default {
-  manifests({ downstream }, { cluster, folders, addons, provided }) {
+export const gitFiles: FurtherFiles = {
+  gitManifests({ downstream }, { cluster, folders, addons, provided }) {
     const isByFlux = downstreamEngine([...provided, ...addons.flatMap(({ provides }) => provides)]) === "flux";
     // Flux must still read the folder when the last cluster is deleted, or returns to Pulumi.
     const isManagement = downstream !== undefined || addons.some(({ name }) => name === "cluster-api-operator");
@@ -28,9 +28,9 @@ export default {
       ...(isByFlux && isManagement ? [...fluxReaderFiles(folders, downstream), placeholder] : []),
     ];
   },
-  charts: ({ downstream }) => downstream?.files ?? {},
-  hasClusters: ({ downstream }) => downstream?.delivery === "git",
-} satisfies FurtherFiles;
+  gitCharts: ({ downstream }) => downstream?.files ?? {},
+  hasClustersInGit: ({ downstream }) => downstream?.delivery === "git",
+};
 
 /**
  * Returns a file for each downstream cluster, and one for shared objects. None contains a secret.

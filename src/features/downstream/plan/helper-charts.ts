@@ -1,4 +1,4 @@
-import type { HelperChart } from "../../../addons/versions/helper-charts.ts";
+import type { Addons } from "../../../addons/plan/feature-addons.ts";
 import { autoscalerChart, autoscalerName } from "../resources/autoscaler.ts";
 
-export default [{ chart: autoscalerChart, releaseName: autoscalerName }] satisfies HelperChart[];
+export default { charts: [{ chart: autoscalerChart, releaseName: autoscalerName }] } satisfies Addons;

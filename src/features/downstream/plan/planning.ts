@@ -15,6 +15,7 @@ import { downstreamHostProblems, downstreamPairProblems, downstreamProblems } fr
 import { downstreamLookups } from "./dns-names.ts";
 import type { Downstream } from "./downstream.ts";
 import { downstreamSecrets } from "./expected-secrets.ts";
+import { gitFiles } from "./git-files.ts";
 import { planManagedClusters } from "./managed-clusters.ts";
 
 declare module "../../../program/plan/cluster-plan.ts" {
@@ -63,4 +64,8 @@ export default {
     backupKeyDecisions,
   ],
   secrets: (plan) => ({ afterAddons: downstreamSecrets(plan) }),
+  networkTexts: ({ downstream, facts }) => ({
+    downstream: downstream?.router ?? `# cluster ${facts.addresses.clusterName} has no downstream clusters\n`,
+  }),
+  ...gitFiles,
 } satisfies Planning;

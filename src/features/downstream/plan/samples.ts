@@ -1,5 +1,7 @@
 import type { Samples } from "../../../program/charts/samples.ts";
+import { withAccess } from "../infrastructure/cluster-api-access.ts";
 import { autoscalerTags } from "../resources/autoscaler.ts";
+import { lastCopyScript } from "../resources/services/machines.ts";
 
 export default {
   objects({ downstream }) {
@@ -13,4 +15,9 @@ export default {
   },
   withImages: ({ downstream }) => ({ entry: "downstream", objects: downstream }),
   versions: { autoscalers: autoscalerTags },
+  resourcePools({ downstream }, shared) {
+    const { pool, templatePool } = (downstream && withAccess(downstream, shared).proxmox) ?? {};
+    return [pool, templatePool].filter((name) => typeof name === "string");
+  },
+  scripts: { "last-copy.sh": lastCopyScript },
 } satisfies Samples;

@@ -5,7 +5,7 @@
 
 import type { AddonPlan, DeliveryName } from "../../../addons/addon.ts";
 import { isAddonResource, type PlatformHookArgs } from "../../../addons/delivery/deletion-hook.ts";
-import type { DeliveryGuards } from "../../../addons/delivery/delivery-hooks.ts";
+import type { AddonHooks } from "../../../addons/delivery/delivery-hooks.ts";
 import { objectId, ownedByGit } from "../../../addons/delivery/engine-objects.ts";
 import { releaseIn } from "../../../addons/delivery/release-inputs.ts";
 import { namespacesOf } from "../../../addons/plan/namespaces.ts";
@@ -53,7 +53,7 @@ export function gitHooks(
   name: string,
   { cluster, addons, kubeconfig, deployed }: PlatformHookArgs,
   provided: readonly string[] = [],
-): ReturnType<DeliveryGuards> {
+): AddonHooks {
   const engines = enginesWithGit([...addons, { provides: provided }]);
   const removed = (["argocd", "flux"] as const).filter(
     (engine) =>

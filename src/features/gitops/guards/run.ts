@@ -1,5 +1,6 @@
 import type { PlanGuards } from "../../../program/guards/guard-context.ts";
 import type { RunSteps } from "../../../program/run-steps.ts";
+import { gitHooks } from "../delivery/left-in-git.ts";
 import { checkRepositoryMove } from "./repository-move.ts";
 
 const planGuards = {
@@ -7,4 +8,4 @@ const planGuards = {
     run.checksRepository || run.recovery ? [] : checkRepositoryMove(plan, deployed),
 } satisfies PlanGuards;
 
-export default { guards: planGuards } satisfies RunSteps;
+export default { guards: planGuards, addonHooks: gitHooks } satisfies RunSteps;

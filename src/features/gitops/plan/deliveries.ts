@@ -1,8 +1,10 @@
 /** Argo CD, Flux and Sveltos as deliveries. */
+
 import type { AddonPlan, KubernetesObject, Values } from "../../../addons/addon.ts";
 import { engineNamespace } from "../../../addons/argocd.ts";
 import { type DeliveredChart, deliveredBy, hasChart } from "../../../addons/delivery/delivered.ts";
 import type { Delivery } from "../../../addons/delivery/delivery.ts";
+import type { Addons } from "../../../addons/plan/feature-addons.ts";
 import { managementNamespace, managementReference } from "../../../addons/sveltos-cluster.ts";
 import { valuesInTemplate } from "../../../addons/template-values.ts";
 import { cli } from "../../../config/command-name.ts";
@@ -114,7 +116,7 @@ const sveltos: Delivery = {
   overlooksDeletions: true,
 };
 
-export default [argocd, flux, sveltos] satisfies Delivery[];
+export default { deliveries: [argocd, flux, sveltos] } satisfies Addons;
 
 /** Returns the charts that Pulumi hands to an engine, and that the engine therefore doesn't read from Git alone. */
 function handedTo(engine: "argocd" | "flux", addons: readonly AddonPlan[]): DeliveredChart[] {

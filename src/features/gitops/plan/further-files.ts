@@ -3,14 +3,14 @@ import { featureParts } from "../../../features.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import type { RepositoryFolders } from "../delivery/repository-folders.ts";
 
-/** What other features put into a cluster's repository, next to its add-ons. */
+/** Further members of `Planning`: what other features put into a cluster's repository, next to its add-ons. */
 export interface FurtherFiles {
   /** Returns the objects of each file, by its path. */
-  manifests(plan: Partial<ClusterPlan>, repository: Repository): [string, KubernetesObject[]][];
+  gitManifests?(plan: Partial<ClusterPlan>, repository: Repository): [string, KubernetesObject[]][];
   /** Returns the text of each file of generated charts, by its path. */
-  charts(plan: Partial<ClusterPlan>): Record<string, string>;
+  gitCharts?(plan: Partial<ClusterPlan>): Record<string, string>;
   /** Returns whether the files describe the managed clusters themselves, so that Git creates them. */
-  hasClusters(plan: Partial<ClusterPlan>): boolean;
+  hasClustersInGit?(plan: Partial<ClusterPlan>): boolean;
 }
 
 export interface Repository {
@@ -22,9 +22,9 @@ export interface Repository {
 }
 
 export function furtherFiles(): readonly FurtherFiles[] {
-  return featureParts("furtherFiles");
+  return featureParts("planning");
 }
 
 export function hasClustersInGit(plan: Partial<ClusterPlan>): boolean {
-  return furtherFiles().some((each) => each.hasClusters(plan));
+  return furtherFiles().some((each) => each.hasClustersInGit?.(plan));
 }

@@ -34,7 +34,7 @@ export function repositoryPart(
 ): RepositoryPart {
   const cluster = facts.name;
   const folders = repositoryFolders(cluster, addons);
-  const charts = furtherFiles().flatMap((each) => Object.entries(each.charts(plan)));
+  const charts = furtherFiles().flatMap((each) => Object.entries(each.gitCharts?.(plan) ?? {}));
   const chartsFolder = `clusters/${cluster}/downstream`;
   const profiles = [...sveltosProfiles(sveltosAddons(addons), facts)];
   const objects: [string, readonly KubernetesObject[]][] = [
@@ -43,7 +43,7 @@ export function repositoryPart(
       [...(hasChart(addon) ? [argoApplication(addon)] : []), ...argoObjects(addon)],
     ]),
     ...deliveredBy("flux", addons).flatMap((addon) => fluxFiles(addon, folders)),
-    ...furtherFiles().flatMap((each) => each.manifests(plan, { cluster, folders, addons, provided })),
+    ...furtherFiles().flatMap((each) => each.gitManifests?.(plan, { cluster, folders, addons, provided }) ?? []),
     ...(isProvided("git:argocd", addons) ? [lastObject(`${folders.argocd}/cluster.yaml`, cluster, "argocd")] : []),
     // Without its folder, Flux would keep reporting that Git contains the last add-on, and `up` could not move it.
     ...(isProvided("delivery:flux", addons) || provided.includes("delivery:flux")

@@ -18,7 +18,7 @@ import type { VmControl } from "../../../proxmox/vms/vm-control.ts";
 import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
 import { type HostedNode, inventoryFor, nodesOf, vmOfNode } from "../operations/hosted-cluster.ts";
 import { type FoundCluster, requireKnown, withClusters } from "./hosted-clusters.ts";
-import { findManaged, type RebootSteps } from "./managed-names.ts";
+import { findManaged, type RebootSteps } from "./hosting.ts";
 
 interface RebootRequest extends ProjectRequest {
   /** @default all clusters */

@@ -5,7 +5,7 @@ import type { Control, Step } from "./evacuation.ts";
 import type { HostedCluster, HostedNode, NodeFailure, PlacedNode } from "./hosted-cluster.ts";
 import type { MigrationTargets } from "./migration-target.ts";
 
-/** VMs on the hosts that no state lists, because a cluster has created them for other clusters. */
+/** The members of `Hosting` for VMs that no state lists, because a cluster has created them for other clusters. */
 export interface ManagedMachines {
   /** Returns whether a VM is such a machine, of any cluster. */
   recognizes(vm: ListedGuest): boolean;
@@ -37,7 +37,7 @@ interface Start {
 }
 
 export function managedMachines(): readonly ManagedMachines[] {
-  return featureParts("managedMachines");
+  return featureParts("hosting");
 }
 
 export function machinesManagedBy(hosted: HostedCluster, inventory: IdentifiedVms): ManagedMachine[] {

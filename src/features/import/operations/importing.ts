@@ -3,16 +3,16 @@ import type { KubernetesObject } from "../../../model/facts.ts";
 import type { RunningCluster } from "../../../operations/clients/cluster-tools.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 
-/** What other features add to an import. */
+/** A further member of `Reading`: what other features read for an import. */
 export interface Importing {
   /**
    * Reads the objects that the new state must record, so that later plans keep what runs.
    * @param cluster undefined if Kubernetes does not answer
    */
-  records(plan: ClusterPlan, cluster: RunningCluster | undefined): Promise<KubernetesObject[]>;
+  records?(plan: ClusterPlan, cluster: RunningCluster | undefined): Promise<KubernetesObject[]>;
 }
 
 export async function recordsOfFeatures(plan: ClusterPlan, cluster?: RunningCluster): Promise<KubernetesObject[]> {
-  const found = featureParts<Importing>("importing").map((each) => each.records(plan, cluster));
+  const found = featureParts<Importing>("reading").map(async (each) => each.records?.(plan, cluster) ?? []);
   return (await Promise.all(found)).flat();
 }

@@ -1,6 +1,7 @@
 import type { ClusterPlan } from "../../../program/plan/cluster-plan.ts";
 import type { Expected } from "../../../program/plan/expected-secret.ts";
 import type { Planning } from "../../../program/plan/planning.ts";
+import { networkTexts } from "./network-texts.ts";
 import { routerKey, routerProblems } from "./router-access.ts";
 import { routerAsnProblems } from "./router-asn.ts";
 
@@ -8,6 +9,7 @@ export default {
   problems: ({ config, site }, addresses) => routerProblems(config, site.shared, addresses),
   newClusterProblems: ({ stack, site }) => routerAsnProblems(stack, site),
   secrets: (plan) => ({ beforeAddons: routerSecrets(plan) }),
+  networkTexts,
 } satisfies Planning;
 
 function routerSecrets({ config, managed }: ClusterPlan): Expected[] {

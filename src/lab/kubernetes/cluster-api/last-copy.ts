@@ -2,7 +2,7 @@
  * Runs the real `last-copy.sh`, which decides whether a downstream machine has data, instead of imitating its rules.
  */
 import { execFileSync } from "node:child_process";
-import { podScript } from "../../lab-support.ts";
+import { samplesOfFeatures } from "../../../program/charts/samples.ts";
 import type { Yaml } from "../../talos/interface.ts";
 
 /** Caches the script's output, because the controllers repeat the same check while a machine waits. */
@@ -41,4 +41,11 @@ export function printFields(template: string, object: object): string {
     }
     return values.map((value) => (typeof value === "object" ? JSON.stringify(value) : value)).join(" ");
   });
+}
+
+/** @throws Error if no feature has the script */
+function podScript(name: string): string {
+  const [script] = samplesOfFeatures().flatMap(({ scripts }) => scripts?.[name] ?? []);
+  if (script === undefined) throw new Error(`no feature has the script ${name}`);
+  return script;
 }

@@ -25,7 +25,8 @@ const direct: DeliveryStatus = { name: "direct", isByPulumi: true };
 
 /** Returns all deliveries, beginning with `direct`. */
 export function deliveryStatuses(): DeliveryStatus[] {
-  return [direct, ...featureParts<readonly DeliveryStatus[]>("deliveries").flat()];
+  const parts = featureParts<{ deliveries?: readonly DeliveryStatus[] }>("addons");
+  return [direct, ...parts.flatMap(({ deliveries = [] }) => deliveries)];
 }
 
 /** Returns a delivery without any ability if none has the name. */

@@ -16,7 +16,7 @@ import { settingsRefusal } from "../../plan/guards/settings/settings-verdict.ts"
 import type { ClusterPlan } from "../../plan/plan.ts";
 import { storedObjects } from "../../read/stored-objects.ts";
 import { checkLater } from "../deferred-check.ts";
-import { guardedObjects } from "../guarded-objects.ts";
+import { featureChecks } from "../feature-checks.ts";
 import { type Findings, findForeign, type Question } from "./findings.ts";
 
 const subject = "whether another tool has installed the new add-ons and objects";
@@ -26,7 +26,7 @@ export function ownershipQuestion(plan: ClusterPlan, deployed: Pick<Deployed, "r
   const stored = storedObjects(deployed, types.platformAddons);
   const footprints = [
     ...newFootprints(plan.addons, plan.facts, stored),
-    ...guardedObjects().flatMap((part) => part.newFootprints?.(plan, deployed) ?? []),
+    ...featureChecks().flatMap((part) => part.newFootprints?.(plan, deployed) ?? []),
   ];
   const { addons: entries, adopt = [], provided } = plan.config;
   const existingSecrets = Object.keys(entries).filter((name) => valueAt(entries, [name, "existingSecrets"]));

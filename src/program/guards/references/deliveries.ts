@@ -12,7 +12,7 @@ import { chartsOf } from "../../../operations/observed/owner-inventory.ts";
 import { gitChartStates } from "../../charts/changed-releases.ts";
 import { chartIn } from "../../charts/delivered-addons.ts";
 import { isSameVersion, storedCharts } from "../../charts/stored-charts.ts";
-import type { ClusterPlan } from "../../plan/plan.ts";
+import type { ClusterPlan } from "../../plan/cluster-plan.ts";
 import { storedObjects } from "../../read/stored-objects.ts";
 
 /** One add-on in one cluster. */

@@ -10,7 +10,7 @@ import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { type LiveReader, liveReader } from "../../../operations/references/read.ts";
 import { plannedReleases } from "../../charts/changed-releases.ts";
-import { guardedObjects } from "../guarded-objects.ts";
+import { featureChecks } from "../feature-checks.ts";
 import { withdrawnPools } from "./ceph-pools.ts";
 import { type ChartReader, withChartProviders } from "./chart-providers.ts";
 import { type InGit, ownChange, type PlatformChange, type PlatformPlan } from "./deliveries.ts";
@@ -49,7 +49,7 @@ export async function checkUsedObjects(
   } = options;
   const changes = [
     ownChange(plan, deployed, inGit),
-    ...guardedObjects().flatMap((part) => part.changes?.(plan, deployed, inGit) ?? []),
+    ...featureChecks().flatMap((part) => part.platformChanges?.(plan, deployed, inGit) ?? []),
   ];
   const withCharts: WithCharts = (change, owners) =>
     withChartProviders(change, plannedReleases(plan), owners, readChart);

@@ -24,7 +24,7 @@ Cluster API. The VMs aren't changed.`,
       import("../maintenance.ts"),
     ]);
     const [{ findManaged }, { projectFolder }, { checkStackFiles }] = await Promise.all([
-      import("../managed-names.ts"),
+      import("../hosting.ts"),
       import("../../../../cli/project/folders.ts"),
       import("../../../../config/load.ts"),
     ]);

@@ -1,4 +1,4 @@
-import type { ClusterAccess } from "../../../cli/context/cluster-access.ts";
+import type { Context } from "../../../cli/context/feature-context.ts";
 import { messageOf } from "../../../model/message.ts";
 import { readChildren } from "../operations/credentials.ts";
 import { downstreamCommand } from "./downstream-command.ts";
@@ -14,4 +14,4 @@ export default {
     const oidc = downstream.login ? machine.oidc : undefined;
     return { found: found.map((child) => ({ ...child, oidc })), problems };
   },
-} satisfies ClusterAccess;
+} satisfies Context;

@@ -1,9 +1,10 @@
 import type { ProjectRequest } from "../../../cli/command-line/arguments.ts";
 import type { Terminal } from "../../../cli/progress/terminal.ts";
 import { featureParts } from "../../../features.ts";
+import type { ManagedMachines } from "../operations/managed-machines.ts";
 
-/** Lets commands take the name of a cluster that has no stack. A member returns undefined for any other name. */
-export interface ManagedNames {
+/** Shows the commands for hosts the clusters that have no stack. These two members return undefined for other names. */
+export interface Hosting extends ManagedMachines {
   /** Returns the cluster whose nodes `reboot` restarts. */
   toReboot(project: string, name: string): Rebootable | undefined;
   /** Returns what `resume` runs, which prints its result and returns the exit code. */
@@ -24,6 +25,6 @@ export type NodeChoice = ProjectRequest & { nodes: string[]; host?: string; powe
 export type RebootSteps = Record<"before" | "after", (node: string) => void>;
 
 /** Returns the first answer of the features. */
-export function findManaged<Found>(ask: (names: ManagedNames) => Found | undefined): Found | undefined {
-  return featureParts<ManagedNames>("managedNames").map(ask).find(Boolean);
+export function findManaged<Found>(ask: (names: Hosting) => Found | undefined): Found | undefined {
+  return featureParts<Hosting>("hosting").map(ask).find(Boolean);
 }

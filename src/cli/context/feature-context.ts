@@ -3,6 +3,7 @@ import { featureParts } from "../../features.ts";
 import type { KubeconfigPath, KubeconfigText } from "../../model/kubeconfig.ts";
 import type { Store } from "../../operations/snapshots/store.ts";
 import type { ClusterCommand } from "../cluster-state/cluster-command.ts";
+import type { StackRecords } from "../conditions/stack-records.ts";
 import type { DownstreamName } from "../project/downstream-names.ts";
 
 export interface ManagedCredentials {
@@ -15,8 +16,8 @@ export interface ManagedCredentials {
   problems: string[];
 }
 
-/** How a feature changes the way in which a command reaches a cluster and its snapshots. */
-export interface ClusterAccess {
+/** What a feature adds when a command opens a stack, a cluster or its snapshots. */
+export interface Context extends StackRecords {
   /** Returns the store of a cluster's snapshots, with other credentials if the stored ones must not be used. */
   amendStore?(store: Store | undefined, shared?: SharedConfig, config?: ClusterConfig): Store | undefined;
   /** Opens a cluster through its management cluster; undefined if it is not deployed. */
@@ -25,6 +26,6 @@ export interface ClusterAccess {
   managedCredentials?(stack: string, config: ClusterConfig, kubeconfig: KubeconfigPath): Promise<ManagedCredentials>;
 }
 
-export function clusterAccess(): readonly ClusterAccess[] {
-  return featureParts("clusterAccess");
+export function contextOfFeatures(): readonly Context[] {
+  return featureParts("context");
 }

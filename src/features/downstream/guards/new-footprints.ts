@@ -2,15 +2,11 @@ import { type Footprint, objectOf } from "../../../addons/ownership/footprints.t
 import { downstreamData } from "../../../addons/plan/lost-volumes.ts";
 import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
 import { types } from "../../../model/resource-types.ts";
-import type { GuardedObjects } from "../../../program/guards/guarded-objects.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { storedObjects } from "../../../program/read/stored-objects.ts";
-import { downstreamChanges } from "./downstream-deliveries.ts";
-
-export default { newFootprints: newClusters, changes: downstreamChanges } satisfies GuardedObjects;
 
 /** All objects of a downstream cluster are in its namespace. */
-function newClusters({ downstream }: ClusterPlan, deployed: Pick<Deployed, "resources">): Footprint[] {
+export function newFootprints({ downstream }: ClusterPlan, deployed: Pick<Deployed, "resources">): Footprint[] {
   const stored: readonly Partial<KubernetesObject>[] = storedObjects(deployed, types.downstreamClusters).outputs;
   return (downstream?.clusters ?? []).flatMap(({ name, cluster, tenant, fromGit, isByTenant }): Footprint[] => {
     const isStored = stored.some(({ kind, metadata }) => kind === "Namespace" && metadata?.name === name);
