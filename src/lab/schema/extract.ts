@@ -14,7 +14,7 @@ export const packages = ["proxmoxve", "talos", "kubernetes", "command"];
 /** Returns the text of a package's file: the inputs of its resources and functions, with all nested types. */
 export function extract(name: string): string {
   const { module, inputs } = loadSchema(name);
-  const folder = fileURLToPath(new URL(`../../node_modules/${module}`, import.meta.url));
+  const folder = fileURLToPath(new URL(`../../../node_modules/${module}`, import.meta.url));
   const version = JSON.parse(readFileSync(join(folder, "package.json"), "utf8")).version as string;
   const nested = nestedInterfaces(folder);
   const types: Record<string, Table> = {};
