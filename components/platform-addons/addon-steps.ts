@@ -9,7 +9,7 @@ export interface AddonSteps {
 }
 
 /** What such steps can depend on. */
-export interface StepPlace {
+interface StepPlace {
   parent: pulumi.Resource;
   /** Returns the UID of a namespace; an empty text if no add-on has that namespace. */
   uidOf(namespace: string): pulumi.Output<string>;

@@ -14,7 +14,7 @@ import type { Task } from "./progress.ts";
 import { type Asset, downloadAsset } from "./release.ts";
 import { runQuietly, SetupError } from "./run-quietly.ts";
 
-export type Plugin = { name: string; version: string; repository: string };
+type Plugin = { name: string; version: string; repository: string };
 
 /** Repositories on GitHub, by the SDK that names the plugin and its version. */
 const repositories = {

@@ -6,7 +6,7 @@ import type { ClusterCommand } from "../cluster-state/cluster-command.ts";
 import type { StackRecords } from "../conditions/stack-records.ts";
 import type { DownstreamName } from "../project/downstream-names.ts";
 
-export interface ManagedCredentials {
+interface ManagedCredentials {
   found: {
     name: string;
     kubeconfig: KubeconfigText;

@@ -55,7 +55,7 @@ export interface ExaminedCluster {
 }
 
 /** Entries for the lists of `Drift`, without the name of the stack. */
-export type Findings = Partial<Record<"drift" | "remaining" | "failures" | "unseen", string[]>>;
+type Findings = Partial<Record<"drift" | "remaining" | "failures" | "unseen", string[]>>;
 
 export function statusOfFeatures(): readonly Status[] {
   return featureParts("status");

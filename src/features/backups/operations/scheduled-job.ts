@@ -18,7 +18,7 @@ export function downstreamJob(cluster: string): string {
   return `etcd-${cluster}`;
 }
 
-export interface JobOptions extends Pick<PrivateFolder, "write"> {
+interface JobOptions extends Pick<PrivateFolder, "write"> {
   /** Of the CronJob. @default that for the cluster itself */
   name?: string;
   kubectl: Kubectl;

@@ -13,7 +13,7 @@ export interface FurtherFiles {
   hasClustersInGit?(plan: Partial<ClusterPlan>): boolean;
 }
 
-export interface Repository {
+interface Repository {
   cluster: string;
   folders: RepositoryFolders;
   addons: readonly AddonPlan[];

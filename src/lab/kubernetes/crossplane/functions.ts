@@ -9,7 +9,6 @@ import { join } from "node:path";
 import { orrery } from "../../../config/command-name.ts";
 import { buildFromModule } from "../../../setup/go.ts";
 import { toolsFolder } from "../../../setup/places.js";
-// biome-ignore lint/correctness/noUnresolvedImports: a JSDoc type
 import { runTasks, type Task } from "../../../setup/progress.ts";
 import { sha256 } from "../../../util/checksums.ts";
 
