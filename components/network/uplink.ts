@@ -10,13 +10,13 @@ export interface RouterConfiguration {
   hosts?: string;
 }
 
-/** What connects the network of a cluster with the rest of the site. */
+/** The resources that connect the network of a cluster with the rest of the site. */
 export interface Uplink {
   /** Resources that must exist before the cluster's VMs are created. */
   ready: pulumi.Resource[];
   /** Resources that must exist before machines of managed clusters are created. */
   managedReady: pulumi.Resource[];
-  /** What users configure themselves. */
+  /** The configuration that users apply themselves. */
   configuration: RouterConfiguration;
 }
 

@@ -8,7 +8,7 @@ export interface AddonSteps {
   finish(): void;
 }
 
-/** What such steps can depend on. */
+/** The resources that such steps can depend on. */
 interface StepPlace {
   parent: pulumi.Resource;
   /** Returns the UID of a namespace; an empty text if no add-on has that namespace. */

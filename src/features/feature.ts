@@ -21,11 +21,11 @@ import type { Importing } from "./import/operations/importing.ts";
 export interface Feature {
   // The steps of a run
 
-  /** What it reads from a state, and from the running cluster. */
+  /** Reads its data from a state, and from the running cluster. */
   reading?: () => Reading & Importing;
-  /** What it adds to the plan of a cluster. */
+  /** Its additions to the plan of a cluster. */
   planning?: () => Planning & FurtherFiles;
-  /** What it adds to all add-ons, and how it delivers them. */
+  /** Its additions to all add-ons, and its deliveries. */
   addons?: () => Addons;
   /** Its warnings, and what the core's guards must know about it. */
   checks?: () => Checks;
@@ -36,23 +36,23 @@ export interface Feature {
 
   /** Its commands. They are in the entry file itself, because `--help` lists them. */
   commands?: () => CommandLines[];
-  /** What it adds when a command opens a stack or a cluster. */
+  /** Its steps when a command opens a stack or a cluster. */
   context?: () => Context;
-  /** What it does before and after the engine runs. */
+  /** Its steps before and after the engine runs. */
   deploySteps?: () => DeploySteps;
-  /** What it examines and reports, in `status`, after `up`, and in `doctor`, `drift`, `report` and `support`. */
+  /** Its checks and reports in `status`, after `up`, and in `doctor`, `drift`, `report` and `support`. */
   status?: () => Status;
 
   // The lab and the tools
 
-  /** What it deploys, so that they can simulate, check and document it. */
+  /** Samples of its objects, so that they can simulate, check and document it. */
   samples?: () => Samples;
 
   // The commands of the features before it
 
-  /** What it adds to `restore` and `recover`. */
+  /** Its steps in `restore` and `recover`. */
   recovering?: () => Recovering;
-  /** What it adds to `render` and `up --push`. */
+  /** Its steps in `render` and `up --push`. */
   renderSteps?: () => RenderSteps;
   /** Its clusters and VMs that no state lists, for the commands that act on hosts. */
   hosting?: () => Hosting;

@@ -88,7 +88,7 @@ export interface Purpose {
   };
 }
 
-/** What the features have found or opened at the start of a run. They add their own fields. */
+/** The values that the features have found or opened at the start of a run. They add their own fields. */
 export interface Begun {
   /** Whether a copy of the state exists elsewhere, and could not be compared with it. @default false */
   isUncompared?: boolean;

@@ -1,4 +1,4 @@
-/** What a feature adds to a run of the program. The five steps are those in docs/design.md. */
+/** A feature's steps in a run of the program. The five steps are those in docs/design.md. */
 
 import type { StackReference } from "@pulumi/pulumi";
 import type { NetworkArgs } from "../../components/network/args.ts";
@@ -94,7 +94,7 @@ export function runSteps(): readonly RunSteps[] {
   return featureParts("run");
 }
 
-/** Calls one step of each feature, one after the other, and merges the objects that they return. */
+/** Calls one step of each feature, one at a time, and merges the objects that they return. */
 export async function inTurn<Result>(
   step: (feature: RunSteps) => Promise<Result> | undefined,
 ): Promise<Partial<Result>> {

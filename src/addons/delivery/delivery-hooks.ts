@@ -213,7 +213,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   const handovers = new Map<string, Handover>(
     deliveries().flatMap((delivery) => (delivery.handover ? [[delivery.name, delivery.handover(tools)]] : [])),
   );
-  /** Returns the hooks with which the other deliveries let go of a chart. */
+  /** Returns the hooks with which the other deliveries give up a chart. */
   const ofOthers = (own?: Handover) =>
     [...handovers.values()].flatMap((other) => (other === own ? [] : (other.beforeOthers ?? [])));
 

@@ -31,9 +31,9 @@ export interface Delivery extends DeliveryStatus {
   ownedByGit?(addons: readonly AddonPlan[]): KubernetesObject[];
   /** Reads a release from the object that has its values; undefined for the objects of other deliveries. */
   releaseIn?(object: KubernetesObject): ReleaseInputs | undefined;
-  /** What a cluster must have if another tool has installed the engine. @default that is not checked */
+  /** The capability that a cluster must have if another tool has installed the engine. @default that is not checked */
   installation?: { title: string; namespace: string; type: string };
-  /** Returns whether the engine's chart also creates an object of the engine's add-on, so that it is no foreign one. */
+  /** Returns whether the engine's chart also creates an object of the engine's add-on, so that it doesn't count as another tool's. */
   isCreatedByEngine?(object: KubernetesObject): boolean;
   /** Runs before Pulumi upgrades the engine's own chart, or installs it over an existing one. */
   beforeEngineUpgrade?(kubeconfig: KubeconfigText, values: unknown): Promise<void>;

@@ -2,7 +2,7 @@ import { featureParts } from "../../features.ts";
 import type { Chart, ClusterFacts, ExpectedSecret, KubernetesObject, Values } from "../addon.ts";
 import type { Delivery } from "../delivery/delivery.ts";
 
-/** What a feature adds to the add-ons. Its own add-ons are the files in its folder `addons`. */
+/** A feature's additions to all add-ons. Its own add-ons are the files in its folder `addons`. */
 export interface Addons {
   /** The charts that it installs without an add-on. */
   charts?: readonly HelperChart[];

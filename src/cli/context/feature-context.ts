@@ -16,7 +16,7 @@ interface ManagedCredentials {
   problems: string[];
 }
 
-/** What a feature adds when a command opens a stack, a cluster or its snapshots. */
+/** A feature's steps when a command opens a stack, a cluster or its snapshots. */
 export interface Context extends StackRecords {
   /** Returns the store of a cluster's snapshots, with other credentials if the stored ones must not be used. */
   amendStore?(store: Store | undefined, shared?: SharedConfig, config?: ClusterConfig): Store | undefined;

@@ -7,9 +7,9 @@ import type { RunContext, StackRun } from "./stack-run.ts";
 
 export type PlannedObjects = Pick<ClusterPlan, "addons"> & Partial<ClusterPlan>;
 
-/** What a feature adds to the commands that run the engine, in the order of a run. */
+/** A feature's steps in the commands that run the engine, in the order of a run. */
 export interface DeploySteps {
-  /** Returns the objects besides add-ons that only Git manages, which leave the state before the engine runs. */
+  /** Returns the objects other than add-ons that only Git manages, which leave the state before the engine runs. */
   objectsLeftToGit?(plan: PlannedObjects): KubernetesObject[];
   /** Throws if `up` lacks access that it needs for these clusters, before it changes `shared` or their states. */
   requireAccess?(context: RunContext, clusters: string[]): Promise<void>;
@@ -23,7 +23,7 @@ export interface DeploySteps {
   dependsOnHosts?(plan: ClusterPlan): boolean;
   /** Runs around the engine's update, after the user has confirmed it. */
   aroundApply?(run: StackRun, stack: EngineStack, apply: () => Promise<StackOutputs>): Promise<StackOutputs>;
-  /** Runs after a successful `up` or `replace` of a stack, also if nothing has changed. */
+  /** Runs after a successful `up` or `replace` of a stack, even if nothing has changed. */
   afterDeployment?(run: StackRun): void;
   /** Adds to the outcome of `preview` for a stack. */
   afterPreview?(run: StackRun): Promise<void>;

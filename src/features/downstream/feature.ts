@@ -15,7 +15,7 @@ export default {
   checks: () => require("./guards/checks.ts").default,
   /** Builds the component `DownstreamClusters`, and postpones the changes of clusters that are off. */
   run: () => require("./resources/run.ts").default,
-  /** Lets commands open a downstream cluster, and read its credentials. */
+  /** Opens a downstream cluster for a command, and reads its credentials. */
   context: () => require("./cli/context.ts").default,
   /** Leaves clusters to Git, and keeps `up` from skipping a stack whose clusters wait for it. */
   deploySteps: () => require("./cli/deploy-steps.ts").default,

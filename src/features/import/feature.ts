@@ -14,7 +14,7 @@ export default {
       lines: {
         import: ["bring a running Talos cluster under Orrery's management", () => import("./cli/commands/import.ts")],
       },
-      /** Lets `init` start from a running cluster. */
+      /** Adds the start of `init` from a running cluster. */
       siteStart: () => require("./cli/init/site-start.ts").default,
     },
   ],

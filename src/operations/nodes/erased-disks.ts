@@ -1,4 +1,4 @@
-/** What a feature does when a run gives a node empty disks. */
+/** A feature's steps when a run gives a node empty disks. */
 import { featureParts } from "../../features.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { Erasure } from "../observed/storage/erased-claims.ts";

@@ -27,7 +27,7 @@ export interface Staging {
   problems: Map<string, string>;
   /** Adds the problems of the add-ons in a cluster. */
   read: (place: string, kubectl: Kubectl, expected: ExpectedPlatform) => Promise<void>;
-  /** Makes a text from a cluster printable, and hides the secrets in it. */
+  /** Escapes a text from a cluster, and hides the secrets in it. */
   line: (text: string) => string;
 }
 

@@ -4,17 +4,17 @@ import { featureParts } from "../../features.ts";
 import type { ReleasedVersions } from "../../model/defaults/defaults.ts";
 import type { ClusterPlan } from "../plan/cluster-plan.ts";
 
-/** What a feature deploys, for the lab, and for the tools that check and document the catalogue. No run uses it. */
+/** Samples of a feature's objects, for the lab, and for the tools that check and document the catalogue. No run uses it. */
 export interface Samples {
   /** Returns the manifests with which it delivers an add-on. */
   manifests?(facts: ClusterFacts, addon: AddonPlan): string[];
-  /** Returns the objects that it creates for a plan, in groups that a report names by `entry` and `from`. */
+  /** Returns the objects that it creates for a plan, in groups that a report identifies by `entry` and `from`. */
   objects?(plan: ClusterPlan): { entry: string; from: string; objects: readonly object[] }[];
   /** Returns all that it plans for a cluster, which is searched for images that must be published. */
   withImages?(plan: ClusterPlan): { entry: string; objects: unknown };
   /** Returns its rules for Prometheus, with the default schedules. */
   alerts?(): Values[];
-  /** Versions that new defaults store, besides those of charts and images. */
+  /** Versions that new defaults store, other than those of charts and images. */
   versions?: Omit<ReleasedVersions, "charts" | "images">;
   /** Returns the resource pools that the lab must have on Proxmox VE before the first `up`. */
   resourcePools?(cluster: ClusterConfig, shared: SharedConfig): string[];

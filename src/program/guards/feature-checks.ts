@@ -1,4 +1,4 @@
-/** What a feature adds to the core's checks of a plan. `orrery validate` loads it, so it must not load Pulumi's SDK. */
+/** A feature's part of the core's checks of a plan. `orrery validate` loads it, so it must not load Pulumi's SDK. */
 import type { Footprint } from "../../addons/ownership/footprints.ts";
 import { featureParts } from "../../features.ts";
 import type { Decision } from "../../model/decisions.ts";
@@ -15,7 +15,7 @@ import type { ClusterPlan } from "../plan/cluster-plan.ts";
 import type { Guest } from "../plan/guards/proxmox/vm-id-conflicts.ts";
 import type { InGit, PlatformChange, PlatformPlan } from "./references/deliveries.ts";
 
-/** What a run has found, besides the plan. */
+/** The facts that a run has found, in addition to the plan. */
 export interface Found {
   published: SharedFacts;
   guests: Guest[];
@@ -34,7 +34,7 @@ export type HazardCheck = (
 ) => Promise<Observation<Hazard[]>>;
 
 export interface Checks {
-  /** Returns the VM templates that the stack has besides its nodes. */
+  /** Returns the VM templates that the stack has in addition to its nodes. */
   templates?(plan: ClusterPlan): readonly { name: string; tags: string[]; host: string; storage: string }[];
   /** Returns the versions and images that managed clusters get, by cluster. */
   systems?(plan: ClusterPlan): [cluster: string, system: DeployedDownstream | undefined][];

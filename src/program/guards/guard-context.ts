@@ -1,4 +1,4 @@
-/** What the guards of a cluster's plan get and return. */
+/** The arguments and results of the guards of a cluster's plan. */
 import type { Warning, WarningLog } from "../../model/effects.ts";
 import type { SharedFacts } from "../../model/facts.ts";
 import type { Finding } from "../../model/findings.ts";

@@ -1,4 +1,4 @@
-/** What a feature adds to the plan of a cluster. Its steps are pure functions, and must not load the Pulumi SDK. */
+/** A feature's steps in the plan of a cluster. They are pure functions, and must not load the Pulumi SDK. */
 import type { AddonPlan } from "../../addons/addon.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";

@@ -1,4 +1,4 @@
-/** What a feature reads from a state, and from the running cluster of a state. */
+/** A feature's steps that read a state, and the running cluster of that state. */
 import type { StoredResource } from "../../../components/talos-cluster/deployed-cluster.ts";
 import { featureParts } from "../../features.ts";
 import type { Deployed } from "../../model/facts.ts";

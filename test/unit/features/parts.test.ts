@@ -17,12 +17,12 @@ describe("the parts of features", () => {
     ),
   );
 
-  it("are asked for by the keys that `Feature` declares", () => {
+  it("are requested by the keys that `Feature` declares", () => {
     assert.deepEqual([...asked].sort(), declared.toSorted());
   });
 
   for (const name of featureNames) {
-    it(`of ${name} all load, are asked for, and have the order of \`Feature\``, async () => {
+    it(`of ${name} all load, are requested, and have the order of \`Feature\``, async () => {
       const entry: Record<string, () => unknown> = (await import(`../../../src/features/${name}/feature.ts`)).default;
       const keys = Object.keys(entry);
       assert.deepEqual(

@@ -15,7 +15,7 @@ import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import type { StackRun } from "../stack-run.ts";
 import type { ChartCheck } from "./chart-check.ts";
 
-/** What a feature adds when a command reads and reports a cluster. Members without a result complete the run's outcome. */
+/** A feature's steps when a command reads and reports a cluster. Members without a result complete the run's outcome. */
 export interface Status extends StatusText, Doctor {
   /** Finds lost data while `status` and `up` check the add-ons' health. It never throws. */
   losses?(run: StackRun, deployed: Deployed, cluster: Nodes, kubeconfig: KubeconfigPath): Promise<Cause[]>;

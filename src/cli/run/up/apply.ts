@@ -94,7 +94,7 @@ export async function readResult(run: StackRun, stack: EngineStack, outputs: Sta
   run.outcome.summary = await summaryOf(run.context.engine.folders, run.stack, outputs);
 }
 
-/** Lets the features record the deployment, and removes the mark of `--exclusive`. */
+/** Runs the features' steps after a deployment, and removes the mark of `--exclusive`. */
 export async function finishDeployment(run: StackRun, stack: EngineStack): Promise<void> {
   for (const steps of deploySteps()) steps.afterDeployment?.(run);
   if (run.context.request.exclusive) await handBack(stack);

@@ -11,7 +11,7 @@ import type { RestoreOptions } from "../operations/restore/restore.ts";
 import type { Session } from "./recover/session.ts";
 import type { DataReport } from "./recovery-file/records.ts";
 
-/** What other features add to `restore` and `recover`, in the order of a recovery. */
+/** The steps of other features in `restore` and `recover`, in the order of a recovery. */
 export interface Recovering {
   /** Finds what is left of the clusters that a cluster without a quorum has managed. */
   remains?(state: ClusterState, config: ClusterConfig | undefined, list: ListVms): Promise<ManagedRemains>;
@@ -27,7 +27,7 @@ export interface Recovering {
   beforeDeploy?(session: Session, stack: string): Promise<void>;
   /** Finishes the last deployment of a recovery, and can deploy again. */
   afterDeploy?(run: StackRun, stack: EngineStack, plan: ClusterPlan, deploy: Deploy): Promise<void>;
-  /** Lists what has not come back with a snapshot of etcd. */
+  /** Lists what has not come back with an etcd snapshot. */
   missing?(session: Session, stack: string): Promise<DataReport["missing"]>;
 }
 

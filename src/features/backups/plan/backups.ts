@@ -18,7 +18,7 @@ declare module "../../../program/plan/managed-cluster.ts" {
   interface ManagedCluster {
     /** With it, etcd and the keys have backups too. @default nothing has */
     backups?: DataBackups;
-    /** True if it is off, so that nothing can be asked of it. @default false */
+    /** True if it is off, so that it cannot be queried. @default false */
     isParked?: true;
   }
 }

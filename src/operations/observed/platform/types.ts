@@ -8,7 +8,7 @@ export interface ObjectName {
   metadata: { name: string; namespace?: string };
 }
 
-/** What an engine reports about an add-on. */
+/** An engine's report about an add-on. */
 export interface Progress {
   state: "delivered" | "pending" | "failed";
   /** Why it is not delivered, in the words of its controller if possible. */

@@ -1,4 +1,4 @@
-/** What `render` says about the files of downstream clusters. */
+/** The warnings of `render` about the files of downstream clusters. */
 import { orrery } from "../../../../config/command-name.ts";
 import { downstreamKustomization } from "../../../../model/git-objects.ts";
 import type { ClusterPlan } from "../../../../program/plan/plan.ts";

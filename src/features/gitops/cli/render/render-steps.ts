@@ -8,7 +8,7 @@ import type { ClusterPlan } from "../../../../program/plan/plan.ts";
 import type { Delivered } from "../../../../program/read/delivered.ts";
 import type { States } from "./site-states.ts";
 
-/** What a feature with further files adds to `render` and `up --push`, in the order of their steps. */
+/** The steps of a feature with further files in `render` and `up --push`, in their order. */
 export interface RenderSteps {
   /** Reads from the states what the files must keep, although Git does not show it. */
   readStored?(stack: string, draft: Rerendering, pinned: readonly string[], states?: States): Promise<Recalled>;
@@ -40,7 +40,7 @@ export type Rerendering = ClusterPlan & { earlier: Record<string, string> };
 /** `generated` has the charts of the last rendering. */
 export type CommitPlan = ClusterPlan & { generated?: ReturnType<Delivered> };
 
-/** What the states add to Git. A feature declares the further fields that its `existing` reads. */
+/** The facts from the states that a rendering needs. A feature declares the further fields that its `existing` reads. */
 export interface Stored {
   /** Objects that count as delivered, like those in Git. @default none */
   objects?: Partial<KubernetesObject>[];
