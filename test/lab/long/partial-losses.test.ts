@@ -16,10 +16,15 @@ import { addBucket, loseEverything } from "../support/recovery-site.ts";
 import { neverStopped, silent, TestSite } from "../support/site.ts";
 
 /** Returns the result for the only cluster. */
-async function recoverIn({ folder }: TestSite, key: string, etcd?: string): Promise<Recovery["clusters"][number]> {
+async function recoverIn(
+  { folder }: TestSite,
+  key: string,
+  etcd?: string,
+  names: string[] = [],
+): Promise<Recovery["clusters"][number]> {
   const terminal = { options: { display: () => silent, stop: neverStopped }, log() {} };
   const { clusters } = await recover(
-    { lab: true, json: true, folder, clusters: [], key, etcd },
+    { lab: true, json: true, folder, clusters: names, key, etcd },
     terminal,
     async () => true,
   );
@@ -154,12 +159,19 @@ const site = { folder: import.meta.dirname };
 export default () => (getStack() === "shared" ? program(site) : void new Cluster("luna", ${JSON.stringify(args)}, site));`,
     );
     const neighbor = "config:\n  orrery:cluster: { id: 51, release: stable, network: { mode: vlan }, addon: {} }\n";
-    writeFileSync(join(site.folder, "Pulumi.y.yaml"), neighbor);
-    assert.match(JSON.stringify(await recoverIn(site, key)), /"etcd":"none"/);
+    const file = join(site.folder, "Pulumi.y.yaml");
+    writeFileSync(file, neighbor);
+    // Without a name, it would also deploy the neighbor.
+    assert.match(JSON.stringify(await recoverIn(site, key, undefined, ["luna"])), /"etcd":"none"/);
     const { snapshot } = await runCommand(site, 0, "backup", "luna");
+    // The test can only open the lab while all stack files are valid.
+    rmSync(file);
     await withLab(site, ({ env }) => stopVms(env, ["lunacp01"], "delete"));
-    assert.equal((await recoverIn(site, key, snapshot)).action, "rebuild");
+    writeFileSync(file, neighbor);
+    assert.equal((await recoverIn(site, key, snapshot, ["luna"])).action, "rebuild");
+    rmSync(file);
     await byHand(site, "luna", async ({ api }) => assert.ok(api.get("apps/v1", "DaemonSet", "cilium", "kube-system")));
+    writeFileSync(file, neighbor);
     await runCommand(site, 0, "destroy", "luna", "--yes");
   });
 });
