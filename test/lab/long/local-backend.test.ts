@@ -107,7 +107,7 @@ describe("a site with the local backend", function () {
     const file = join(site, "Pulumi.luna.yaml");
     writeFileSync(file, readFileSync(file, "utf8").replace(/^config:\n/m, "$&  orrery:routerKey: plain\n"));
     assert.match(
-      orrery("status"),
+      orrery("status luna"),
       /npx orrery exec --stack \S+ --folder \S+ pulumi config set --secret orrery:routerKey/,
     );
   });
