@@ -1,5 +1,6 @@
 /** A feature's steps in the plan of a cluster. They are pure functions, and must not load the Pulumi SDK. */
 import type { AddonPlan } from "../../addons/addon.ts";
+import type { FeatureAlerts } from "../../catalogue/kube-prometheus-stack/cluster-alerts.ts";
 import type { ClusterConfig, SharedConfig } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";
 import { featureParts } from "../../features.ts";
@@ -54,6 +55,8 @@ export interface Chosen {
   isComplete: boolean;
   /** The data that features have planned with the add-ons. @default none */
   forPlan?: Partial<ClusterPlan>;
+  /** The alerts that the core adds together with its own. @default none */
+  alerts?: FeatureAlerts;
 }
 
 /**

@@ -1,10 +1,13 @@
-/** Completes the alerts of a cluster for backups, storage, renewals and syncs, so that some Prometheus evaluates each of them. */
+/** Collects the alerts for the backups of a cluster, so that some Prometheus evaluates each of them. */
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { backupAddon, maxAgeHours } from "../../../addons/backup-store.ts";
-import { withSyncAlerts } from "../../../catalogue/kube-prometheus-stack/sync-alerts.ts";
+import { mergeValues } from "../../../addons/merge.ts";
+import { withContent } from "../../../addons/plan/addon-content.ts";
+import type { FeatureAlerts } from "../../../catalogue/kube-prometheus-stack/cluster-alerts.ts";
+import type { MoreAlerts } from "../../../catalogue/kube-prometheus-stack/data-alerts.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
-import { withDataAlerts } from "../addons/kube-prometheus-stack/backup-alerts.ts";
 import { type ExpectedBackup, withReportedAlerts } from "../addons/kube-prometheus-stack/reported-alerts.ts";
+import { missingRule } from "../addons/talos-backup/snapshot-job.ts";
 import { backupName } from "../operations/data/openbao/jobs.ts";
 import type { DataBackups } from "../operations/data/record.ts";
 import { downstreamJob } from "../operations/scheduled-job.ts";
@@ -14,28 +17,30 @@ import { bucketOf } from "./settings.ts";
 interface Planned {
   addons: AddonPlan[];
   backups?: DataBackups | undefined;
+  dataAlerts?: MoreAlerts | undefined;
 }
 
-export function withAllAlerts({ addons, backups }: Planned, config: ClusterConfig): AddonPlan[] {
+export function alertsOf({ addons, backups, dataAlerts }: Planned, config: ClusterConfig): FeatureAlerts {
   const expected = [...expectedSnapshots({ addons, backups }, config), ...expectedData(backups)];
-  return withSyncAlerts(withReportedAlerts(addons, expected));
+  return {
+    data: dataAlerts,
+    withGroups: (alerted) => withReportedAlerts(backups ? withSnapshotAlerts(alerted, config) : alerted, expected),
+  };
 }
 
-/**
- * Completes the alerts of a downstream cluster. That includes those for storage, which a cluster with its own setting
- * `backup` already has.
- */
-export function withAllDownstreamAlerts(
-  { addons, backups }: Planned,
-  config: ClusterConfig,
-  facts: { name: string },
-): AddonPlan[] {
-  const alerted = config.backup ? addons : withDataAlerts(addons, facts.name, undefined, config.provided);
-  return withAllAlerts({ addons: alerted, backups }, config);
+/** Adds an alert for the snapshots of each downstream cluster. */
+function withSnapshotAlerts(addons: AddonPlan[], config: ClusterConfig): AddonPlan[] {
+  const bucket = bucketOf(config);
+  const rules = bucket ? downstreamJobs(config).map((job) => missingRule(job, bucket)) : [];
+  if (rules.length === 0) return addons;
+  const name = "downstream-etcd";
+  return withContent(addons, "kube-prometheus-stack", ({ values }) => ({
+    values: mergeValues({ additionalPrometheusRulesMap: { [name]: { groups: [{ name, rules }] } } }, values),
+  }));
 }
 
 /** Returns the jobs that take snapshots of the downstream clusters. */
-export function downstreamJobs({ downstream }: ClusterConfig): string[] {
+function downstreamJobs({ downstream }: ClusterConfig): string[] {
   return Object.entries(downstream?.clusters ?? {}).flatMap(([name, { backup }]) =>
     backup === false ? [] : downstreamJob(name),
   );

@@ -3,7 +3,7 @@ import type { Planning } from "../../../program/plan/planning.ts";
 import { productionKeyDecisions } from "../guards/backup-key.ts";
 import { exampleKeyHazards } from "../guards/example-key.ts";
 import { type DataBackups, withRcloneImage } from "../operations/data/record.ts";
-import { withAllAlerts } from "./alerts.ts";
+import { alertsOf } from "./alerts.ts";
 import { planBackups } from "./backups.ts";
 import { planWithBarman } from "./barman-plugin.ts";
 import { planItems } from "./items.ts";
@@ -30,11 +30,12 @@ export default {
     const chosen = planWithBarman(config, choose, (addons) =>
       existing.keepsBuiltInBarman ? undefined : planItems(config, shared, addons).backups,
     );
-    const { backups: saved, addons, problems } = planBackups(facts.name, config, shared, chosen.addons);
+    const { backups: saved, addons, problems, dataAlerts } = planBackups(facts.name, config, shared, chosen.addons);
     const backups = saved && withRcloneImage(saved, facts);
     const isComplete = chosen.problems.length === 0;
     return {
-      addons: withAllAlerts({ addons, backups }, config),
+      addons,
+      alerts: alertsOf({ addons, backups, dataAlerts }, config),
       problems: isComplete ? problems : chosen.problems,
       isComplete,
       forPlan: { ...chosen.forPlan, ...(backups && { backups }) },

@@ -9,6 +9,7 @@ import { withSpegelMirrors } from "../../../addons/plan/spegel-mirrors.ts";
 import { managementCluster, managementReference } from "../../../addons/sveltos-cluster.ts";
 import { type VersionsByAddon, withOverrides } from "../../../addons/versions/chart-version.ts";
 import { catalogue } from "../../../catalogue/index.ts";
+import { withAlerts } from "../../../catalogue/kube-prometheus-stack/cluster-alerts.ts";
 import {
   type ClusterConfig,
   clusterSchema,
@@ -30,7 +31,7 @@ import { withTrustedNamespaces } from "../../../program/plan/kept/trusted-namesp
 import type { Delivered } from "../../../program/read/delivered.ts";
 import { registriesPatch } from "../../../talos/config/common.ts";
 import { type DataBackups, withRcloneImage } from "../../backups/operations/data/record.ts";
-import { withAllDownstreamAlerts } from "../../backups/plan/alerts.ts";
+import { alertsOf } from "../../backups/plan/alerts.ts";
 import { planWithBarman } from "../../backups/plan/barman-plugin.ts";
 import { withBackupAddons } from "../../backups/plan/settings.ts";
 import { type ArgoPlatform, argoPlatform } from "../delivery/argocd-downstream.ts";
@@ -128,7 +129,7 @@ export function planPlatform(
     const { relocate, pathOfAddon, isOwn } = places(target.name);
     if (own.length === 0) warnings.push(...exact.problems.map(relocate).map(describe));
     warnings.push(...ineffectiveLabels(written, catalogue()).map(relocate).map(describe));
-    const alerted = withAllDownstreamAlerts(saved, ownConfig, facts);
+    const alerted = withAlerts(saved.addons, ownConfig.provided, alertsOf(saved, ownConfig));
     const place = { name: target.name, pathOfAddon };
     const prefixed = withDeployedPrefix(alerted, ownConfig, delivered, place);
     const named = withDeployedListeners(prefixed, ownConfig, delivered, { cluster: target.name, downstream: place });

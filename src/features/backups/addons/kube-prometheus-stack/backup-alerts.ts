@@ -5,7 +5,7 @@
  * Source: github.com/backube/volsync: api/v1alpha1; github.com/cloudnative-pg/cloudnative-pg: api/v1/cluster_types.go.
  */
 
-import type { AddonPlan, Values } from "../../../../addons/addon.ts";
+import type { Values } from "../../../../addons/addon.ts";
 import {
   dataRules,
   type MoreAlerts,
@@ -13,7 +13,6 @@ import {
   type Source,
   state,
   time,
-  withStorageAlerts,
 } from "../../../../catalogue/kube-prometheus-stack/data-alerts.ts";
 import { backupName } from "../../operations/data/openbao/jobs.ts";
 import { type DataBackups, itemId } from "../../operations/data/record.ts";
@@ -88,16 +87,6 @@ export const backupTimes = {
 /** Returns the expression for CronJobs whose last run has not succeeded. */
 export function failedJob(selector: string): string {
   return `kube_cronjob_status_last_schedule_time${selector} > (${jobTimes.map((metric) => metric + selector).join(" or ")})`;
-}
-
-/** Adds the alerts for backups and for storage to kube-prometheus-stack. @param external capabilities that other tools provide */
-export function withDataAlerts(
-  addons: AddonPlan[],
-  cluster: string,
-  backups: DataBackups | undefined,
-  external: readonly string[],
-): AddonPlan[] {
-  return withStorageAlerts(addons, external, backups && backupAlerts(cluster, backups));
 }
 
 export function backupAlerts(cluster: string, backups: DataBackups): MoreAlerts {

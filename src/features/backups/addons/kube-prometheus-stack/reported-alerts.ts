@@ -47,7 +47,7 @@ const expectations: Source = {
   rules: [],
 };
 
-/** Changes a cluster that sends or receives metrics, and no other. Must follow `withDataAlerts`. */
+/** Changes a cluster that sends or receives metrics, and no other. Must follow `withStorageAlerts`. */
 export function withReportedAlerts(addons: readonly AddonPlan[], expected: readonly ExpectedBackup[]): AddonPlan[] {
   const planned = addons.find(({ name }) => name === addon)?.values;
   const isReceiver = Object.keys(missingClusterAlert).every((name) => valueAt(planned, [rulesKey, name]));
