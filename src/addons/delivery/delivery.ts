@@ -21,6 +21,8 @@ export interface Delivery extends DeliveryStatus {
   };
   /** True if the engine renders a chart and applies the result, so that Helm has no record of the release. */
   bypassesHelm?: true;
+  /** True if the engine finds the clusters of Cluster API and reads their facts itself, so that none must be registered. */
+  findsClusters?: true;
   /** True if it retries a chart until another tool has defined its kinds. */
   retriesUnknownKinds?: true;
   /** Kind of the object that makes the engine install a chart. */

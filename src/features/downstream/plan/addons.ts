@@ -3,6 +3,7 @@
  */
 
 import type { Addon, AddonPlan } from "../../../addons/addon.ts";
+import { deliveryNamed } from "../../../addons/delivery/delivery.ts";
 import { partEndings } from "../../../addons/delivery/object-names.ts";
 import { mergeAddons } from "../../../addons/merge.ts";
 import { isChosen } from "../../../addons/plan/addon-selection.ts";
@@ -60,7 +61,7 @@ export function orderProblems(clusters: readonly DownstreamPlatform[], downstrea
     ),
   );
   const order = inOrder(sharedDependencies(clusters));
-  const cycle = "cycle" in order && downstream.platform !== "argocd" ? order.cycle : [];
+  const cycle = "cycle" in order && deliveryNamed(downstream.platform).templates ? order.cycle : [];
   return problemIf(
     cycle.some((name) => edited.includes(name)),
     {

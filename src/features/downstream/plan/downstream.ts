@@ -6,6 +6,7 @@
 import { publishedInstaller } from "../../../../components/talos-image/image-names.ts";
 import { type ImagePlan, planImage } from "../../../../components/talos-image/image-plan.ts";
 import type { AddonPlan } from "../../../addons/addon.ts";
+import { deliveryNamed } from "../../../addons/delivery/delivery.ts";
 import { offersOf } from "../../../addons/plan/offers.ts";
 import { chartVersionOf } from "../../../addons/versions/chart-version.ts";
 import { catalogue } from "../../../catalogue/index.ts";
@@ -460,14 +461,14 @@ function engineProblems(downstream: DownstreamConfig, provided: readonly string[
       hint: `enable addons.${platform}`,
       edits: [toEnable(platform)],
     }),
-    ...problemIf(platform === "argocd" && !provided.includes("crd:external-secrets.io"), {
+    ...problemIf(!deliveryNamed(platform).findsClusters && !provided.includes("crd:external-secrets.io"), {
       path: "downstream.platform",
       value: platform,
       message: "requires external-secrets in the management cluster, which registers each cluster with Argo CD",
       hint: "enable addons.external-secrets",
       edits: [toEnable("external-secrets")],
     }),
-    ...problemIf(crossplane && platform !== "sveltos", {
+    ...problemIf(crossplane && !deliveryNamed(platform).findsClusters, {
       path: "downstream.crossplane",
       value: true,
       message: "requires Sveltos, which installs the platform and the services of tenants",

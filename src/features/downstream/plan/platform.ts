@@ -1,6 +1,7 @@
 /** Plans the platform of downstream clusters: the add-ons of each cluster and their delivery. */
 
 import type { AddonPlan } from "../../../addons/addon.ts";
+import { deliveryNamed } from "../../../addons/delivery/delivery.ts";
 import { mergeValues } from "../../../addons/merge.ts";
 import { hasAddonFile } from "../../../addons/plan/addon-folder.ts";
 import { machineRequirements, planAddons } from "../../../addons/plan/addon-plan.ts";
@@ -157,7 +158,7 @@ export function planPlatform(
     const registered = { ...downstreamValues(facts), ...managementCluster(facts).metadata.annotations };
     const isPushed = appsOf(target.config, downstream) === "push";
     parts[target.name] = {
-      ...(downstream.platform === "argocd" || isPushed ? { registered } : {}),
+      ...(!deliveryNamed(downstream.platform).findsClusters || isPushed ? { registered } : {}),
       ...(addons.some(({ name }) => name === "argocd-agent") ? { hasAgent: true } : {}),
       selection: { labels: selecting, annotations: downstreamValues(facts, downstream.crossplane) },
       requirements: machineRequirements(addons),
@@ -247,6 +248,7 @@ function configOf({ name, config, addresses, labels, releaseName }: PlatformTarg
   const { cilium } = addons;
   const configured = typeof cilium === "object" ? cilium : {};
   const router = { address: gateway, asn: routerAsn };
+  const certificates = deliveryNamed(downstream.platform).bypassesHelm ? stableCertificates : {};
   const parsed = clusterSchema.parse({
     id: addresses.clusterId,
     release: releaseName,
@@ -264,7 +266,7 @@ function configOf({ name, config, addresses, labels, releaseName }: PlatformTarg
       cilium: cilium !== false && {
         ...configured,
         settings: { ...(announcements === "bgp" ? { router } : {}), announcePods: false, ...configured.settings },
-        values: mergeValues(downstream.platform === "argocd" ? stableCertificates : {}, configured.values ?? {}),
+        values: mergeValues(certificates, configured.values ?? {}),
       },
     },
   };

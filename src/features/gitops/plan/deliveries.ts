@@ -84,6 +84,7 @@ const flux: Delivery = {
 const sveltos: Delivery = {
   name: "sveltos",
   templates: { factsOf: templateFacts, selectorOf },
+  findsClusters: true,
   retriesUnknownKinds: true,
   chartKind: "ClusterProfile",
   // A profile does not report its progress; a hook reads it from another object of Sveltos.
