@@ -3,7 +3,7 @@
 import { secretReferences } from "../../config/plain-secrets.ts";
 import { toEnable } from "../../config/problems.ts";
 import type { ClusterFacts, Problem } from "../addon.ts";
-import { isByPulumi } from "../delivery/delivery.ts";
+import { deliveries, isByPulumi } from "../delivery/delivery.ts";
 import type { Selected } from "./addon-selection.ts";
 
 interface Deliveries {
@@ -39,6 +39,10 @@ export function undeliverable(all: Deliveries): Problem[] {
   return all.selected.flatMap((one): Problem[] => {
     const { addon, delivery } = one;
     if (isByPulumi(delivery)) return [];
+    if (!deliveries().some(({ name }) => name === delivery)) {
+      const message = `uses the delivery ${delivery}, which no feature in src/features.ts provides`;
+      return [{ path: `addons.${addon.name}`, message, hint: "set delivery to direct" }];
+    }
     const problems = referencesOf(one, all).map((path) => ({
       path,
       message: `cannot refer to a secret, because ${delivery} delivers ${addon.name}`,

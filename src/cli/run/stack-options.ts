@@ -1,5 +1,6 @@
 /** Options of the commands that run the engine. */
 
+import { featureNames } from "../../features.ts";
 import { type EngineRequest, type RunRequest, UsageError, type Verb } from "../command-line/arguments.ts";
 import { commonOptions, verbose, yesOption } from "../command-line/command.ts";
 
@@ -25,12 +26,13 @@ interface Given {
   >;
 }
 
-/** @throws UsageError if `--parallel` is not a positive number, or `--only` has no stacks */
-export function checkEngineOptions({ names, options: { parallel = "1", only } }: Given): void {
+/** @throws UsageError if `--parallel` is not a positive number, `--only` has no stacks, or `--push` lacks its feature */
+export function checkEngineOptions({ names, options: { parallel = "1", only, push } }: Given): void {
   if (!Number.isInteger(Number(parallel)) || Number(parallel) < 1) {
     throw new UsageError(`--parallel must be 1 or more, got "${parallel}"`);
   }
   if (only && names.length === 0) throw new UsageError("--only requires the names of stacks");
+  if (push && !featureNames.includes("gitops")) throw new UsageError("--push requires the feature gitops");
 }
 
 export function engineRequest({ lab, json, folder, parallel = "2" }: Given["options"]): EngineRequest {
