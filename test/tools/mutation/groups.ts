@@ -599,7 +599,8 @@ export const groups: Group[] = [
     sources: [
       "src/features/gitops/cli/render/guards.ts",
       "src/features/gitops/cli/render/foreground-pruning.ts",
-      "src/features/gitops/cli/render/removed-files.ts#deliveryProblem,movedObjectsProblem,removedDataProblem,hasData,movedAddonProblem,isHandedBack,filesToKeep",
+      "src/features/gitops/cli/render/removed-files.ts#deliveryProblem,movedObjectsProblem,removedDataProblem,hasData,movedAddonProblem,filesToKeep",
+      "src/features/gitops/delivery/rendered-objects.ts#isHandedBack",
       "src/features/downstream/guards/rendered-clusters.ts#formProblem,lostAutoscalerProblem,removedClustersProblem,isCluster",
     ],
     tests: ["test/unit/features/gitops/cli/render/deletions.test.ts", "test/unit/guards/render.test.ts"],

@@ -7,8 +7,8 @@ import type { Verdict } from "../../../model/verdict.ts";
 import { isPruneDisabled } from "../../../operations/observed/gitops-objects.ts";
 import { stepProblem } from "../../../program/plan/guards/upgrades/version-changes.ts";
 import { checksumsFile, imagesFolder } from "../../../util/checksums.ts";
-import { isHandedBack, objectsIn } from "../../gitops/cli/render/removed-files.ts";
 import type { Commit } from "../../gitops/cli/render/render-steps.ts";
+import { isHandedBack, objectsIn } from "../../gitops/delivery/rendered-objects.ts";
 import { keepsNodes } from "../plan/fixed-addresses.ts";
 import { deployedDownstream } from "../resources/deployed.ts";
 

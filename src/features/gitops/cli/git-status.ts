@@ -40,7 +40,7 @@ export async function planClone(
 
 export async function outdatedFiles(run: StackRun, clone: Clone): Promise<string[]> {
   const { part, earlier } = (await planClone(run, clone)).plan;
-  const { objectsIn } = await import("./render/removed-files.ts");
+  const { objectsIn } = await import("../delivery/rendered-objects.ts");
   run.objectsInGit = Object.values(earlier).flatMap(objectsIn);
   return [...changesIn(clone.folder, part).keys()];
 }

@@ -22,6 +22,7 @@ import { gitInSite } from "../../../util/git.ts";
 import { upgradeBackupsOf } from "../../backups/cli/up/upgrade-backups.ts";
 import { backUpBeforeUpgrades } from "../../backups/guards/upgrade-backups.ts";
 import { changesSource } from "../delivery/git-source.ts";
+import { objectsIn } from "../delivery/rendered-objects.ts";
 import { planClone } from "./git-status.ts";
 import { filesOnlyInGit, waitForAddons, waitForClusters, waitForSync } from "./git-waits.ts";
 import { userOf, withRepository } from "./push-access.ts";
@@ -37,7 +38,6 @@ import {
 import { changesBeforeUp } from "./render/push-order.ts";
 import { type PushPlan, type PushStep, pushSteps } from "./render/push-steps.ts";
 import { leftFilesProblem, missingFilesProblem, sharedFolderProblem } from "./render/push-target.ts";
-import { objectsIn } from "./render/removed-files.ts";
 import { checkCharts, type RenderPlan, renderStack } from "./render/render-stack.ts";
 import type { Clone, FileChanges } from "./render/repository.ts";
 import { withClone } from "./render/repository.ts";

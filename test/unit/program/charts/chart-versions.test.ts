@@ -16,7 +16,7 @@ import { describe as describeProblem } from "../../../../src/config/problems.ts"
 import { validPart } from "../../../../src/config/valid-part.ts";
 import { requireHarmless } from "../../../../src/features/gitops/cli/render/guards.ts";
 import { renderedCharts } from "../../../../src/features/gitops/cli/render/harmful-commits.ts";
-import { objectsIn } from "../../../../src/features/gitops/cli/render/removed-files.ts";
+import { objectsIn } from "../../../../src/features/gitops/delivery/rendered-objects.ts";
 import { repositoryPart } from "../../../../src/features/gitops/plan/git-repository.ts";
 import type { Deployed, KubernetesObject } from "../../../../src/model/facts.ts";
 import { types } from "../../../../src/model/resource-types.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { valueAt } from "../../../../src/config/schema-tree.ts";
-import { objectsIn } from "../../../../src/features/gitops/cli/render/removed-files.ts";
 import { manifestsOf } from "../../../../src/features/gitops/cli/render/write.ts";
+import { objectsIn } from "../../../../src/features/gitops/delivery/rendered-objects.ts";
 import { repositoryPart } from "../../../../src/features/gitops/plan/git-repository.ts";
 import { advisoryWarnings } from "../../../../src/program/charts/advisory-warnings.ts";
 import { earlierImagesIn, generatedChartsIn } from "../../../../src/program/charts/earlier-images.compat.ts";

@@ -1,9 +1,9 @@
 /** Downstream clusters can already run when their files are first rendered. Only the state then shows what they have. */
 import type { Deployed } from "../../../../model/facts.ts";
 import { deliveredIn } from "../../../../program/read/delivered.ts";
-import { objectsIn } from "../../../gitops/cli/render/removed-files.ts";
 import type { Rerendering, Stored } from "../../../gitops/cli/render/render-steps.ts";
 import type { States } from "../../../gitops/cli/render/site-states.ts";
+import { objectsIn } from "../../../gitops/delivery/rendered-objects.ts";
 import { deployedForms, formsIn } from "../../plan/talos-form.compat.ts";
 
 declare module "../../../gitops/cli/render/render-steps.ts" {

@@ -4,8 +4,8 @@ import type { Deployed, KubernetesObject } from "../../../../model/facts.ts";
 import { errorBehind, type Observation } from "../../../../operations/observed/observation.ts";
 import { sharedStack } from "../../../../program/names.ts";
 import { unpinnedInstallers } from "../../../downstream/plan/unpinned-installers.compat.ts";
-import { objectsIn } from "../../../gitops/cli/render/removed-files.ts";
 import type { States } from "../../../gitops/cli/render/site-states.ts";
+import { objectsIn } from "../../../gitops/delivery/rendered-objects.ts";
 
 interface Rendering {
   stack: string;

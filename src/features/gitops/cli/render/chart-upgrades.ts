@@ -6,7 +6,7 @@ import { observe } from "../../../../operations/observed/observation.ts";
 import { keyOf, type PlannedRelease, plannedReleases } from "../../../../program/charts/changed-releases.ts";
 import { checkOffline } from "../../../../program/guards/charts/offline-check.ts";
 import { requestedIn } from "../../../../program/guards/charts/requested-charts.ts";
-import { objectsIn } from "./removed-files.ts";
+import { objectsIn } from "../../delivery/rendered-objects.ts";
 import type { Commit } from "./render-steps.ts";
 
 export interface ChartUpgrades {

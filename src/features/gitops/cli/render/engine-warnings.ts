@@ -3,9 +3,9 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { entryOf } from "../../../../addons/versions/upgrade-rules.ts";
 import type { ClusterPlan } from "../../../../program/plan/plan.ts";
+import { objectsIn } from "../../delivery/rendered-objects.ts";
 import { repositoryFolders } from "../../delivery/repository-folders.ts";
 import { firstLine } from "../../plan/git-repository.ts";
-import { objectsIn } from "./removed-files.ts";
 
 /** Finds the user's files in the folder of the platform that need a CRD from the same folder. */
 export function blockingFiles({ facts, addons }: ClusterPlan, repository: string): string[] {

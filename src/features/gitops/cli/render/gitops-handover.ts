@@ -3,8 +3,8 @@
 import type { Deployed } from "../../../../model/facts.ts";
 import { allowed, refusedIf, unknown, type Verdict } from "../../../../model/verdict.ts";
 import { observe } from "../../../../operations/observed/observation.ts";
+import { objectsIn } from "../../delivery/rendered-objects.ts";
 import { readTakeBackProblem } from "../../resources/take-back.ts";
-import { objectsIn } from "./removed-files.ts";
 
 /**
  * Decides whether the files can be deleted without deleting the clusters. This needs the management cluster, because

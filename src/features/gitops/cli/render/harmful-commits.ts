@@ -15,8 +15,8 @@ import { announcedSteps } from "../../../../program/guards/upgrades/upgrade-note
 import { uninstalledChartProblems } from "../../../../program/plan/guards/network/cni-change.ts";
 import type { ClusterPlan } from "../../../../program/plan/plan.ts";
 import { exampleKeyProblems } from "../../../backups/guards/example-key.ts";
+import { objectsIn } from "../../delivery/rendered-objects.ts";
 import { hasClustersInGit } from "../../plan/further-files.ts";
-import { objectsIn } from "./removed-files.ts";
 import { type CommitPlan, renderSteps } from "./render-steps.ts";
 
 type Files = Readonly<Record<string, string>>;

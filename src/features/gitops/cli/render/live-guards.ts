@@ -26,10 +26,10 @@ import { checkRenderedHazards } from "../../../../program/guards/live-hazards.ts
 import { chartReader } from "../../../../program/guards/references/chart-providers.ts";
 import type { InGit } from "../../../../program/guards/references/deliveries.ts";
 import { checkUsedObjects } from "../../../../program/guards/references/used-objects.ts";
+import { objectsIn } from "../../delivery/rendered-objects.ts";
 import { repositoryFolders } from "../../delivery/repository-folders.ts";
 import { foregroundProblem, ownsMachines } from "./foreground-pruning.ts";
 import { addonOfFile, leavingObjects } from "./push-order.ts";
-import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
 import { renderSteps } from "./render-steps.ts";
 import type { FileChanges } from "./repository.ts";

@@ -2,10 +2,10 @@
 
 import type { KubernetesObject } from "../../../../addons/addon.ts";
 import { idOfObject, isPruneDisabled } from "../../../../operations/observed/gitops-objects.ts";
+import { objectsIn } from "../../delivery/rendered-objects.ts";
 import { repositoryFolders } from "../../delivery/repository-folders.ts";
 import { hasClustersInGit } from "../../plan/further-files.ts";
 import { withoutRecord } from "./recorded-defaults.ts";
-import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
 import type { FileChanges } from "./repository.ts";
 

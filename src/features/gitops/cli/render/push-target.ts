@@ -17,9 +17,9 @@ import { idOfObject, liveObjects, readersIn } from "../../../../operations/obser
 import { observe } from "../../../../operations/observed/observation.ts";
 import type { ClusterPlan } from "../../../../program/plan/cluster-plan.ts";
 import { deployedEngineObjects, engineObjects, folderOf, type Remote, remoteIn } from "../../delivery/git-source.ts";
+import { objectsIn } from "../../delivery/rendered-objects.ts";
 import { checkRepositoryMove } from "../../guards/repository-move.ts";
 import { firstLine } from "../../plan/git-repository.ts";
-import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
 
 type Plan = Pick<RenderPlan, "addons" | "part" | "earlier">;

@@ -4,8 +4,7 @@
  */
 
 import { posix } from "node:path";
-import { parseAllDocuments } from "yaml";
-import type { Addon, AddonPlan, KubernetesObject } from "../../../../addons/addon.ts";
+import type { Addon, AddonPlan } from "../../../../addons/addon.ts";
 import { allDriverObjects, hasCephDrivers } from "../../../../addons/ceph-drivers.ts";
 import { manifestText } from "../../../../addons/delivery/manifests.ts";
 import { deployedNamespaces } from "../../../../addons/plan/addon-namespaces.ts";
@@ -19,6 +18,7 @@ import { annotated } from "../../../../model/annotated.ts";
 import type { ClusterFacts } from "../../../../model/facts.ts";
 import { idOfObject, isPruneDisabled, placeOf, unpruned } from "../../../../operations/observed/gitops-objects.ts";
 import { deletesDelivered } from "../../delivery/from-git.ts";
+import { isHandedBack, objectsIn } from "../../delivery/rendered-objects.ts";
 import { firstLine } from "../../plan/git-repository.ts";
 
 type Files = Readonly<Record<string, string>>;
@@ -115,11 +115,6 @@ export function movedAddonProblem(before: Files, addons: readonly AddonPlan[]): 
   return undefined;
 }
 
-/** Returns whether {@link filesToKeep} has written an object. */
-export function isHandedBack(object: KubernetesObject): boolean {
-  return isPruneDisabled("argocd", object) && isPruneDisabled("flux", object);
-}
-
 /**
  * Returns files to keep for downstream clusters that Pulumi now applies. Without its file, Argo CD would prune the
  * cluster with all machines. The file disables pruning, and is kept until the user confirms that Pulumi has taken over
@@ -144,17 +139,4 @@ export function filesToKeep(
         manifestText(objectsIn(text).map((each) => annotated(each, Object.fromEntries(Object.values(unpruned))))),
     ]),
   );
-}
-
-/** Objects by the text of their file, because most files do not change, and several checks read each one. */
-const parsed = new Map<string, readonly KubernetesObject[]>();
-
-export function objectsIn(text: string): readonly KubernetesObject[] {
-  const known = parsed.get(text);
-  if (known) return known;
-  const objects = parseAllDocuments(text)
-    .map((document) => document.toJSON() as Partial<KubernetesObject> | null)
-    .filter((object): object is KubernetesObject => object?.metadata?.name !== undefined);
-  parsed.set(text, objects);
-  return objects;
 }

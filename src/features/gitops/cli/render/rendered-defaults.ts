@@ -13,9 +13,9 @@ import {
 import { storedCharts, type VersionOf, versionsIn } from "../../../../program/charts/stored-charts.ts";
 import { sharedStack } from "../../../../program/names.ts";
 import { deliveredIn } from "../../../../program/read/delivered.ts";
+import { objectsIn } from "../../delivery/rendered-objects.ts";
 import { closestDefaults } from "./closest-defaults.compat.ts";
 import { type Rendering, recordedDefaults } from "./recorded-defaults.ts";
-import { objectsIn } from "./removed-files.ts";
 import type { States } from "./site-states.ts";
 
 interface RenderedDefaults {

@@ -5,8 +5,8 @@ import { orrery } from "../../../../config/command-name.ts";
 import { keyOf, plannedReleases } from "../../../../program/charts/changed-releases.ts";
 import { deliveredAddons } from "../../../../program/charts/delivered-addons.ts";
 import { requestedIn } from "../../../../program/guards/charts/requested-charts.ts";
+import { objectsIn } from "../../delivery/rendered-objects.ts";
 import { hasClustersInGit } from "../../plan/further-files.ts";
-import { objectsIn } from "./removed-files.ts";
 import type { RenderPlan } from "./render-stack.ts";
 import type { States } from "./site-states.ts";
 

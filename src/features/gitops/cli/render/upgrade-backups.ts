@@ -3,7 +3,7 @@ import { orrery, settingsPlace } from "../../../../config/command-name.ts";
 import { describeAcceptance } from "../../../../model/answers.ts";
 import { imageSteps } from "../../../../program/charts/image-steps.ts";
 import { dataName, plannedUpgradedData, upgradeRisk } from "../../../backups/guards/upgraded-data.ts";
-import { objectsIn } from "./removed-files.ts";
+import { objectsIn } from "../../delivery/rendered-objects.ts";
 import type { RenderPlan } from "./render-stack.ts";
 import type { States } from "./site-states.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readStackFiles } from "../../../../../src/config/load.ts";
 import { repositoryObjects } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
-import { objectsIn } from "../../../../../src/features/gitops/cli/render/removed-files.ts";
+import { objectsIn } from "../../../../../src/features/gitops/delivery/rendered-objects.ts";
 import { repositoryPart } from "../../../../../src/features/gitops/plan/git-repository.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
 import { known } from "../../../../../src/operations/observed/observation.ts";

@@ -11,10 +11,10 @@ import {
   filesToKeep,
   movedAddonProblem,
   movedObjectsProblem,
-  objectsIn,
   removedDataProblem,
 } from "../../../../../../src/features/gitops/cli/render/removed-files.ts";
 import { cascade } from "../../../../../../src/features/gitops/delivery/argocd.ts";
+import { objectsIn } from "../../../../../../src/features/gitops/delivery/rendered-objects.ts";
 import { readersIn } from "../../../../../../src/operations/observed/gitops-objects.ts";
 import { table } from "../../../../../support/tables.ts";
 import { factsOf } from "../../../../addons/facts.ts";
