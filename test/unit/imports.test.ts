@@ -100,6 +100,18 @@ describe("imports", () => {
     const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: root, encoding: "utf8" });
     assert.equal(stdout.trim(), "0", stderr);
   });
+
+  it("do not hash the program for the privileges of features, which `tokens` and `secrets` ask for", () => {
+    const code = `
+      const { registerHooks } = await import("node:module");
+      const loaded = [];
+      registerHooks({ load: (url, context, next) => (loaded.push(url), next(url, context)) });
+      (await import("./src/cli/doctor/doctor.ts")).doctorParts();
+      console.log(["/downstream/cli/status.ts", "/last-up.ts"].map((end) => loaded.some((url) => url.endsWith(end))).join());`;
+    const args = [...nodeFlags, "--input-type=module", "--eval", code];
+    const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: root, encoding: "utf8" });
+    assert.equal(stdout.trim(), "true,false", stderr);
+  });
 });
 
 /** Includes imports of types, and those that load a module later. */

@@ -12,7 +12,6 @@ import { addDownstreamNodes } from "./downstream-nodes.ts";
 import { addDownstreamPlatforms } from "./downstream-platforms.ts";
 import { downstreamLines, plannedClusters } from "./status-text.ts";
 import { reportTenantIds } from "./tenant-ids.ts";
-import { reportDownstreamClusters } from "./up-report.ts";
 
 export default {
   async finishStatus({ run, clusterState, summary, store }) {
@@ -21,7 +20,8 @@ export default {
     await addDownstreamNodes(run, summary, clusterState, store);
     await addDownstreamPlatforms(run, clusterState.stack, summary);
   },
-  finishUp: reportDownstreamClusters,
+  // Imported on demand, because `tokens` and `secrets` also load this file, and the code of `up` hashes the whole program.
+  finishUp: async (run, stack) => (await import("./up-report.ts")).reportDownstreamClusters(run, stack),
   chartCheck: (_run, plan, kubeconfig) => downstreamCheck(plan, kubeconfig),
   async drift({ stack, context }, { outputs }, kubeconfig) {
     // Before the first `up` with downstream clusters, Cluster API can be missing.
