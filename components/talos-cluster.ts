@@ -67,6 +67,7 @@ export class TalosCluster extends pulumi.ComponentResource {
    * ```
    */
   constructor(name: string, args: ComposedClusterArgs, opts?: ComposedOptions) {
+    // `args.plan` is only a summary. Its wiring has the complete arguments, such as the planned nodes in `facts`.
     const wired = WiredPlan.wiringOf("TalosCluster", name, args).cluster(name, args, opts);
     super(types.talosCluster, name, {}, wired.opts);
     const cluster = { ...wired.args, name, parent: this };

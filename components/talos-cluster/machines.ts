@@ -15,7 +15,10 @@ interface Machines {
   haRules: pulumi.Resource[];
 }
 
-/** @param forms the last values that the component's outputs wait for */
+/**
+ * Creates a VM for each node that isn't bare metal.
+ * @param forms the records of the nodes' configurations, which are the last values that the component's outputs wait for
+ */
 export function createMachines(
   cluster: ClusterContext,
   secrets: pulumi.Resource,
@@ -23,10 +26,10 @@ export function createMachines(
   forms: ReadonlyMap<string, unknown>,
 ): Machines {
   const { parent, facts } = cluster;
-  // As a result, a state without secrets never contains machines. Machines on the hosts belong to another state.
+  // VMs wait for the secrets, so a state without secrets has no VMs. Any that exist then belong to another state.
   const common = { parent, dependsOn: [...cluster.network, secrets] };
-  // The new machine has the same ID as the old one. The hook prevents the deletion, and therefore the replacement.
   const beforeCreate = [...afterRecords(cluster, forms), ...(hooks.machine?.beforeCreate ?? [])];
+  // A replacement has the same VM ID, so it must delete first. `machineGuard` refuses that, and so the replacement.
   const guarded = {
     deleteBeforeReplace: true,
     hooks: { ...hooks.machine, beforeCreate, beforeDelete: [machineGuard.hook] },

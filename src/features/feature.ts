@@ -17,6 +17,7 @@ import type { Importing } from "./import/operations/importing.ts";
 /**
  * The default export of `feature.ts` in a feature's directory, which shows what the feature adds to a run. Each key loads
  * one part. The entry file has its keys in this order, and only imports types, because every command loads it.
+ * "Add a feature" in docs/contributing.md has a complete example.
  */
 export interface Feature {
   // The steps of a run
@@ -25,11 +26,11 @@ export interface Feature {
   reading?: () => Reading & Importing;
   /** Its additions to the plan of a cluster. */
   planning?: () => Planning & FurtherFiles;
-  /** Its additions to all add-ons, and its deliveries. */
+  /** Its changes to the objects of any add-on, and its deliveries: tools that install add-ons, such as Argo CD. */
   addons?: () => Addons;
-  /** Its warnings, and what the core's guards must know about it. */
+  /** Its warnings in `preview`, `up` and `validate`, and facts for the core's guards. Its own guards are in `run`. */
   checks?: () => Checks;
-  /** Its guards, resources and hooks in the Pulumi program. */
+  /** Its guards, resources, hooks and stack outputs in the Pulumi program. */
   run?: () => RunSteps;
 
   // The steps of a command
@@ -45,10 +46,10 @@ export interface Feature {
 
   // The lab and the tools
 
-  /** Samples of its objects, so that they can simulate, check and document it. */
+  /** Samples of its objects, which the lab simulates, and which the tools check and document. */
   samples?: () => Samples;
 
-  // The commands of the features before it
+  // Its steps in the commands of other features, which must precede it in src/features.ts
 
   /** Its steps in `restore` and `recover`. */
   recovering?: () => Recovering;

@@ -32,6 +32,7 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
 
   // 1. Read the state, the outputs of `shared`, and the guests on the hosts.
   const { run, guard, files } = await beginClusterRun(stack, site, options);
+  // `around` adds the deletion guard after all other resources.
   return guard.around(async () => {
     await inTurn((feature) => feature.keep?.(stack, run));
     const inputs = await readStackInputs(stack, files, run);
@@ -41,7 +42,7 @@ export async function runCluster(stack: string, site: StackFiles, options: Progr
     await checkSkippedCreations(stack, run.apiContext.state, plan);
     await observeRuleLists(plan);
 
-    // 4. Build the components.
+    // 4. Build the components. `composeCluster` calls `compose`, such as the one in index.ts.
     await inTurn((feature) => feature.beforeBuild?.(plan));
     const composed = await composeCluster(plan, inputs, compose, options.checkProviders);
 

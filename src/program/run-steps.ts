@@ -27,13 +27,13 @@ import type { ClusterPlan, Existing } from "./plan/plan.ts";
 
 type Later<Value> = Value | Promise<Value>;
 
-/** The stack `shared` only has `checkSite`, `begin`, `opened`, and the two at the end. */
+/** The stack `shared` only has `checkSite`, `begin`, `opened`, `sharedChecked` and `sharedOutputs`. */
 export interface RunSteps extends DeliveryGuards, ErasureSteps {
   // 1. Read
 
   /** Throws if the program must not run in this folder. */
   checkSite?(folder: string): void;
-  /** Runs before any resource is registered or read, and returns what its later steps need. */
+  /** Runs before any resource is registered or read, and returns fields that later steps find in `run` and `plan`. */
   begin?(stack: string, files: StackFiles, options: ProgramOptions): Promise<Begun>;
   /** Runs once the state is read, and before the stack's guards add their transformations. */
   opened?(options: ProgramOptions): void;
@@ -77,7 +77,7 @@ export interface RunSteps extends DeliveryGuards, ErasureSteps {
 
   /** Runs when the engine may begin to change the resources. Tests with mocks skip it. */
   applying?(plan: CheckedPlan, components: Components): void;
-  /** Returns its outputs of the cluster's stack, whose names must be in cluster/record.ts. */
+  /** Returns its outputs of the cluster's stack. Add their names to src/program/cluster/record.ts. */
   outputs?(plan: CheckedPlan, components: Components): Outputs;
   /** Returns why volumes are unusable after the nodes have changed. */
   volumeCauses?(plan: CheckedPlan, cluster: ReturnType<typeof runningCluster>): Later<Cause[]>;

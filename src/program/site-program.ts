@@ -17,6 +17,7 @@ import { claimStack } from "./stack-claim.ts";
  * resulting plan against what runs, and passes it to `compose`.
  */
 export async function program(site: SiteOptions = {}): Promise<Outputs> {
+  // The run ends here if `orrery` only wants to know whether the program defines a cluster in code.
   commandRun.getStore()?.stopAt?.({});
   const running =
     pulumi.getStack() === sharedStack

@@ -15,9 +15,9 @@ export interface DeploySteps {
   requireAccess?(context: RunContext, clusters: string[]): Promise<void>;
   /** Runs around the deployment of a stack in `up`, and can deploy it more than once. */
   aroundDeployment?(run: StackRun, stack: EngineStack, deploy: (stack: EngineStack) => Promise<void>): Promise<void>;
-  /** Returns whether the last `up` has missed an object that can appear at any time. */
+  /** Returns whether the last `up` lacked an object that can appear at any time, such as a PVC that Git creates. */
   awaitsObjects?(stack: EngineStack): Promise<boolean>;
-  /** Describes the changes by others that wait for an `up`; undefined if the cluster does not answer. */
+  /** Describes the changes by Git or a tenant that wait for an `up`; undefined if the cluster does not answer. */
   waitingChanges?(run: StackRun, stack: EngineStack): Promise<string[] | undefined>;
   /** Returns whether the plan changes when a host is offline or in maintenance. */
   dependsOnHosts?(plan: ClusterPlan): boolean;

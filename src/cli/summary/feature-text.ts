@@ -5,7 +5,7 @@ import type { ClusterSummary } from "./stack-summary.ts";
 
 /** The members of `Status` that format a result. They read no cluster. */
 export interface StatusText {
-  /** Puts the feature's fields of a summary into words, for the terminal and for `report`. */
+  /** Formats the feature's fields of a summary, for the terminal and `report`. A field replaces an earlier feature's. */
   describe?(summary: ClusterSummary): Partial<Description>;
   /** Returns the addresses and VM IDs that the stack file plans for managed clusters, for `status --json`. */
   plannedClusters?(plan: ClusterPlan): PlannedCluster[];

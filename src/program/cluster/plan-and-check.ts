@@ -40,7 +40,10 @@ import { plannedReleases } from "./planned-releases.ts";
 import type { ClusterRun } from "./run.ts";
 import type { StackInputs } from "./stack-inputs.ts";
 
-/** @throws ConfigError with the problems of the plan */
+/**
+ * Runs the steps Plan and Check. It first finishes the step Read, with the hosts and versions of the running machines.
+ * @throws ConfigError with the problems of the plan
+ */
 export async function checkedPlan(
   stack: string,
   files: StackFiles,
@@ -59,6 +62,7 @@ export async function checkedPlan(
   const found = { available, guests, deployed: located };
   const target: Target = run.destroying ? { kind: "destroy" } : await targetOf(stack, files, found, run, isPreview);
   const { kind, pause, confirmed } = target;
+  // `held` is set while the cluster keeps its deployed release, because it waits for a staging cluster or for canaries.
   const { held, canaries } = pause ?? {};
   const published = held?.published ?? available;
 

@@ -50,7 +50,7 @@ export interface Checks {
   hazards?: Record<string, HazardCheck>;
   /** Those of them that also run before files are written to Git. */
   renderedHazards?: Record<string, HazardCheck>;
-  /** Returns its warnings, which follow those of the core. */
+  /** Returns its warnings for `preview`, `up` and `validate`, which follow those of the core. */
   warnings?(plan: ClusterPlan, found: Found): (string | Warning)[];
   /** Says whether a fix changes its objects, by the fix's key in src/program/fixes/fixes.ts. */
   fixes?: Record<string, (plan: ClusterPlan) => boolean>;

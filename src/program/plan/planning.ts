@@ -37,7 +37,7 @@ export interface Planning {
   hazards?: (plan: ClusterPlan, deployed: MaybeObserved | undefined) => Hazard[];
   /** Returns the changes that its guards refuse. */
   guards?: (plan: ClusterPlan, draft: Draft) => Problem[];
-  /** Find the risks that the stack file must fix or accept. */
+  /** Functions that find the risks that the stack file must fix or accept. */
   decisions?: readonly Finder[];
   /** Returns the secrets that it needs, which the user sees before or after those of the add-ons. */
   secrets?: (plan: ClusterPlan) => { beforeAddons?: Expected[]; afterAddons?: Expected[] };

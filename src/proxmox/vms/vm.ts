@@ -13,6 +13,7 @@ import { emptied } from "./vm-changes.ts";
 import { createVmFirewall } from "./vm-firewall.ts";
 import { heldInputs, isHeld, reachableHost } from "./vm-holds.ts";
 
+/** Registers the VM of a node. `VmLegacy` is the provider's resource for a VM, and `vmArguments` returns its inputs. */
 export function createVm(node: NodePlan, context: MachineContext, common: pulumi.CustomResourceOptions): VmLegacy {
   const { vm: plan } = node;
   if (!plan) throw new Error(`${node.name} has no plan for a VM`);

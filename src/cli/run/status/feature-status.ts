@@ -15,7 +15,10 @@ import type { ClusterSummary } from "../../summary/stack-summary.ts";
 import type { StackRun } from "../stack-run.ts";
 import type { ChartCheck } from "./chart-check.ts";
 
-/** A feature's steps when a command reads and reports a cluster. Members without a result complete the run's outcome. */
+/**
+ * A feature's steps when a command reads and reports a cluster. Members without a result write to `run.outcome`: to print
+ * a line, add it to `run.outcome.warnings`.
+ */
 export interface Status extends StatusText, Doctor {
   /** Finds lost data while `status` and `up` check the add-ons' health. It never throws. */
   losses?(run: StackRun, deployed: Deployed, cluster: Nodes, kubeconfig: KubeconfigPath): Promise<Cause[]>;
@@ -25,10 +28,10 @@ export interface Status extends StatusText, Doctor {
   afterMachines?(cluster: ExaminedCluster): Promise<void>;
   /** Returns a warning if files that were made from the stack file are outdated or unreadable; for `status`, `up` and `drift`. */
   compareFiles?(run: StackRun): Promise<string | undefined>;
-  /** `status` calls it last. */
+  /** `status` calls it last, for each deployed cluster. */
   finishStatus?(cluster: ExaminedCluster): Promise<void>;
 
-  /** Settles the feature's records after an `up`, even a skipped one, before the cluster's health is read. */
+  /** Updates the feature's records after an `up`, even a skipped one, before the cluster's health is read. */
   settleUp?(run: StackRun, stack: EngineStack): Promise<void>;
   /** `up` and `recover` call it last. */
   finishUp?(run: StackRun, stack: EngineStack): Promise<void>;

@@ -3,7 +3,7 @@ import type { Terminal } from "../../../cli/progress/terminal.ts";
 import { featureParts } from "../../../features.ts";
 import type { ManagedMachines } from "../operations/managed-machines.ts";
 
-/** Shows the commands for hosts the clusters that have no stack. These two members return undefined for other names. */
+/** Gives the host commands access to clusters without a stack. Both members return undefined for any other cluster. */
 export interface Hosting extends ManagedMachines {
   /** Returns the cluster whose nodes `reboot` restarts. */
   toReboot(project: string, name: string): Rebootable | undefined;

@@ -12,11 +12,11 @@ import type { States } from "./site-states.ts";
 export interface RenderSteps {
   /** Reads from the states what the files must keep, although Git does not show it. */
   readStored?(stack: string, draft: Rerendering, pinned: readonly string[], states?: States): Promise<Recalled>;
-  /** Reads what only the plan with the cluster's defaults turns out to need. */
+  /** Reads further facts from the states, once the plan has the cluster's defaults and shows which ones it needs. */
   readRest?(stack: string, plan: Rerendering, states: States): Promise<Omit<Recalled, "installers">>;
   /** Tells the planning what exists. The first plan, which only finds the files, has no `inGit`. */
   existing?(stored: Stored, inGit?: { texts: readonly string[]; delivered: Delivered }): Existing;
-  /** Names the versions that the files get without staging. */
+  /** Returns warnings about versions in the files that no staging cluster has run. */
   unstaged?(plan: Rerendering): string[];
   /** Returns the earlier files of clusters that were never created, which the guards ignore. */
   unapplied?(plan: Rerendering, deployed: Deployed): Promise<string[]>;
