@@ -119,10 +119,15 @@ describe("files for other people", () => {
 
   it("include a bundle of nodes that are off and a stack file that cannot be parsed", async () => {
     appendFileSync(join(site.folder, "Pulumi.luna.yaml"), "  orrery:password: *hunter2\n");
-    const { file, missing } = await runCommand(site, 0, "support");
-    const text = readFileSync(file, "utf8");
-    assert.deepEqual(missing, ["Pulumi.luna.yaml", "doctor", "status"]);
-    assert.match(text, /Pulumi.luna.yaml line \d+[\s\S]*lunacp01: status <==\n.*no route to host/);
-    assert.doesNotMatch(text, /hunter2/);
+    const missingIn = async (...names: string[]): Promise<string[]> => {
+      const { file, missing } = await runCommand(site, 0, "support", ...names);
+      const text = readFileSync(file, "utf8");
+      assert.match(text, /Pulumi.luna.yaml line \d+[\s\S]*lunacp01: status <==\n.*no route to host/);
+      assert.doesNotMatch(text, /hunter2/);
+      return missing;
+    };
+    assert.deepEqual(await missingIn("luna"), ["Pulumi.luna.yaml", "doctor", "status"]);
+    // Without a name, `status` only warns about an invalid file.
+    assert.deepEqual(await missingIn(), ["Pulumi.luna.yaml", "doctor"]);
   });
 });
