@@ -5,7 +5,6 @@
  * every upgrade; libsveltos, api/v1beta1/sveltoscluster_type.go.
  */
 
-import { clusterLabel } from "../model/downstream-names.ts";
 import type { ClusterFacts, KubernetesObject } from "./addon.ts";
 
 const managementName = "mgmt";
@@ -24,9 +23,6 @@ export interface ClusterSelector {
   matchLabels: Record<string, string>;
   matchExpressions?: { key: string; operator: "NotIn"; values: string[] }[];
 }
-
-/** Condition of a selector that excludes the management cluster, which can have the same labels as its clusters. */
-export const onlyDownstream = { key: clusterLabel, operator: "Exists" } as const;
 
 /** Returns the labels and facts of the management cluster. Sveltos manages the other fields. */
 export function managementCluster({ name, labels, addresses }: ClusterFacts): KubernetesObject {

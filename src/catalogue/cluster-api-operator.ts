@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { defineAddon, type KubernetesObject, type KubernetesRange } from "../addons/addon.ts";
+import { defineAddon, type KubernetesObject } from "../addons/addon.ts";
 import { selectVersion } from "../addons/versions/chart-version.ts";
 import {
   commonProviders,
@@ -15,19 +15,6 @@ const settings = z.strictObject({
 });
 
 const namespace = "cluster-api-system";
-
-/**
- * Supported Kubernetes versions by the first version of the core provider that has them, oldest first. Source:
- * docs/book/src/reference/versions.md of the main branch. The release notes of v1.12.10 end at 1.35, but its tests use 1.36.
- */
-export const kubernetesByCore: Readonly<Record<string, Record<"management" | "workload", KubernetesRange>>> = {
-  "1.12": { management: { from: "1.31", to: "1.36" }, workload: { from: "1.29", to: "1.36" } },
-  "1.13": { management: { from: "1.32", to: "1.37" }, workload: { from: "1.30", to: "1.37" } },
-  "1.14": { management: { from: "1.33", to: "1.37" }, workload: { from: "1.31", to: "1.37" } },
-  "1.14.6": { management: { from: "1.33", to: "1.38" }, workload: { from: "1.31", to: "1.38" } },
-  "1.15": { management: { from: "1.34", to: "1.37" }, workload: { from: "1.32", to: "1.37" } },
-  "1.15.1": { management: { from: "1.34", to: "1.38" }, workload: { from: "1.32", to: "1.38" } },
-};
 
 const harvesterCertificate = "caphv-webhook-service-cert";
 

@@ -12,11 +12,6 @@ export function installerVersion(text = ""): string | undefined {
   return /installer[^\s:]*:(v\d+\.\d+\.\d+)/.exec(text)?.[1];
 }
 
-/** Returns the reference of the installer in a patch. */
-export function installerIn(patch = ""): string | undefined {
-  return patch.split(/[\s"']+/).find((word) => installerVersion(word));
-}
-
 /** Returns the minor version that machines install: `v1.14`. */
 export function installedTalos({ talosVersion, strategicPatches }: BootstrapConfig = {}): string | undefined {
   const version = installerVersion(strategicPatches?.[0]);

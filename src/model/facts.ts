@@ -462,23 +462,6 @@ export interface Deployed {
   kubeconfig?: () => string;
 }
 
-/** Defaults that deployed downstream clusters do not have. */
-export interface DeployedAccess {
-  withoutPool?: boolean;
-  unverified?: boolean;
-  hasMachineNames?: boolean;
-  /**
-   * Whether machines and templates are in the pool of Orrery's own nodes, and machines wait for an NTP server
-   * indefinitely, unless the stack file sets something else.
-   */
-  sharesPool?: boolean;
-  isUnfiltered?: boolean;
-  /** Whether the machines have firewall rules. If neither is set, there are no machines. */
-  isFiltered?: true;
-  /** Whether all machines and templates are lost, so that only the files of the delivery `git` still have these values. */
-  isOnlyInGit?: boolean;
-}
-
 /** A change that an add-on requires in the nodes' machine configuration. */
 export interface MachineRequirement {
   /** Affected nodes: all, those with a role, or a single one by name. */

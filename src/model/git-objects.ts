@@ -8,6 +8,3 @@ export const appsApplication = "apps";
 
 /** Kustomization for the user's files. */
 export const appsKustomization = "orrery-apps";
-
-/** Kustomization for the rendered downstream clusters. */
-export const downstreamKustomization = "orrery-downstream";

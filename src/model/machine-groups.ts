@@ -32,11 +32,6 @@ export function groupName(pool: string): string {
   return pool === defaultPool ? "workers" : `workers-${pool}`;
 }
 
-/** The inverse of {@link groupName}. If each host has its own group, the result includes the host. */
-export function poolKey({ name }: Pick<MachineGroup, "name">): string {
-  return /^workers-(.+)/.exec(name)?.[1] ?? defaultPool;
-}
-
 /** Returns the groups as the stack file has them. */
 export function poolsOf(config: DownstreamClusterConfig): MachineGroups {
   const { controlPlanes, workers } = config;
@@ -75,35 +70,7 @@ export function hasPools(workers: DownstreamClusterConfig["workers"]): workers i
   return typeof workers === "object" && typeof workers.min !== "number";
 }
 
-export function groupsOf({
-  config,
-  groups,
-}: {
-  config: DownstreamClusterConfig;
-  groups?: MachineGroups;
-}): MachineGroups {
-  return groups ?? poolsOf(config);
-}
-
-export function boundsOf({ replicas }: Pick<MachineGroup, "replicas">): WorkerBounds {
-  return typeof replicas === "number" ? { min: replicas, max: replicas } : replicas;
-}
-
-/** Includes all machines that the autoscaler can create. */
-export function mostMachines(groups: readonly MachineGroup[]): number {
-  return groups.reduce((sum, group) => sum + boundsOf(group).max, 0);
-}
-
 /** Returns the groups that can have machines. */
 export function inUse(groups: readonly MachineGroup[]): MachineGroup[] {
   return groups.filter(({ replicas }) => replicas !== 0);
-}
-
-/** Returns the patches of the stack file for each group that can have machines. */
-export function patchesByGroup(config: DownstreamClusterConfig): DownstreamClusterConfig["patches"][] {
-  return inUse(poolsOf(config)).map(({ settings }) => [...config.patches, ...(settings.patches ?? [])]);
-}
-
-export function isAutoscaled(config: Parameters<typeof poolsOf>[0]): boolean {
-  return poolsOf(config).some(({ replicas }) => typeof replicas !== "number");
 }

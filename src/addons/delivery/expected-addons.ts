@@ -21,15 +21,6 @@ export function expectedAddon(plan: AddonPlan): ExpectedAddon {
   };
 }
 
-/**
- * Like {@link expectedAddon}, but all objects are optional. Sveltos or Argo CD runs in the management cluster, and
- * reports there whether it has applied them.
- */
-export function expectedDownstreamAddon(plan: AddonPlan, engine: string): ExpectedAddon {
-  const optional = [...plan.objectsBefore, ...plan.objects];
-  return { ...expectedAddon(plan), delivery: engine, fromGit: false, objects: [], optional };
-}
-
 /** Returns the object in which an engine reports on the chart of an add-on; none for the delivery `direct`. */
 export function engineReports(addon: string, delivery: string): ObjectName[] {
   const report = deliveryNamed(delivery).chartReport?.(addon);

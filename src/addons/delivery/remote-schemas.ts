@@ -5,8 +5,3 @@ import { inRange } from "../charts/version-range.ts";
 export function hasRemoteSchema({ name, version }: Chart): boolean {
   return name === "zitadel" && inRange(version, "9");
 }
-
-/** Returns further keys for `helm` in the source of an Application. Source: argoproj/argo-cd, v3.6.7: upgrading/3.5-3.6.md. */
-export function schemaOptions(chart: Chart): { skipSchemaValidation?: true } {
-  return hasRemoteSchema(chart) ? { skipSchemaValidation: true } : {};
-}

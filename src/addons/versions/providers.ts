@@ -17,9 +17,6 @@ export const operatorApi = "operator.cluster.x-k8s.io/v1alpha2";
 export const coreProvider = "cluster-api";
 export const bootstrapProvider = "cluster-api-bootstrap-talos";
 
-/** The last bootstrap provider that generates the older form of a configuration, whichever form is requested. */
-export const lastOlderFormProvider = "0.6.12";
-
 const roles = {
   CoreProvider: "core",
   BootstrapProvider: "bootstrap",

@@ -1,6 +1,5 @@
 /** Requests that command lines describe. */
 
-import type { StackFiles } from "../../config/load.ts";
 import { ConfigError } from "../../config/problems.ts";
 import { EncodingError } from "../../config/text-file.ts";
 import type { FailingRefusals } from "../../model/preview-variables.ts";
@@ -31,22 +30,6 @@ export interface RunRequest extends EngineRequest {
   yes?: boolean;
   /** The refusals that fail a preview. @default none */
   failOnRefusal?: FailingRefusals;
-}
-
-export interface RenderRequest extends Pick<EngineRequest, "json" | "folder"> {
-  verb: "render";
-  /** Whether the states of the lab decide which charts wait. @default false */
-  lab?: boolean;
-  stack: string;
-  to: string;
-  /** @default those in the folder */
-  files?: StackFiles;
-  /** Installers with digests that `shared` has published. They come before those in `vendor`. @default none */
-  installers?: readonly string[];
-  /**
-   * Confirms that `up` has taken over downstream clusters from Git, so that their files can be deleted. @default false
-   */
-  takenBack?: boolean;
 }
 
 export type UpgradeRequest = EngineRequest & { verb: "upgrade"; stack: string; yes?: boolean };

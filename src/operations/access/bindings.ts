@@ -14,14 +14,8 @@ export async function deleteExpiredBindings(kubectl: Kubectl): Promise<void> {
   await deleteBindings(kubectl, ({ annotations }) => Date.parse(annotations?.[expiryAnnotation] ?? "") < Date.now());
 }
 
-/** Revokes all personal kubeconfigs, because an etcd snapshot can be older than a revocation. */
-export async function revokeAfterRestore(kubectl: Kubectl, log: (message: string) => void): Promise<void> {
-  const people = await deleteBindings(kubectl, () => true);
-  if (people.length > 0) log(`revoked the kubeconfigs of ${people.join(", ")}; issue new ones with \`credentials\``);
-}
-
 /** Returns the people whose bindings it has deleted. */
-async function deleteBindings(kubectl: Kubectl, isSelected: (metadata: Metadata) => boolean): Promise<string[]> {
+export async function deleteBindings(kubectl: Kubectl, isSelected: (metadata: Metadata) => boolean): Promise<string[]> {
   const all = await listObjects<{ metadata: Metadata }>(kubectl, "clusterrolebindings", "--selector", userLabel);
   const selected = all.map(({ metadata }) => metadata).filter(isSelected);
   for (const { name } of selected) await kubectl("delete", "clusterrolebinding", name, "--ignore-not-found");

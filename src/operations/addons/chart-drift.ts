@@ -4,13 +4,11 @@
  */
 import { valueAt } from "../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
-import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { messageOf } from "../../model/message.ts";
 import { joinTruncated } from "../../model/truncate-list.ts";
 import { compareObjects } from "../charts/compare.ts";
 import { idOf, normalized, objectsIn, titleOf } from "../charts/manifest.ts";
 import { maskOf, secretsIn } from "../charts/secrecy.ts";
-import { engineTypes } from "../clients/custom-objects.ts";
 import { failedWith } from "../clients/errors.ts";
 import { listType, readObject, withKubectl } from "../clients/kubectl.ts";
 import { isOfRelease, originOf, releaseAnnotations } from "../observed/origin.ts";
@@ -133,13 +131,6 @@ async function isAutoscaled({ kubeconfig }: ReleasePlace, { kind, metadata }: Ku
       each.metadata.namespace === metadata.namespace &&
       valueAt(each.spec, ["scaleTargetRef", "kind"]) === kind &&
       valueAt(each.spec, ["scaleTargetRef", "name"]) === metadata.name,
-  );
-}
-
-/** Returns the Applications of Argo CD, whose status has its own comparison. */
-export function readApplications(kubeconfig: KubeconfigText): Promise<object[]> {
-  return withKubectl(kubeconfig, "cannot read the Applications", (kubectl) =>
-    listType<object>(kubectl, engineTypes.argocd),
   );
 }
 

@@ -4,13 +4,10 @@
  * Ready summarizes the others), common_types.go (label of control planes).
  */
 
-import { valueAt } from "../../config/schema-tree.ts";
 import { clusterLabel } from "../../model/downstream-names.ts";
-import type { KubernetesObject } from "../../model/facts.ts";
 import type { MachineObject } from "../clients/custom-objects.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
-import { failedWith } from "../clients/errors.ts";
-import { fieldManager, type Kubectl } from "../clients/kubectl.ts";
+import type { Kubectl } from "../clients/kubectl.ts";
 
 export const deleteAnnotation = "cluster.x-k8s.io/delete-machine";
 
@@ -69,18 +66,6 @@ export function machinesIn(cluster: string): string[] {
   return [resourceTypes.machine, "--namespace", cluster, "--selector", `${clusterLabel}=${cluster}`];
 }
 
-/** Changes labels or annotations, unless the machine is gone. The value null removes one. */
-export async function patchMachine(
-  kubectl: Kubectl,
-  { name, cluster }: Pick<Machine, "name" | "cluster">,
-  metadata: Partial<Record<"labels" | "annotations", Record<string, string | null>>>,
-): Promise<void> {
-  const patch = ["--type", "merge", "--patch", JSON.stringify({ metadata }), fieldManager];
-  await kubectl("patch", resourceTypes.machine, name, "--namespace", cluster, ...patch).catch((error: unknown) => {
-    if (!failedWith(error, "missing-object")) throw error;
-  });
-}
-
 export function parseMachines(text: string): Machine[] {
   const { items = [] } = JSON.parse(text) as { items?: MachineObject[] };
   return items.map(machineOf);
@@ -134,19 +119,4 @@ export function describeMachines(machines: readonly Machine[]): string {
   return machines
     .map(({ name, phase, message }) => `${name} (${phase}${message ? `: ${message.replace(/\s+/g, " ")}` : ""})`)
     .join(", ");
-}
-
-/** Recognizes the MachineDeployment of a further pool by the names that Orrery gives to it and to its template. */
-export function isPool({
-  kind,
-  metadata,
-  spec,
-}: {
-  kind?: string;
-  metadata?: KubernetesObject["metadata"];
-  spec?: unknown;
-}): boolean {
-  if (kind !== "MachineDeployment" || !metadata?.name.startsWith(`${metadata.namespace}-workers-`)) return false;
-  const template = String(valueAt(spec, ["template", "spec", "infrastructureRef", "name"]));
-  return /^(.+)-[0-9a-f]{8}$/.exec(template)?.[1] === metadata.name;
 }

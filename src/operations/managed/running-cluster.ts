@@ -1,15 +1,12 @@
 /** Turns the Machines and Secrets of a downstream cluster into the `RunningCluster` that all operations take. */
 
-import { requireCredential } from "../../model/credentials.ts";
 import { type BootstrapConfig, installedTalos } from "../../model/downstream-talos.ts";
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { resourceTypes } from "../clients/custom-objects.ts";
 import { type Kubectl, kubectlFor, readObject, withKubectl } from "../clients/kubectl.ts";
-import { type KubernetesNode, KubernetesNodes } from "../clients/kubernetes-nodes.ts";
 import type { DataObject } from "../clients/objects.ts";
-import { quickRequests } from "../clients/query-cluster.ts";
 import { machinesOf } from "./machines.ts";
 
 type CredentialFile = "kubeconfig" | "talosconfig";
@@ -28,11 +25,6 @@ export function managementOf(cluster: RunningCluster, tools: ClusterTools = new 
     talos: cluster.talos,
     kubectl: (...args) => tools.use(async ({ kubectl }) => (await kubectl()).kubectl(...args)),
   };
-}
-
-/** Returns access to a management cluster with short timeouts, for a status. @param kubeconfig path of the file */
-export function quickManagement(talos: string, kubeconfig: KubeconfigPath): Management {
-  return { talos, kubectl: quickRequests(kubeconfig) };
 }
 
 /**
@@ -106,10 +98,4 @@ export function downstreamKubeconfig(
 ): Promise<string> {
   const tools = new ClusterTools(management, AbortSignal.timeout(timeoutSeconds * 1000));
   return readCredentials(managementOf(management, tools).kubectl, cluster, "kubeconfig");
-}
-
-/** Reads a downstream cluster's nodes from its Kubernetes API, without the Talos API. */
-export async function readDownstreamNodes({ storedKubeconfig }: RunningCluster): Promise<KubernetesNode[]> {
-  const access = requireCredential(await storedKubeconfig?.(), "kubeconfig");
-  return withKubectl(access, "cannot read its nodes", (kubectl) => new KubernetesNodes(kubectl).nodes());
 }

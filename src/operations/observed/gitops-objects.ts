@@ -9,9 +9,6 @@
  * pkg/sync/sync_context.go (`pruneObject`); kustomize-controller, as above.
  */
 import { groupOf, type KubernetesObject } from "../../model/facts.ts";
-import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { engineTypes } from "../clients/custom-objects.ts";
-import { listType, withKubectl } from "../clients/kubectl.ts";
 
 export interface GitReader {
   engine: "argocd" | "flux";
@@ -27,11 +24,6 @@ export interface GitReader {
 
 export type ObjectIdentity = Pick<KubernetesObject, "apiVersion" | "kind" | "metadata">;
 
-/** Resource types that report what an engine applies from Git. */
-const types = { argocd: engineTypes.argocd, flux: "kustomizations.kustomize.toolkit.fluxcd.io" } as const;
-
-export const engineNames = { argocd: "Argo CD", flux: "Flux" } as const;
-
 /** Annotation that keeps an object in the cluster when it is deleted from Git, by engine. */
 export const unpruned = {
   argocd: ["argocd.argoproj.io/sync-options", "Prune=false"],
@@ -42,26 +34,6 @@ export function isPruneDisabled(engine: GitReader["engine"], { metadata }: Objec
   const [key, value] = unpruned[engine];
   const options = (metadata.annotations?.[key] ?? "").split(",").map((option) => option.trim());
   return options.includes(value);
-}
-
-export function enginesWithGit(addons: readonly { provides: readonly string[] }[]): GitReader["engine"][] {
-  return (["argocd", "flux"] as const).filter((engine) =>
-    addons.some(({ provides }) => provides.includes(`delivery:${engine}`)),
-  );
-}
-
-export async function gitReaders(
-  kubeconfig: KubeconfigText,
-  engines: readonly GitReader["engine"][],
-): Promise<GitReader[]> {
-  if (engines.length === 0) return [];
-  return withKubectl(kubeconfig, "cannot read which objects Git contains", async (kubectl) => {
-    const readers: GitReader[] = [];
-    for (const engine of engines) {
-      readers.push(...readersIn(engine, await listType(kubectl, types[engine])));
-    }
-    return readers;
-  });
 }
 
 export function readersIn(engine: GitReader["engine"], objects: readonly KubernetesObject[]): GitReader[] {
@@ -119,17 +91,4 @@ export function placeOf({ metadata: { name, namespace } }: ObjectIdentity): stri
 
 function idOf({ group = "", kind, name, namespace = "" }: Resource): string {
   return `${namespace}_${name}_${group}_${kind}`;
-}
-
-/** Returns the live objects of some types, to compare them with those in Git. @param purpose begins an error message */
-export function liveObjects(
-  kubeconfig: KubeconfigText,
-  purpose: string,
-  types: Iterable<string>,
-): Promise<KubernetesObject[]> {
-  return withKubectl(kubeconfig, purpose, async (kubectl) => {
-    const found: KubernetesObject[] = [];
-    for (const type of types) found.push(...(await listType<KubernetesObject>(kubectl, type)));
-    return found;
-  });
 }

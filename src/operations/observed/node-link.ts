@@ -101,11 +101,3 @@ function uplinkAddress({ links, routes }: NetworkStatus): string {
   const isUplink = ({ id }: Link) => routes.some(({ dst, outLinkName }) => dst === "" && outLinkName === id);
   return links.find((link) => link.hardwareAddr && isUplink(link))?.hardwareAddr ?? "";
 }
-
-/** Returns whether a node has a port that is neither its link nor a part of it. */
-export function hasSparePorts({ links }: NetworkStatus, { names }: NodeLink): boolean {
-  return links.some(
-    ({ id, type = "ether", kind, masterIndex }) =>
-      type === "ether" && kind === "" && !masterIndex && !names.includes(id),
-  );
-}

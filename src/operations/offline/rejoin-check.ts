@@ -2,7 +2,7 @@
 
 import type { Versions } from "../../model/facts.ts";
 import { waitUntil } from "../../util/wait.ts";
-import { issuerIn } from "../certificates/authority-changes.ts";
+import { issuerIn } from "../certificates/issuer.ts";
 import type { Api } from "../certificates/rotation-record.ts";
 import { controlPlanesOf, type GateNode, queryControlPlanes } from "../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";

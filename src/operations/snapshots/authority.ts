@@ -1,39 +1,6 @@
-/** Gives the bucket's private certificate authority to Orrery's own requests, and to the pods of jobs. */
+/** Gives the bucket's private certificate authority to Orrery's own requests. */
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-
-/** Key of the authority in a Secret. */
-export const authorityKey = "ca.crt";
-
-const annotation = "orrery/bucket-authority";
-const folder = "/bucket-authority";
-
-interface PodTrust {
-  /** Of the pod. */
-  annotations: Record<string, string>;
-  volumes: object[];
-  /** Of each container that reaches the bucket. */
-  env: Record<string, string>;
-  volumeMounts: object[];
-}
-
-/** Returns what a pod with programs in Go needs. It carries the certificate itself, so that no other object is needed. */
-export function podTrust(authority: string | undefined): PodTrust {
-  if (!authority) return { annotations: {}, volumes: [], env: {}, volumeMounts: [] };
-  const name = "bucket-authority";
-  const items = [{ path: authorityKey, fieldRef: { fieldPath: `metadata.annotations['${annotation}']` } }];
-  return {
-    annotations: { [annotation]: authority },
-    volumes: [{ name, downwardAPI: { items } }],
-    env: { SSL_CERT_FILE: `${folder}/${authorityKey}` },
-    volumeMounts: [{ name, mountPath: folder }],
-  };
-}
-
-/** Returns the authority in the metadata of such a pod. */
-export function authorityOfPod(metadata: { annotations?: Record<string, string> } = {}): string | undefined {
-  return metadata.annotations?.[annotation];
-}
 
 /**
  * Like `fetch`, which has no option for an authority. As with Restic and Barman, no other authority is trusted, so a wrong

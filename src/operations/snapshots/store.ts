@@ -65,19 +65,9 @@ export function openStore(access: StoreAccess | undefined, isLab?: boolean): Sto
   return access && serverOf(access.endpoint, isLab) ? new Store(access) : undefined;
 }
 
-/** Returns the folder of a downstream cluster. Lists and the expiry ignore subfolders. @param prefix of its management cluster */
-export function downstreamPrefix(prefix: string, cluster: string): string {
-  return `${prefix}/downstream/${cluster}`;
-}
-
 /** Returns the name of a snapshot from now: `luna-2026-01-31T04:00:00.123Z.snap.age`. */
 export function snapshotName(label: string): string {
   return `${label}-${new Date().toISOString()}.snap.age`;
-}
-
-/** Returns whether the scheduled job has uploaded a snapshot. Its names have no milliseconds. */
-export function isScheduled({ name }: StoredSnapshot): boolean {
-  return /:\d\d(Z|[+-]\d\d:\d\d)\.snap/.test(name);
 }
 
 /** Prefers the time in the name, because a copy of an old snapshot has a new upload time. */

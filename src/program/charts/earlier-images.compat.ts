@@ -36,17 +36,6 @@ export function earlierImagesIn(config: ClusterConfig, versionOf: VersionOf, obj
   });
 }
 
-/**
- * Returns an object for each chart in which Argo CD gets the objects of a downstream add-on. Its template is not YAML.
- * @param files rendered text by path
- */
-export function generatedChartsIn(files: Readonly<Record<string, string>>): Objects {
-  return Object.entries(files).flatMap(([path, text]) => {
-    const [, name] = /([^/]+)\/templates\/objects\.yaml$/.exec(path) ?? [];
-    return name ? { kind: "ConfigMap", metadata: { name: `${name}-objects` }, data: { text } } : [];
-  });
-}
-
 function ownValues(config: ClusterConfig, cluster: string | undefined): unknown[] {
   const places = cluster === undefined ? [config] : [config.downstream, config.downstream?.clusters[cluster]];
   return places.map((place) => valueAt(place, ["addons", "openbao", "values"]));

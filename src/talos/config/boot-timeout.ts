@@ -4,15 +4,13 @@
  * Source: github.com/siderolabs/talos, v1.14.1: internal/app/machined/pkg/controllers/time/sync.go.
  */
 
-import type { DownstreamClusterConfig, DownstreamConfig } from "../../config/index.ts";
 import type { NodePlan } from "../../model/facts.ts";
-import { inUse, type MachineGroup, poolsOf } from "../../model/machine-groups.ts";
 import { withOlderKeys } from "./forms/fold.ts";
-import { isDeletion, type PlacedPatch, placedPatches, settingAt, stackPatches } from "./patches/stack-patches.ts";
+import { isDeletion, type PlacedPatch, settingAt, stackPatches } from "./patches/stack-patches.ts";
 import type { MachinePatch, PatchContext } from "./types.ts";
 
-const defaultSeconds = 120;
-const risk = "cannot start after a power failure until an NTP server answers";
+export const defaultSeconds = 120;
+export const risk = "cannot start after a power failure until an NTP server answers";
 
 type OwnCluster = Pick<PatchContext, "config" | "facts" | "waitsForTime">;
 
@@ -37,50 +35,19 @@ export function bootTimeoutWarning(context: OwnCluster, configurations: readonly
   return `${subject} ${risk}; set machine.bootTimeoutSeconds to ${defaultSeconds}, which needs no reboot, or to 0 to keep waiting`;
 }
 
-/** Sets the default for clusters on Proxmox VE. It replaces existing machines, so only a new site gets it. */
-export function withBootTimeouts(clusters: DownstreamConfig["clusters"]): DownstreamConfig["clusters"] {
-  return Object.fromEntries(
-    Object.entries(clusters).map(([name, cluster]) => [
-      name,
-      cluster.infrastructure === "proxmox"
-        ? { ...cluster, bootTimeoutSeconds: cluster.bootTimeoutSeconds ?? defaultSeconds }
-        : cluster,
-    ]),
-  );
-}
-
-export function downstreamTimeoutPatches(config: DownstreamClusterConfig, group: MachineGroup): MachinePatch[] {
-  const seconds = config.bootTimeoutSeconds;
-  return seconds && !isPatched(groupPatches(config, group)) ? [timeoutPatch(seconds)] : [];
-}
-
-/** @param downstream with its defaults */
-export function downstreamTimeoutWarnings({ downstream }: { downstream?: DownstreamConfig }): string[] {
-  return Object.entries(downstream?.clusters ?? {}).flatMap(([name, config]) => {
-    // A tenant chooses the patches.
-    if (config.bootTimeoutSeconds !== undefined || config.createdBy === "tenant") return [];
-    if (inUse(poolsOf(config)).every((group) => isPatched(groupPatches(config, group)))) return [];
-    return `the machines of ${name} ${risk}; set downstream.clusters.${name}.bootTimeoutSeconds to ${defaultSeconds}, which replaces existing machines, or to 0 to keep waiting`;
-  });
-}
-
-function groupPatches(config: DownstreamClusterConfig, { settings }: MachineGroup): PlacedPatch[] {
-  return placedPatches("patches", [...config.patches, ...(settings.patches ?? [])]);
-}
-
 /** Many ARM boards have no real-time clock, and would start with a date on which no certificate is valid. */
 function followsSetting({ config, facts }: OwnCluster, node: NodePlan): boolean {
   return !(node.metal && facts.release.architecture === "arm64") && !isPatched(stackPatches(config, node));
 }
 
 /** Talos does not merge a zero, so the user's `0s` could not override a patch of Orrery. */
-function isPatched(patches: readonly PlacedPatch[]): boolean {
+export function isPatched(patches: readonly PlacedPatch[]): boolean {
   return withOlderKeys(patches).some(({ content }) => {
     const timeout = settingAt(content, "machine.time.bootTimeout");
     return (timeout !== undefined && !isDeletion(timeout)) || settingAt(content, "machine.time.disabled") === true;
   });
 }
 
-function timeoutPatch(seconds: number): MachinePatch {
+export function timeoutPatch(seconds: number): MachinePatch {
   return { machine: { time: { bootTimeout: `${Math.floor(seconds / 60)}m${seconds % 60}s` } } };
 }

@@ -2,9 +2,8 @@
  * Extends `machine.diskEncryption` to the partitions that patches split off from EPHEMERAL. Talos only encrypts empty
  * partitions, so a node keeps what it was installed with, and its record in the state says what that was.
  */
-import type { DeployedNode, NodePlan } from "../../model/facts.ts";
+import type { NodePlan } from "../../model/facts.ts";
 import { ownPartitions } from "../nodes/system-partitions.ts";
-import { documentsOf } from "./configuration-diff.ts";
 import { type Plain, stackPatches } from "./patches/stack-patches.ts";
 import type { PatchContext } from "./types.ts";
 
@@ -24,13 +23,6 @@ export function partitionsToEncrypt(
   return isNew ? labels : labels.filter((label) => before?.encryptedPartitions?.includes(label));
 }
 
-/** Returns the record for the state with which an imported node keeps the encryption of these partitions. */
-export function encryptionRecordOf(configuration: string): Pick<DeployedNode, "encryptedPartitions"> {
-  const documents = documentsOf(configuration);
-  const labels = ownPartitions(documents).filter((label) => isEncrypted(documents, label));
-  return labels.length > 0 ? { encryptedPartitions: labels } : {};
-}
-
-function isEncrypted(documents: readonly Plain[], label: string): boolean {
+export function isEncrypted(documents: readonly Plain[], label: string): boolean {
   return documents.some(({ kind, name, encryption }) => kind === "VolumeConfig" && name === label && encryption);
 }

@@ -7,7 +7,7 @@
  */
 import type { ClusterFacts, Deployed, NodePlan } from "../../model/facts.ts";
 import { hasDocuments } from "./forms/versions.ts";
-import { listAt, type Plain, settingAt, stackPatches } from "./patches/stack-patches.ts";
+import { settingAt, stackPatches } from "./patches/stack-patches.ts";
 import type { Patch, PatchContext } from "./types.ts";
 
 const kind = "KubeServiceAccountConfig";
@@ -32,15 +32,4 @@ export function tokenIssuerPatches({ facts, config }: PatchContext, node: NodePl
     ({ content }) => content.kind === kind && settingAt(content, "issuer.issuerURL") !== undefined,
   );
   return hasOwn ? [] : [{ apiVersion: "v1alpha1", kind, issuer: { issuerURL: tokenIssuer }, accepted: { audiences } }];
-}
-
-/** Reads the issuer that {@link tokenIssuerPatches} has set from the documents of a running node. */
-export function keptIssuerIn(documents: readonly Plain[], endpoint: string): string | undefined {
-  for (const document of documents) {
-    const flag = (name: string) => settingAt(document, `cluster.apiServer.extraArgs.${name}`);
-    const issuer = flag("service-account-issuer") ?? settingAt(document, "issuer.issuerURL");
-    const audiences = flag("api-audiences") ?? listAt(document, "accepted.audiences").slice(0, 2).join();
-    if (audiences === `${issuer},${endpoint}`) return String(issuer);
-  }
-  return undefined;
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
 import { downstreamSchema } from "../../../src/config/downstream.ts";
 import { placedGroups } from "../../../src/features/downstream/infrastructure/cluster-api-hosts.ts";
+import type { DownstreamCluster } from "../../../src/features/downstream/plan/downstream-cluster.ts";
 import { planDownstreamAddresses } from "../../../src/features/downstream/plan/network/downstream.ts";
 import { planDownstreamCluster } from "../../../src/features/downstream/resources/cluster-plan.ts";
 import { tenantClusterComposition } from "../../../src/features/downstream/resources/crossplane/composition.ts";
@@ -12,7 +13,6 @@ import {
   tenantClusterDefinition,
 } from "../../../src/features/downstream/resources/crossplane/tenant-cluster.ts";
 import { execute, hasFunctions, holds } from "../../../src/lab/kubernetes/crossplane/functions.ts";
-import type { DownstreamCluster } from "../../../src/model/downstream-cluster.ts";
 import type { KubernetesObject } from "../../../src/model/facts.ts";
 import { sha256 } from "../../../src/util/checksums.ts";
 import { plan as planTenants } from "../../unit/features/downstream/plan/tenant-plan.ts";

@@ -1,6 +1,6 @@
 import { readStackFiles } from "../../../src/config/load.ts";
+import { Reboot } from "../../../src/features/hosts/operations/reboot.ts";
 import { messageOf } from "../../../src/model/message.ts";
-import { Reboot } from "../../../src/operations/gate/reboot.ts";
 import { planCluster } from "../../../src/program/plan/plan.ts";
 import type { TestSite } from "./site.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { parse, stringify } from "yaml";
-import { yamlText } from "../../../src/addons/delivery/manifests.ts";
 import { talosYaml } from "../../../src/config/go-yaml.ts";
+import { yamlText } from "../../../src/features/gitops/delivery/manifests.ts";
 import { patchTexts } from "../../../src/talos/config/patches/patches.ts";
 import { parseConfiguration } from "../../../src/talos/config/talos-yaml.ts";
 import { generateAsWritten } from "../../../src/talos/config/talosctl-generate.ts";

@@ -1,7 +1,7 @@
 import { orrery } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
 import type { BackupStatus } from "../../../model/reported-status.ts";
-import { isScheduled, type Store } from "../../../operations/snapshots/store.ts";
+import type { Store, StoredSnapshot } from "../../../operations/snapshots/store.ts";
 import { type JobAccount, onlyOthersWrite } from "../operations/kept-snapshots.ts";
 
 /** @param readAccount reads the service account of the cluster's job. @default any snapshot counts as the cluster's */
@@ -56,4 +56,9 @@ export function backupText(status: BackupStatus | undefined): string {
 export function ageText(seconds: number): string {
   if (seconds < 2 * 3600) return `${Math.floor(seconds / 60)} min`;
   return seconds < 2 * 86_400 ? `${Math.floor(seconds / 3600)} hours` : `${Math.floor(seconds / 86_400)} days`;
+}
+
+/** Returns whether the scheduled job has uploaded a snapshot. Its names have no milliseconds. */
+function isScheduled({ name }: StoredSnapshot): boolean {
+  return /:\d\d(Z|[+-]\d\d:\d\d)\.snap/.test(name);
 }

@@ -1,7 +1,7 @@
 /** The commands `backup`, `restore` and `drill`, without their command lines. */
 
 import { resolve } from "node:path";
-import { exampleKey, exampleKeyProblem } from "../../../addons/backup-store.ts";
+import { exampleKey } from "../../../addons/backup-store.ts";
 import { type ProjectRequest, UsageError } from "../../../cli/command-line/arguments.ts";
 import { publishSerial } from "../../../cli/context/last-deployment.ts";
 import { type ClusterCommand, notDeployed, withCluster, withStoredCluster } from "../../../cli/context/with-cluster.ts";
@@ -16,6 +16,7 @@ import { erasuresIn } from "../operations/data/erasures.ts";
 import { countObjects, type DrillResult } from "../operations/drill.ts";
 import { Restore } from "../operations/restore/restore.ts";
 import { restoreRecordIn } from "../operations/restore/restore-record.ts";
+import { exampleKeyProblem } from "../plan/store-settings.ts";
 import { backupStatus } from "./backup-status.ts";
 import { type EtcdRestore, type RestoredEtcd, recovering } from "./recovering.ts";
 import { markRestored } from "./restore-mark.ts";

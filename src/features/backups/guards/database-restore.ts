@@ -1,11 +1,12 @@
 /** Effects of the setting `databases` of talos-backup on a database. CloudNativePG only reads `restoreFrom` for a new one. */
 
-import { type BackupSettings, backupAddon } from "../../../addons/backup-store.ts";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import { cli, orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
 import type { Observation } from "../../../operations/observed/observation.ts";
 import { clusterType, databaseId, type Place } from "../operations/data/postgres/cluster.ts";
 import type { Generation } from "../operations/data/postgres/generations.ts";
+import type { BackupSettings } from "../plan/store-settings.ts";
 
 type Settings = NonNullable<BackupSettings["databases"]>;
 

@@ -1,6 +1,5 @@
 /** Keeps a rebuilt cluster from starting empty unnoticed, where `up` does not restore the data itself. */
 import * as pulumi from "@pulumi/pulumi";
-import { storeSecretName } from "../../../addons/backup-store.ts";
 import { catalogue } from "../../../catalogue/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
@@ -14,6 +13,7 @@ import { apiVersion, hasDatabase, type Place } from "../operations/data/postgres
 import { generationsOf } from "../operations/data/postgres/generations.ts";
 import { backupStoreOf } from "../plan/backup-store.ts";
 import { bucketOf } from "../plan/settings.ts";
+import { storeSecretName } from "../plan/store-settings.ts";
 import { type Creation, creationVerdict, notRestoredWarning } from "./database-restore.ts";
 
 interface Check {

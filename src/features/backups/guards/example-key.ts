@@ -1,5 +1,5 @@
 /** Finds backups that are encrypted with the public key of the examples. Pure functions. */
-import { backupAddon, exampleKey, exampleKeyProblem } from "../../../addons/backup-store.ts";
+import { backupAddon, exampleKey } from "../../../addons/backup-store.ts";
 import { leavesOf } from "../../../config/leaf-values.ts";
 import { type Problem, pathOf, problemIf } from "../../../config/problems.ts";
 import { keysIn } from "../../../config/public-keys.ts";
@@ -8,6 +8,7 @@ import type { Hazard } from "../../../model/hazard.ts";
 import type { MaybeObserved } from "../../../model/observed.ts";
 import type { ClusterPlan } from "../../../program/plan/cluster-plan.ts";
 import { usesSiteBucket } from "../plan/settings.ts";
+import { exampleKeyProblem } from "../plan/store-settings.ts";
 
 type Planned = Pick<ClusterPlan, "addons" | "config" | "shared">;
 

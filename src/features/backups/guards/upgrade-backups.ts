@@ -13,7 +13,7 @@ import { managementOf, readDownstreamCluster } from "../../../operations/managed
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { type IdentitySecrets, identityIn } from "../../../operations/snapshots/identity.ts";
 import { isRehearsal } from "../../../operations/snapshots/rehearsal.ts";
-import { downstreamPrefix, type StoreAccess } from "../../../operations/snapshots/store.ts";
+import type { StoreAccess } from "../../../operations/snapshots/store.ts";
 import type { Objects } from "../../../program/charts/delivered-addons.ts";
 import type { ChartsPlan } from "../../../program/charts/planned-charts.ts";
 import type { Purpose } from "../../../program/options.ts";
@@ -22,6 +22,7 @@ import { withClusterAccess } from "../operations/data/context.ts";
 import { backupsIn, dataAccess, dataOwner, dataPasswords } from "../operations/data/record.ts";
 import type { DataContext } from "../operations/data/types.ts";
 import { earlierPasswordsIn } from "../operations/earlier-keys.ts";
+import { downstreamPrefix } from "../plan/store-settings.ts";
 import { dataName, upgradedData, upgradeRisk } from "./upgraded-data.ts";
 
 interface UpgradeRun extends Pick<Purpose, "isRepair" | "recovery" | "upgradeBackups">, Pick<DataContext, "progress"> {

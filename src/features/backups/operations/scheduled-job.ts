@@ -6,8 +6,8 @@ import { randomBytes } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { fieldManager, type Kubectl, listObjects, readObject } from "../../../operations/clients/kubectl.ts";
 import type { CronJobObject, JobObject } from "../../../operations/clients/objects.ts";
-import { authorityOfPod } from "../../../operations/snapshots/authority.ts";
 import type { PrivateFolder } from "../../../util/private-folder.ts";
+import { authorityOfPod } from "./bucket-trust.ts";
 import { endOf, jobFailure } from "./job-result.ts";
 
 const addon = "talos-backup";

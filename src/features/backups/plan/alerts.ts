@@ -1,6 +1,6 @@
 /** Collects the alerts for the backups of a cluster, so that some Prometheus evaluates each of them. */
 import type { AddonPlan } from "../../../addons/addon.ts";
-import { backupAddon, maxAgeHours } from "../../../addons/backup-store.ts";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import { mergeValues } from "../../../addons/merge.ts";
 import { withContent } from "../../../addons/plan/addon-content.ts";
 import type { FeatureAlerts } from "../../../catalogue/kube-prometheus-stack/cluster-alerts.ts";
@@ -12,6 +12,7 @@ import { backupName } from "../operations/data/openbao/jobs.ts";
 import type { DataBackups } from "../operations/data/record.ts";
 import { downstreamJob } from "../operations/scheduled-job.ts";
 import { bucketOf } from "./settings.ts";
+import { maxAgeHours } from "./store-settings.ts";
 
 /** The result of `planBackups` or `planDownstreamBackups`. */
 interface Planned {

@@ -1,15 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import {
-  backupAddon,
-  backupSecretKey,
-  downstreamSecretKey,
-  maxAgeHours,
-  snapshotPrefix,
-} from "../../../addons/backup-store.ts";
+import { backupAddon, backupSecretKey } from "../../../addons/backup-store.ts";
 import { isRehearsal } from "../../../operations/snapshots/rehearsal.ts";
 import type { StoreAccess } from "../../../operations/snapshots/store.ts";
 import type { CheckedPlan } from "../../../program/cluster/checked-plan.ts";
 import { bucketOf } from "./settings.ts";
+import { downstreamSecretKey, maxAgeHours, snapshotPrefix } from "./store-settings.ts";
 
 /** Returns the access to the cluster's snapshots; undefined without the add-on, or if another tool creates its Secret. */
 export function backupStoreOf({ facts, config, addons, secrets }: CheckedPlan): pulumi.Output<StoreAccess> | undefined {

@@ -4,12 +4,13 @@
  * can get stuck in the switchover that gives a running database the plugin), internal/webhook/v1/cluster_webhook.go.
  */
 import type { AddonPlan } from "../../../addons/addon.ts";
-import { type BackupSettings, backupAddon } from "../../../addons/backup-store.ts";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import { minorNumber } from "../../../config/compatibility.ts";
 import { type ClusterConfig, type Problem, problemIf } from "../../../config/index.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { DataBackups } from "../operations/data/record.ts";
 import { pluginCapability } from "./restore-order.ts";
+import type { BackupSettings } from "./store-settings.ts";
 
 interface Planned {
   addons: AddonPlan[];

@@ -1,15 +1,15 @@
 /** Plans the job of `backup.ping`, which watches the backups of a cluster and of its downstream clusters. */
 import type { AddonPlan } from "../../../addons/addon.ts";
-import { backupAddon, maxAgeHours, snapshotPrefix } from "../../../addons/backup-store.ts";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import { withContent } from "../../../addons/plan/addon-content.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import type { DefaultsFacts } from "../../../model/defaults/defaults.ts";
-import { downstreamPrefix } from "../../../operations/snapshots/store.ts";
 import { type WatchedDatabase, withArchivingCheck } from "../addons/talos-backup/archiving-check.ts";
 import { type ExpectedBackup, pingJob } from "../addons/talos-backup/ping-job.ts";
 import { rootOf } from "../operations/data/folders.ts";
 import { type DataBackups, dataOwner } from "../operations/data/record.ts";
 import { bucketOf } from "./settings.ts";
+import { downstreamPrefix, maxAgeHours, snapshotPrefix } from "./store-settings.ts";
 
 interface Cluster {
   name: string;

@@ -5,10 +5,11 @@
  */
 
 import type { ClusterFacts, ExpectedSecret, KubernetesObject, Values } from "../../../addons/addon.ts";
-import { type BackupSettings, backupAddon, storeSecret, storeSecretName } from "../../../addons/backup-store.ts";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import type { Addons } from "../../../addons/plan/feature-addons.ts";
 import { objectStore, storeKeys, withChecksumVariables } from "../operations/data/postgres/barman.ts";
 import { generationFolder } from "../operations/data/postgres/generations.ts";
+import { type BackupSettings, storeSecret, storeSecretName } from "./store-settings.ts";
 
 const apiVersion = "postgresql.cnpg.io/v1";
 

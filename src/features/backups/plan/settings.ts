@@ -1,10 +1,11 @@
 /** Turns the site's setting `backup` into settings of a cluster's add-ons. */
 
-import { type BackupSettings, backupAddon, backupSettings } from "../../../addons/backup-store.ts";
+import { backupAddon } from "../../../addons/backup-store.ts";
 import { isChosen } from "../../../addons/plan/addon-selection.ts";
 import { catalogue } from "../../../catalogue/index.ts";
 import type { ClusterConfig, SharedConfig } from "../../../config/index.ts";
 import { operatorCapabilities } from "./restore-order.ts";
+import { type BackupSettings, backupSettings } from "./store-settings.ts";
 
 type Addons = ClusterConfig["addons"];
 

@@ -1,7 +1,6 @@
 /** Hooks of the steps in `backup-steps.ts`. */
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../../addons/addon.ts";
-import { downstreamSecretKey } from "../../../addons/backup-store.ts";
 import { orrery } from "../../../config/command-name.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import type { WarningLog } from "../../../model/effects.ts";
@@ -20,6 +19,7 @@ import { type StepRecord, stepIn } from "../operations/data/step-record.ts";
 import { requireKeyAllowed, type TenantKeyRules } from "../operations/data/tenant-key.ts";
 import type { BackupItem, DataContext } from "../operations/data/types.ts";
 import { deliveryAddons, neededFor } from "../plan/restore-order.ts";
+import { downstreamSecretKey } from "../plan/store-settings.ts";
 
 export interface BackupHooksArgs extends TenantKeyRules {
   backups: DataBackups;

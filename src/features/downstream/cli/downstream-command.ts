@@ -7,9 +7,10 @@ import type { DownstreamName } from "../../../cli/project/downstream-names.ts";
 import { messageOf } from "../../../model/message.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
 import { managementOf, readDownstreamCluster } from "../../../operations/managed/running-cluster.ts";
-import { downstreamPrefix, Store } from "../../../operations/snapshots/store.ts";
+import { Store } from "../../../operations/snapshots/store.ts";
 import { backupsIn } from "../../backups/operations/data/record.ts";
 import { downstreamJob } from "../../backups/operations/scheduled-job.ts";
+import { downstreamPrefix } from "../../backups/plan/store-settings.ts";
 import { authorityInBundle, identityInBundle, readBundle } from "../operations/keys.ts";
 import { describePause, pauseOf, readClusters } from "../operations/pause.ts";
 

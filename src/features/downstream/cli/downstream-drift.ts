@@ -4,9 +4,9 @@ import type { DownstreamConfig } from "../../../config/index.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
 import { readDownstreamMachines } from "../../../operations/managed/machine-states.ts";
 import { describeMachines } from "../../../operations/managed/machines.ts";
-import { quickManagement } from "../../../operations/managed/running-cluster.ts";
 import { describeWait, readWaits } from "../operations/control-plane-waits.ts";
 import { describePause, pauseOf, readClusters } from "../operations/pause.ts";
+import { quickManagement } from "../operations/quick-access.ts";
 
 const wayOut = "see docs/downstream-clusters.md#a-control-plane-node-is-lost";
 

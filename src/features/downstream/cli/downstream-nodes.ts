@@ -14,10 +14,8 @@ import { etcdProblems, readEtcdSummary } from "../../../operations/etcd/summary.
 import { stateOf } from "../../../operations/health/node-states.ts";
 import {
   type Management,
-  quickManagement,
   readCredentials,
   readDownstreamCluster,
-  readDownstreamNodes,
 } from "../../../operations/managed/running-cluster.ts";
 import { type Observation, observe } from "../../../operations/observed/observation.ts";
 import type { Store } from "../../../operations/snapshots/store.ts";
@@ -30,6 +28,7 @@ import { readJobAccount } from "../../backups/operations/kept-snapshots.ts";
 import { downstreamJob } from "../../backups/operations/scheduled-job.ts";
 import { describeWait, readWaits } from "../operations/control-plane-waits.ts";
 import { describePause, pauseOf, readClusters } from "../operations/pause.ts";
+import { quickManagement, readDownstreamNodes } from "../operations/quick-access.ts";
 import { downstreamBackups } from "./downstream-command.ts";
 
 type Entry = ClusterSummary["downstream"][number];

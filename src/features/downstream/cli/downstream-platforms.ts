@@ -1,5 +1,7 @@
 /** The part of `status` that checks the health of the add-ons in downstream clusters. */
-import { expectedDownstreamAddon } from "../../../addons/delivery/expected-addons.ts";
+
+import type { AddonPlan } from "../../../addons/addon.ts";
+import { expectedAddon } from "../../../addons/delivery/expected-addons.ts";
 import type { EngineStack } from "../../../cli/engine/engine.ts";
 import { fullName } from "../../../cli/project/downstream-names.ts";
 import type { StackRun } from "../../../cli/run/stack-run.ts";
@@ -13,13 +15,14 @@ import { messageOf } from "../../../model/message.ts";
 import { expiringCertificates } from "../../../operations/certificates/expiring-certificates.ts";
 import { quickRequests } from "../../../operations/clients/query-cluster.ts";
 import { checkCauses } from "../../../operations/health/check-causes.ts";
-import { quickManagement, readDownstreamCluster } from "../../../operations/managed/running-cluster.ts";
+import { readDownstreamCluster } from "../../../operations/managed/running-cluster.ts";
 import { observePlatformAt, unknownPlatform } from "../../../operations/observed/platform/read.ts";
 import { readTalosCauses, withTalosCauses } from "../../../operations/observed/platform/talos-causes.ts";
-import type { PlatformHealth } from "../../../operations/observed/platform/types.ts";
+import type { ExpectedAddon, PlatformHealth } from "../../../operations/observed/platform/types.ts";
 import { readVolumeCauses } from "../../../operations/observed/platform/volume-causes.ts";
 import { withPrivateFolder } from "../../../util/private-folder.ts";
 import { readLostCauses } from "../../backups/operations/data/lost-causes.ts";
+import { quickManagement } from "../operations/quick-access.ts";
 
 const unread = { state: "unknown", reason: "its status in the management cluster cannot be read" } as const;
 
@@ -74,4 +77,13 @@ export async function addDownstreamPlatforms(
       entry.platform = await aboutStack({ name, hasArguments: false }, () => read(entry));
     });
   await Promise.all(readings);
+}
+
+/**
+ * Like {@link expectedAddon}, but all objects are optional. Sveltos or Argo CD runs in the management cluster, and
+ * reports there whether it has applied them.
+ */
+export function expectedDownstreamAddon(plan: AddonPlan, engine: string): ExpectedAddon {
+  const optional = [...plan.objectsBefore, ...plan.objects];
+  return { ...expectedAddon(plan), delivery: engine, fromGit: false, objects: [], optional };
 }

@@ -5,9 +5,9 @@ import { notDeployed, withCluster } from "../../../cli/context/with-cluster.ts";
 import type { Terminal } from "../../../cli/progress/terminal.ts";
 import { type DownstreamName, fullName } from "../../../cli/project/downstream-names.ts";
 import { requireCredential } from "../../../model/credentials.ts";
-import { Reboot } from "../../../operations/gate/reboot.ts";
 import { requireKnown } from "../../hosts/cli/hosted-clusters.ts";
 import type { NodeChoice, RebootSteps } from "../../hosts/cli/hosting.ts";
+import { Reboot } from "../../hosts/operations/reboot.ts";
 import { whilePaused } from "../operations/pause.ts";
 
 export async function rebootDownstream(

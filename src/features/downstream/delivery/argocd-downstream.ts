@@ -9,13 +9,12 @@
 
 import type { AddonPlan, ClusterFacts, KubernetesObject } from "../../../addons/addon.ts";
 import { serverSideDiff } from "../../../addons/argocd.ts";
-import { isOci } from "../../../addons/delivery/delivered.ts";
-import { yamlText } from "../../../addons/delivery/manifests.ts";
-import { schemaOptions } from "../../../addons/delivery/remote-schemas.ts";
 import { namespacesOf } from "../../../addons/plan/namespaces.ts";
 import { type ClusterSelector, factAnnotations } from "../../../addons/sveltos-cluster.ts";
 import { partOf } from "../../../operations/observed/origin.ts";
-import { inWave } from "../../gitops/delivery/argocd.ts";
+import { inWave, schemaOptions } from "../../gitops/delivery/argocd.ts";
+import { isOci } from "../../gitops/delivery/delivered.ts";
+import { yamlText } from "../../gitops/delivery/manifests.ts";
 import { type TemplateExpressions, textWith } from "../../gitops/delivery/sveltos-templates.ts";
 import {
   type DownstreamPlatform,

@@ -7,7 +7,7 @@
  */
 import type { AddonPlan, ClusterFacts, KubernetesObject } from "../../../addons/addon.ts";
 import { withoutUndefined } from "../../../addons/merge.ts";
-import { type ClusterSelector, onlyDownstream } from "../../../addons/sveltos-cluster.ts";
+import type { ClusterSelector } from "../../../addons/sveltos-cluster.ts";
 import { addonProfiles, type ProfileSpec, sveltosAddons } from "../../gitops/delivery/sveltos.ts";
 import {
   type NamespaceProfile,
@@ -15,6 +15,7 @@ import {
   namespaceProfile,
   withOwners,
 } from "../../gitops/delivery/sveltos-namespaces.ts";
+import { onlyDownstream } from "../plan/object-names.ts";
 import { guarded } from "./sveltos-guards.ts";
 
 /** Annotations of a `Cluster` for templates, in addition to its specification. */

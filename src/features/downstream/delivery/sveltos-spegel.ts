@@ -7,9 +7,9 @@
 import { stringify } from "yaml";
 import { type KubernetesObject, secretPlaceholder } from "../../../addons/addon.ts";
 import type { ClusterSelector } from "../../../addons/sveltos-cluster.ts";
-import { onlyDownstream } from "../../../addons/sveltos-cluster.ts";
 import { loginSecret } from "../../../catalogue/spegel.ts";
 import { referenceTo, templateMap } from "../../gitops/delivery/sveltos.ts";
+import { onlyDownstream } from "../plan/object-names.ts";
 import type { DownstreamPlatform } from "./sveltos-downstream.ts";
 
 const name = `downstream-${loginSecret}`;

@@ -1,10 +1,22 @@
-import type { AddonPlan, ClusterFacts } from "../../../addons/addon.ts";
+import type { AddonPlan, ClusterFacts, KubernetesRange } from "../../../addons/addon.ts";
 import { minorsOutside, rangeText } from "../../../addons/versions/limits.ts";
 import { bootstrapProvider, coreProvider, providerVersions } from "../../../addons/versions/providers.ts";
-import { kubernetesByCore } from "../../../catalogue/cluster-api-operator.ts";
 import { compareVersions, minorOf } from "../../../config/compatibility.ts";
 import type { ClusterConfig, SharedConfig } from "../../../config/index.ts";
 import { type Problem, pathOf, problemIf } from "../../../config/problems.ts";
+
+/**
+ * Supported Kubernetes versions by the first version of the core provider that has them, oldest first. Source:
+ * docs/book/src/reference/versions.md of the main branch. The release notes of v1.12.10 end at 1.35, but its tests use 1.36.
+ */
+const kubernetesByCore: Readonly<Record<string, Record<"management" | "workload", KubernetesRange>>> = {
+  "1.12": { management: { from: "1.31", to: "1.36" }, workload: { from: "1.29", to: "1.36" } },
+  "1.13": { management: { from: "1.32", to: "1.37" }, workload: { from: "1.30", to: "1.37" } },
+  "1.14": { management: { from: "1.33", to: "1.37" }, workload: { from: "1.31", to: "1.37" } },
+  "1.14.6": { management: { from: "1.33", to: "1.38" }, workload: { from: "1.31", to: "1.38" } },
+  "1.15": { management: { from: "1.34", to: "1.37" }, workload: { from: "1.32", to: "1.37" } },
+  "1.15.1": { management: { from: "1.34", to: "1.38" }, workload: { from: "1.32", to: "1.38" } },
+};
 
 /** Returns the management and downstream clusters whose Kubernetes the planned Cluster API does not support. */
 export function clusterApiProblems(

@@ -11,7 +11,6 @@ import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
 import { types } from "../../../model/resource-types.ts";
 import { chartIn, deliveredAddons, type Objects, objectsOfAddon } from "../../../program/charts/delivered-addons.ts";
-import { generatedChartsIn } from "../../../program/charts/earlier-images.compat.ts";
 import { objectsInTemplates } from "../../../program/charts/template-objects.ts";
 import {
   type Delivered,
@@ -21,6 +20,7 @@ import {
 } from "../../../program/guards/references/deliveries.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { storedObjects } from "../../../program/read/stored-objects.ts";
+import { generatedChartsIn } from "../../gitops/plan/generated-charts.compat.ts";
 import { downstreamAnnotations } from "../delivery/sveltos-downstream.ts";
 import { compositionValues } from "../resources/new-machines.ts";
 

@@ -2,7 +2,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { withoutDigest } from "../../../../components/talos-image/image-names.ts";
 import { cliWithoutStack, stackFileCommand } from "../../../config/command-name.ts";
-import { installerIn } from "../../../model/downstream-talos.ts";
 import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
 import { type Finding, finding, refusals, warnings } from "../../../model/findings.ts";
 import { types } from "../../../model/resource-types.ts";
@@ -12,7 +11,7 @@ import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { deployedAccess } from "../infrastructure/cluster-api-access.compat.ts";
 import { withAccess } from "../infrastructure/cluster-api-access.ts";
 import { formsIn, requestsIn } from "../plan/talos-form.compat.ts";
-import { unpinnedInstallers } from "../plan/unpinned-installers.compat.ts";
+import { installerIn, unpinnedInstallers } from "../plan/unpinned-installers.compat.ts";
 import { repositoryObjects } from "../resources/cluster-plan.ts";
 import { hasPlainValue, pushOf } from "../resources/services/secrets.ts";
 

@@ -6,8 +6,8 @@
  * pool only with `spec.pool`), pkg/scope/cluster.go (no verification without the key `insecure`; `root_ca`).
  */
 import type { DownstreamConfig, SharedConfig } from "../../../config/index.ts";
-import type { DeployedAccess } from "../../../model/facts.ts";
-import { withBootTimeouts } from "../../../talos/config/boot-timeout.ts";
+import { withBootTimeouts } from "../plan/boot-timeouts.ts";
+import type { DeployedAccess } from "./cluster-api-access.compat.ts";
 
 type Settings = NonNullable<DownstreamConfig["proxmox"]> & {
   /** Whether the defaults are the separate pools. Only {@link withAccess} sets it. */

@@ -6,7 +6,8 @@
  */
 import type { DownstreamClusterConfig, DownstreamConfig, SharedConfig } from "../../../config/index.ts";
 import { imageStorageOf } from "../../../config/shared.ts";
-import { boundsOf, groupName, type MachineGroup, type MachineGroups, poolsOf } from "../../../model/machine-groups.ts";
+import { groupName, type MachineGroup, type MachineGroups, poolsOf } from "../../../model/machine-groups.ts";
+import { boundsOf } from "../plan/machine-groups.ts";
 
 interface MachineHosts {
   hosts: string[];

@@ -11,11 +11,13 @@
 import { separation } from "../../../config/host-groups.ts";
 import { type DownstreamConfig, type SharedConfig, unknownName } from "../../../config/index.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
-import { clusterLabel, providerObjects } from "../../../model/downstream-names.ts";
+import { clusterLabel } from "../../../model/downstream-names.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../../model/facts.ts";
-import { defaultPool, type MachineGroup, poolKey, tagPrefixes } from "../../../model/machine-groups.ts";
+import { defaultPool, type MachineGroup, tagPrefixes } from "../../../model/machine-groups.ts";
 import { vmIdRange } from "../../../model/reserved-vm-ids.ts";
+import type { DownstreamCluster } from "../plan/downstream-cluster.ts";
+import { poolKey } from "../plan/machine-groups.ts";
+import { providerObjects } from "../plan/object-names.ts";
 import { accessFields, labels } from "./cluster-api-access.ts";
 import type { ClusterApiObjects } from "./infrastructure.ts";
 

@@ -8,10 +8,11 @@
 
 import type { DownstreamConfig, SharedConfig } from "../../../config/index.ts";
 import type { Problem } from "../../../config/problems.ts";
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
-import { clusterLabel, providerObjects } from "../../../model/downstream-names.ts";
+import { clusterLabel } from "../../../model/downstream-names.ts";
 import { type ExpectedSecret, secretPlaceholder } from "../../../model/facts.ts";
 import type { MachineGroup } from "../../../model/machine-groups.ts";
+import type { DownstreamCluster } from "../plan/downstream-cluster.ts";
+import { providerObjects } from "../plan/object-names.ts";
 import type { ClusterApiMachines, ClusterApiObjects, ReleaseOf } from "./infrastructure.ts";
 
 const apiVersion = "infrastructure.cluster.x-k8s.io/v1beta1";

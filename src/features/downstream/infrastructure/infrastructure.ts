@@ -1,9 +1,9 @@
 /** The interface of an infrastructure on which Cluster API creates machines. */
 import type { DownstreamConfig, SharedConfig } from "../../../config/index.ts";
 import type { Problem } from "../../../config/problems.ts";
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import type { DeployedDownstream, ExpectedSecret, KubernetesObject } from "../../../model/facts.ts";
 import type { MachineGroup } from "../../../model/machine-groups.ts";
+import type { DownstreamCluster } from "../plan/downstream-cluster.ts";
 
 export interface ClusterApiMachines {
   installDisk: string;

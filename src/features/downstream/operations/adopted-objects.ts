@@ -7,9 +7,10 @@
  * github.com/kubernetes-sigs/cluster-api-ipam-provider-in-cluster: internal/controllers/ipaddressclaim.go (it keeps an
  * address that has the name of its claim).
  */
-import { clusterLabel, namedByContent } from "../../../model/downstream-names.ts";
+import { clusterLabel } from "../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { NamespacedObject } from "../../../operations/clients/objects.ts";
+import { namedByContent } from "../plan/object-names.ts";
 import { claimName } from "./forget-machines.ts";
 import type { ProxmoxClusterObject } from "./vm-match.ts";
 

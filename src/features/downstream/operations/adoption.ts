@@ -6,8 +6,9 @@ import type { MachineObject } from "../../../operations/clients/custom-objects.t
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
 import { fieldManager, type Kubectl, listObjects, readObject } from "../../../operations/clients/kubectl.ts";
 import type { NamespacedObject } from "../../../operations/clients/objects.ts";
-import { isPool, machineOf } from "../../../operations/managed/machines.ts";
+import { machineOf } from "../../../operations/managed/machines.ts";
 import { withPrivateFolder } from "../../../util/private-folder.ts";
+import { isPool } from "../plan/machine-groups.ts";
 import {
   addressObjects,
   type Group,

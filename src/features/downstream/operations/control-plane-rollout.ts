@@ -14,7 +14,7 @@ import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
 import type { Kubectl } from "../../../operations/clients/kubectl.ts";
 import { reporting } from "../../../operations/clients/progress.ts";
 import { withCauses } from "../../../operations/health/wait-causes.ts";
-import { describeMachines, type Machine, machinesOf, patchMachine } from "../../../operations/managed/machines.ts";
+import { describeMachines, type Machine, machinesOf } from "../../../operations/managed/machines.ts";
 import type { Management } from "../../../operations/managed/running-cluster.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { requireWithin, tryUntil } from "../../../util/wait.ts";
@@ -35,6 +35,7 @@ import { releaseKeptMachines } from "./kept-machines.ts";
 import { diagnoseMachines } from "./machine-causes.ts";
 import { type LossSettings, machineDeletionVerdict, readDownstreamVolumes } from "./machine-loss.ts";
 import { createControlPlane } from "./new-control-plane.ts";
+import { patchMachine } from "./patch-machine.ts";
 import type { SnapshotPlace } from "./snapshot.ts";
 
 const deletionSeconds = 600;

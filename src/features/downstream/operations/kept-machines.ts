@@ -7,9 +7,10 @@ import { valueAt } from "../../../config/schema-tree.ts";
 import { type Kubectl, listObjects } from "../../../operations/clients/kubectl.ts";
 import type { WorkloadObject } from "../../../operations/clients/objects.ts";
 import { volumeLoss } from "../../../operations/guards/volume-loss.ts";
-import { lastCopyHook, type Machine, machineEntry, patchMachine } from "../../../operations/managed/machines.ts";
+import { lastCopyHook, type Machine, machineEntry } from "../../../operations/managed/machines.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import { readDownstreamVolumes } from "./machine-loss.ts";
+import { patchMachine } from "./patch-machine.ts";
 
 /**
  * Unblocks the deletion of each kept machine that loses no data, and returns why the others stay blocked. Sends no

@@ -3,7 +3,8 @@
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { type Kubectl, listType, withKubectl } from "../../../operations/clients/kubectl.ts";
 import { type Budget, lastingBudgets } from "../../../operations/gate/blocking-budgets.ts";
-import { type Machine, machinesOf } from "../../../operations/managed/machines.ts";
+import type { Machine } from "../../../operations/managed/machines.ts";
+import { machinesOf } from "../../../operations/managed/machines.ts";
 import { inDownstream } from "../../../operations/managed/running-cluster.ts";
 import { type DownstreamVolumes, readDownstreamVolumes } from "./machine-loss.ts";
 

@@ -10,16 +10,11 @@
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
 import { type Kubectl, watch, watchSeconds } from "../../../operations/clients/kubectl.ts";
 import type { ObjectCondition } from "../../../operations/clients/objects.ts";
-import {
-  describeMachines,
-  type Machine,
-  machinesOf,
-  patchMachine,
-  successorHook,
-} from "../../../operations/managed/machines.ts";
+import { describeMachines, type Machine, machinesOf, successorHook } from "../../../operations/managed/machines.ts";
 import { describeCause } from "../../../operations/observed/node-causes.ts";
 import { waitUntil } from "../../../util/wait.ts";
 import { diagnoseMachines } from "./machine-causes.ts";
+import { patchMachine } from "./patch-machine.ts";
 import type { ReplaceRequest } from "./replace-request.ts";
 import { advanceDeletions } from "./worker-drains.ts";
 

@@ -14,7 +14,8 @@ import { ClusterTools, type RunningCluster } from "../../../operations/clients/c
 import { reporting } from "../../../operations/clients/progress.ts";
 import { ofNodes, withCauses } from "../../../operations/health/wait-causes.ts";
 import { machinesOf } from "../../../operations/managed/machines.ts";
-import { type Management, readDownstreamCluster, readPlanes } from "../../../operations/managed/running-cluster.ts";
+import type { Management } from "../../../operations/managed/running-cluster.ts";
+import { readDownstreamCluster, readPlanes } from "../../../operations/managed/running-cluster.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import type { Client } from "../../../proxmox/group-access.ts";
 import { requireWithin } from "../../../util/wait.ts";

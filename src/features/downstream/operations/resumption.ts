@@ -3,15 +3,13 @@ import { orrery } from "../../../config/command-name.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
 import { machinesOf } from "../../../operations/managed/machines.ts";
-import {
-  type Management,
-  readDownstreamCluster,
-  readDownstreamNodes,
-} from "../../../operations/managed/running-cluster.ts";
+import type { Management } from "../../../operations/managed/running-cluster.ts";
+import { readDownstreamCluster } from "../../../operations/managed/running-cluster.ts";
 import type { Client } from "../../../proxmox/group-access.ts";
 import { requireWithin } from "../../../util/wait.ts";
 import { Adoption } from "./adoption.ts";
 import { type ClusterObject, describePause, pauseOf, readClusters, setPause } from "./pause.ts";
+import { readDownstreamNodes } from "./quick-access.ts";
 import { describeMismatch, isControlPlane, matchVms, type VmMatch } from "./vm-match.ts";
 
 interface ResumptionOptions {

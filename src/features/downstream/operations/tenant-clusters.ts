@@ -1,10 +1,10 @@
 /** Takes clusters away from Crossplane, and deletes its objects without deleting machines. */
 
-import { platformGroup } from "../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { listObjects, listType, patchObject, withKubectl } from "../../../operations/clients/kubectl.ts";
 import { waitUntil } from "../../../util/wait.ts";
+import { platformGroup } from "../plan/object-names.ts";
 
 export const tenantType = `tenantclusters.${platformGroup}`;
 const wrappers = "objects.kubernetes.m.crossplane.io";

@@ -5,10 +5,11 @@
  */
 
 import type { NodePlan } from "../../../model/facts.ts";
-import { inUse, mostMachines } from "../../../model/machine-groups.ts";
+import { inUse } from "../../../model/machine-groups.ts";
 import { virtualNodesOf } from "../../../program/plan/host-capacity.ts";
 import type { Site } from "../../../program/plan/site.ts";
 import { machineHosts, placedGroups } from "../infrastructure/cluster-api-hosts.ts";
+import { mostMachines } from "./machine-groups.ts";
 
 interface Demand {
   stack: string;

@@ -4,11 +4,9 @@
  */
 
 import { talosHas } from "../../../config/talos-versions.ts";
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { sorted } from "../../../model/downstream-names.ts";
 import type { NodePlan } from "../../../model/facts.ts";
-import { defaultPool, type MachineGroup, mostMachines, poolsOf } from "../../../model/machine-groups.ts";
-import { downstreamTimeoutPatches } from "../../../talos/config/boot-timeout.ts";
+import { defaultPool, type MachineGroup, poolsOf } from "../../../model/machine-groups.ts";
 import { commonPatches } from "../../../talos/config/common.ts";
 import { oidcArguments } from "../../../talos/config/control-plane.ts";
 import { nodeMetadataPatch } from "../../../talos/config/kubelet.ts";
@@ -17,8 +15,11 @@ import { leastMerged, requiredPatches } from "../../../talos/config/patches/patc
 import { type PlacedPatch, type Plain, placedPatches } from "../../../talos/config/patches/stack-patches.ts";
 import { installPatch } from "../../../talos/config/system.ts";
 import type { MachinePatch, Patch } from "../../../talos/config/types.ts";
-import { keptPatchTexts } from "../../../talos/config/unquoted-patches.compat.ts";
 import type { ClusterApiMachines } from "../infrastructure/infrastructure.ts";
+import { downstreamTimeoutPatches } from "./boot-timeouts.ts";
+import type { DownstreamCluster } from "./downstream-cluster.ts";
+import { mostMachines } from "./machine-groups.ts";
+import { keptPatchTexts } from "./unquoted-patches.compat.ts";
 
 const cloudControllerManager =
   "https://raw.githubusercontent.com/siderolabs/talos-cloud-controller-manager/v1.12.0/docs/deploy/cloud-controller-manager.yml";

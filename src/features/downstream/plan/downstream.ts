@@ -20,22 +20,21 @@ import {
 import { type Problem, problemIf, toEnable } from "../../../config/problems.ts";
 import { downstreamRollout } from "../../../config/rollout.ts";
 import { defaultsOf } from "../../../model/defaults/defaults.ts";
-import type { DownstreamAddresses, DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { clusterLabel, sorted } from "../../../model/downstream-names.ts";
 import { factoryMirror } from "../../../model/factory-mirror.ts";
-import type { DeployedAccess, DeployedDownstream } from "../../../model/facts.ts";
-import { groupsOf } from "../../../model/machine-groups.ts";
+import type { DeployedDownstream } from "../../../model/facts.ts";
 import type { MaybeObserved } from "../../../model/observed.ts";
 import { receiverWarnings } from "../../../program/plan/guards/addons/alert-receivers.ts";
-import { addonWarnings, downstreamVersionProblems } from "../../../program/plan/guards/upgrades/version-changes.ts";
+import { addonWarnings } from "../../../program/plan/guards/upgrades/version-changes.ts";
 import { releaseNameProblems } from "../../../program/plan/release-name.ts";
 import type { Delivered } from "../../../program/read/delivered.ts";
-import { unquotedPatchesOf } from "../../../talos/config/unquoted-patches.compat.ts";
 import { bucketOf } from "../../backups/plan/settings.ts";
 import { downstreamEngine } from "../../gitops/delivery/repository-folders.ts";
 import { downstreamRouterOf, downstreamRouterProblems } from "../../router/plan/router-access.ts";
 import { type VyosPlan, vyosCommands } from "../../router/resources/router-vyos.ts";
+import { downstreamVersionProblems } from "../guards/version-changes.ts";
 import { tagsOnHost } from "../infrastructure/cluster-api.ts";
+import type { DeployedAccess } from "../infrastructure/cluster-api-access.compat.ts";
 import { accessWarnings } from "../infrastructure/cluster-api-access.compat.ts";
 import { withAccess } from "../infrastructure/cluster-api-access.ts";
 import { machineHosts, machineStorages, placedGroups } from "../infrastructure/cluster-api-hosts.ts";
@@ -56,11 +55,13 @@ import { reservedNameProblems } from "../resources/reserved-names.ts";
 import { hasOtherWriters, providerFallback, providerWarning, withStrategy } from "../resources/rollout-strategy.ts";
 import { snapshotObjects } from "../resources/services/snapshots.ts";
 import type { BackupSite } from "./backups.ts";
+import type { DownstreamAddresses, DownstreamCluster } from "./downstream-cluster.ts";
 import { extensionWarnings, waitingExtensions } from "./extensions.ts";
 import { firewallProblems, machineFirewall } from "./firewall.ts";
 import { addressProblems, linkProblems } from "./fixed-addresses.ts";
 import { groupProblems, groupWarnings } from "./group-problems.ts";
 import { metricsWarnings, type Site } from "./implied-addons.ts";
+import { groupsOf } from "./machine-groups.ts";
 import { planDownstreamAddresses, unusedAddresses } from "./network/downstream.ts";
 import { downstreamVyosPlan } from "./network/router-downstream.ts";
 import { checkDownstreamConfigurations, unquotedPatchWarnings } from "./patch-checks.ts";
@@ -73,6 +74,7 @@ import { planServices } from "./services.ts";
 import { planStackSecrets, type StackSecret } from "./stack-secrets.ts";
 import { formFindings, keptForms } from "./talos-form.compat.ts";
 import { ignoresConfiguration, talosPlatformWarnings } from "./talos-platform.ts";
+import { unquotedPatchesOf } from "./unquoted-patches.compat.ts";
 
 export interface Downstream extends DownstreamObjects, Pick<Platform, "addons" | "addonFacts" | "files"> {
   /** VM templates on Proxmox, one for each release in use. Tenants and commits can use all releases. */

@@ -1,7 +1,8 @@
 /** The secrets that a stack needs for its downstream clusters. */
-import { downstreamSecretKey } from "../../../addons/backup-store.ts";
+
 import type { ClusterPlan } from "../../../program/plan/cluster-plan.ts";
 import { type Expected, neededBy } from "../../../program/plan/expected-secret.ts";
+import { downstreamSecretKey } from "../../backups/plan/store-settings.ts";
 
 export function downstreamSecrets({ downstream }: ClusterPlan): Expected[] {
   return [

@@ -1,9 +1,9 @@
 /** Extensions of a release whose services cannot start on the machines of downstream clusters. */
 
 import type { DownstreamClusterConfig, Release } from "../../../config/index.ts";
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
-import { patchesByGroup } from "../../../model/machine-groups.ts";
 import { needsOf, qemuGuest } from "../../../talos/nodes/extension-services.ts";
+import type { DownstreamCluster } from "./downstream-cluster.ts";
+import { patchesByGroup } from "./machine-groups.ts";
 
 /**
  * Returns the extensions whose services would wait indefinitely for a configuration or for hardware.

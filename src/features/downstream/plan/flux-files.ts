@@ -5,11 +5,11 @@
  */
 import type { KubernetesObject } from "../../../addons/addon.ts";
 import { annotated } from "../../../model/annotated.ts";
-import { downstreamKustomization } from "../../../model/git-objects.ts";
 import { unpruned } from "../../../operations/observed/gitops-objects.ts";
 import { fluxKustomization } from "../../gitops/delivery/flux.ts";
 import type { RepositoryFolders } from "../../gitops/delivery/repository-folders.ts";
 import { clusterObjects, type DownstreamObjects, type DownstreamPlan } from "../resources/cluster-plan.ts";
+import { downstreamKustomization } from "./object-names.ts";
 
 /**
  * Returns the objects of a cluster. Flux prunes all objects at once, even those with an owner, but machines can only be

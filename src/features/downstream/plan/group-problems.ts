@@ -3,13 +3,14 @@
 import { type DownstreamConfig, pathOf, type SharedConfig, unknownName } from "../../../config/index.ts";
 import { type Problem, problemIf, uniqueByPath } from "../../../config/problems.ts";
 import { describeSetting } from "../../../model/answers.ts";
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
-import { groupsOf, inUse, type MachineGroup, mostMachines, poolsOf } from "../../../model/machine-groups.ts";
+import { inUse, type MachineGroup, poolsOf } from "../../../model/machine-groups.ts";
 import { parseRange } from "../../../model/ranges.ts";
 import { managementIdOf, vmIdRange } from "../../../model/reserved-vm-ids.ts";
 import { controlPlaneTaint, keepsPodsAway } from "../../../model/scheduling.ts";
 import { repeatedTaints, restrictedLabels } from "../../../talos/nodes/node-labels.ts";
 import { machineHosts } from "../infrastructure/cluster-api-hosts.ts";
+import type { DownstreamCluster } from "./downstream-cluster.ts";
+import { groupsOf, mostMachines } from "./machine-groups.ts";
 import { unusedAddresses } from "./network/downstream.ts";
 
 /** A host name has 63 characters, and Cluster API appends two suffixes of six. */

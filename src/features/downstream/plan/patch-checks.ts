@@ -2,16 +2,16 @@
 
 import { parse } from "yaml";
 import { describe, pathOf } from "../../../config/problems.ts";
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { inUse, poolsOf } from "../../../model/machine-groups.ts";
 import { type CheckedConfigurations, checkCandidates } from "../../../talos/config/checks/index.ts";
 import { findingAt } from "../../../talos/config/checks/subject.ts";
 import { formOf } from "../../../talos/config/forms/versions.ts";
 import { patchProblems } from "../../../talos/config/patches/patch-problems.ts";
 import { placedPatches } from "../../../talos/config/patches/stack-patches.ts";
-import { unquotedWarnings } from "../../../talos/config/unquoted-patches.compat.ts";
 import { clusterApiMachines } from "../infrastructure/infrastructures.ts";
 import { clusterApiPatches, mergedDownstreamPatches } from "./cluster-api-patches.ts";
+import type { DownstreamCluster } from "./downstream-cluster.ts";
+import { unquotedWarnings } from "./unquoted-patches.compat.ts";
 
 /** Lists that keep Orrery's entries first. Another text of a patch would replace all machines. */
 const defaultLists = { "machine.network.nameservers": "dns.servers", "machine.time.servers": "ntpServers" };

@@ -1,8 +1,9 @@
 /** The nodes for which the add-ons of a downstream cluster are planned. Cluster API chooses their names and addresses. */
 import type { DownstreamClusterConfig } from "../../../config/index.ts";
 import type { NodePlan } from "../../../model/facts.ts";
-import { boundsOf, defaultPool, poolsOf } from "../../../model/machine-groups.ts";
+import { defaultPool, poolsOf } from "../../../model/machine-groups.ts";
 import { keepsPodsAway } from "../../../model/scheduling.ts";
+import { boundsOf } from "./machine-groups.ts";
 
 /**
  * Returns placeholder nodes for a downstream cluster's pools.

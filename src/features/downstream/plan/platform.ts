@@ -19,10 +19,8 @@ import {
   pathOf,
 } from "../../../config/index.ts";
 import { describe, toEnable } from "../../../config/problems.ts";
-import type { DownstreamAddresses, DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { clusterLabel } from "../../../model/downstream-names.ts";
 import type { ClusterFacts, Deployed, KubernetesObject, NodePlan } from "../../../model/facts.ts";
-import { isAutoscaled, patchesByGroup } from "../../../model/machine-groups.ts";
 import { withDeployedPrefix } from "../../../program/plan/dns/annotation-prefix.compat.ts";
 import { withAllowedNodes } from "../../../program/plan/kept/allowed-nodes.ts";
 import { withCiliumDefaults } from "../../../program/plan/kept/cilium-defaults.ts";
@@ -50,8 +48,10 @@ import { type Entry, kubeRoute } from "../resources/kube-route.ts";
 import { kubeconfigReader } from "../resources/registration.ts";
 import { addonPaths, orderProblems, ownNameProblems } from "./addons.ts";
 import { type BackupSite, planDownstreamBackups } from "./backups.ts";
+import type { DownstreamAddresses, DownstreamCluster } from "./downstream-cluster.ts";
 import { downstreamKeyProblems } from "./downstream-keys.ts";
 import { addonsOf, appsOf, type Site } from "./implied-addons.ts";
+import { isAutoscaled, patchesByGroup } from "./machine-groups.ts";
 import { unusedAddresses } from "./network/downstream.ts";
 import { plannedNodes } from "./planned-nodes.ts";
 import { withOwnTokenKeys } from "./volume-tokens.ts";

@@ -5,7 +5,6 @@
 import type { AddonPlan } from "../../../addons/addon.ts";
 import { clusterApps } from "../../../catalogue/argocd/cluster-apps.ts";
 import { appsLayoutOf } from "../../../config/downstream.ts";
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { servicesNamespace } from "../../../model/downstream-names.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../../model/facts.ts";
 import type { LossSettings } from "../operations/machine-loss.ts";
@@ -21,6 +20,7 @@ import {
   secretsAccount,
 } from "../resources/services/secrets.ts";
 import { registrarAccount, type VaultServer } from "../resources/services/vault.ts";
+import type { DownstreamCluster } from "./downstream-cluster.ts";
 import { appsOf, type Site } from "./implied-addons.ts";
 import { metricsReceiverOf } from "./management.ts";
 import { isMetricsLogin, sourceOf } from "./secret-sources.ts";

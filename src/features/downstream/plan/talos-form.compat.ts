@@ -8,16 +8,20 @@
  * templates are immutable); cluster-api-control-plane-provider-talos, v0.5.13: controllers/controlplane.go (compares them).
  */
 import type { PlannedAddons } from "../../../addons/addon.ts";
-import { bootstrapProvider, lastOlderFormProvider, providerVersions } from "../../../addons/versions/providers.ts";
+import { bootstrapProvider, providerVersions } from "../../../addons/versions/providers.ts";
 import { compareVersions } from "../../../config/compatibility.ts";
 import type { DownstreamConfig } from "../../../config/index.ts";
 import { type Problem, problemIf } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
-import { type BootstrapConfig, installerVersion } from "../../../model/downstream-talos.ts";
+import type { BootstrapConfig } from "../../../model/downstream-talos.ts";
+import { installerVersion } from "../../../model/downstream-talos.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { type Delivered, deliveredIn } from "../../../program/read/delivered.ts";
 import { hasDocuments, olderForm } from "../../../talos/config/forms/versions.ts";
 import { compositionValues } from "../resources/new-machines.ts";
+
+/** The last bootstrap provider that generates the older form of a configuration, whichever form is requested. */
+const lastOlderFormProvider = "0.6.12";
 
 /** Returns the form and the patch with the installer of each configuration of machines in the objects. */
 export function requestsIn(objects: ReturnType<Delivered>): { talos?: string; installer?: string }[] {

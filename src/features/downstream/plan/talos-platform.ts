@@ -4,7 +4,7 @@
  * nocloud reads. Source: github.com/siderolabs/talos, v1.13.9: internal/app/machined/pkg/runtime/v1alpha1/platform.
  */
 import type { Release } from "../../../config/index.ts";
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
+import type { DownstreamCluster } from "./downstream-cluster.ts";
 
 export function ignoresConfiguration(infrastructure: string, release: Release | undefined): boolean {
   return infrastructure === "proxmox" && release?.platform === "metal";

@@ -3,7 +3,7 @@
  * machines. The stack `shared` records this too, but not after its state was lost.
  */
 import { withoutDigest } from "../../../../components/talos-image/image-names.ts";
-import { installerIn } from "../../../model/downstream-talos.ts";
+import { installerVersion } from "../../../model/downstream-talos.ts";
 import type { Delivered } from "../../../program/read/delivered.ts";
 import { requestsIn } from "./talos-form.compat.ts";
 
@@ -17,4 +17,9 @@ export function unpinnedInstallers(objects: ReturnType<Delivered>): string[] {
 export function pinnableInstallers(published: readonly string[], objects: ReturnType<Delivered>): string[] {
   const unpinned = unpinnedInstallers(objects);
   return published.filter((reference) => !unpinned.includes(withoutDigest(reference)));
+}
+
+/** Returns the reference of the installer in a patch. */
+export function installerIn(patch = ""): string | undefined {
+  return patch.split(/[\s"']+/).find((word) => installerVersion(word));
 }

@@ -12,11 +12,11 @@ import type { Chart } from "../../../addons/addon.ts";
 import { plainVersion } from "../../../config/addons.ts";
 import { minorNumber, minorOf } from "../../../config/compatibility.ts";
 import { defaultsOf, releasedVersions } from "../../../model/defaults/defaults.ts";
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
-import { isAutoscaled } from "../../../model/machine-groups.ts";
 import { cascade } from "../../gitops/delivery/argocd.ts";
 import { fluxRelease } from "../../gitops/delivery/flux.ts";
+import type { DownstreamCluster } from "../plan/downstream-cluster.ts";
+import { isAutoscaled } from "../plan/machine-groups.ts";
 
 export const autoscalerChart = {
   repository: "https://kubernetes.github.io/autoscaler",

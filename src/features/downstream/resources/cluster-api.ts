@@ -7,10 +7,12 @@
  * (a change of `deletion` replaces no machine).
  */
 
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
-import { clusterLabel, reference } from "../../../model/downstream-names.ts";
+import { clusterLabel } from "../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
-import { type MachineGroup, mostMachines } from "../../../model/machine-groups.ts";
+import type { MachineGroup } from "../../../model/machine-groups.ts";
+import type { DownstreamCluster } from "../plan/downstream-cluster.ts";
+import { mostMachines } from "../plan/machine-groups.ts";
+import { reference } from "../plan/object-names.ts";
 
 const apiVersion = "cluster.x-k8s.io/v1beta2";
 export const deploymentLabel = "cluster.x-k8s.io/deployment-name";

@@ -1,9 +1,9 @@
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../../model/facts.ts";
-import { groupsOf } from "../../../model/machine-groups.ts";
 import type { DataBackups } from "../../backups/operations/data/record.ts";
 import { clusterApiMachines } from "../infrastructure/infrastructures.ts";
 import type { ReplaceRequest } from "../operations/replace-request.ts";
+import type { DownstreamCluster } from "../plan/downstream-cluster.ts";
+import { groupsOf } from "../plan/machine-groups.ts";
 import { type AutoscalerPlan, autoscaler, autoscalerObjects } from "./autoscaler.ts";
 import { clusterObject, healthCheck, machineDeployment } from "./cluster-api.ts";
 import { agentLabel, registration } from "./registration.ts";

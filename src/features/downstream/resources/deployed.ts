@@ -1,5 +1,6 @@
 import { valueAt } from "../../../config/schema-tree.ts";
-import { type BootstrapConfig, installedTalos } from "../../../model/downstream-talos.ts";
+import type { BootstrapConfig } from "../../../model/downstream-talos.ts";
+import { installedTalos } from "../../../model/downstream-talos.ts";
 import type { DeployedDownstream, KubernetesObject, Versions } from "../../../model/facts.ts";
 import { clusterApiMachines } from "../infrastructure/infrastructures.ts";
 import { compositionValues } from "./new-machines.ts";

@@ -10,8 +10,8 @@
  * Kubernetes: a Service without selector has the endpoints of EndpointSlices with the label kubernetes.io/service-name.
  */
 
-import { onlyDownstream } from "../../../addons/sveltos-cluster.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
+import { onlyDownstream } from "../plan/object-names.ts";
 
 const engineNamespace = "projectsveltos";
 const name = "downstream-kube-api";

@@ -5,9 +5,9 @@
 import { annotated } from "../../../model/annotated.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
-import { isPool } from "../../../operations/managed/machines.ts";
 import type { MachineDeletion } from "../operations/machine-loss.ts";
 import type { ManagementView } from "../operations/management-view.ts";
+import { isPool } from "../plan/machine-groups.ts";
 import type { DownstreamPlan } from "./cluster-plan.ts";
 import type { Inputs } from "./new-machines.ts";
 

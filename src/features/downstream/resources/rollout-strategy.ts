@@ -7,8 +7,8 @@
 import type { DownstreamConfig } from "../../../config/index.ts";
 import { type Problem, pathOf, problemIf } from "../../../config/problems.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
 import { waitsForUp } from "../operations/control-planes.ts";
+import type { DownstreamCluster } from "../plan/downstream-cluster.ts";
 import { type DownstreamPlan, planDownstreamCluster } from "./cluster-plan.ts";
 import { controlPlaneOf, getsControlPlane, ownerIn, type Planned } from "./misnamed-control-planes.ts";
 import type { Inputs } from "./new-machines.ts";

@@ -1,7 +1,7 @@
-import { manifestText } from "../../../addons/delivery/manifests.ts";
 import { types } from "../../../model/resource-types.ts";
 import type { PlanGuards } from "../../../program/guards/guard-context.ts";
 import type { RunSteps } from "../../../program/run-steps.ts";
+import { manifestText } from "../../gitops/delivery/manifests.ts";
 import { checkUnreadDownstream } from "../guards/former-downstream.compat.ts";
 import { withParkedClusters } from "../plan/parked-clusters.ts";
 import { downstreamArgs } from "./component-args.ts";

@@ -6,13 +6,16 @@
  * (Talos 1.12 does not support JSON patches), controllers/ (pod and service ranges are those of the Cluster).
  */
 
-import type { DownstreamCluster } from "../../../model/downstream-cluster.ts";
-import { clusterLabel, namedByContent } from "../../../model/downstream-names.ts";
+import { minorOf } from "../../../config/compatibility.ts";
+import { clusterLabel } from "../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
-import { groupsOf, type MachineGroup } from "../../../model/machine-groups.ts";
-import { downstreamForm } from "../../../talos/config/forms/versions.ts";
+import type { MachineGroup } from "../../../model/machine-groups.ts";
+import { hasDocuments, olderForm } from "../../../talos/config/forms/versions.ts";
 import { clusterApiMachines } from "../infrastructure/infrastructures.ts";
 import { clusterApiPatches } from "../plan/cluster-api-patches.ts";
+import type { DownstreamCluster } from "../plan/downstream-cluster.ts";
+import { groupsOf } from "../plan/machine-groups.ts";
+import { namedByContent } from "../plan/object-names.ts";
 
 /**
  * Returns the TalosControlPlane of a cluster.
@@ -56,4 +59,12 @@ function generated(cluster: DownstreamCluster, group: MachineGroup) {
     hostname: { source: source ?? "MachineName" },
     strategicPatches: clusterApiPatches(cluster, group, machines),
   };
+}
+
+/**
+ * Returns the form to request from Cluster API. The patches of downstream machines have the older form.
+ * @param kept Talos versions whose deployed machines have asked for their own form
+ */
+export function downstreamForm(talos: string, kept: readonly string[] = []): string {
+  return hasDocuments(talos) && !kept.includes(talos) ? olderForm : `v${minorOf(talos)}`;
 }

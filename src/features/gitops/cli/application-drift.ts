@@ -1,8 +1,8 @@
 import { engineNamespace } from "../../../addons/argocd.ts";
 import type { ChartCheck } from "../../../cli/run/status/chart-check.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
-import { readApplications } from "../../../operations/addons/chart-drift.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
+import { readApplications } from "../operations/argocd-status.ts";
 
 /** Compares the charts that Argo CD delivers. It reads the Applications of all clusters in one request. */
 export function applicationCheck(plan: ClusterPlan, kubeconfig: () => Promise<string>): ChartCheck {

@@ -1,12 +1,12 @@
 /** Compares the repository of a cluster with its stack file. */
 
 import { shortened } from "../../../addons/plan/lost-volumes.ts";
-import type { RenderRequest } from "../../../cli/command-line/arguments.ts";
 import { dependsOnGit } from "../../../cli/run/depends-on-git.ts";
 import type { StackRun } from "../../../cli/run/stack-run.ts";
 import { orrery } from "../../../config/command-name.ts";
 import type { SharedFacts } from "../../../model/facts.ts";
 import { observe } from "../../../operations/observed/observation.ts";
+import type { RenderRequest } from "./render/render-request.ts";
 import type { StagedPlan } from "./render/render-stack.ts";
 import { type Clone, remoteOf, withClone } from "./render/repository.ts";
 import type { States } from "./render/site-states.ts";

@@ -1,6 +1,5 @@
 /** The command `render`, which asks the cluster before it writes. */
 import { existsSync } from "node:fs";
-import type { RenderRequest } from "../../../cli/command-line/arguments.ts";
 import { foldersOf } from "../../../cli/project/folders.ts";
 import { orrery } from "../../../config/command-name.ts";
 import { reasonsIn } from "../../../model/guards.ts";
@@ -9,6 +8,7 @@ import { observe } from "../../../operations/observed/observation.ts";
 import { sharedStack } from "../../../program/names.ts";
 import { hasClustersInGit } from "../plan/further-files.ts";
 import { filesToKeep } from "./render/removed-files.ts";
+import type { RenderRequest } from "./render/render-request.ts";
 import { planStaged, type Rendered, type RenderPlan, renderChecked } from "./render/render-stack.ts";
 import { retainBeforeRender } from "./render/retained-volumes.ts";
 import type { States } from "./render/site-states.ts";

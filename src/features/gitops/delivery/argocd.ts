@@ -9,11 +9,12 @@
 
 import type { KubernetesObject } from "../../../addons/addon.ts";
 import { engineNamespace, serverSideDiff } from "../../../addons/argocd.ts";
-import { type DeliveredAddon, type DeliveredChart, isOci } from "../../../addons/delivery/delivered.ts";
-import { schemaOptions } from "../../../addons/delivery/remote-schemas.ts";
+import type { Chart } from "../../../addons/charts/archive.ts";
+import { hasRemoteSchema } from "../../../addons/delivery/remote-schemas.ts";
 import { annotated } from "../../../model/annotated.ts";
 import { isPruneDisabled } from "../../../operations/observed/gitops-objects.ts";
 import { partOf } from "../../../operations/observed/origin.ts";
+import { type DeliveredAddon, type DeliveredChart, isOci } from "./delivered.ts";
 
 export const automated = { prune: true, selfHeal: true } as const;
 
@@ -96,4 +97,9 @@ export function inWave(object: KubernetesObject, wave: number, ...options: strin
 function waveOf({ step, beforeApplications }: DeliveredAddon): number {
   // The user's objects are in wave 0 by default, which does not end while one of them is held.
   return step * 2 - (beforeApplications ? 100 : 0);
+}
+
+/** Returns further keys for `helm` in the source of an Application. Source: argoproj/argo-cd, v3.6.7: upgrading/3.5-3.6.md. */
+export function schemaOptions(chart: Chart): { skipSchemaValidation?: true } {
+  return hasRemoteSchema(chart) ? { skipSchemaValidation: true } : {};
 }

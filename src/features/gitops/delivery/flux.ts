@@ -7,8 +7,8 @@
  */
 
 import type { KubernetesObject } from "../../../addons/addon.ts";
-import { type DeliveredAddon, type DeliveredChart, isOci } from "../../../addons/delivery/delivered.ts";
 import { partOf } from "../../../operations/observed/origin.ts";
+import { type DeliveredAddon, type DeliveredChart, isOci } from "./delivered.ts";
 
 /** Namespace of Flux and its objects, so that a `dependsOn` needs no namespace. */
 export const fluxNamespaceName = "flux-system";

@@ -17,15 +17,12 @@ import { allowed, refusedIf } from "../../../model/verdict.ts";
 import { engineTypes } from "../../../operations/clients/custom-objects.ts";
 import { type Guard, guardHook, readOnce, type Step } from "../../../operations/hooks/guard-hooks.ts";
 import {
-  engineNames,
-  enginesWithGit,
   type GitReader,
-  gitReaders,
-  liveObjects,
   type ObjectIdentity,
   placeOf,
   readerWith,
 } from "../../../operations/observed/gitops-objects.ts";
+import { engineNames, enginesWithGit, gitReaders, liveObjects } from "../operations/git-readers.ts";
 import { applicationTypes, deletedWithRootApplicationProblem, deletedWithRootProblem } from "./deleted-with-root.ts";
 import { fluxNamespaceName } from "./flux.ts";
 import { deletesDelivered } from "./from-git.ts";

@@ -7,9 +7,9 @@
  */
 
 import type { KubernetesObject } from "../../../addons/addon.ts";
-import type { DeliveredAddon } from "../../../addons/delivery/delivered.ts";
 import { catalogue } from "../../../catalogue/index.ts";
 import { sha256 } from "../../../util/checksums.ts";
+import type { DeliveredAddon } from "./delivered.ts";
 
 /**
  * Returns the name of the profile and the ConfigMap for the namespace of an add-on. Another namespace has another name,

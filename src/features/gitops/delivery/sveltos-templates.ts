@@ -8,10 +8,10 @@
  */
 import { Scalar, visit } from "yaml";
 import type { ClusterFacts } from "../../../addons/addon.ts";
-import { documentOf } from "../../../addons/delivery/manifests.ts";
 import { factAnnotations } from "../../../addons/sveltos-cluster.ts";
 import { goText } from "../../../config/go-yaml.ts";
 import { familyOf } from "../../../model/ranges.ts";
+import { documentOf } from "./manifests.ts";
 
 const placeholders = {
   name: "stand-in-of-the-cluster-name",

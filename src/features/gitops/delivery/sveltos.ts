@@ -8,11 +8,11 @@
 
 import type { Addon, AddonPlan, AddonTemplate, ClusterFacts, KubernetesObject } from "../../../addons/addon.ts";
 import { manifestsUrl } from "../../../addons/charts/archive.ts";
-import { type DeliveredAddon, type DeliveredChart, deliveredBy, hasChart } from "../../../addons/delivery/delivered.ts";
 import { managementReference } from "../../../addons/sveltos-cluster.ts";
 import { clusterLabel } from "../../../model/downstream-names.ts";
 import { partOf } from "../../../operations/observed/origin.ts";
 import { sha256 } from "../../../util/checksums.ts";
+import { type DeliveredAddon, type DeliveredChart, deliveredBy, hasChart } from "./delivered.ts";
 import { namespaceOwners, namespaceProfile, withOwners } from "./sveltos-namespaces.ts";
 import { templateText } from "./sveltos-templates.ts";
 

@@ -10,19 +10,14 @@ import { describeAcceptance } from "../../../model/answers.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { type Finding, finding } from "../../../model/findings.ts";
 import { joinTruncated } from "../../../model/truncate-list.ts";
-import {
-  enginesWithGit,
-  gitReaders,
-  idOfObject,
-  type ObjectIdentity,
-  placeOf,
-} from "../../../operations/observed/gitops-objects.ts";
+import { idOfObject, type ObjectIdentity, placeOf } from "../../../operations/observed/gitops-objects.ts";
 import { observe } from "../../../operations/observed/observation.ts";
 import type { ClusterPlan } from "../../../program/plan/cluster-plan.ts";
 import { missingConsent } from "../../../program/plan/guards/one-run-risks.ts";
 import { storedGuardSettings } from "../../../program/read/guard-settings.ts";
 import { sha256 } from "../../../util/checksums.ts";
 import { changesSource, engineObjects, sourceOf } from "../delivery/git-source.ts";
+import { enginesWithGit, gitReaders } from "../operations/git-readers.ts";
 
 /** Kinds whose deletion can delete data, directly or through the objects that they manage. */
 const withData =

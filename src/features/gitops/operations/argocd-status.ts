@@ -5,7 +5,10 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../../../config/schema-tree.ts";
+import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import type { ApplicationObject } from "../../../operations/clients/custom-objects.ts";
+import { engineTypes } from "../../../operations/clients/custom-objects.ts";
+import { listType, withKubectl } from "../../../operations/clients/kubectl.ts";
 import {
   conditionOf,
   failed,
@@ -54,4 +57,11 @@ function ofApplication(application: ApplicationObject): Unready | undefined {
   const [reason] = valueAt(application, ["spec", "source", "chart"]) ? unmetBy(application) : [];
   if (reason === undefined) return undefined;
   return pending(valueAt(application, ["spec", "syncPolicy", "automated"]) ? reason : "its automatic sync is paused");
+}
+
+/** Returns the Applications of Argo CD, whose status has its own comparison. */
+export function readApplications(kubeconfig: KubeconfigText): Promise<object[]> {
+  return withKubectl(kubeconfig, "cannot read the Applications", (kubectl) =>
+    listType<object>(kubectl, engineTypes.argocd),
+  );
 }

@@ -2,20 +2,20 @@
 
 import type { AddonPlan, KubernetesObject, Values } from "../../../addons/addon.ts";
 import { engineNamespace } from "../../../addons/argocd.ts";
-import { type DeliveredChart, deliveredBy, hasChart } from "../../../addons/delivery/delivered.ts";
 import type { Delivery } from "../../../addons/delivery/delivery.ts";
 import type { Addons } from "../../../addons/plan/feature-addons.ts";
 import { managementNamespace, managementReference } from "../../../addons/sveltos-cluster.ts";
 import { valuesInTemplate } from "../../../addons/template-values.ts";
 import { cli } from "../../../config/command-name.ts";
 import { engineTypes } from "../../../operations/clients/custom-objects.ts";
-import { engineNames } from "../../../operations/observed/gitops-objects.ts";
 import { argoApplication } from "../delivery/argocd.ts";
+import { type DeliveredChart, deliveredBy, hasChart } from "../delivery/delivered.ts";
 import { fluxNamespaceName, fluxRelease } from "../delivery/flux.ts";
 import { selectorOf, sveltosAddons, sveltosChart } from "../delivery/sveltos.ts";
 import { templateFacts } from "../delivery/sveltos-templates.ts";
 import { argoReadiness } from "../operations/argocd-status.ts";
 import { isSuspended } from "../operations/engines.ts";
+import { engineNames } from "../operations/git-readers.ts";
 import { sveltosReadiness } from "../operations/sveltos-status.ts";
 import { endTokenRenewal } from "../operations/sveltos-token.compat.ts";
 import { argoHandover } from "../resources/argocd-hooks.ts";

@@ -1,10 +1,10 @@
 import type { AddonPlan, KubernetesObject } from "../../../addons/addon.ts";
-import { type DeliveredAddon, deliveredBy, hasChart } from "../../../addons/delivery/delivered.ts";
-import { manifestText } from "../../../addons/delivery/manifests.ts";
 import type { ClusterFacts } from "../../../model/facts.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { argoApplication, argoObjects } from "../delivery/argocd.ts";
+import { type DeliveredAddon, deliveredBy, hasChart } from "../delivery/delivered.ts";
 import { fluxNamespace, fluxNamespaceName, fluxObjects, fluxRelease } from "../delivery/flux.ts";
+import { manifestText } from "../delivery/manifests.ts";
 import { type RepositoryFolders, repositoryFolders } from "../delivery/repository-folders.ts";
 import { sveltosAddons, sveltosProfiles } from "../delivery/sveltos.ts";
 import { furtherFiles } from "./further-files.ts";

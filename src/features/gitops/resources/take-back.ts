@@ -12,16 +12,13 @@ import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { joinTruncated } from "../../../model/truncate-list.ts";
 import { readOnce, refusalHook } from "../../../operations/hooks/guard-hooks.ts";
 import {
-  engineNames,
-  enginesWithGit,
   type GitReader,
-  gitReaders,
   idOfObject,
   isPruneDisabled,
-  liveObjects,
   placeOf,
   unpruned,
 } from "../../../operations/observed/gitops-objects.ts";
+import { engineNames, enginesWithGit, gitReaders, liveObjects } from "../operations/git-readers.ts";
 
 /**
  * Creates the hook that runs before Pulumi creates one of the objects. A preview only warns. The hook checks all

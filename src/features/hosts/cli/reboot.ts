@@ -12,11 +12,11 @@ import { orrery } from "../../../config/command-name.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import { messageOf } from "../../../model/message.ts";
 import { offlineNames, onlineNodes } from "../../../model/offline.ts";
-import { Reboot } from "../../../operations/gate/reboot.ts";
 import type { StoredNode } from "../../../operations/observed/stored-state.ts";
 import type { VmControl } from "../../../proxmox/vms/vm-control.ts";
 import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
 import { type HostedNode, inventoryFor, nodesOf, vmOfNode } from "../operations/hosted-cluster.ts";
+import { Reboot } from "../operations/reboot.ts";
 import { type FoundCluster, requireKnown, withClusters } from "./hosted-clusters.ts";
 import { findManaged, type RebootSteps } from "./hosting.ts";
 

@@ -1,7 +1,7 @@
 /** Derives `network` of a stack file from running nodes, and leaves out the settings that have their default. */
 import type { ProxmoxServer } from "../../../config/host-groups.ts";
 import { familyOf, nthAddress, parseRange } from "../../../model/ranges.ts";
-import { hasSparePorts } from "../../../operations/observed/node-link.ts";
+import type { NetworkStatus, NodeLink } from "../../../operations/observed/node-link.ts";
 import { type Plain, settingAt } from "../../../talos/config/patches/stack-patches.ts";
 import { hasOtherLinkSettings, vipOf } from "../operations/link-settings.ts";
 import { describeBridge } from "./describe-bridge.ts";
@@ -111,4 +111,12 @@ function describeEndpoint(nodes: Nodes): { vip?: string; endpoint?: string } {
 
 function apiUrl(address: string): string {
   return address.includes(":") ? `https://[${address}]:6443` : `https://${address}:6443`;
+}
+
+/** Returns whether a node has a port that is neither its link nor a part of it. */
+function hasSparePorts({ links }: NetworkStatus, { names }: NodeLink): boolean {
+  return links.some(
+    ({ id, type = "ether", kind, masterIndex }) =>
+      type === "ether" && kind === "" && !masterIndex && !names.includes(id),
+  );
 }

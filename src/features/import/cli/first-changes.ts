@@ -5,12 +5,11 @@ import { runsSystem, versionsIn } from "../../../operations/observed/configured-
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { parseDocuments } from "../../../talos/config/configuration-diff.ts";
 import { earlierForms, fixedVolumesForm } from "../../../talos/config/earlier-forms.compat.ts";
-import { encryptionRecordOf } from "../../../talos/config/partition-encryption.ts";
-import { keptIssuerIn } from "../../../talos/config/token-issuer.ts";
 import type { PatchForm } from "../../../talos/config/types.ts";
 import { differencesOf, writtenDocuments } from "../operations/differences.ts";
 import { listedChanges, secretChanges } from "../operations/listed-changes.ts";
 import type { RunningNode } from "../operations/running-node.ts";
+import { encryptionRecordOf, keptIssuerIn } from "./kept-settings.ts";
 import { formatOf, plannedConfiguration, timeRecordOf } from "./planned-configuration.ts";
 
 /** Returns the Talos version whose format the configurations of an imported cluster get. */

@@ -9,11 +9,10 @@ import { providerReference, type StackName, urnOf } from "../../../model/urn.ts"
 import { fixedImageProblems } from "../../../program/plan/guards/upgrades/image-changes.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { parseDocuments } from "../../../talos/config/configuration-diff.ts";
-import { encryptionRecordOf } from "../../../talos/config/partition-encryption.ts";
-import { keptIssuerIn } from "../../../talos/config/token-issuer.ts";
 import { sha256 } from "../../../util/checksums.ts";
 import { recordedImage } from "../operations/installed-image.ts";
 import type { Survey } from "../operations/survey.ts";
+import { encryptionRecordOf, keptIssuerIn } from "./kept-settings.ts";
 import { timeRecordOf } from "./planned-configuration.ts";
 
 /** Returns the stack itself, and the mark of an unfinished import. */

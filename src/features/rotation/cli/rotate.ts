@@ -15,7 +15,6 @@ import type { EngineStack } from "../../../cli/engine/engine.ts";
 import type { Terminal } from "../../../cli/progress/terminal.ts";
 import { projectFolder } from "../../../cli/project/folders.ts";
 import { resourcesOf } from "../../../cli/state/format.ts";
-import { recordIn } from "../../../cli/state/key-edits.ts";
 import type { ClusterConfig } from "../../../config/cluster.ts";
 import { orrery } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
@@ -36,6 +35,7 @@ import { KubernetesSteps } from "../operations/kubernetes-steps.ts";
 import { readNodes, requireLost, requireStartable } from "../operations/preflight.ts";
 import type { StepOptions } from "../operations/steps.ts";
 import { TalosSteps } from "../operations/talos-steps.ts";
+import { recordIn } from "./state-edits.ts";
 import { StoredRotation } from "./stored-rotation.ts";
 
 export interface RotateRequest extends ProjectRequest {

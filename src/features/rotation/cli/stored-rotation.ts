@@ -12,16 +12,17 @@ import {
   resourcesOf,
   withResources,
 } from "../../../cli/state/format.ts";
-import { authorityIn, recordIn, withAuthority, withClient, withRecord } from "../../../cli/state/key-edits.ts";
+import { authorityIn, withClient } from "../../../cli/state/key-edits.ts";
 import { withNextSerial } from "../../../cli/state/serial.ts";
 import { breakStaleLocks } from "../../../cli/state-repair/locks.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { types } from "../../../model/resource-types.ts";
 import { revealed } from "../../../model/secret-marks.ts";
-import type { Change } from "../../../operations/certificates/authority-changes.ts";
 import type { Credentials } from "../../../operations/certificates/certificates.ts";
 import type { Api, Authority, RotationRecord } from "../../../operations/certificates/rotation-record.ts";
 import { dated } from "../../backups/cli/recovery-file/versions.ts";
+import type { Change } from "../operations/authority-changes.ts";
+import { recordIn, withAuthority, withRecord } from "./state-edits.ts";
 
 export class StoredRotation {
   private readonly stack: EngineStack;

@@ -5,16 +5,16 @@
  * internal/app/machined/pkg/controllers/k8s/kubelet_service.go.
  */
 
-import { configurationAfter } from "../../../operations/certificates/authority-changes.ts";
 import { type Credentials, credentialsIn, pemOf } from "../../../operations/certificates/certificates.ts";
 import { fetchKubeconfig } from "../../../operations/certificates/fetch-kubeconfig.ts";
 import type { Step } from "../../../operations/certificates/rotation-record.ts";
 import { controlPlanesOf, type GateNode } from "../../../operations/clients/cluster-nodes.ts";
 import { ClusterTools, type Tools } from "../../../operations/clients/cluster-tools.ts";
 import { gateOnly, NodeChanges } from "../../../operations/gate/node-changes.ts";
-import { Reboot } from "../../../operations/gate/reboot.ts";
 import { holderLast, vipHolder } from "../../../operations/health/vip.ts";
 import { requireWithin } from "../../../util/wait.ts";
+import { Reboot } from "../../hosts/operations/reboot.ts";
+import { configurationAfter } from "./authority-changes.ts";
 import { publishToPods } from "./pod-trust.ts";
 import { applyStep, type StepOptions, type Steps } from "./steps.ts";
 import { publishToSveltos } from "./sveltos-trust.ts";

@@ -2,7 +2,7 @@
 
 import { cli } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
-import { issuerIn, roleIn } from "../../../operations/certificates/authority-changes.ts";
+import { issuerIn } from "../../../operations/certificates/issuer.ts";
 import { type Api, apiNames } from "../../../operations/certificates/rotation-record.ts";
 import { controlPlanesOf, type GateNode } from "../../../operations/clients/cluster-nodes.ts";
 import {
@@ -15,6 +15,7 @@ import type { NodeAddress } from "../../../operations/clients/talosctl.ts";
 import { nodeReasons } from "../../../operations/health/node-health.ts";
 import { lifeOf, signsOfLife } from "../../../operations/observed/liveness/liveness.ts";
 import { tryUntil, waitUntil } from "../../../util/wait.ts";
+import { roleIn } from "./authority-changes.ts";
 
 /** Time in which a node must pass its checks once. Requests can time out on a busy workstation. */
 const healthySeconds = 60;

@@ -1,12 +1,12 @@
 /** Common parts of the rotations of both APIs. */
 
-import { type Change, configurationAfter } from "../../../operations/certificates/authority-changes.ts";
 import type { Credentials } from "../../../operations/certificates/certificates.ts";
 import type { Step } from "../../../operations/certificates/rotation-record.ts";
 import type { OperationOptions } from "../../../operations/clients/cluster-tools.ts";
 import type { NodeAddress, Talosctl } from "../../../operations/clients/talosctl.ts";
 import { changedPathsOf } from "../../../talos/config/configuration-diff.ts";
 import { withPrivateFolder } from "../../../util/private-folder.ts";
+import { type Change, configurationAfter } from "./authority-changes.ts";
 
 export interface StepOptions extends Omit<OperationOptions, "machineConfiguration"> {
   change: Change;

@@ -3,12 +3,12 @@
  * peers that announce an address. The result is text for users, and a plan that can be applied.
  */
 
-import { hostScript } from "../../../../components/network/host-script.ts";
 import { globalSubnet } from "../../../../components/network/sdn.ts";
 import type { RouterConfiguration } from "../../../../components/network/uplink.ts";
 import type { RouterConfig, SharedConfig } from "../../../config/index.ts";
 import { linkLocalAddress } from "../../../model/addressing.ts";
 import type { AddressPlan, NodePlan } from "../../../model/facts.ts";
+import { hostScript } from "./host-script.ts";
 import { frrText } from "./router-frr.ts";
 import type { Router, RouterVlan } from "./router-model.ts";
 import type { RouterStep } from "./router-record.ts";

@@ -14,15 +14,3 @@ export function withKeptWarnings(addons: readonly AddonPlan[], name: string, tex
     return { ...addon, warnings: [...warnings, ...texts], keptWarnings: [...keptWarnings, ...texts] };
   });
 }
-
-/** For `render`, which prints no other warnings of add-ons. */
-export function keptWarningsOf(
-  addons: readonly AddonPlan[],
-  downstream: Readonly<Record<string, readonly AddonPlan[]>> = {},
-): string[] {
-  return [[undefined, addons] as const, ...Object.entries(downstream)].flatMap(([cluster, all]) =>
-    all.flatMap(({ name, keptWarnings = [] }) =>
-      keptWarnings.map((text) => `add-on ${cluster ? `${cluster}/` : ""}${name}: ${text}`),
-    ),
-  );
-}

@@ -32,11 +32,3 @@ export function formOf(talos: string, stored = formOfNew(talos)): string {
   const first = isKnown ? stored : talos;
   return hasDocuments(first) && first !== documentForm ? olderForm : first;
 }
-
-/**
- * Returns the form to request from Cluster API. The patches of downstream machines have the older form.
- * @param kept Talos versions whose deployed machines have asked for their own form
- */
-export function downstreamForm(talos: string, kept: readonly string[] = []): string {
-  return hasDocuments(talos) && !kept.includes(talos) ? olderForm : `v${minorOf(talos)}`;
-}

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { DownstreamCluster } from "../../../../src/features/downstream/plan/downstream-cluster.ts";
 import { autoscalerChart } from "../../../../src/features/downstream/resources/autoscaler.ts";
 import { planDownstreamCluster } from "../../../../src/features/downstream/resources/cluster-plan.ts";
 import type { ClusterApi } from "../../../../src/lab/kubernetes/api.ts";
@@ -14,7 +15,6 @@ import type { KubernetesObject } from "../../../../src/lab/talos/interface.ts";
 import type { WorldRecord } from "../../../../src/lab/world/state.ts";
 import { emptyWorld } from "../../../../src/lab/world/store.ts";
 import { World } from "../../../../src/lab/world/world.ts";
-import type { DownstreamCluster } from "../../../../src/model/downstream-cluster.ts";
 import type { KubernetesObject as PlannedObject } from "../../../../src/model/facts.ts";
 import type { Kubectl } from "../../../../src/operations/clients/kubectl.ts";
 import { nodeOf } from "./rig.ts";

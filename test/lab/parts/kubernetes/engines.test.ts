@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { Chart } from "../../../../src/addons/addon.ts";
-import type { DeliveredChart } from "../../../../src/addons/delivery/delivered.ts";
 import { managementCluster } from "../../../../src/addons/sveltos-cluster.ts";
 import { argoApplication } from "../../../../src/features/gitops/delivery/argocd.ts";
+import type { DeliveredChart } from "../../../../src/features/gitops/delivery/delivered.ts";
 import { fluxRelease } from "../../../../src/features/gitops/delivery/flux.ts";
 import { sveltosAddons, sveltosChart, sveltosProfiles } from "../../../../src/features/gitops/delivery/sveltos.ts";
 import type { KubernetesObject } from "../../../../src/lab/talos/interface.ts";

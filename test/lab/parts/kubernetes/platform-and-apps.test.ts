@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { manifestText } from "../../../../src/addons/delivery/manifests.ts";
 import { mergeValues } from "../../../../src/addons/merge.ts";
 import { planAddons } from "../../../../src/addons/plan/addon-plan.ts";
+import { manifestText } from "../../../../src/features/gitops/delivery/manifests.ts";
 import { narrowApplication } from "../../../../src/features/gitops/operations/argocd-handover.ts";
 import { repositoryPart } from "../../../../src/features/gitops/plan/git-repository.ts";
 import { deliver } from "../../../../src/lab/kubernetes/engines.ts";

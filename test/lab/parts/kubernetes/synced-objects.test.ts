@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { expectedAddon, expectedDownstreamAddon } from "../../../../src/addons/delivery/expected-addons.ts";
+import { expectedAddon } from "../../../../src/addons/delivery/expected-addons.ts";
+import { expectedDownstreamAddon } from "../../../../src/features/downstream/cli/downstream-platforms.ts";
 import type { ClusterApi } from "../../../../src/lab/kubernetes/api.ts";
 import { withCustomStatus } from "../../../../src/lab/kubernetes/custom-status.ts";
 import { causeLine } from "../../../../src/operations/observed/platform/causes.ts";

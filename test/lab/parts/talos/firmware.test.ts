@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { Reboot } from "../../../../src/features/hosts/operations/reboot.ts";
 import { describeUpgrade } from "../../../../src/model/effects.ts";
-import { Reboot } from "../../../../src/operations/gate/reboot.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("a system that only boots with kexec", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import { Reboot } from "../../../../src/features/hosts/operations/reboot.ts";
 import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
 import { Gate } from "../../../../src/operations/gate/gate.ts";
-import { Reboot } from "../../../../src/operations/gate/reboot.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 
 describe("a power cycle", () => {

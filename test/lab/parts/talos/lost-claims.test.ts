@@ -3,11 +3,11 @@ import type { AddonPlan } from "../../../../src/addons/addon.ts";
 import { readLostCauses } from "../../../../src/features/backups/operations/data/lost-causes.ts";
 import { isLostClaim } from "../../../../src/features/backups/operations/data/lost-claims.ts";
 import type { BackupItem } from "../../../../src/features/backups/operations/data/types.ts";
+import { listFolder } from "../../../../src/features/backups/operations/volume-folders.ts";
 import { volumeFiles } from "../../../../src/lab/kubernetes/volsync.ts";
 import { ClusterTools, type RunningCluster } from "../../../../src/operations/clients/cluster-tools.ts";
 import type { ClaimObject } from "../../../../src/operations/clients/objects.ts";
 import { readVolumeCauses } from "../../../../src/operations/observed/platform/volume-causes.ts";
-import { listFolder } from "../../../../src/operations/observed/storage/volume-folders.ts";
 import { installByHand, unplannedAddon } from "../../support/other-tools.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 

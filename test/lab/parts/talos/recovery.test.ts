@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { healthCheck } from "../../../../src/config/health-check.ts";
+import { Reboot } from "../../../../src/features/hosts/operations/reboot.ts";
 import { Gate } from "../../../../src/operations/gate/gate.ts";
 import { NodeChanges } from "../../../../src/operations/gate/node-changes.ts";
-import { Reboot } from "../../../../src/operations/gate/reboot.ts";
 import type { GateOptions } from "../../../../src/operations/health/rollout-state.ts";
 import { openRig, type Rig } from "./operations-rig.ts";
 

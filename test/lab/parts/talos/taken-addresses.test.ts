@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readWorkers, restartWorkers } from "../../../../src/features/backups/operations/restore/stale-workers.ts";
+import { Reboot } from "../../../../src/features/hosts/operations/reboot.ts";
 import { ClusterTools } from "../../../../src/operations/clients/cluster-tools.ts";
-import { Reboot } from "../../../../src/operations/gate/reboot.ts";
 import { rebootNode } from "../../../../src/operations/gate/reboot-node.ts";
 import { stopVm, stopWithTalos } from "../../../../src/operations/gate/stop-node.ts";
 import { probeOwnMachine } from "../../../../src/operations/nodes/vms/first-boot.ts";

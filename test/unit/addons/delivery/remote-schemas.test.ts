@@ -1,17 +1,6 @@
 import assert from "node:assert/strict";
-import { schemaOptions } from "../../../../src/addons/delivery/remote-schemas.ts";
 import { breaksOf } from "../../../../src/addons/versions/limits.ts";
 import sveltos from "../../../../src/catalogue/sveltos.ts";
-
-describe("schemaOptions", () => {
-  const optionsOf = (name: string, version: string) =>
-    schemaOptions({ repository: "https://charts.example.net", name, version });
-
-  it("only skips a schema that refers to a URL", () => {
-    assert.deepEqual(optionsOf("zitadel", "9.34.1"), { skipSchemaValidation: true });
-    assert.deepEqual([optionsOf("zitadel", "10.5.0"), optionsOf("argo-cd", "9.3.7")], [{}, {}]);
-  });
-});
 
 describe("Sveltos from 1.19 on", () => {
   const chart = { repository: "https://charts.example.net", name: "zitadel", version: "9.34.1" };

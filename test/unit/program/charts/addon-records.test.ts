@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { engineObjectsOf } from "../../../../src/addons/delivery/engine-objects.ts";
-import { manifestText } from "../../../../src/addons/delivery/manifests.ts";
 import { deployedAddon, unprovenSettingWarnings } from "../../../../src/addons/plan/fixed-settings.ts";
 import { newestDefaults } from "../../../../src/config/defaults.ts";
 import { readStackFiles } from "../../../../src/config/load.ts";
 import { repositoryObjects } from "../../../../src/features/downstream/resources/cluster-plan.ts";
 import { downstreamToRecord } from "../../../../src/features/downstream/resources/records.ts";
 import { harmfulCommitProblems } from "../../../../src/features/gitops/cli/render/harmful-commits.ts";
+import { manifestText } from "../../../../src/features/gitops/delivery/manifests.ts";
 import { types } from "../../../../src/model/resource-types.ts";
 import { chartsToRecord } from "../../../../src/program/charts/addon-records.ts";
 import { chartRecords } from "../../../../src/program/charts/changed-releases.ts";

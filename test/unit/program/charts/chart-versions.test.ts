@@ -16,6 +16,7 @@ import { describe as describeProblem } from "../../../../src/config/problems.ts"
 import { validPart } from "../../../../src/config/valid-part.ts";
 import { requireHarmless } from "../../../../src/features/gitops/cli/render/guards.ts";
 import { renderedCharts } from "../../../../src/features/gitops/cli/render/harmful-commits.ts";
+import { keptWarningsOf } from "../../../../src/features/gitops/cli/render/kept-warnings.ts";
 import { objectsIn } from "../../../../src/features/gitops/delivery/rendered-objects.ts";
 import { repositoryPart } from "../../../../src/features/gitops/plan/git-repository.ts";
 import type { Deployed, KubernetesObject } from "../../../../src/model/facts.ts";
@@ -33,7 +34,6 @@ import { holdCharts, stagedChanges, waitingCharts } from "../../../../src/progra
 import { chartChanges, versionsIn } from "../../../../src/program/charts/stored-charts.ts";
 import { chartStepProblems, checkChartSteps } from "../../../../src/program/guards/charts/chart-steps.ts";
 import { versionProblems } from "../../../../src/program/plan/guards/upgrades/version-changes.ts";
-import { keptWarningsOf } from "../../../../src/program/plan/kept/warnings.ts";
 import { type ClusterPlan, planCluster } from "../../../../src/program/plan/plan.ts";
 import { namedChartProblems } from "../../../../src/program/plan/release-charts.ts";
 import { deployedIn } from "../../../../src/program/read/deployed.ts";

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { nodeRecords } from "../../../../components/talos-cluster/node-records.ts";
+import { encryptionRecordOf } from "../../../../src/features/import/cli/kept-settings.ts";
 import type { DeployedNode } from "../../../../src/model/facts.ts";
 import { deployedIn } from "../../../../src/program/read/deployed.ts";
 import { documentsOf } from "../../../../src/talos/config/configuration-diff.ts";
-import { encryptionRecordOf, partitionsToEncrypt } from "../../../../src/talos/config/partition-encryption.ts";
+import { partitionsToEncrypt } from "../../../../src/talos/config/partition-encryption.ts";
 import { printedConfiguration } from "../../../../src/talos/config/printed-configuration.ts";
 import { check } from "../../program/plan/images/site.ts";
 

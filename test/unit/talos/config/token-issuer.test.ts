@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
+import { keptIssuerIn } from "../../../../src/features/import/cli/kept-settings.ts";
 import { deployedIn } from "../../../../src/program/read/deployed.ts";
 import { parseDocuments } from "../../../../src/talos/config/configuration-diff.ts";
 import { printedConfiguration } from "../../../../src/talos/config/printed-configuration.ts";
-import { keptIssuer, keptIssuerIn } from "../../../../src/talos/config/token-issuer.ts";
+import { keptIssuer } from "../../../../src/talos/config/token-issuer.ts";
 import { document, planned } from "./planned.ts";
 
 const first = "https://first.example.net:6443";

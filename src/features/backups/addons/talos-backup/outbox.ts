@@ -4,12 +4,12 @@
  * Source: github.com/minio/minio-go, v7.0.84: api-put-object-streaming.go; rclone.org/commands/rclone_serve_s3.
  */
 
-import type { BackupSettings } from "../../../../addons/backup-store.ts";
 import { shellScript } from "../../../../addons/shell-script.ts";
 import type { DefaultsFacts } from "../../../../model/defaults/defaults.ts";
 import { imageOf } from "../../../../model/defaults/images.ts";
-import { podTrust } from "../../../../operations/snapshots/authority.ts";
+import { podTrust } from "../../operations/bucket-trust.ts";
 import { rcloneVariables } from "../../operations/rclone.ts";
+import type { BackupSettings } from "../../plan/store-settings.ts";
 
 const address = "127.0.0.1:9000";
 

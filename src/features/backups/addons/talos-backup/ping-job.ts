@@ -5,12 +5,13 @@
  */
 
 import { type ExpectedSecret, type KubernetesObject, secretPlaceholder } from "../../../../addons/addon.ts";
-import { type BackupSettings, backupAddon } from "../../../../addons/backup-store.ts";
+import { backupAddon } from "../../../../addons/backup-store.ts";
 import { shellScript } from "../../../../addons/shell-script.ts";
 import type { DefaultsFacts } from "../../../../model/defaults/defaults.ts";
 import { imageOf } from "../../../../model/defaults/images.ts";
-import { podTrust } from "../../../../operations/snapshots/authority.ts";
+import { podTrust } from "../../operations/bucket-trust.ts";
 import { rcloneVariables } from "../../operations/rclone.ts";
+import type { BackupSettings } from "../../plan/store-settings.ts";
 import { container, podSettings } from "./snapshot-job.ts";
 
 export interface ExpectedBackup {

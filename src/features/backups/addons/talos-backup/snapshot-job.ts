@@ -1,12 +1,13 @@
 /** The CronJob that saves snapshots of etcd, for the cluster itself or for one of its downstream clusters. */
 
 import type { KubernetesObject, Values } from "../../../../addons/addon.ts";
-import { type BackupSettings, backupAddon, maxAgeHours, storeSecretName } from "../../../../addons/backup-store.ts";
+import { backupAddon } from "../../../../addons/backup-store.ts";
 import { keysIn } from "../../../../config/public-keys.ts";
 import type { DefaultsFacts } from "../../../../model/defaults/defaults.ts";
 import { imageOf } from "../../../../model/defaults/images.ts";
-import { podTrust } from "../../../../operations/snapshots/authority.ts";
+import { podTrust } from "../../operations/bucket-trust.ts";
 import { rcloneVariables, thenExpire } from "../../operations/rclone.ts";
+import { type BackupSettings, maxAgeHours, storeSecretName } from "../../plan/store-settings.ts";
 import { outboxEndpoint, withOutbox } from "./outbox.ts";
 
 interface Job {

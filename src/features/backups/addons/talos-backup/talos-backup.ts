@@ -1,11 +1,6 @@
 import { defineAddon } from "../../../../addons/addon.ts";
-import {
-  backupSettings,
-  exampleKey,
-  backupAddon as name,
-  snapshotPrefix,
-  storeSecret,
-} from "../../../../addons/backup-store.ts";
+import { exampleKey, backupAddon as name } from "../../../../addons/backup-store.ts";
+import { backupSettings, snapshotPrefix, storeSecret } from "../../plan/store-settings.ts";
 import { pingSecret } from "./ping-job.ts";
 import { missingRule, snapshotJob } from "./snapshot-job.ts";
 

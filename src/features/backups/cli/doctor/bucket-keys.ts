@@ -1,5 +1,5 @@
 /** Finds access keys of the bucket with which a cluster reaches more than its own backups. */
-import { backupAddon, backupSecretKey, downstreamSecretKey, snapshotPrefix } from "../../../../addons/backup-store.ts";
+import { backupAddon, backupSecretKey } from "../../../../addons/backup-store.ts";
 import type { Access } from "../../../../cli/doctor/access.ts";
 import { type CheckResult, type Diagnosis, type Planned, resultOf, warning } from "../../../../cli/doctor/findings.ts";
 import { orrery } from "../../../../config/command-name.ts";
@@ -8,6 +8,7 @@ import { messageOf } from "../../../../model/message.ts";
 import type { BucketAccess } from "../../../../operations/snapshots/bucket.ts";
 import { dataOwner } from "../../operations/data/record.ts";
 import { bucketOf, withBackupAddons } from "../../plan/settings.ts";
+import { downstreamSecretKey, snapshotPrefix } from "../../plan/store-settings.ts";
 import { keyLimitsOf } from "./key-limits.ts";
 
 /** A cluster whose namespaces get an access key. */

@@ -1,5 +1,5 @@
 /** Reads the backups of a cluster in the bucket that the stack files name, which can be a copy of the deployed one. */
-import { maxAgeHours, snapshotPrefix } from "../../../../addons/backup-store.ts";
+
 import type { ClusterState } from "../../../../cli/cluster-state/cluster-state.ts";
 import { resourcesOf } from "../../../../cli/state/format.ts";
 import { machineSecretsIn } from "../../../../cli/state/key-edits.ts";
@@ -13,6 +13,7 @@ import { dataOwner, dataPasswords } from "../../operations/data/record.ts";
 import type { DataContext, RestorePoint } from "../../operations/data/types.ts";
 import { earlierPasswordsIn } from "../../operations/earlier-keys.ts";
 import { bucketOf, usesSiteBucket } from "../../plan/settings.ts";
+import { maxAgeHours, snapshotPrefix } from "../../plan/store-settings.ts";
 import { destinationOf, secretOf, secretVariable, withGivenKey } from "../recovery-file/destination.ts";
 import type { ListedItem } from "./losses.ts";
 

@@ -2,7 +2,7 @@
 import { hintedStack } from "../../../../config/hint-context.ts";
 import { messageOf } from "../../../../model/message.ts";
 import type { RunningCluster } from "../../../../operations/clients/cluster-tools.ts";
-import { isErased } from "../../../../operations/observed/storage/erased-claims.ts";
+import { isErased } from "./erased-marks.ts";
 import { lossOf, readLosses } from "./lost-causes.ts";
 import { methodOf } from "./methods.ts";
 import { itemId } from "./record.ts";

@@ -11,11 +11,11 @@ import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 import type { ClaimObject } from "../../../../operations/clients/objects.ts";
 import type { NodeAddress, Talosctl } from "../../../../operations/clients/talosctl.ts";
 import { type Observation, observe } from "../../../../operations/observed/observation.ts";
-import { type Mark, markOf } from "../../../../operations/observed/storage/erased-claims.ts";
 import { readClaimCopies } from "../../../../operations/observed/storage/volume-copies.ts";
-import { listFolder } from "../../../../operations/observed/storage/volume-folders.ts";
 import { readUnmounted } from "../../../../operations/observed/storage/volume-mounts.ts";
 import type { Copy } from "../../../../operations/observed/storage/volume-types.ts";
+import { listFolder } from "../volume-folders.ts";
+import { type Mark, markOf } from "./erased-marks.ts";
 
 interface LostClaim {
   claim: ClaimObject;

@@ -3,17 +3,10 @@ import { shortName } from "../../../../model/node-names.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 import type { ClaimObject } from "../../../../operations/clients/objects.ts";
 import { mergeInto } from "../../../../operations/clients/write-objects.ts";
-import {
-  type Certainty,
-  checkedAnnotation,
-  type Erasure,
-  erasedAnnotation,
-  lossBy,
-  markOf,
-  markText,
-} from "../../../../operations/observed/storage/erased-claims.ts";
+import type { Erasure } from "../../../../operations/observed/storage/erased-claims.ts";
 import type { ClaimCopies } from "../../../../operations/observed/storage/volume-copies.ts";
 import { isTemporary } from "./coverage.ts";
+import { type Certainty, checkedAnnotation, erasedAnnotation, lossBy, markOf, markText } from "./erased-marks.ts";
 import { Mover } from "./volsync/mover.ts";
 
 export interface RecordedErasure extends Erasure {

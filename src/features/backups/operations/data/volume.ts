@@ -4,10 +4,10 @@ import { hintedStack } from "../../../../config/hint-context.ts";
 import { messageOf } from "../../../../model/message.ts";
 import type { ClaimObject } from "../../../../operations/clients/objects.ts";
 import { createMissing, placeOf } from "../../../../operations/clients/write-objects.ts";
-import { erasedAnnotation, isErased } from "../../../../operations/observed/storage/erased-claims.ts";
 import { classBeside, isStatic } from "../../../../operations/observed/storage/snapshot-classes.ts";
 import { returnSecrets } from "./chart-secrets.ts";
 import { keepGoodBackups, requireChosen } from "./doubt.ts";
+import { erasedAnnotation, isErased } from "./erased-marks.ts";
 import { folderOf, foldersOf, listPoints, warnIfUnrelated } from "./folders.ts";
 import {
   admitSuccessor,

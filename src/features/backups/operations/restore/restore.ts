@@ -8,10 +8,11 @@ import { rmSync } from "node:fs";
 import { orrery } from "../../../../config/command-name.ts";
 import { hintedStack } from "../../../../config/hint-context.ts";
 import { messageOf, withoutHint } from "../../../../model/message.ts";
-import { revokeAfterRestore } from "../../../../operations/access/bindings.ts";
+import { deleteBindings } from "../../../../operations/access/bindings.ts";
 import { controlPlanesOf } from "../../../../operations/clients/cluster-nodes.ts";
 import { Operation, type Tools } from "../../../../operations/clients/cluster-tools.ts";
 import { failedWith } from "../../../../operations/clients/errors.ts";
+import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 import type { NodeAddress } from "../../../../operations/clients/talosctl.ts";
 import { readAlarm } from "../../../../operations/etcd/alarms.ts";
 import { corruptIds, readEtcd } from "../../../../operations/etcd/members.ts";
@@ -21,7 +22,6 @@ import { waitForKubernetes, waitForVoters } from "../../../../operations/nodes/b
 import { renewLonghornDisks } from "../../../../operations/nodes/longhorn-disks.ts";
 import { observe } from "../../../../operations/observed/observation.ts";
 import { type Erasure, erasureOf } from "../../../../operations/observed/storage/erased-claims.ts";
-import { readStorageFolders } from "../../../../operations/observed/storage/volume-folders.ts";
 import { SetAside } from "../../../../operations/offline/isolate.ts";
 import type { BackupOptions } from "../../../../operations/snapshots/backup-options.ts";
 import { identityOf } from "../../../../operations/snapshots/identity.ts";
@@ -39,6 +39,7 @@ import { fileTime } from "../backup.ts";
 import { markErasures, noteErasure, through } from "../data/erasures.ts";
 import { keepSnapshots, renewJobAccount } from "../kept-snapshots.ts";
 import { copyDatabase, transferSeconds, withQuorum } from "../take.ts";
+import { readStorageFolders } from "../volume-folders.ts";
 import { abandonRestore, type Progress, readProgress, writeProgress } from "./restore-record.ts";
 import { waitForCurrentReadiness } from "./stale-readiness.ts";
 import { readWorkers, restartWorkers } from "./stale-workers.ts";
@@ -287,4 +288,10 @@ export class Restore extends Operation<RestoreOptions> {
 
 function namesOf(nodes: NodeAddress[]): string {
   return nodes.map(({ name }) => name).join(", ");
+}
+
+/** Revokes all personal kubeconfigs, because an etcd snapshot can be older than a revocation. */
+async function revokeAfterRestore(kubectl: Kubectl, log: (message: string) => void): Promise<void> {
+  const people = await deleteBindings(kubectl, () => true);
+  if (people.length > 0) log(`revoked the kubeconfigs of ${people.join(", ")}; issue new ones with \`credentials\``);
 }

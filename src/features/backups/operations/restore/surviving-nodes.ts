@@ -8,7 +8,6 @@ import { ownershipOf } from "../../../../operations/guards/state-owner.ts";
 import { describeMissing, findWaiting, unknownMachineProblem } from "../../../../operations/observed/find-machine.ts";
 import { answerOf, isFaulty } from "../../../../operations/observed/liveness/talos-probe.ts";
 import { type Observation, observe } from "../../../../operations/observed/observation.ts";
-import { readStorageFolders } from "../../../../operations/observed/storage/volume-folders.ts";
 import { gapIn, isHostOffline } from "../../../../proxmox/vms/vm-inventory.ts";
 import {
   type IdentifiedVms,
@@ -16,6 +15,7 @@ import {
   type VmClaim,
 } from "../../../../proxmox/vms/vm-ownership.ts";
 import { withQuorum } from "../take.ts";
+import { readStorageFolders } from "../volume-folders.ts";
 import { readWorkers } from "./stale-workers.ts";
 
 export interface NodeRemains extends Pick<GateNode, "name" | "role"> {

@@ -1,12 +1,12 @@
 /** The warnings of `render` about the files of downstream clusters. */
 import { orrery } from "../../../../config/command-name.ts";
-import { downstreamKustomization } from "../../../../model/git-objects.ts";
 import type { ClusterPlan } from "../../../../program/plan/plan.ts";
 import { renderedCharts } from "../../../gitops/cli/render/harmful-commits.ts";
 import type { Rerendering } from "../../../gitops/cli/render/render-steps.ts";
 import { objectsIn } from "../../../gitops/delivery/rendered-objects.ts";
 import { downstreamEngine, repositoryFolders } from "../../../gitops/delivery/repository-folders.ts";
 import { disabledAddonWarnings } from "../../guards/disabled-addons.ts";
+import { downstreamKustomization } from "../../plan/object-names.ts";
 import { unstagedWarnings } from "../../plan/unstaged-downstream.ts";
 import { deployedDownstream } from "../../resources/deployed.ts";
 import { providerWarning, waitingClusters } from "../../resources/rollout-strategy.ts";

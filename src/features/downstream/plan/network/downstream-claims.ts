@@ -1,8 +1,8 @@
 /** Checks that the addresses of downstream clusters fit their network, and that nothing else has them. Pure functions. */
 import type { DownstreamClusterConfig, DownstreamConfig } from "../../../../config/index.ts";
 import { type Problem, pathOf, problemIf, uniqueByPath } from "../../../../config/problems.ts";
-import type { DownstreamAddresses } from "../../../../model/downstream-cluster.ts";
 import { contains, nthAddress, overlap, parseRange, type Range } from "../../../../model/ranges.ts";
+import type { DownstreamAddresses } from "../downstream-cluster.ts";
 
 const purposes = {
   vip: "API address",

@@ -1,8 +1,8 @@
 /** Addresses of downstream clusters: all are in one network, and each has its own ranges or the blocks of its ID. */
 import type { DownstreamClusterConfig, DownstreamConfig } from "../../../../config/index.ts";
 import { type Problem, pathOf } from "../../../../config/problems.ts";
-import type { DownstreamAddresses } from "../../../../model/downstream-cluster.ts";
 import { canonicalAddress, contains, nthAddress, nthSubnet, parseRange } from "../../../../model/ranges.ts";
+import type { DownstreamAddresses } from "../downstream-cluster.ts";
 import { type Claim, claimProblems, claimsOf, networkProblems } from "./downstream-claims.ts";
 
 /** Each block has 16 addresses: the first for the Kubernetes API, the others for nodes. */

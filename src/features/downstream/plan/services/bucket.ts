@@ -1,7 +1,7 @@
-import type { DownstreamCluster } from "../../../../model/downstream-cluster.ts";
 import { type KubernetesObject, secretPlaceholder } from "../../../../model/facts.ts";
 import { bucketKeys, bucketObjects } from "../../resources/services/bucket.ts";
 import { copiedSource, generatedSource, pushedInto } from "../../resources/services/secrets.ts";
+import type { DownstreamCluster } from "../downstream-cluster.ts";
 import type { Site } from "../implied-addons.ts";
 import { gatewayAuthority } from "../management.ts";
 import type { Sources } from "./sources.ts";

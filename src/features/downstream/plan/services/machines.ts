@@ -2,9 +2,7 @@
 import type { AddonPlan } from "../../../../addons/addon.ts";
 import { infrastructures } from "../../../../config/downstream.ts";
 import { valueAt } from "../../../../config/schema-tree.ts";
-import type { DownstreamCluster } from "../../../../model/downstream-cluster.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
-import { isAutoscaled } from "../../../../model/machine-groups.ts";
 import { clusterApiMachines } from "../../infrastructure/infrastructures.ts";
 import type { LossSettings } from "../../operations/machine-loss.ts";
 import {
@@ -15,7 +13,9 @@ import {
 } from "../../resources/services/machines.ts";
 import { allowEgress } from "../../resources/services/objects.ts";
 import { pushedLocally, stackSource } from "../../resources/services/secrets.ts";
+import type { DownstreamCluster } from "../downstream-cluster.ts";
 import type { Site } from "../implied-addons.ts";
+import { isAutoscaled } from "../machine-groups.ts";
 import type { Sources } from "./sources.ts";
 
 /**

@@ -1,9 +1,9 @@
 /** Plans how downstream clusters and their databases are registered at the server in `downstream.vault`. */
 import { openbaoNames } from "../../../../catalogue/openbao/server.ts";
-import type { DownstreamCluster } from "../../../../model/downstream-cluster.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
 import { copiedSource, stackSource } from "../../resources/services/secrets.ts";
 import { type Database, registrar, type VaultServer, vaultRegistration } from "../../resources/services/vault.ts";
+import type { DownstreamCluster } from "../downstream-cluster.ts";
 import type { Site } from "../implied-addons.ts";
 import { openbaoAuthority } from "../secret-sources.ts";
 import { domainOf } from "./dns.ts";

@@ -7,14 +7,14 @@
 
 import { type Infrastructure, infrastructures } from "../../../../config/downstream.ts";
 import { goText, kubernetesDocument } from "../../../../config/go-yaml.ts";
-import type { DownstreamCluster } from "../../../../model/downstream-cluster.ts";
 import { sorted } from "../../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
 import { defaultPool } from "../../../../model/machine-groups.ts";
 import { vmIdRange } from "../../../../model/reserved-vm-ids.ts";
-import { downstreamForm } from "../../../../talos/config/forms/versions.ts";
+import type { DownstreamCluster } from "../../plan/downstream-cluster.ts";
 import { planDownstreamCluster } from "../cluster-plan.ts";
 import { readinessOf } from "../readiness.ts";
+import { downstreamForm } from "../talos.ts";
 import { composition } from "./definition.ts";
 import { groupContext, groupDefinitions, poolVariables, selectAllPools } from "./groups.ts";
 import { expressions, placeholders, withPlaceholders } from "./placeholders.ts";

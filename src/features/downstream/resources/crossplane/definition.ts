@@ -4,8 +4,9 @@
  * cluster/crds/apiextensions.crossplane.io_compositeresourcedefinitions.yaml (version v2: resources are namespaced by
  * default).
  */
-import { platformGroup } from "../../../../model/downstream-names.ts";
+
 import type { KubernetesObject } from "../../../../model/facts.ts";
+import { platformGroup } from "../../plan/object-names.ts";
 
 const version = "v1alpha1";
 

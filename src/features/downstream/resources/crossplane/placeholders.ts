@@ -1,8 +1,8 @@
 /** Placeholders: unique values that are replaced in the planner's output with the expressions that they represent. */
 import type { Infrastructure } from "../../../../config/downstream.ts";
-import type { DownstreamCluster } from "../../../../model/downstream-cluster.ts";
 import { clusterLabel } from "../../../../model/downstream-names.ts";
 import { vmIdRange } from "../../../../model/reserved-vm-ids.ts";
+import type { DownstreamCluster } from "../../plan/downstream-cluster.ts";
 
 export const placeholders = {
   name: "stand-in-cluster",

@@ -4,12 +4,13 @@
  */
 import { withoutUndefined } from "../../../../addons/merge.ts";
 import { infrastructures } from "../../../../config/downstream.ts";
-import type { DownstreamCluster } from "../../../../model/downstream-cluster.ts";
 import { sorted } from "../../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
-import { groupsOf, hasPools, type MachineGroup, poolKey } from "../../../../model/machine-groups.ts";
+import { hasPools, type MachineGroup } from "../../../../model/machine-groups.ts";
 import { sha256 } from "../../../../util/checksums.ts";
 import { specificPatches } from "../../plan/cluster-api-patches.ts";
+import type { DownstreamCluster } from "../../plan/downstream-cluster.ts";
+import { groupsOf, poolKey } from "../../plan/machine-groups.ts";
 import { definition, platformApiVersion } from "./definition.ts";
 
 /** Returns the `TenantCluster` of a downstream cluster. It never sets `keep`, which the migration hooks manage. */

@@ -5,10 +5,9 @@
  */
 
 import type { DownstreamConfig } from "../../../../config/downstream.ts";
-import { platformGroup } from "../../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../../model/facts.ts";
-import { downstreamKustomization } from "../../../../model/git-objects.ts";
 import { fluxNamespaceName } from "../../../gitops/delivery/flux.ts";
+import { downstreamKustomization, platformGroup } from "../../plan/object-names.ts";
 
 const apiVersion = "admissionregistration.k8s.io/v1";
 const name = "orrery-tenant-clusters";

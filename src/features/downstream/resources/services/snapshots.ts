@@ -6,13 +6,13 @@
  * `<name>-talosconfig` follow the control planes).
  */
 
-import { type BackupSettings, backupAddon, snapshotPrefix } from "../../../../addons/backup-store.ts";
+import { backupAddon } from "../../../../addons/backup-store.ts";
 import { shellScript } from "../../../../addons/shell-script.ts";
 import { imageOf } from "../../../../model/defaults/images.ts";
 import type { ClusterFacts, KubernetesObject } from "../../../../model/facts.ts";
-import { downstreamPrefix } from "../../../../operations/snapshots/store.ts";
 import { snapshotJob } from "../../../backups/addons/talos-backup/snapshot-job.ts";
 import { downstreamJob } from "../../../backups/operations/scheduled-job.ts";
+import { type BackupSettings, downstreamPrefix, snapshotPrefix } from "../../../backups/plan/store-settings.ts";
 import { grant, serviceAccount } from "./objects.ts";
 
 export function snapshotObjects(

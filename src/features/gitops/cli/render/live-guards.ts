@@ -20,7 +20,7 @@ import {
 import { keepClaims } from "../../../../operations/charts/kept-claims.ts";
 import { downstreamKubeconfig } from "../../../../operations/managed/running-cluster.ts";
 import { clusterInState } from "../../../../operations/observed/deployed-nodes.ts";
-import { type GitReader, gitReaders } from "../../../../operations/observed/gitops-objects.ts";
+import type { GitReader } from "../../../../operations/observed/gitops-objects.ts";
 import { observe } from "../../../../operations/observed/observation.ts";
 import { checkRenderedHazards } from "../../../../program/guards/live-hazards.ts";
 import { chartReader } from "../../../../program/guards/references/chart-providers.ts";
@@ -28,6 +28,7 @@ import type { InGit } from "../../../../program/guards/references/deliveries.ts"
 import { checkUsedObjects } from "../../../../program/guards/references/used-objects.ts";
 import { objectsIn } from "../../delivery/rendered-objects.ts";
 import { repositoryFolders } from "../../delivery/repository-folders.ts";
+import { gitReaders } from "../../operations/git-readers.ts";
 import { foregroundProblem, ownsMachines } from "./foreground-pruning.ts";
 import { addonOfFile, leavingObjects } from "./push-order.ts";
 import type { RenderPlan } from "./render-stack.ts";

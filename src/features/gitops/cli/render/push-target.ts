@@ -13,12 +13,13 @@ import { textsOf } from "../../../../model/findings.ts";
 import type { KubeconfigText } from "../../../../model/kubeconfig.ts";
 import { repositoryName } from "../../../../model/repository-name.ts";
 import { engineTypes } from "../../../../operations/clients/custom-objects.ts";
-import { idOfObject, liveObjects, readersIn } from "../../../../operations/observed/gitops-objects.ts";
+import { idOfObject, readersIn } from "../../../../operations/observed/gitops-objects.ts";
 import { observe } from "../../../../operations/observed/observation.ts";
 import type { ClusterPlan } from "../../../../program/plan/cluster-plan.ts";
 import { deployedEngineObjects, engineObjects, folderOf, type Remote, remoteIn } from "../../delivery/git-source.ts";
 import { objectsIn } from "../../delivery/rendered-objects.ts";
 import { checkRepositoryMove } from "../../guards/repository-move.ts";
+import { liveObjects } from "../../operations/git-readers.ts";
 import { firstLine } from "../../plan/git-repository.ts";
 import type { RenderPlan } from "./render-stack.ts";
 

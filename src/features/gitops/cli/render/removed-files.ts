@@ -6,7 +6,6 @@
 import { posix } from "node:path";
 import type { Addon, AddonPlan } from "../../../../addons/addon.ts";
 import { allDriverObjects, hasCephDrivers } from "../../../../addons/ceph-drivers.ts";
-import { manifestText } from "../../../../addons/delivery/manifests.ts";
 import { deployedNamespaces } from "../../../../addons/plan/addon-namespaces.ts";
 import { shortened } from "../../../../addons/plan/lost-volumes.ts";
 import { catalogue } from "../../../../catalogue/index.ts";
@@ -18,6 +17,7 @@ import { annotated } from "../../../../model/annotated.ts";
 import type { ClusterFacts } from "../../../../model/facts.ts";
 import { idOfObject, isPruneDisabled, placeOf, unpruned } from "../../../../operations/observed/gitops-objects.ts";
 import { deletesDelivered } from "../../delivery/from-git.ts";
+import { manifestText } from "../../delivery/manifests.ts";
 import { isHandedBack, objectsIn } from "../../delivery/rendered-objects.ts";
 import { firstLine } from "../../plan/git-repository.ts";
 

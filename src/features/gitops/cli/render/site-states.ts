@@ -1,7 +1,6 @@
 /** Reads the states of a site for `render`. It loads the engine, and `render` also works if no state can be read. */
 
 import { ClusterState } from "../../../../cli/cluster-state/cluster-state.ts";
-import type { RenderRequest } from "../../../../cli/command-line/arguments.ts";
 import { prepare } from "../../../../cli/context/prepare.ts";
 import { withEngine } from "../../../../cli/context/with-engine.ts";
 import type { Engine } from "../../../../cli/engine/engine.ts";
@@ -9,6 +8,7 @@ import { readStackFiles } from "../../../../config/load.ts";
 import type { Deployed } from "../../../../model/facts.ts";
 import { type Observation, observe } from "../../../../operations/observed/observation.ts";
 import { deployedIn } from "../../../../program/read/deployed.ts";
+import type { RenderRequest } from "./render-request.ts";
 
 export type StateReader = (stack: string) => Promise<Deployed>;
 

@@ -15,7 +15,7 @@ import {
 } from "../../../../config/index.ts";
 import { type Problem, problemIf } from "../../../../config/problems.ts";
 import { either } from "../../../../config/suggest.ts";
-import type { NodePlan, SharedFacts, Versions } from "../../../../model/facts.ts";
+import type { NodePlan, SharedFacts } from "../../../../model/facts.ts";
 import type { MaybeObserved } from "../../../../model/observed.ts";
 import { joinTruncated, truncateList } from "../../../../model/truncate-list.ts";
 import { upgradeOrder } from "../../../../operations/upgrade/upgrade-order.ts";
@@ -26,7 +26,7 @@ import { delayOf, downstreamReleases, versionChanges } from "../../../summary/ve
 import { numberOf } from "../proxmox/vm-identities.ts";
 
 /** Components of a release that change by one minor version at a time. */
-const parts = { talos: "Talos", kubernetes: "Kubernetes", cilium: "Cilium" } as const;
+export const parts = { talos: "Talos", kubernetes: "Kubernetes", cilium: "Cilium" } as const;
 
 /**
  * Returns why a running cluster cannot get another version; undefined if it can. Machines of downstream clusters are
@@ -50,21 +50,6 @@ export function stepProblem(
     allowed: either(allowed.map((step) => `1.${minor + step}`)),
     ...(between && steps > 1 ? { hint: between } : {}),
   };
-}
-
-export function downstreamVersionProblems(
-  name: string,
-  path: string,
-  releaseName: string,
-  before: Versions | undefined,
-  next: Release,
-): Problem[] {
-  if (!before) return [];
-  return (["talos", "kubernetes"] as const).flatMap((part): Problem[] => {
-    const between = "upgrade it to a release between them first";
-    const problem = stepProblem(name, part, before[part], next[part], between);
-    return problem ? [{ ...problem, path, value: `${releaseName}, with ${parts[part]} ${next[part]}` }] : [];
-  });
 }
 
 /**

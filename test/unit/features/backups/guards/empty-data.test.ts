@@ -1,8 +1,9 @@
 import { mock } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
-import { backupSecretKey, storeSecretName } from "../../../../../src/addons/backup-store.ts";
+import { backupSecretKey } from "../../../../../src/addons/backup-store.ts";
 import { creationVerdict } from "../../../../../src/features/backups/guards/database-restore.ts";
 import { guardEmptyData } from "../../../../../src/features/backups/guards/empty-data.ts";
+import { storeSecretName } from "../../../../../src/features/backups/plan/store-settings.ts";
 import { Bucket } from "../../../../../src/operations/snapshots/bucket.ts";
 import { ownBackupSettings } from "../../../../support/backup-settings.ts";
 import { toolReplies, withHooks } from "../../../../support/guards.ts";

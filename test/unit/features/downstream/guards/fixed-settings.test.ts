@@ -7,10 +7,10 @@ import {
 import { repositoryObjects } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
 import { harmfulCommitProblems } from "../../../../../src/features/gitops/cli/render/harmful-commits.ts";
 import { manifestsOf } from "../../../../../src/features/gitops/cli/render/write.ts";
+import { generatedChartsIn } from "../../../../../src/features/gitops/plan/generated-charts.compat.ts";
 import { repositoryPart } from "../../../../../src/features/gitops/plan/git-repository.ts";
 import type { Deployed } from "../../../../../src/model/facts.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
-import { generatedChartsIn } from "../../../../../src/program/charts/earlier-images.compat.ts";
 import { checkCluster } from "../../../../../src/program/plan/plan.ts";
 import { fleet } from "../../../../support/fleet.ts";
 import { platformConfig } from "../../../../support/platform.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { onlyDownstream } from "../../../../../src/addons/sveltos-cluster.ts";
+import { onlyDownstream } from "../../../../../src/features/downstream/plan/object-names.ts";
 import { problemLines } from "../../../../support/problem-lines.ts";
 import { plan, specOf } from "./tenant-plan.ts";
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { manifestText } from "../../../../../src/addons/delivery/manifests.ts";
+import type { DownstreamCluster } from "../../../../../src/features/downstream/plan/downstream-cluster.ts";
 import { autoscalerTags } from "../../../../../src/features/downstream/resources/autoscaler.ts";
 import { planDownstreamCluster } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
 import { awaited } from "../../../../../src/features/downstream/resources/readiness.ts";
-import type { DownstreamCluster } from "../../../../../src/model/downstream-cluster.ts";
+import { manifestText } from "../../../../../src/features/gitops/delivery/manifests.ts";
 import { exampleCluster } from "./example.ts";
 
 function allOf(args: DownstreamCluster) {

@@ -1,7 +1,7 @@
 import { downstreamSchema } from "../../../../../src/config/downstream.ts";
 import { releaseSchema } from "../../../../../src/config/shared.ts";
+import type { DownstreamCluster } from "../../../../../src/features/downstream/plan/downstream-cluster.ts";
 import { planDownstreamAddresses } from "../../../../../src/features/downstream/plan/network/downstream.ts";
-import type { DownstreamCluster } from "../../../../../src/model/downstream-cluster.ts";
 
 /** Settings from the examples: `media` on Proxmox, and `dev` with an autoscaler on Harvester. */
 export const downstreamSettings = {

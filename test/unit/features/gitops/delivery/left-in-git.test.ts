@@ -5,8 +5,9 @@ import { type DeliveryHooks, deliveryHooks } from "../../../../../src/addons/del
 import { engineObjectsOf } from "../../../../../src/addons/delivery/engine-objects.ts";
 import { planAddons } from "../../../../../src/addons/plan/addon-plan.ts";
 import { deletionProblem, installProblem } from "../../../../../src/features/gitops/delivery/left-in-git.ts";
+import { enginesWithGit } from "../../../../../src/features/gitops/operations/git-readers.ts";
 import { DeployedStack } from "../../../../../src/operations/guards/deployed-stack.ts";
-import { enginesWithGit, readersIn, readerWith } from "../../../../../src/operations/observed/gitops-objects.ts";
+import { readersIn, readerWith } from "../../../../../src/operations/observed/gitops-objects.ts";
 import { fakeKubectl } from "../../../../support/kubectl.ts";
 import { runMocked } from "../../../../support/mocks.ts";
 import { configOf, factsOf, newPlatform } from "../../../addons/facts.ts";

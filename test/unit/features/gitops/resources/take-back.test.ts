@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import type { AddonPlan } from "../../../../../src/addons/addon.ts";
-import { manifestText } from "../../../../../src/addons/delivery/manifests.ts";
 import {
   clusterObjects,
   planDownstreamCluster,
 } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
 import { keptFilesVerdict } from "../../../../../src/features/gitops/cli/render/gitops-handover.ts";
+import { manifestText } from "../../../../../src/features/gitops/delivery/manifests.ts";
 import { takeBackProblem, takenBackHook } from "../../../../../src/features/gitops/resources/take-back.ts";
 import type { KubernetesObject } from "../../../../../src/model/facts.ts";
 import { reasonsIn } from "../../../../../src/model/guards.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { loadBalancerPool } from "../../../../../src/catalogue/cilium/announcements.ts";
 import { objectsInGit } from "../../../../../src/features/gitops/cli/render/live-guards.ts";
+import { generatedChartsIn } from "../../../../../src/features/gitops/plan/generated-charts.compat.ts";
 import { repositoryPart } from "../../../../../src/features/gitops/plan/git-repository.ts";
-import { generatedChartsIn } from "../../../../../src/program/charts/earlier-images.compat.ts";
 import { type ClusterPlan, planCluster } from "../../../../../src/program/plan/plan.ts";
 import { managementSite } from "../../../guards/management-site.ts";
 import { judge, object, planOf, route, service, stateOf } from "./site.ts";

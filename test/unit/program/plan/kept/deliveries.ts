@@ -4,11 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { StackFiles } from "../../../../../src/config/index.ts";
 import { repositoryObjects } from "../../../../../src/features/downstream/resources/cluster-plan.ts";
+import { keptWarningsOf } from "../../../../../src/features/gitops/cli/render/kept-warnings.ts";
 import { renderStack } from "../../../../../src/features/gitops/cli/render/render-stack.ts";
 import { noLongerRendered } from "../../../../../src/features/gitops/cli/render/write.ts";
 import { addonProfiles, sveltosAddons } from "../../../../../src/features/gitops/delivery/sveltos.ts";
 import type { KubernetesObject } from "../../../../../src/model/facts.ts";
-import { keptWarningsOf } from "../../../../../src/program/plan/kept/warnings.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
 import { testCluster, testShared } from "../../../../support/site.ts";
 

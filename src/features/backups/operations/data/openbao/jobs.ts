@@ -5,8 +5,8 @@
  */
 
 import type { KubernetesObject } from "../../../../../model/facts.ts";
-import { podTrust } from "../../../../../operations/snapshots/authority.ts";
 import { shellScript } from "../../../../../util/shell-script.ts";
+import { podTrust } from "../../bucket-trust.ts";
 import { rcloneVariables, thenExpire } from "../../rclone.ts";
 import { passLabels } from "../hold.ts";
 import { rcloneImageOf } from "../record.ts";

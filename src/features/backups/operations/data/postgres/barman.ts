@@ -2,8 +2,9 @@
  * A database's folder in the bucket, which Barman writes.
  * Source: github.com/EnterpriseDB/barman, 3.20: barman/cloud.py (`backup.info` also exists for running and failed backups).
  */
-import { authorityKey } from "../../../../../operations/snapshots/authority.ts";
+
 import { Bucket, type BucketAccess, type BucketObject } from "../../../../../operations/snapshots/bucket.ts";
+import { authorityKey } from "../../bucket-trust.ts";
 import type { RestorePoint } from "../types.ts";
 
 /** ID of the point after the last archived WAL file. */

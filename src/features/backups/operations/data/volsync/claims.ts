@@ -5,7 +5,6 @@ import type { KubernetesObject } from "../../../../../model/facts.ts";
 import { type Kubectl, listType, readObject } from "../../../../../operations/clients/kubectl.ts";
 import type { ClaimObject } from "../../../../../operations/clients/objects.ts";
 import { createMissing, mergeInto, placeOf } from "../../../../../operations/clients/write-objects.ts";
-import { checkedAnnotation, erasedAnnotation } from "../../../../../operations/observed/storage/erased-claims.ts";
 import {
   classBeside,
   isStatic,
@@ -14,6 +13,7 @@ import {
   usableSnapshotClasses,
 } from "../../../../../operations/observed/storage/snapshot-classes.ts";
 import { requireWithin } from "../../../../../util/wait.ts";
+import { checkedAnnotation, erasedAnnotation } from "../erased-marks.ts";
 import { manifestOf } from "../folders.ts";
 
 const selectedNode = "volume.kubernetes.io/selected-node";

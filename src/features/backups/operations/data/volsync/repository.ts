@@ -4,9 +4,9 @@
  */
 
 import type { KubernetesObject } from "../../../../../model/facts.ts";
-import { authorityKey } from "../../../../../operations/snapshots/authority.ts";
 import { Bucket } from "../../../../../operations/snapshots/bucket.ts";
 import { sha256 } from "../../../../../util/checksums.ts";
+import { authorityKey } from "../../bucket-trust.ts";
 import { passwordOfFolder } from "../folders.ts";
 import type { BackupItem, DataContext, RestorePoint } from "../types.ts";
 import { incompleteAmong, readVerdicts } from "./completeness.ts";

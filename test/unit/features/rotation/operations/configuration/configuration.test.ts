@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { type Change, configurationAfter } from "../../../../../../src/operations/certificates/authority-changes.ts";
+import {
+  type Change,
+  configurationAfter,
+} from "../../../../../../src/features/rotation/operations/authority-changes.ts";
 import { generationOf } from "../../../../../../src/talos/config/checks/index.ts";
 import { changedPathsOf, documentsOf, mainDocumentOf } from "../../../../../../src/talos/config/configuration-diff.ts";
 import { clusterPatches } from "../../../../../../src/talos/config/patches/patches.ts";

@@ -3,12 +3,12 @@
  * quotes. Most settings accept that, and Cluster API replaces all machines when the text of a patch changes.
  */
 import { parse, stringify } from "yaml";
-import { leavesOf } from "../../config/leaf-values.ts";
-import { pathOf } from "../../config/problems.ts";
-import type { DownstreamCluster } from "../../model/downstream-cluster.ts";
-import type { KubernetesObject } from "../../model/facts.ts";
-import { patchTexts } from "./patches/patches.ts";
-import type { Patch } from "./types.ts";
+import { leavesOf } from "../../../config/leaf-values.ts";
+import { pathOf } from "../../../config/problems.ts";
+import type { KubernetesObject } from "../../../model/facts.ts";
+import { patchTexts } from "../../../talos/config/patches/patches.ts";
+import type { Patch } from "../../../talos/config/types.ts";
+import type { DownstreamCluster } from "./downstream-cluster.ts";
 
 const unquoted = (patch: unknown): string => stringify(patch, { lineWidth: 0 });
 

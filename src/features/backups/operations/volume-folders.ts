@@ -1,8 +1,8 @@
 /** Observes the data of storages on a node's system disk while there is no Kubernetes API. Only finds the default folders. */
 import pRetry from "p-retry";
 import { messageOf } from "../../../model/message.ts";
-import { failedWith } from "../../clients/errors.ts";
-import type { NodeAddress, Talosctl } from "../../clients/talosctl.ts";
+import { failedWith } from "../../../operations/clients/errors.ts";
+import type { NodeAddress, Talosctl } from "../../../operations/clients/talosctl.ts";
 
 /** Folders of Longhorn's replicas, of OpenEBS' volumes and of Ceph's monitors, with the names of their entries. */
 const folders: Record<string, RegExp> = {

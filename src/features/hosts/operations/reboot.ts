@@ -1,11 +1,11 @@
-import type { VmAddress, VmControl } from "../../proxmox/vms/vm-control.ts";
-import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
-import { Operation, type OperationOptions } from "../clients/cluster-tools.ts";
-import { ClusterLock } from "../guards/cluster-lock.ts";
-import { pairProblem } from "../health/health.ts";
-import { holderLast, vipHolder } from "../health/vip.ts";
-import { Gate } from "./gate.ts";
-import { restartVm } from "./pending-vms.ts";
+import { controlPlanesOf, type GateNode } from "../../../operations/clients/cluster-nodes.ts";
+import { Operation, type OperationOptions } from "../../../operations/clients/cluster-tools.ts";
+import { Gate } from "../../../operations/gate/gate.ts";
+import { restartVm } from "../../../operations/gate/pending-vms.ts";
+import { ClusterLock } from "../../../operations/guards/cluster-lock.ts";
+import { pairProblem } from "../../../operations/health/health.ts";
+import { holderLast, vipHolder } from "../../../operations/health/vip.ts";
+import type { VmAddress, VmControl } from "../../../proxmox/vms/vm-control.ts";
 
 interface RebootOptions extends Omit<OperationOptions, "machineConfiguration"> {
   endpoint: string;

@@ -1,5 +1,5 @@
-import type { AddonPlan, Chart, DeliveryName } from "../addon.ts";
-import { isKeptNamespace, namespacesOf } from "../plan/namespaces.ts";
+import type { AddonPlan, Chart, DeliveryName } from "../../../addons/addon.ts";
+import { isKeptNamespace, namespacesOf } from "../../../addons/plan/namespaces.ts";
 
 type PlannedFields =
   | "name"

@@ -1,14 +1,14 @@
-import type { Defaults } from "../config/defaults.ts";
-import type { Infrastructure } from "../config/downstream.ts";
+import type { Defaults } from "../../../config/defaults.ts";
+import type { Infrastructure } from "../../../config/downstream.ts";
 import type {
   ClusterConfig,
   DownstreamClusterConfig,
   DownstreamConfig,
   Release,
   SharedConfig,
-} from "../config/index.ts";
-import type { AddressPlan, MachineRequirement } from "./facts.ts";
-import type { MachineGroups } from "./machine-groups.ts";
+} from "../../../config/index.ts";
+import type { AddressPlan, MachineRequirement } from "../../../model/facts.ts";
+import type { MachineGroups } from "../../../model/machine-groups.ts";
 
 export interface DownstreamAddresses extends AddressPlan {
   /** First and last address of its nodes. */

@@ -3,24 +3,17 @@
  * Source: github.com/siderolabs/talos, v1.13.9: pkg/rotate/pki.
  */
 import { type Document, isMap } from "yaml";
-import { mainDocumentOf } from "../../talos/config/configuration-diff.ts";
-import { settingAt } from "../../talos/config/patches/stack-patches.ts";
-import { editedConfiguration, type FindDocument } from "../configuration/edited-configuration.ts";
-import type { Api, Authority, Step } from "./rotation-record.ts";
+import { type Section, sections } from "../../../operations/certificates/issuer.ts";
+import type { Api, Authority, Step } from "../../../operations/certificates/rotation-record.ts";
+import { editedConfiguration, type FindDocument } from "../../../operations/configuration/edited-configuration.ts";
+import { mainDocumentOf } from "../../../talos/config/configuration-diff.ts";
+import { settingAt } from "../../../talos/config/patches/stack-patches.ts";
 
 export interface Change {
   api: Api;
   old: Authority;
   next: Authority;
 }
-
-interface Section {
-  type?: string;
-  ca?: Partial<Authority>;
-  acceptedCAs?: { crt: string }[];
-}
-
-const sections = { talos: "machine", kubernetes: "cluster" } as const;
 
 /**
  * Disables the controller that writes the ConfigMap `kube-root-ca.crt`. Talos gives it the issuing authority alone, and
@@ -31,11 +24,6 @@ const noPublisher = "-root-ca-certificate-publisher-controller";
 
 export function roleIn(configuration: string): "controlplane" | "worker" {
   return (mainDocumentOf(configuration).machine as Section | undefined)?.type === "worker" ? "worker" : "controlplane";
-}
-
-/** Returns the certificate of the authority that issues the certificates of an API. */
-export function issuerIn(configuration: string, api: Api): string | undefined {
-  return (mainDocumentOf(configuration)[sections[api]] as Section | undefined)?.ca?.crt;
 }
 
 /**

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
-import type { AddonPlan, KubernetesObject } from "../../../../src/addons/addon.ts";
-import { type DeliveredAddon, deliveredBy } from "../../../../src/addons/delivery/delivered.ts";
-import { argoObjects } from "../../../../src/features/gitops/delivery/argocd.ts";
-import { sveltosAddons, sveltosProfiles } from "../../../../src/features/gitops/delivery/sveltos.ts";
-import { repositoryPart } from "../../../../src/features/gitops/plan/git-repository.ts";
-import { runMocked } from "../../../support/mocks.ts";
-import { wiredPlatform } from "../../../support/wired.ts";
-import { factsOf, newPlatform } from "../facts.ts";
-import { examplePlans } from "./example.ts";
+import type { AddonPlan, KubernetesObject } from "../../../../../src/addons/addon.ts";
+import { argoObjects } from "../../../../../src/features/gitops/delivery/argocd.ts";
+import { type DeliveredAddon, deliveredBy } from "../../../../../src/features/gitops/delivery/delivered.ts";
+import { sveltosAddons, sveltosProfiles } from "../../../../../src/features/gitops/delivery/sveltos.ts";
+import { repositoryPart } from "../../../../../src/features/gitops/plan/git-repository.ts";
+import { runMocked } from "../../../../support/mocks.ts";
+import { wiredPlatform } from "../../../../support/wired.ts";
+import { examplePlans } from "../../../addons/delivery/example.ts";
+import { factsOf, newPlatform } from "../../../addons/facts.ts";
 
 /**
  * Returns three dependent add-ons: `database`, then `rules` without a chart, then `portal`, which has an object before

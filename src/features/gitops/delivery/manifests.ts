@@ -1,7 +1,7 @@
 import type { Document } from "yaml";
-import { goText, kubernetesDocument } from "../../config/go-yaml.ts";
-import { sorted } from "../../model/downstream-names.ts";
-import type { KubernetesObject } from "../addon.ts";
+import type { KubernetesObject } from "../../../addons/addon.ts";
+import { goText, kubernetesDocument } from "../../../config/go-yaml.ts";
+import { sorted } from "../../../model/downstream-names.ts";
 
 /** Keys that come first, as usual in manifests; the others are sorted by name. */
 const leading = ["apiVersion", "kind", "metadata", "name", "namespace"];

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import type { DeploymentResource } from "../../../../src/cli/state/format.ts";
-import { withAuthority } from "../../../../src/cli/state/key-edits.ts";
-import { asSecret } from "../../../../src/cli/state/secrets.ts";
-import { revealed } from "../../../../src/model/secret-marks.ts";
-import { sha256 } from "../../../../src/util/checksums.ts";
+import type { DeploymentResource } from "../../../../../src/cli/state/format.ts";
+import { asSecret } from "../../../../../src/cli/state/secrets.ts";
+import { withAuthority } from "../../../../../src/features/rotation/cli/state-edits.ts";
+import { revealed } from "../../../../../src/model/secret-marks.ts";
+import { sha256 } from "../../../../../src/util/checksums.ts";
 
 const pem = (name: string, body: string) => `-----BEGIN ${name}-----\n${body}\n-----END ${name}-----\n`;
 const authority = (body: string) => ({ crt: btoa(pem("CERTIFICATE", body)), key: btoa(pem("EC PRIVATE KEY", body)) });
