@@ -22,10 +22,14 @@ describe("a copy of the repository without features", function () {
   const site = new TestSite(["shared", "luna"], "fleet", realpathSync(mkdtempSync(join(tmpdir(), "orrery-core-"))));
   const inCopy = (path: string) => join(site.folder, path);
 
-  async function node(...args: string[]): Promise<string> {
+  function start(...args: string[]) {
     // The repository's cache would keep the compiled code of each copy.
     const env = { ...userShell, NODE_COMPILE_CACHE: inCopy(".cache") };
-    const { code, stdout, stderr } = await run(process.execPath, args, { cwd: site.folder, env, timeoutSeconds: 540 });
+    return run(process.execPath, args, { cwd: site.folder, env, timeoutSeconds: 540 });
+  }
+
+  async function node(...args: string[]): Promise<string> {
+    const { code, stdout, stderr } = await start(...args);
     assert.equal(code, 0, stdout + stderr);
     return stdout;
   }
@@ -61,6 +65,19 @@ describe("a copy of the repository without features", function () {
   after(() => site.remove());
 
   it("compiles", () => node("node_modules/typescript7/bin/tsc", "--noEmit", "--incremental", "false"));
+
+  it("refuses a delivery and a push that no feature would carry out", async () => {
+    const pushed = await start("tools/orrery.js", "up", "luna", "--lab", "--yes", "--push");
+    assert.notEqual(pushed.code, 0);
+    assert.match(pushed.stderr, /--push requires the feature gitops/);
+
+    const written = site.read("Pulumi.luna.yaml");
+    site.edit("luna", (config) => Object.assign(config, { addons: { "cert-manager": { delivery: "argocd" } } }));
+    const delivered = await start("tools/orrery.js", "validate", "luna");
+    writeFileSync(inCopy("Pulumi.luna.yaml"), written);
+    assert.notEqual(delivered.code, 0);
+    assert.match(delivered.stdout + delivered.stderr, /uses the delivery argocd, which no feature/);
+  });
 
   it("deploys luna with its add-ons", async () => {
     assert.deepEqual(await orrery("up"), ["shared changed", "luna changed"]);
