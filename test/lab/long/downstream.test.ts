@@ -194,7 +194,7 @@ describe("downstream clusters in the lab", () => {
       ["Namespace", urn("core/v1", "Namespace", "media")],
     ] as const) {
       const errors = await withPulumi(site, "sol", (stack, options) => stack.up({ ...options, replace: [object] }));
-      const refusal = `before hook "sol-keep-downstream" failed: cannot replace the ${kind} media: ${loss}; ${ifLost}`;
+      const refusal = `cannot replace the ${kind} media: ${loss}; ${ifLost}`;
       assert.ok(errors.includes(refusal), errors.join("\n"));
     }
     assert.deepEqual(names(), before);
