@@ -1,4 +1,4 @@
-/** Makes a pod trust the certificate authority of the bucket. */
+/** Lets a pod trust the certificate authority of the bucket. */
 
 /** Key of the authority in a Secret. */
 export const authorityKey = "ca.crt";

@@ -2,25 +2,8 @@
 import type { DownstreamConfig } from "../../../config/index.ts";
 import { clusterLabel } from "../../../model/downstream-names.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
-import { labels } from "./cluster-api-access.ts";
+import { type DeployedAccess, labels } from "./cluster-api-access.ts";
 import { firewallTagPrefix } from "./template-firewall.ts";
-
-/** Defaults that deployed downstream clusters do not have. */
-export interface DeployedAccess {
-  withoutPool?: boolean;
-  unverified?: boolean;
-  hasMachineNames?: boolean;
-  /**
-   * Whether machines and templates are in the pool of Orrery's own nodes, and machines wait for an NTP server
-   * indefinitely, unless the stack file sets something else.
-   */
-  sharesPool?: boolean;
-  isUnfiltered?: boolean;
-  /** Whether the machines have firewall rules. If neither is set, there are no machines. */
-  isFiltered?: true;
-  /** Whether all machines and templates are lost, so that only the files of the delivery `git` still have these values. */
-  isOnlyInGit?: boolean;
-}
 
 /**
  * Reads the outputs of a state's resources. Returns undefined if there is no cluster on Proxmox VE.

@@ -7,7 +7,23 @@
  */
 import type { DownstreamConfig, SharedConfig } from "../../../config/index.ts";
 import { withBootTimeouts } from "../plan/boot-timeouts.ts";
-import type { DeployedAccess } from "./cluster-api-access.compat.ts";
+
+/** Defaults that deployed downstream clusters do not have. */
+export interface DeployedAccess {
+  withoutPool?: boolean;
+  unverified?: boolean;
+  hasMachineNames?: boolean;
+  /**
+   * Whether machines and templates are in the pool of Orrery's own nodes, and machines wait for an NTP server
+   * indefinitely, unless the stack file sets something else.
+   */
+  sharesPool?: boolean;
+  isUnfiltered?: boolean;
+  /** Whether the machines have firewall rules. If neither is set, there are no machines. */
+  isFiltered?: true;
+  /** Whether all machines and templates are lost, so that only the files of the delivery `git` still have these values. */
+  isOnlyInGit?: boolean;
+}
 
 type Settings = NonNullable<DownstreamConfig["proxmox"]> & {
   /** Whether the defaults are the separate pools. Only {@link withAccess} sets it. */

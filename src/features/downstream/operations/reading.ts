@@ -2,8 +2,8 @@ import type { DeployedDownstream } from "../../../model/facts.ts";
 import { recordOutputsIn } from "../../../program/read/addon-records.ts";
 import type { Reading } from "../../../program/read/reading.ts";
 import type { Importing } from "../../import/operations/importing.ts";
-import type { DeployedAccess } from "../infrastructure/cluster-api-access.compat.ts";
 import { deployedAccess } from "../infrastructure/cluster-api-access.compat.ts";
+import type { DeployedAccess } from "../infrastructure/cluster-api-access.ts";
 import { deployedDownstream } from "../resources/deployed.ts";
 
 declare module "../../../model/facts.ts" {

@@ -34,8 +34,8 @@ import { downstreamRouterOf, downstreamRouterProblems } from "../../router/plan/
 import { type VyosPlan, vyosCommands } from "../../router/resources/router-vyos.ts";
 import { downstreamVersionProblems } from "../guards/version-changes.ts";
 import { tagsOnHost } from "../infrastructure/cluster-api.ts";
-import type { DeployedAccess } from "../infrastructure/cluster-api-access.compat.ts";
 import { accessWarnings } from "../infrastructure/cluster-api-access.compat.ts";
+import type { DeployedAccess } from "../infrastructure/cluster-api-access.ts";
 import { withAccess } from "../infrastructure/cluster-api-access.ts";
 import { machineHosts, machineStorages, placedGroups } from "../infrastructure/cluster-api-hosts.ts";
 import { clusterApiMachines } from "../infrastructure/infrastructures.ts";

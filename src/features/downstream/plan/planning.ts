@@ -10,7 +10,7 @@ import { downstreamMachineProblems } from "../guards/new-machines.ts";
 import { withNewStorages } from "../guards/new-storages.ts";
 import { neighborDecisions, volumeDecisions } from "../guards/shared-disks.ts";
 import { secretDecisions } from "../guards/shared-secrets.ts";
-import type { DeployedAccess } from "../infrastructure/cluster-api-access.compat.ts";
+import type { DeployedAccess } from "../infrastructure/cluster-api-access.ts";
 import { downstreamHostProblems, downstreamPairProblems, downstreamProblems } from "./collisions.ts";
 import { downstreamLookups } from "./dns-names.ts";
 import type { Downstream } from "./downstream.ts";

@@ -8,7 +8,7 @@ export const erasedAnnotation = "orrery/data-lost";
 
 /**
  * Time of the PVC's last mark or restore, in ISO 8601. It stays when the user removes the mark, so a PVC without it has
- * never had one, or is from an earlier snapshot of etcd.
+ * never had one, or is from an earlier etcd snapshot.
  */
 export const checkedAnnotation = "orrery/data-checked";
 
