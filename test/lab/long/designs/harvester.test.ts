@@ -45,12 +45,12 @@ describe("examples/harvester, deployed by commits", function () {
   });
 
   it("makes an Application of a new file, and installs a PlatformService, without a run of Orrery", async () => {
-    const { repository, name, version } = metricsServer.chart;
+    const { repository, name } = metricsServer.chart;
     const service = {
       apiVersion: "platform.orrery/v1alpha1",
       kind: "PlatformService",
       metadata: { name, namespace: "media" },
-      spec: { chart: { repository, name, version }, namespace: "metrics" },
+      spec: { chart: { repository, name, version: "3.14.0" }, namespace: "metrics" },
     };
     await site.push((to) => {
       cpSync(join(to, "clusters/dev/apps"), join(to, "clusters/media/apps"), { recursive: true });
