@@ -34,10 +34,7 @@ const examples: Record<Action, { steps: Step[]; needs?: Partial<Record<Column, "
   ],
   "up --refresh": [{ steps: [{ run: "orrery drift" }] }],
   upgrade: [{ steps: [release, { run: "orrery upgrade" }] }, { steps: [release, preview] }],
-  destroy: [
-    { steps: [{ run: "orrery destroy" }] },
-    { steps: [{ run: "pulumi destroy --run-program" }], needs: { rotation: "no" } },
-  ],
+  destroy: [{ steps: [{ run: "orrery destroy" }] }, { steps: [{ run: "pulumi destroy --run-program" }] }],
   replace: [{ steps: [{ run: "orrery replace", node: "lunawk01" }], needs: { migrated: "no" } }],
   reboot: [{ steps: [{ run: "orrery reboot", node: "lunawk02" }] }],
   maintain: [{ steps: [{ run: "orrery maintain", host: "pve02" }], needs: { migrated: "no" } }],
