@@ -178,7 +178,9 @@ describe("the workflows for GitHub", function () {
       commit((config) => Object.assign(config.workers.wk, { labels: { team: `v${version}` } }));
       await job("review", "preview", 0, { version });
       assert.match(comments[1].body, /## Orrery: luna will change/);
-      const all = ["shared: success", "staging luna: success", "production sol: success"];
+      // Since 2.0, a job previews production before its approval.
+      const preview = version === "1.8" ? [] : ["preview: success"];
+      const all = ["shared: success", "staging luna: success", ...preview, "production sol: success"];
       const { staging } = await deploy("workflow_dispatch", all, { version });
       assert.match(staging.log, /\d+ updated/);
       assert.match((await job("nightly", "drift", 0, { version })).read("summary"), /^## Orrery: no drift/);
