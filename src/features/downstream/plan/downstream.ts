@@ -470,7 +470,7 @@ function engineProblems(downstream: DownstreamConfig, provided: readonly string[
       hint: "enable addons.external-secrets",
       edits: [toEnable("external-secrets")],
     }),
-    ...problemIf(crossplane && !deliveryNamed(platform).findsClusters, {
+    ...problemIf(crossplane && platform !== "sveltos", {
       path: "downstream.crossplane",
       value: true,
       message: "requires Sveltos, which installs the platform and the services of tenants",
