@@ -1,4 +1,4 @@
-/** Lets a pod trust the certificate authority of the bucket. */
+/** Makes a pod trust the certificate authority of the bucket. */
 
 /** Key of the authority in a Secret. */
 export const authorityKey = "ca.crt";
