@@ -233,6 +233,15 @@ describe("a program that composes the four components, with mocks", () => {
     assert.deepEqual([...names, "nodeChanges"].sort(), outputNames.toSorted());
   });
 
+  for (const stack of ["sol", "luna"]) {
+    it(`knows the name of each output that the core and the features give ${stack}`, async () => {
+      const names = Object.keys(await run(all, stack));
+      assert.ok(names.includes("routerConfiguration"), "a feature adds this output");
+      const unknown = names.filter((name) => !outputNames.includes(name));
+      assert.deepEqual(unknown, [], "add these outputs to src/program/cluster/record.ts");
+    });
+  }
+
   it("is in the manual as in the example", () => {
     for (const file of ["index.ts", "test/luna.test.ts"]) {
       assert.ok(read("docs/pulumi.md").includes(read(`examples/components/${file}`)), file);
