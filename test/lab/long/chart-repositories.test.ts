@@ -68,7 +68,7 @@ describe("a cluster while all chart repositories are down", () => {
     assert.deepEqual(
       failure?.causes.map(({ message }) => message),
       [
-        "add-on reloader: cannot download chart reloader 2.2.21: https://stakater.github.io/stakater-charts/index.yaml: HTTP status 503; retry when https://stakater.github.io/stakater-charts is available, or copy the archive to vendor/charts/reloader-2.2.16.tgz",
+        "add-on reloader: cannot download chart reloader 2.2.21: https://stakater.github.io/stakater-charts/index.yaml: HTTP status 503; retry when https://stakater.github.io/stakater-charts is available, or copy the archive to vendor/charts/reloader-2.2.21.tgz",
       ],
     );
   });
