@@ -204,7 +204,14 @@ export class NodeHooks {
    * @throws Error if one of them does not become healthy in time
    */
   rejoin(changed: Promise<unknown>): Promise<PlannedRepairs> {
-    const run = async () => {
+    const repair = endsWithEngine(async () => {
+      const { lock, repairs, proxmox, stack, isPreview, isBootstrapping } = this;
+      const end = new RolloutEnd({ ...this.args, lock, repairs, proxmox, stack, isPreview, isBootstrapping });
+      const planned = await end.run((await this.operations()).end);
+      if (Object.values(planned).flat().length > 0) await this.announceRepairs();
+      return planned;
+    });
+    return this.repairs.during(async () => {
       const { nodes } = this.args.deployed;
       // Only an update gives a new VM its ID.
       for (const { name } of this.args.facts.nodes.filter(({ name }) => nodes.get(name)?.vmId === undefined)) {
@@ -212,14 +219,10 @@ export class NodeHooks {
         vm?.id.apply((id) => id && this.repairs.noteUpdate());
         if (vm && this.isPreview) this.repairs.noteUpdate();
       }
+      // Ctrl-C doesn't end this wait, because the hook that it interrupts already reports the error.
       await changed;
-      const { lock, repairs, proxmox, stack, isPreview, isBootstrapping } = this;
-      const end = new RolloutEnd({ ...this.args, lock, repairs, proxmox, stack, isPreview, isBootstrapping });
-      const planned = await end.run((await this.operations()).end);
-      if (Object.values(planned).flat().length > 0) await this.announceRepairs();
-      return planned;
-    };
-    return this.repairs.during(endsWithEngine(run));
+      return repair();
+    });
   }
 
   /** Returns the control plane that holds the VIP; undefined in a preview, or if it is unknown. */
