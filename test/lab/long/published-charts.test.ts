@@ -65,9 +65,10 @@ describe("the check for published charts and images, for the whole project", fun
 
   it("fails for what is missing, and for nothing else", () => {
     const failed = results.filter((line) => line.startsWith("failed"));
+    // Istio has another version for the oldest Kubernetes.
     assert.deepEqual(
       failed.map((line) => line.match(/chart \S+|[\w-]+\.yaml|image [^:]+/)?.[0]),
-      ["chart ztunnel", "chart spegel", "ipam-components.yaml", "image docker.io/rclone/rclone"],
+      ["chart ztunnel", "chart ztunnel", "chart spegel", "ipam-components.yaml", "image docker.io/rclone/rclone"],
     );
     assert.equal(exitCode, 1);
   });
