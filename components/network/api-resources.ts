@@ -8,13 +8,13 @@ import { isObject } from "../../src/config/is-object.ts";
 import { settingsIn } from "../../src/model/api-settings.ts";
 import type { PlannedChange } from "../../src/model/effects.ts";
 import { decided } from "../../src/model/guards.ts";
+import { observe } from "../../src/model/observation.ts";
 import { types } from "../../src/model/resource-types.ts";
 import { fullTypeOf, nameOf } from "../../src/model/urn.ts";
 import { allowed, enforce, refused, refusedIf, unknown } from "../../src/model/verdict.ts";
 import type { DeployedStack } from "../../src/operations/guards/deployed-stack.ts";
 import { verdictLog, withPreflight } from "../../src/operations/hooks/guard-hooks.ts";
 import { changeLog, deletionLog, hookLog, resourceHook } from "../../src/operations/hooks/hooks.ts";
-import { observe } from "../../src/operations/observed/observation.ts";
 import type { ProxmoxApi } from "../../src/proxmox/api.ts";
 
 export interface ApiContext {

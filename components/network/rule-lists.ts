@@ -5,13 +5,13 @@
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/firewall/rules.go.
  */
 import * as pulumi from "@pulumi/pulumi";
+import { type Observation, observe } from "../../src/model/observation.ts";
 import { types } from "../../src/model/resource-types.ts";
 import { isPartOf } from "../../src/model/urn.ts";
 import { mapConcurrently } from "../../src/model/worker-pool.ts";
 import { afterUp } from "../../src/operations/hooks/after-up.ts";
 import { refusalHook } from "../../src/operations/hooks/guard-hooks.ts";
 import { sendReport } from "../../src/operations/hooks/hooks.ts";
-import { type Observation, observe } from "../../src/operations/observed/observation.ts";
 import { hasEngineTransforms } from "../../src/operations/sdk-patches/engine-transforms.ts";
 import type { CreateList, RuleKeeper } from "../../src/proxmox/firewall/rule-keeper.ts";
 import { describeRule, hasRule, providerRules } from "../../src/proxmox/firewall/rules.ts";

@@ -7,13 +7,13 @@
 import * as pulumi from "@pulumi/pulumi";
 import { orrery } from "../../src/config/command-name.ts";
 import type { SharedConfig } from "../../src/config/index.ts";
+import { observe } from "../../src/model/observation.ts";
 import { types } from "../../src/model/resource-types.ts";
 import { isPartOf, nameOf } from "../../src/model/urn.ts";
 import { allowed, refusedIf } from "../../src/model/verdict.ts";
 import { afterUp } from "../../src/operations/hooks/after-up.ts";
 import { type Guard, guardHook, type Step } from "../../src/operations/hooks/guard-hooks.ts";
 import { hookLog, resourceHook, sendReport } from "../../src/operations/hooks/hooks.ts";
-import { observe } from "../../src/operations/observed/observation.ts";
 import type { ProxmoxApi } from "../../src/proxmox/api.ts";
 import { type Client, clientOf } from "../../src/proxmox/group-access.ts";
 import { blindSpot, mediaIn, readReferences, usersOf } from "../../src/proxmox/guest-references.ts";

@@ -3,7 +3,7 @@
  * has `retainOnDelete`, so one that has other rules or users is registered once more before it can be deleted.
  */
 import * as pulumi from "@pulumi/pulumi";
-import { type Observation, observe } from "../../../src/operations/observed/observation.ts";
+import { type Observation, observe } from "../../../src/model/observation.ts";
 import { findGroupUsers } from "../../../src/proxmox/firewall/group-users.ts";
 import type { OwnReference, RuleList } from "./changes.ts";
 import { type FoundList, foreignRules, isForeignGroup } from "./ownership.ts";

@@ -5,6 +5,7 @@ import { catalogue } from "../../catalogue/index.ts";
 import { cli, stackFileCommand } from "../../config/command-name.ts";
 import { type Deployed, groupOf } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { type Observation, observe } from "../../model/observation.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
 import { isPartOf } from "../../model/urn.ts";
 import { allowed, refused, type Verdict } from "../../model/verdict.ts";
@@ -17,7 +18,6 @@ import { deletionProblem } from "../../operations/guards/own-objects/second-owne
 import { type Guard, guardHook, kubeconfigFor, type Step } from "../../operations/hooks/guard-hooks.ts";
 import { hookLog } from "../../operations/hooks/hooks.ts";
 import { readNamespace } from "../../operations/observed/namespace-contents.ts";
-import { type Observation, observe } from "../../operations/observed/observation.ts";
 import { withOwnerReleases } from "../../operations/observed/storage/claim-releases.ts";
 import { readVolumes, type Volume } from "../../operations/observed/storage/claimed-volumes.ts";
 import type { KubernetesObject } from "../addon.ts";

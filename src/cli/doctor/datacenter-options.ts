@@ -1,6 +1,6 @@
 /** Source: github.com/proxmox/pve-cluster: src/PVE/DataCenterConfig.pm; pve-manager, 9.3.1: PVE/API2/Cluster.pm (`get_options`). */
 
-import { type Observation, observe, type Unknown } from "../../operations/observed/observation.ts";
+import { type Observation, observe, type Unknown } from "../../model/observation.ts";
 import type { NextIdOption } from "../../proxmox/vms/vm-id-status.ts";
 import { type Diagnosis, type Get, warning } from "./findings.ts";
 

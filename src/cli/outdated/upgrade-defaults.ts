@@ -6,7 +6,7 @@ import { newestDefaults } from "../../config/defaults.ts";
 import type { StackFiles } from "../../config/load.ts";
 import { defaultsOf, includesDefaults } from "../../model/defaults/defaults.ts";
 import { imageParts, withoutDigest } from "../../model/defaults/images.ts";
-import { observe } from "../../operations/observed/observation.ts";
+import { observe } from "../../model/observation.ts";
 import { isSameVersion } from "../../program/charts/stored-charts.ts";
 import { limitRefusal, stepRefusal } from "./blockers.ts";
 import { newerOf } from "./proposal.ts";

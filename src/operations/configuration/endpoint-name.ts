@@ -1,8 +1,8 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
+import { observe } from "../../model/observation.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { endpointHostIn, vipsIn } from "../health/vip.ts";
-import { observe } from "../observed/observation.ts";
 
 /**
  * Rejects taking an address from a control plane while the name of the endpoint leads to it and not to its successor.

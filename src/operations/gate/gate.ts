@@ -5,6 +5,7 @@
  */
 
 import { messageOf } from "../../model/message.ts";
+import { errorBehind, observe } from "../../model/observation.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { nodeOf, Operation, type Tools } from "../clients/cluster-tools.ts";
 import { describeAbsence, owingReboot } from "../health/absence.ts";
@@ -13,7 +14,6 @@ import { Leaders, waitForLeaders } from "../health/leader-election.ts";
 import type { Before } from "../health/node-health.ts";
 import { type GateOptions, type NodeUpdate, RolloutState, type Wait } from "../health/rollout-state.ts";
 import type { ToleranceResult } from "../health/tolerance.ts";
-import { errorBehind, observe } from "../observed/observation.ts";
 import { uncordonAfter } from "./drain.ts";
 import { isHung, isSilent, planEntry } from "./entry-decision.ts";
 import { rebootNode, waitForBoot } from "./reboot-node.ts";

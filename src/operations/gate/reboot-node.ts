@@ -1,12 +1,12 @@
 /** The only place that asks Talos for a reboot. */
 import { settingsPlace } from "../../config/command-name.ts";
+import { type Observation, observe } from "../../model/observation.ts";
 import { type Unmet, waitClosely } from "../../util/wait.ts";
 import type { Tools } from "../clients/cluster-tools.ts";
 import type { Progress } from "../clients/progress.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import type { NodeUpdate } from "../health/rollout-state.ts";
 import { waitingFor } from "../health/wait-causes.ts";
-import { type Observation, observe } from "../observed/observation.ts";
 
 /** Time for a machine to answer after a reboot, in seconds: `talosctl`'s default. Servers test their hardware. */
 export const bootSeconds = 1800;

@@ -3,11 +3,11 @@ import { hostname } from "node:os";
 import { cliWithoutStack, orrery } from "../../config/command-name.ts";
 import { printable } from "../../config/printable.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { type Observation, observe } from "../../model/observation.ts";
 import { withPrivateFolder } from "../../util/private-folder.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { kubectlFor } from "../clients/kubectl.ts";
 import { type Lease, Leases, leaseTime } from "../clients/leases.ts";
-import { type Observation, observe } from "../observed/observation.ts";
 
 const name = "orrery-state";
 

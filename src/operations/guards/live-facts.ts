@@ -2,6 +2,7 @@
 
 import { clusterLabel } from "../../model/downstream-names.ts";
 import type { Deployed, KubernetesObject } from "../../model/facts.ts";
+import { type Observation, observe } from "../../model/observation.ts";
 import { mainDocumentOf } from "../../talos/config/configuration-diff.ts";
 import { listAt } from "../../talos/config/patches/stack-patches.ts";
 import type { StartCheck } from "../addons/start-check.ts";
@@ -12,7 +13,6 @@ import { engineTypes, resourceTypes } from "../clients/custom-objects.ts";
 import { listObjects, listType } from "../clients/kubectl.ts";
 import type { NodeObject } from "../clients/objects.ts";
 import { clusterInState } from "../observed/deployed-nodes.ts";
-import { type Observation, observe } from "../observed/observation.ts";
 import { type Osd, readOsds } from "../observed/storage/osd-disks.ts";
 import { type PlacedReplica, readReplicasOn } from "../observed/storage/replica-disks.ts";
 import { claimsBoundTo, readVolumeCopies } from "../observed/storage/volume-copies.ts";

@@ -2,7 +2,7 @@
 
 import { rolloutSetting } from "../../config/rollout.ts";
 import type { NodePlan } from "../../model/facts.ts";
-import type { Observation } from "../observed/observation.ts";
+import type { Observation } from "../../model/observation.ts";
 import type { Mounts } from "../observed/storage/volume-mounts.ts";
 import type { Copy, VolumeCopies } from "../observed/storage/volume-types.ts";
 

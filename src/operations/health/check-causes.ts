@@ -1,8 +1,8 @@
 import type { HealthCheck } from "../../config/health-check.ts";
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";
+import { observe } from "../../model/observation.ts";
 import { describeUnmet } from "../../util/wait.ts";
 import { quickRequests } from "../clients/query-cluster.ts";
-import { observe } from "../observed/observation.ts";
 import { foreignText } from "../observed/platform/foreign-text.ts";
 import type { Cause } from "../observed/platform/types.ts";
 import { Recovery } from "./recovery.ts";

@@ -10,10 +10,10 @@
  */
 
 import { waitReasons } from "../../model/guards.ts";
+import type { Observation, Unknown } from "../../model/observation.ts";
 import type { Unmet } from "../../util/wait.ts";
 import { controlPlanesOf, type GateNode } from "../clients/cluster-nodes.ts";
 import type { KubernetesNode, MirrorPod } from "../clients/kubernetes-nodes.ts";
-import type { Observation, Unknown } from "../observed/observation.ts";
 import { isDown } from "./broken-nodes.ts";
 import { staticPodReasons } from "./node-health.ts";
 import { type Etcd, reasonsAgainstAbsence } from "./quorum.ts";

@@ -1,3 +1,4 @@
+import { errorBehind, observe } from "../../model/observation.ts";
 import { tryUntil, type Unmet } from "../../util/wait.ts";
 import { controlPlanesOf, type EtcdHealth, type GateNode } from "../clients/cluster-nodes.ts";
 import type { OperationOptions, Tools } from "../clients/cluster-tools.ts";
@@ -5,7 +6,6 @@ import { offlineMembers, type RecoveryOptions } from "../clients/cluster-tools.t
 import { alarmTypes } from "../clients/etcd-status.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { type AlarmError, readAlarm } from "../etcd/alarms.ts";
-import { errorBehind, observe } from "../observed/observation.ts";
 import { findWithoutApi, isApiServerStopped } from "./broken-nodes.ts";
 import { observeEtcd, readEtcdHealth } from "./health.ts";
 import { type Facts, type KubernetesState, mayGoDown, type Request, type SlowFacts } from "./may-go-down.ts";

@@ -7,6 +7,7 @@
 
 import { settingsPlace } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
+import { type Observation, observe } from "../../model/observation.ts";
 import { allowed, refused, unknown, type Verdict } from "../../model/verdict.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import { ClusterTools, Operation, type OperationOptions, type Tools } from "../clients/cluster-tools.ts";
@@ -19,7 +20,6 @@ import { volumeLoss } from "../guards/volume-loss.ts";
 import { waitForLeaders } from "../health/leader-election.ts";
 import { findMachine, otherNodeProblem } from "../observed/find-machine.ts";
 import { withStoredAccess } from "../observed/liveness/cluster-access.ts";
-import { type Observation, observe } from "../observed/observation.ts";
 import type { VolumeCopies } from "../observed/storage/volume-types.ts";
 import { MemberRemovals } from "./etcd/leave.ts";
 import { copiesIn, type DataOptions, type ErasedNode, findLoss, lossOf, waitForReplicas } from "./leaving/data.ts";

@@ -1,6 +1,8 @@
 /** Observes whether the VMs that a stack expects are its own. */
 
 import type { Deployed } from "../../model/facts.ts";
+import type { Observation } from "../../model/observation.ts";
+import { observe } from "../../model/observation.ts";
 import { mapConcurrently } from "../../model/worker-pool.ts";
 import type { Client } from "../../proxmox/group-access.ts";
 import { GuestConfigs } from "../../proxmox/vms/guest-configs.ts";
@@ -15,8 +17,6 @@ import {
 } from "../../proxmox/vms/vm-ownership.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
 import { clusterInState } from "./deployed-nodes.ts";
-import type { Observation } from "./observation.ts";
-import { observe } from "./observation.ts";
 
 export interface OwnedVm<Claim extends VmClaim = VmClaim> {
   claim: Claim;

@@ -1,10 +1,10 @@
 /** Finds the VMs of planned nodes that a step can change without the provider. */
 
 import type { Deployed } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import type { Client } from "../../proxmox/group-access.ts";
 import { identifyVms, ownVm } from "../../proxmox/vms/identify-vms.ts";
 import type { ListedGuest } from "../../proxmox/vms/vm-inventory.ts";
-import { observe } from "./observation.ts";
 import { type PlannedNode, plannedClaim } from "./vm-claims.ts";
 
 /** Leaves out VMs that cannot be proven to be ours now, and those that `maintain` holds. */

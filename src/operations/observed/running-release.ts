@@ -2,12 +2,12 @@
 import { compareVersions, minorNumber } from "../../config/compatibility.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import type { Deployed, Versions } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import type { RunningRelease } from "../../model/observed.ts";
 import { whileAnswering } from "../../util/idle-timeout.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
 import type { Talosctl } from "../clients/talosctl.ts";
 import { clusterInState, withTalosctl } from "./deployed-nodes.ts";
-import { observe } from "./observation.ts";
 import { imageDifference, storedSystem } from "./running-differences.ts";
 import { observeEach, type RunningSystem, readRunning, readRunningImage } from "./running-system.ts";
 

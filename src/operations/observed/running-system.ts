@@ -1,10 +1,10 @@
 /** Reads the system that a node runs, which differs from the state after a rollback or an upgrade by hand. */
 
+import { type Observation, observe } from "../../model/observation.ts";
 import { mapConcurrently } from "../../model/worker-pool.ts";
 import { parseResources } from "../clients/talos-resources.ts";
 import type { NodeAddress, Talosctl } from "../clients/talosctl.ts";
 import { type RunningVersions, versionsIn } from "./configured-versions.ts";
-import { type Observation, observe } from "./observation.ts";
 import { imageOf } from "./running-image.ts";
 
 export type RunningImage = ReturnType<typeof imageOf>;

@@ -1,9 +1,9 @@
 /** Searches for a cluster that a stack file wants and that exists, although the state does not have it. */
 
 import type { ClusterFacts, Deployed } from "../../model/facts.ts";
+import { type Observation, observe } from "../../model/observation.ts";
 import { gapIn, type Inventory, isSameVm, type ListedGuest } from "../../proxmox/vms/vm-inventory.ts";
 import { controlPlanesOf } from "../clients/cluster-nodes.ts";
-import { type Observation, observe } from "./observation.ts";
 
 /** The Kubernetes API and Talos' trustd. A machine in maintenance mode runs neither. */
 const controlPlanePorts = [6443, 50_001];

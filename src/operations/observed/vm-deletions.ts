@@ -7,6 +7,7 @@ import { cliWithoutStack } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { type Finding, finding, refusals } from "../../model/findings.ts";
+import { observe } from "../../model/observation.ts";
 import type { Client } from "../../proxmox/group-access.ts";
 import { attachedDisks, storageOf, unusedVolumes, volumesIn } from "../../proxmox/vms/attached-disks.ts";
 import { type ConfiguredGuest, GuestConfigs } from "../../proxmox/vms/guest-configs.ts";
@@ -31,7 +32,6 @@ import {
   unreferencedProblems,
   type VolumeSizes,
 } from "./deleted-disks.ts";
-import { observe } from "./observation.ts";
 import type { OwnedVm } from "./owned-vms.ts";
 import { ownDisksOf } from "./vm-records.ts";
 

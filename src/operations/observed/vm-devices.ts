@@ -5,6 +5,7 @@
  */
 
 import { additionalMacPrefix } from "../../model/addressing.ts";
+import { type Observation, observe } from "../../model/observation.ts";
 import type { RecordedDisk } from "../../model/vm-record.ts";
 import type { ProxmoxApi } from "../../proxmox/api.ts";
 import { type AttachedDisk, attachedDisks } from "../../proxmox/vms/attached-disks.ts";
@@ -12,7 +13,6 @@ import { isOwnDisk } from "../../proxmox/vms/disk-ownership.ts";
 import { optionsIn } from "../../proxmox/vms/manual-settings.ts";
 import { pathOf, type VmAddress, type VmConfig } from "../../proxmox/vms/vm-control.ts";
 import { disksOf, type VmDisk, type VmValues } from "../../proxmox/vms/vm-volumes.ts";
-import { type Observation, observe } from "./observation.ts";
 
 /** Reads the configuration of a VM as the provider does: with its pending changes. */
 export function observeConfig(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<Observation<VmConfig>> {

@@ -1,6 +1,7 @@
 /** Asks a node that was offline whether `up` can bring it to the state of its cluster. */
 
 import type { Versions } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import { waitUntil } from "../../util/wait.ts";
 import { issuerIn } from "../certificates/issuer.ts";
 import type { Api } from "../certificates/rotation-record.ts";
@@ -8,7 +9,6 @@ import { controlPlanesOf, type GateNode, queryControlPlanes } from "../clients/c
 import { ClusterTools, type RunningCluster, type Tools } from "../clients/cluster-tools.ts";
 import { ownershipOfNode } from "../guards/state-owner.ts";
 import { findMachine } from "../observed/find-machine.ts";
-import { observe } from "../observed/observation.ts";
 import { readRunning } from "../observed/running-system.ts";
 import { isOneUpgrade } from "../upgrade/upgrade-order.ts";
 

@@ -5,9 +5,9 @@ import { leavesOf } from "../../config/leaf-values.ts";
 import { pathOf } from "../../config/problems.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import type { Deployed } from "../../model/facts.ts";
+import { type Observation, observe } from "../../model/observation.ts";
 import { downstreamKubeconfig } from "../../operations/managed/running-cluster.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
-import { type Observation, observe } from "../../operations/observed/observation.ts";
 import {
   chartsOf,
   type InventoryReader,

@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Deployed } from "../../model/facts.ts";
 import { enforceFindings, type Finding, refusals } from "../../model/findings.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import type { Observation } from "../../model/observation.ts";
 import { serialIn } from "../../model/serial.ts";
 import {
   type LastDeployment,
@@ -17,7 +18,6 @@ import { knownValue } from "../../operations/hooks/after-up.ts";
 import { engineCommand } from "../../operations/hooks/engine-command.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
-import type { Observation } from "../../operations/observed/observation.ts";
 import { StateSerial } from "../state-serial.ts";
 
 /** Previews often run without access to the cluster. */

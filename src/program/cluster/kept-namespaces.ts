@@ -1,9 +1,9 @@
 /** Finds the namespaces that add-ons use without owning them. */
 import { keptNamespaceResource } from "../../addons/delivery/object-names.ts";
 import type { Deployed } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import { nameOf } from "../../model/urn.ts";
 import { clusterInState } from "../../operations/observed/deployed-nodes.ts";
-import { observe } from "../../operations/observed/observation.ts";
 import { inventoryOf } from "../../operations/observed/owner-inventory.ts";
 import type { RunKind } from "../guards/guard-context.ts";
 import { existingNamespaces } from "../guards/owners/findings.ts";

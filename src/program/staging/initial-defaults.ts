@@ -3,7 +3,7 @@ import { type Defaults, oldestDefaults } from "../../config/defaults.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { includesDefaults } from "../../model/defaults/defaults.ts";
 import type { Deployed, SharedFacts } from "../../model/facts.ts";
-import { observe } from "../../operations/observed/observation.ts";
+import { observe } from "../../model/observation.ts";
 import { deployedDefaults, initialDefaults } from "../charts/kept-defaults.ts";
 
 /** Returns the older defaults that it gets for now, and why; undefined if it gets those of its release. */

@@ -1,7 +1,7 @@
 /** Reads the VMs of a stack, and warns about those that are not where the state has them, and about running copies of nodes. */
 import { correctionHint } from "../../../config/command-name.ts";
 import type { Deployed } from "../../../model/facts.ts";
-import { type Observation, observe } from "../../../operations/observed/observation.ts";
+import { type Observation, observe } from "../../../model/observation.ts";
 import type { OwnedVm } from "../../../operations/observed/owned-vms.ts";
 import { type StackClaim, stackClaims, wantedVms } from "../../../operations/observed/vm-claims.ts";
 import { earlierClusterProblem } from "../../../program/guards/outdated-state.ts";

@@ -1,8 +1,8 @@
 /** Warns about the user's Services without an address, and routes without a parent. They do not count as health. */
 import type { AddonPlan, KubernetesObject } from "../../../addons/addon.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
+import { observe } from "../../../model/observation.ts";
 import { quickRequests } from "../../../operations/clients/query-cluster.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import { readStranded } from "../../../operations/references/stranded.ts";
 

@@ -2,9 +2,9 @@
 
 import { orrery, settingsPlace } from "../../../config/command-name.ts";
 import type { Deployed } from "../../../model/facts.ts";
+import { observe } from "../../../model/observation.ts";
 import { isOfFamily } from "../../../model/resource-types.ts";
 import { truncateList } from "../../../model/truncate-list.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import type { ClusterState } from "../../cluster-state/cluster-state.ts";
 import { deployedOf } from "../../state/deployed.ts";
 import { hasPendingOperations, resourcesOf } from "../../state/format.ts";

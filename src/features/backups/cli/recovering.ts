@@ -4,7 +4,7 @@ import type { EngineStack } from "../../../cli/engine/engine.ts";
 import type { StackRun } from "../../../cli/run/stack-run.ts";
 import type { ClusterConfig } from "../../../config/index.ts";
 import { featureParts } from "../../../features.ts";
-import type { Observation } from "../../../operations/observed/observation.ts";
+import type { Observation } from "../../../model/observation.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import type { Inventory } from "../../../proxmox/vms/vm-inventory.ts";
 import type { RestoreOptions } from "../operations/restore/restore.ts";

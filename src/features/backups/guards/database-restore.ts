@@ -3,7 +3,7 @@
 import { backupAddon } from "../../../addons/backup-store.ts";
 import { cli, orrery } from "../../../config/command-name.ts";
 import { hintedStack } from "../../../config/hint-context.ts";
-import type { Observation } from "../../../operations/observed/observation.ts";
+import type { Observation } from "../../../model/observation.ts";
 import { clusterType, databaseId, type Place } from "../operations/data/postgres/cluster.ts";
 import type { Generation } from "../operations/data/postgres/generations.ts";
 import type { BackupSettings } from "../plan/store-settings.ts";

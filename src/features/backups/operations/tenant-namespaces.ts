@@ -1,11 +1,11 @@
 /** Reads which namespaces belong to tenants of Capsule. */
 
 import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
+import { type Observation, observe } from "../../../model/observation.ts";
 import { ClusterTools } from "../../../operations/clients/cluster-tools.ts";
 import { type Kubectl, listObjects } from "../../../operations/clients/kubectl.ts";
 import { inDownstream, managementOf, NoCredentialsError } from "../../../operations/managed/running-cluster.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
-import { type Observation, observe } from "../../../operations/observed/observation.ts";
 import { stoppedBy } from "../../../util/run-tool.ts";
 import { belongsToTenant } from "../../backups/operations/data/tenant-key.ts";
 

@@ -1,8 +1,8 @@
 /** Keeps a cluster from getting the Barman Cloud plugin if its stack file does not name it, and it could do harm. */
 
 import type { Deployed } from "../../../model/facts.ts";
+import { observe } from "../../../model/observation.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { type InventoryReader, inventoryOf } from "../../../operations/observed/owner-inventory.ts";
 import { findForeign } from "../../../program/guards/owners/findings.ts";
 import { ownershipQuestion } from "../../../program/guards/owners/ownership.ts";

@@ -5,11 +5,11 @@
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { orrery } from "../../../config/command-name.ts";
+import { observe } from "../../../model/observation.ts";
 import type { DeployedStack } from "../../../operations/guards/deployed-stack.ts";
 import { liveQuery } from "../../../operations/hooks/ends-with-engine.ts";
 import { hookLog, whenRegistered } from "../../../operations/hooks/hooks.ts";
 import { readKubeconfig } from "../../../operations/managed/connect.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { sha256 } from "../../../util/checksums.ts";
 import { withClusterAccess } from "../operations/data/context.ts";
 import { awaitedItems, presentItems } from "../operations/data/presence.ts";

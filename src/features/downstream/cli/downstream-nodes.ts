@@ -8,6 +8,7 @@ import type { ClusterSummary } from "../../../cli/summary/stack-summary.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import { clusterTimeMs } from "../../../model/cluster-time.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
+import { type Observation, observe } from "../../../model/observation.ts";
 import { controlPlanesOf } from "../../../operations/clients/cluster-nodes.ts";
 import { adviceText } from "../../../operations/etcd/advice.ts";
 import { etcdProblems, readEtcdSummary } from "../../../operations/etcd/summary.ts";
@@ -17,7 +18,6 @@ import {
   readCredentials,
   readDownstreamCluster,
 } from "../../../operations/managed/running-cluster.ts";
-import { type Observation, observe } from "../../../operations/observed/observation.ts";
 import type { Store } from "../../../operations/snapshots/store.ts";
 import { withPrivateFolder } from "../../../util/private-folder.ts";
 import { backupStatus, backupWarning } from "../../backups/cli/backup-status.ts";

@@ -1,5 +1,5 @@
+import type { Observation } from "../../../model/observation.ts";
 import { managementIdOf } from "../../../model/reserved-vm-ids.ts";
-import type { Observation } from "../../../operations/observed/observation.ts";
 import { gapIn, type Inventory } from "../../../proxmox/vms/vm-inventory.ts";
 import type { ManagedRemains } from "../../backups/cli/recovering.ts";
 import { downstreamRoleOf } from "../operations/vm-roles.ts";

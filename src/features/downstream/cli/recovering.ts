@@ -1,9 +1,9 @@
 /** Restores downstream clusters, and protects their machines while their management cluster is recovered. */
 import { type ClusterCommand, withStoredCluster } from "../../../cli/context/with-cluster.ts";
 import { orrery } from "../../../config/command-name.ts";
+import { observe } from "../../../model/observation.ts";
 import { machinesOf } from "../../../operations/managed/machines.ts";
 import { managementOf } from "../../../operations/managed/running-cluster.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import type { Session } from "../../backups/cli/recover/session.ts";
 import type { EtcdRestore, Recovering, RestoredEtcd } from "../../backups/cli/recovering.ts";
 import type { DataReport } from "../../backups/cli/recovery-file/records.ts";

@@ -1,5 +1,5 @@
+import { known } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
-import { known } from "../../../operations/observed/observation.ts";
 import { storedCharts } from "../../../program/charts/stored-charts.ts";
 import { mentions } from "../../../program/fixes/fixes.ts";
 import type { Checks, HazardCheck } from "../../../program/guards/feature-checks.ts";

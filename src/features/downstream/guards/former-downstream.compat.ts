@@ -4,9 +4,9 @@ import { withoutDigest } from "../../../../components/talos-image/image-names.ts
 import { cliWithoutStack, stackFileCommand } from "../../../config/command-name.ts";
 import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
 import { type Finding, finding, refusals, warnings } from "../../../model/findings.ts";
+import { errorBehind, type Observation, observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
 import { type LiveFacts, liveFacts } from "../../../operations/guards/live-facts.ts";
-import { errorBehind, type Observation, observe } from "../../../operations/observed/observation.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { deployedAccess } from "../infrastructure/cluster-api-access.compat.ts";
 import { withAccess } from "../infrastructure/cluster-api-access.ts";

@@ -1,8 +1,8 @@
 import { needsRealCluster, orrery } from "../../../config/command-name.ts";
 import { imageStorageOf } from "../../../config/shared.ts";
 import type { Decision } from "../../../model/decisions.ts";
+import { observe } from "../../../model/observation.ts";
 import { shellWord } from "../../../model/shell-word.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { contentOf, exposed } from "../../../program/guards/proxmox/storage-reach.ts";
 import type { ClusterPlan } from "../../../program/plan/cluster-plan.ts";
 import type { Client } from "../../../proxmox/group-access.ts";

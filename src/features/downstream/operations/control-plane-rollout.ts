@@ -10,13 +10,13 @@
 import { describeSetting } from "../../../model/answers.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { resourceTypes } from "../../../operations/clients/custom-objects.ts";
 import type { Kubectl } from "../../../operations/clients/kubectl.ts";
 import { reporting } from "../../../operations/clients/progress.ts";
 import { withCauses } from "../../../operations/health/wait-causes.ts";
 import { describeMachines, type Machine, machinesOf } from "../../../operations/managed/machines.ts";
 import type { Management } from "../../../operations/managed/running-cluster.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { requireWithin, tryUntil } from "../../../util/wait.ts";
 import { ControlPlaneSteps, isMemberOf, type RolloutSettings, type StepOptions } from "./control-plane-steps.ts";
 import {

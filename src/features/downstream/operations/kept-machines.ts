@@ -4,11 +4,11 @@
  */
 import { downstreamCli } from "../../../config/command-name.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
+import { observe } from "../../../model/observation.ts";
 import { type Kubectl, listObjects } from "../../../operations/clients/kubectl.ts";
 import type { WorkloadObject } from "../../../operations/clients/objects.ts";
 import { volumeLoss } from "../../../operations/guards/volume-loss.ts";
 import { lastCopyHook, type Machine, machineEntry } from "../../../operations/managed/machines.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { readDownstreamVolumes } from "./machine-loss.ts";
 import { patchMachine } from "./patch-machine.ts";
 

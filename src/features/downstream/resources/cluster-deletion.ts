@@ -5,11 +5,11 @@ import type { DeliveryHooksArgs } from "../../../addons/delivery/delivery-hooks.
 import { describeLoss, partialDeletionHint } from "../../../addons/plan/lost-volumes.ts";
 import { cli } from "../../../config/command-name.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { observe } from "../../../model/observation.ts";
 import { failedWith } from "../../../operations/clients/errors.ts";
 import { kubeconfigFor, type Step } from "../../../operations/hooks/guard-hooks.ts";
 import { whenKnown } from "../../../operations/hooks/hooks.ts";
 import { statusLog } from "../../../operations/hooks/status-log.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { readVolumes } from "../../../operations/observed/storage/claimed-volumes.ts";
 import { deletionProblem } from "../../gitops/delivery/left-in-git.ts";
 import { enginesWithGit, gitReaders } from "../../gitops/operations/git-readers.ts";

@@ -5,12 +5,12 @@
  * cluster is migrated or deleted.
  */
 import type * as pulumi from "@pulumi/pulumi";
+import { observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
 import { isPartOf, typeOf } from "../../../model/urn.ts";
 import { allowed, refused } from "../../../model/verdict.ts";
 import { type Guard, guardHook } from "../../../operations/hooks/guard-hooks.ts";
 import { resourceHook, whenKnown } from "../../../operations/hooks/hooks.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { fieldManagers, releaseFields } from "../operations/field-managers.ts";
 import {
   deleteDefinition,

@@ -1,9 +1,9 @@
 /** Runs the steps that hold, restore and back up data in a downstream cluster. */
 import * as pulumi from "@pulumi/pulumi";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { liveQuery } from "../../../operations/hooks/ends-with-engine.ts";
 import { readClusterUid, waitForClusterUid } from "../../../operations/managed/connect.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import type { DataStepsArgs } from "../../backups/plan/backup-args.ts";
 import { BackupSteps } from "../../backups/resources/backup-steps.ts";
 import type { DownstreamPlan } from "./cluster-plan.ts";

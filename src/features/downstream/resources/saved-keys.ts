@@ -3,9 +3,9 @@ import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { orrery } from "../../../config/command-name.ts";
 import { requireCredential } from "../../../model/credentials.ts";
+import { observe } from "../../../model/observation.ts";
 import { liveQuery } from "../../../operations/hooks/ends-with-engine.ts";
 import { hookLog, resourceHook, whenKnown } from "../../../operations/hooks/hooks.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { type KeysEnvironment, putKeysBack, readKeys } from "../operations/saved-keys.ts";
 import type { DownstreamPlan } from "./cluster-plan.ts";
 

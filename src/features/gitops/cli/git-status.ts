@@ -5,7 +5,7 @@ import { dependsOnGit } from "../../../cli/run/depends-on-git.ts";
 import type { StackRun } from "../../../cli/run/stack-run.ts";
 import { orrery } from "../../../config/command-name.ts";
 import type { SharedFacts } from "../../../model/facts.ts";
-import { observe } from "../../../operations/observed/observation.ts";
+import { observe } from "../../../model/observation.ts";
 import type { RenderRequest } from "./render/render-request.ts";
 import type { StagedPlan } from "./render/render-stack.ts";
 import { type Clone, remoteOf, withClone } from "./render/repository.ts";

@@ -5,7 +5,7 @@ import type { StackRun } from "../../../cli/run/stack-run.ts";
 import { secretsOf } from "../../../cli/run/status/platform.ts";
 import { orrery } from "../../../config/command-name.ts";
 import { requireCredential } from "../../../model/credentials.ts";
-import { observe } from "../../../operations/observed/observation.ts";
+import { observe } from "../../../model/observation.ts";
 import { foreignText } from "../../../operations/observed/platform/foreign-text.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { stoppedBy } from "../../../util/run-tool.ts";

@@ -4,9 +4,9 @@ import { clusterFiles } from "../../../cli/cluster-state/cluster-files.ts";
 import { ClusterState } from "../../../cli/cluster-state/cluster-state.ts";
 import type { EngineStack } from "../../../cli/engine/engine.ts";
 import { orrery } from "../../../config/command-name.ts";
+import { observe } from "../../../model/observation.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
 import { type Life, signsOfLife } from "../../../operations/observed/liveness/liveness.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { livesOnHost } from "../operations/unreachable-host.ts";
 
 /**

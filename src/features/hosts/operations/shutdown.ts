@@ -4,11 +4,11 @@
  */
 
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { ClusterTools, type RunningCluster } from "../../../operations/clients/cluster-tools.ts";
 import { stopVm, stopWithTalos } from "../../../operations/gate/stop-node.ts";
 import { LockedError } from "../../../operations/guards/cluster-lock.ts";
 import { downstreamCluster, managementOf } from "../../../operations/managed/running-cluster.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import type { ConfiguredGuest } from "../../../proxmox/vms/guest-configs.ts";
 import type { Stop } from "../../../proxmox/vms/vm-control.ts";
 import { gapIn, isHostOffline, type ListedGuest } from "../../../proxmox/vms/vm-inventory.ts";

@@ -1,5 +1,6 @@
 /** Observes the volumes of a node that loses its disks. `guards/volume-loss.ts` decides whether it may. */
 
+import { type Observation, observe } from "../../../model/observation.ts";
 import { offlineNames } from "../../../model/offline.ts";
 import { requireWithin, tryUntil, type Unmet } from "../../../util/wait.ts";
 import type { OperationOptions, RecoveryOptions, Tools } from "../../clients/cluster-tools.ts";
@@ -7,7 +8,6 @@ import { reporting } from "../../clients/progress.ts";
 import type { NodeAddress } from "../../clients/talosctl.ts";
 import { type DiskPlan, type Erasure, volumeLoss } from "../../guards/volume-loss.ts";
 import { Recovery } from "../../health/recovery.ts";
-import { type Observation, observe } from "../../observed/observation.ts";
 import { unchangedReports } from "../../observed/storage/ceph-report.ts";
 import { readVolumeCopies } from "../../observed/storage/volume-copies.ts";
 import { lockedFolders, readMounts } from "../../observed/storage/volume-mounts.ts";

@@ -2,13 +2,13 @@
 
 import { cli } from "../../../config/command-name.ts";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { tryUntil } from "../../../util/wait.ts";
 import type { OperationOptions, Tools } from "../../clients/cluster-tools.ts";
 import type { KubernetesNodes } from "../../clients/kubernetes-nodes.ts";
 import { type NodeAddress, OtherMachine } from "../../clients/talosctl.ts";
 import { uncordonAfter, waitUntilDetached } from "../../gate/drain.ts";
 import { type DrainOptions, evictPods } from "../../gate/evict-pods.ts";
-import { observe } from "../../observed/observation.ts";
 
 type Options = DrainOptions & Pick<OperationOptions, "healthTimeoutSeconds" | "requireReady">;
 

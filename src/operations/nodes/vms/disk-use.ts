@@ -3,10 +3,10 @@
 import { cli, needsRealCluster, settingsPlace } from "../../../config/command-name.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { type Finding, finding } from "../../../model/findings.ts";
+import { known, type Observation } from "../../../model/observation.ts";
 import type { VmConfig } from "../../../proxmox/vms/vm-control.ts";
 import { diskNumber } from "../../../talos/nodes/node-settings.ts";
 import { liveFacts } from "../../guards/live-facts.ts";
-import { known, type Observation } from "../../observed/observation.ts";
 import { readDisks, type SeenDisk } from "../../observed/storage/disk-contents.ts";
 import { hasCephLabel, possibleOsds } from "../../observed/storage/osd-disks.ts";
 import { possibleReplicas } from "../../observed/storage/replica-disks.ts";

@@ -5,6 +5,7 @@
 
 import { cliWithoutStack, needsRealCluster, orrery, settingsPlace } from "../../../config/command-name.ts";
 import { describeSetting } from "../../../model/answers.ts";
+import { observe } from "../../../model/observation.ts";
 import type { ProxmoxApi } from "../../../proxmox/api.ts";
 import { freeingHint, isDriveOf, volumesOn } from "../../../proxmox/leftover-volumes.ts";
 import { removedDisks, shiftProblem } from "../../../proxmox/vms/disk-order.ts";
@@ -16,7 +17,6 @@ import { lockProblem, protectionProblem } from "../../../proxmox/vms/vm-lock.ts"
 import { foreignVolumes, localVolumes, snapshotsOf } from "../../../proxmox/vms/vm-snapshots.ts";
 import { pendingUuidProblem, sentUuidProblem } from "../../../proxmox/vms/vm-uuid.ts";
 import { addressOf, cloudInit, driveFormatOf, movedVolumes, storagesOf } from "../../../proxmox/vms/vm-volumes.ts";
-import { observe } from "../../observed/observation.ts";
 import { foreignCards } from "../../observed/vm-devices.ts";
 import {
   emptyEntryProblem,

@@ -1,8 +1,8 @@
+import type { Observation } from "../../../model/observation.ts";
 import type { RecordedDisk, VmRecord } from "../../../model/vm-record.ts";
 import type { VmConfig } from "../../../proxmox/vms/vm-control.ts";
 import type { VmValues } from "../../../proxmox/vms/vm-volumes.ts";
 import type { DiskEncryption } from "../../../talos/config/disk-key.ts";
-import type { Observation } from "../../observed/observation.ts";
 
 /** The update of a VM, as the checks see it. */
 export interface VmUpdate {

@@ -1,11 +1,12 @@
 /** Answers "is this machine really gone?" before another one takes its name and address. */
+
+import { type Observation, observe } from "../../../model/observation.ts";
 import { waitUntil } from "../../../util/wait.ts";
 import { controlPlanesOf } from "../../clients/cluster-nodes.ts";
 import type { RunningCluster, Tools } from "../../clients/cluster-tools.ts";
 import { listObjects } from "../../clients/kubectl.ts";
 import type { NodeObject } from "../../clients/objects.ts";
 import type { NodeAddress } from "../../clients/talosctl.ts";
-import { type Observation, observe } from "../observation.ts";
 import { type Answer, answerOf, isFaulty } from "./talos-probe.ts";
 
 /** Whether a machine still runs. Only `gone` permits a destructive step. */

@@ -5,9 +5,9 @@
  */
 import { cli, needsRealCluster } from "../../../config/command-name.ts";
 import { redactor } from "../../../config/redaction.ts";
+import { observe } from "../../../model/observation.ts";
 import { mapConcurrently } from "../../../model/worker-pool.ts";
 import type { Kubectl } from "../../clients/kubectl.ts";
-import { observe } from "../observation.ts";
 import { readSecrets } from "./evidence.ts";
 import type { PlatformFault } from "./findings.ts";
 import type { Member } from "./members.ts";

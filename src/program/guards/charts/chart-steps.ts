@@ -20,9 +20,9 @@ import {
 } from "../../../config/index.ts";
 import type { Deployed } from "../../../model/facts.ts";
 import { type Finding, finding, isRefusal, refusals, textsOf, warnings } from "../../../model/findings.ts";
+import { observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
 import { isPartOf } from "../../../model/urn.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { inventoryWith } from "../../../operations/observed/owner-inventory.ts";
 import { imageStepProblems } from "../../charts/image-steps.ts";
 import {

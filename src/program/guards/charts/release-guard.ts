@@ -8,6 +8,7 @@ import type { Deployed } from "../../../model/facts.ts";
 import { type Finding, finding, isRefusal } from "../../../model/findings.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
 import { isPartOf } from "../../../model/urn.ts";
 import { mapConcurrently } from "../../../model/worker-pool.ts";
@@ -18,7 +19,6 @@ import { reportChartChanges } from "../../../operations/hooks/chart-report.ts";
 import { hookLog, sendReport } from "../../../operations/hooks/hooks.ts";
 import { downstreamKubeconfig, NoCredentialsError } from "../../../operations/managed/running-cluster.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { isMocked } from "../../../operations/sdk-patches/mock-monitor.ts";
 import { stoppedBy } from "../../../util/run-tool.ts";
 import {

@@ -4,11 +4,11 @@ import { entryOf } from "../../../addons/versions/upgrade-rules.ts";
 import { describeSetting } from "../../../model/answers.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { observe } from "../../../model/observation.ts";
 import { titleOf } from "../../../operations/charts/manifest.ts";
 import { tryPods } from "../../../operations/charts/pod-security.ts";
 import type { Mask } from "../../../operations/charts/secrecy.ts";
 import type { UnusedClaim } from "../../../operations/charts/unused-claims.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import type { PlannedRelease } from "../../charts/changed-releases.ts";
 import { plannedNamespaces } from "./run-changes.ts";
 

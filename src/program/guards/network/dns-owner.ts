@@ -5,8 +5,8 @@ import { leavesOf } from "../../../config/leaf-values.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed, KubernetesObject } from "../../../model/facts.ts";
 import type { Hazard } from "../../../model/hazard.ts";
+import { known, type Observation } from "../../../model/observation.ts";
 import type { LiveFacts } from "../../../operations/guards/live-facts.ts";
-import { known, type Observation } from "../../../operations/observed/observation.ts";
 import type { ClusterPlan } from "../../plan/cluster-plan.ts";
 
 export async function dnsOwnerHazards(

@@ -8,9 +8,9 @@
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { Deployed, Family } from "../../../model/facts.ts";
 import type { Hazard } from "../../../model/hazard.ts";
+import { known, type Observation } from "../../../model/observation.ts";
 import { familyOf } from "../../../model/ranges.ts";
 import type { LiveFacts } from "../../../operations/guards/live-facts.ts";
-import { known, type Observation } from "../../../operations/observed/observation.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 
 const path = "network.podSubnets";

@@ -5,6 +5,7 @@ import { releaseData } from "../../../addons/plan/lost-volumes.ts";
 import { meaningOf, type WarningLog } from "../../../model/effects.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { observe } from "../../../model/observation.ts";
 import { readApis } from "../../../operations/charts/cluster-apis.ts";
 import { compareObjects } from "../../../operations/charts/compare.ts";
 import { deployedManifest } from "../../../operations/charts/deployed-manifest.ts";
@@ -17,7 +18,6 @@ import { optionsOf, type ProgramObjects } from "../../../operations/guards/own-o
 import { refusalHook } from "../../../operations/hooks/guard-hooks.ts";
 import { hookLog } from "../../../operations/hooks/hooks.ts";
 import { knownInputs } from "../../../operations/hooks/plain-inputs.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { findHelm } from "../../../util/helm.ts";
 import { renderRelease } from "../../charts/render-release.ts";
 import { deployedIn } from "../../read/deployed.ts";

@@ -7,8 +7,8 @@
 import { needsRealCluster, orrery } from "../../../config/command-name.ts";
 import { imageStorageOf } from "../../../config/shared.ts";
 import type { Decision } from "../../../model/decisions.ts";
+import { observe } from "../../../model/observation.ts";
 import { shellWord } from "../../../model/shell-word.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { isSilence } from "../../../proxmox/connection.ts";
 import { type Client, clientOf } from "../../../proxmox/group-access.ts";
 import type { ClusterPlan } from "../../plan/cluster-plan.ts";

@@ -2,9 +2,9 @@
 import { chartData } from "../../../addons/plan/lost-volumes.ts";
 import { settingsPlace } from "../../../config/command-name.ts";
 import type { Finding } from "../../../model/findings.ts";
+import type { Observation } from "../../../model/observation.ts";
 import { joinTruncated } from "../../../model/truncate-list.ts";
 import { placeOf } from "../../../operations/observed/gitops-objects.ts";
-import type { Observation } from "../../../operations/observed/observation.ts";
 import type { User } from "./users.ts";
 import type { Withdrawal } from "./withdrawals.ts";
 

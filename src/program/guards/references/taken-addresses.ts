@@ -8,10 +8,10 @@
 import { isIP } from "node:net";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { Finding } from "../../../model/findings.ts";
+import type { Observation } from "../../../model/observation.ts";
 import { canonicalAddress } from "../../../model/ranges.ts";
 import type { ServiceObject } from "../../../operations/clients/objects.ts";
 import { idOfObject, placeOf } from "../../../operations/observed/gitops-objects.ts";
-import type { Observation } from "../../../operations/observed/observation.ts";
 import { isLoadBalancer, requestedAddresses } from "../../../operations/references/addresses.ts";
 import { gatewayOf, serviceAnnotationsOf } from "../../../operations/references/gateway-services.ts";
 import type { Live } from "../../../operations/references/read.ts";

@@ -5,9 +5,9 @@
 
 import type { Deployed } from "../../../model/facts.ts";
 import type { Finding } from "../../../model/findings.ts";
+import { observe } from "../../../model/observation.ts";
 import { gateNodesOf } from "../../../operations/nodes/running-cluster.ts";
 import { clusterInState } from "../../../operations/observed/deployed-nodes.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { type LiveReader, liveReader } from "../../../operations/references/read.ts";
 import { plannedReleases } from "../../charts/changed-releases.ts";
 import { featureChecks } from "../feature-checks.ts";

@@ -9,8 +9,8 @@ import { storedSdn } from "../../../../components/network/stored-sdn.ts";
 import { cliWithoutStack, orrery } from "../../../config/command-name.ts";
 import type { SharedConfig } from "../../../config/index.ts";
 import { type Finding, finding, refusals } from "../../../model/findings.ts";
+import { observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { sharedStack } from "../../names.ts";
 import { evpnPeers } from "../../shared/evpn-routing.ts";
 

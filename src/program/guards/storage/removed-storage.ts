@@ -4,8 +4,8 @@ import { type Context, deletionRiskOf, describeLoss } from "../../../addons/plan
 import { catalogue } from "../../../catalogue/index.ts";
 import { enforceFindings, type Finding, finding, refusals } from "../../../model/findings.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";
+import { observe } from "../../../model/observation.ts";
 import { nameOf } from "../../../model/urn.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import { readVolumes } from "../../../operations/observed/storage/claimed-volumes.ts";
 
 const engineKinds = (): string[] => deliveries().flatMap(({ chartKind }) => chartKind?.toLowerCase() ?? []);

@@ -4,8 +4,8 @@
  * its options and a network device enable the firewall, and its default input policy is DROP), src/PVE/API2/Firewall.
  */
 
+import { observe } from "../../../model/observation.ts";
 import { hasStatus } from "../../../model/request-error.ts";
-import { observe } from "../../../operations/observed/observation.ts";
 import type { ProxmoxApi } from "../../../proxmox/api.ts";
 import { isNodeDescription } from "../../../proxmox/vms/vm-arguments.ts";
 import { type ListedGuest, readInventory } from "../../../proxmox/vms/vm-inventory.ts";

@@ -16,9 +16,9 @@ import { deletionsAt } from "../../../../src/features/downstream/resources/machi
 import { StepInputs } from "../../../../src/features/downstream/resources/step-inputs.ts";
 import type { KubernetesObject } from "../../../../src/model/facts.ts";
 import { textsOf } from "../../../../src/model/findings.ts";
+import { observe } from "../../../../src/model/observation.ts";
 import type { Kubectl } from "../../../../src/operations/clients/kubectl.ts";
 import { lastCopyHook, parseMachines } from "../../../../src/operations/managed/machines.ts";
-import { observe } from "../../../../src/operations/observed/observation.ts";
 import { fakeKubectl } from "../../../support/kubectl.ts";
 import { exampleCluster } from "../../../unit/features/downstream/resources/example.ts";
 import { ClusterApiRig } from "./cluster-api-rig.ts";

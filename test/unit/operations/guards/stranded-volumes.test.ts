@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { observe } from "../../../../src/operations/observed/observation.ts";
+import { observe } from "../../../../src/model/observation.ts";
 import { canUse } from "../../../../src/operations/observed/storage/volume-affinity.ts";
 import { readVolumeCopies } from "../../../../src/operations/observed/storage/volume-copies.ts";
 import type { ClusterView } from "../../../../src/operations/pending-settings/cluster-view.ts";

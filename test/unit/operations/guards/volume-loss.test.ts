@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { observe } from "../../../../src/model/observation.ts";
 import { diskOf, type Erasure, volumeLoss } from "../../../../src/operations/guards/volume-loss.ts";
-import { observe } from "../../../../src/operations/observed/observation.ts";
 import { readVolumeCopies } from "../../../../src/operations/observed/storage/volume-copies.ts";
 
 describe("the disk of a local volume", () => {

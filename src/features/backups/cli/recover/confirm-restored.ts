@@ -3,7 +3,7 @@
 import { withStoredCluster } from "../../../../cli/context/with-cluster.ts";
 import { orrery } from "../../../../config/command-name.ts";
 import { requireCredential } from "../../../../model/credentials.ts";
-import { observe } from "../../../../operations/observed/observation.ts";
+import { observe } from "../../../../model/observation.ts";
 import { type ItemObservation, isSameObject, observationsOf } from "../../operations/data/after-loss.ts";
 import { noSnapshot } from "../commands.ts";
 import { recovering } from "../recovering.ts";

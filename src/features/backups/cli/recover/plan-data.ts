@@ -5,7 +5,7 @@ import type { ExportedState } from "../../../../cli/state/format.ts";
 import { orrery } from "../../../../config/command-name.ts";
 import type { NodePlan } from "../../../../model/facts.ts";
 import { enforceGuard } from "../../../../model/guards.ts";
-import { observe } from "../../../../operations/observed/observation.ts";
+import { observe } from "../../../../model/observation.ts";
 import type { StoredCluster } from "../../../../operations/observed/stored-state.ts";
 import type { Store, StoredSnapshot } from "../../../../operations/snapshots/store.ts";
 import { deployedSteps } from "../../operations/data/step-record.ts";

@@ -5,11 +5,11 @@
  */
 
 import type { KubeconfigPath } from "../../../../model/kubeconfig.ts";
+import { type Observation, observe } from "../../../../model/observation.ts";
 import type { BackupObject } from "../../../../operations/clients/custom-objects.ts";
 import { type Kubectl, listObjects, listType } from "../../../../operations/clients/kubectl.ts";
 import type { NamespacedObject, ObjectCondition } from "../../../../operations/clients/objects.ts";
 import { quickKubectl } from "../../../../operations/clients/query-cluster.ts";
-import { type Observation, observe } from "../../../../operations/observed/observation.ts";
 import { passLabels } from "./hold.ts";
 import { isEmptyVolumeLog } from "./volsync/mover.ts";
 

@@ -5,12 +5,12 @@
 
 import { posix } from "node:path";
 import { shortName } from "../../../../model/node-names.ts";
+import { type Observation, observe } from "../../../../model/observation.ts";
 import { mapConcurrently } from "../../../../model/worker-pool.ts";
 import { ClusterTools, type RunningCluster } from "../../../../operations/clients/cluster-tools.ts";
 import type { Kubectl } from "../../../../operations/clients/kubectl.ts";
 import type { ClaimObject } from "../../../../operations/clients/objects.ts";
 import type { NodeAddress, Talosctl } from "../../../../operations/clients/talosctl.ts";
-import { type Observation, observe } from "../../../../operations/observed/observation.ts";
 import { readClaimCopies } from "../../../../operations/observed/storage/volume-copies.ts";
 import { readUnmounted } from "../../../../operations/observed/storage/volume-mounts.ts";
 import type { Copy } from "../../../../operations/observed/storage/volume-types.ts";

@@ -1,8 +1,8 @@
 /** Lists a cluster's PVCs and databases, so that a recovery can name those that it has not restored. */
 
 import type { KubeconfigText } from "../../../../model/kubeconfig.ts";
+import { type Observation, observe } from "../../../../model/observation.ts";
 import { kubectlFor } from "../../../../operations/clients/kubectl.ts";
-import { type Observation, observe } from "../../../../operations/observed/observation.ts";
 import { readVolumeCopies } from "../../../../operations/observed/storage/volume-copies.ts";
 import { withPrivateFolder } from "../../../../util/private-folder.ts";
 import { type Coverage, readCoverage } from "./coverage.ts";

@@ -3,11 +3,11 @@
 import type { Deployed } from "../../../../model/facts.ts";
 import { type Finding, textsOf } from "../../../../model/findings.ts";
 import { decided } from "../../../../model/guards.ts";
+import { observe } from "../../../../model/observation.ts";
 import { allowed, enforce, refused, refusedIf } from "../../../../model/verdict.ts";
 import type { GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../../../../operations/clients/cluster-tools.ts";
 import { describeMissing, findMachine } from "../../../../operations/observed/find-machine.ts";
-import { observe } from "../../../../operations/observed/observation.ts";
 import { unprovenProblem } from "../../../../operations/observed/owned-vms.ts";
 import { VmDeletions } from "../../../../operations/observed/vm-deletions.ts";
 import type { ProxmoxApi } from "../../../../proxmox/api.ts";

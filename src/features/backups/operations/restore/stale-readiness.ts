@@ -3,9 +3,9 @@
  * controller's grace period of 50 seconds ends. A later wait for ready nodes would pass at once.
  */
 
+import { observe } from "../../../../model/observation.ts";
 import type { Tools } from "../../../../operations/clients/cluster-tools.ts";
 import { unmetBy } from "../../../../operations/clients/progress.ts";
-import { observe } from "../../../../operations/observed/observation.ts";
 import { isReady } from "../../../../operations/observed/storage/volume-types.ts";
 import { waitUntil } from "../../../../util/wait.ts";
 

@@ -1,5 +1,6 @@
 /** Answers "what is left of this cluster?" before a recovery. Silence never counts as a loss. */
 
+import { type Observation, observe } from "../../../../model/observation.ts";
 import { etcdState } from "../../../../operations/clients/bootstrap-state.ts";
 import { controlPlanesOf, type GateNode } from "../../../../operations/clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster, type Tools } from "../../../../operations/clients/cluster-tools.ts";
@@ -7,7 +8,6 @@ import { readAlarm } from "../../../../operations/etcd/alarms.ts";
 import { ownershipOf } from "../../../../operations/guards/state-owner.ts";
 import { describeMissing, findWaiting, unknownMachineProblem } from "../../../../operations/observed/find-machine.ts";
 import { answerOf, isFaulty } from "../../../../operations/observed/liveness/talos-probe.ts";
-import { type Observation, observe } from "../../../../operations/observed/observation.ts";
 import { gapIn, isHostOffline } from "../../../../proxmox/vms/vm-inventory.ts";
 import {
   type IdentifiedVms,

@@ -2,7 +2,7 @@
 
 import type { Planned } from "../../../../cli/doctor/findings.ts";
 import type { Deployed } from "../../../../model/facts.ts";
-import { observe } from "../../../../operations/observed/observation.ts";
+import { observe } from "../../../../model/observation.ts";
 import { checkCluster } from "../../../../program/plan/plan.ts";
 
 type AccessReader = (stack: string) => Promise<Deployed["downstreamAccess"]>;

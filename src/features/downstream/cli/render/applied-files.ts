@@ -1,8 +1,8 @@
 /** Asks the management cluster which files of downstream clusters it has applied. */
 import type { StackRun } from "../../../../cli/run/stack-run.ts";
 import type { Deployed } from "../../../../model/facts.ts";
+import { observe } from "../../../../model/observation.ts";
 import { stateOf } from "../../../../operations/managed/machine-states.ts";
-import { observe } from "../../../../operations/observed/observation.ts";
 import type { ClusterPlan } from "../../../../program/plan/plan.ts";
 import { waitFor } from "../../../gitops/cli/git-waits.ts";
 import type { Rerendering } from "../../../gitops/cli/render/render-steps.ts";

@@ -1,7 +1,7 @@
 /** Keeps the installers that downstream machines run without a digest, because adding one replaces the machines. */
 import { withoutDigest } from "../../../../../components/talos-image/image-names.ts";
 import type { Deployed, KubernetesObject } from "../../../../model/facts.ts";
-import { errorBehind, type Observation } from "../../../../operations/observed/observation.ts";
+import { errorBehind, type Observation } from "../../../../model/observation.ts";
 import { sharedStack } from "../../../../program/names.ts";
 import { unpinnedInstallers } from "../../../downstream/plan/unpinned-installers.compat.ts";
 import type { States } from "../../../gitops/cli/render/site-states.ts";

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isRefusal } from "../../../../model/findings.ts";
-import { observe } from "../../../../operations/observed/observation.ts";
+import { observe } from "../../../../model/observation.ts";
 import { keyOf, type PlannedRelease, plannedReleases } from "../../../../program/charts/changed-releases.ts";
 import { checkOffline } from "../../../../program/guards/charts/offline-check.ts";
 import { requestedIn } from "../../../../program/guards/charts/requested-charts.ts";

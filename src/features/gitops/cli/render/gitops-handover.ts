@@ -1,8 +1,8 @@
 /** Guards the last step of moving downstream clusters from Git back to Pulumi: deleting their files while they run. */
 
 import type { Deployed } from "../../../../model/facts.ts";
+import { observe } from "../../../../model/observation.ts";
 import { allowed, refusedIf, unknown, type Verdict } from "../../../../model/verdict.ts";
-import { observe } from "../../../../operations/observed/observation.ts";
 import { objectsIn } from "../../delivery/rendered-objects.ts";
 import { readTakeBackProblem } from "../../resources/take-back.ts";
 

@@ -9,6 +9,7 @@ import { type Deployed, groupOf, type KubernetesObject } from "../../../../model
 import { concludeOne, textsOf } from "../../../../model/findings.ts";
 import { decided, waitsForGit } from "../../../../model/guards.ts";
 import { messageOf } from "../../../../model/message.ts";
+import { observe } from "../../../../model/observation.ts";
 import {
   allowed,
   type ReportedVerdict,
@@ -21,7 +22,6 @@ import { keepClaims } from "../../../../operations/charts/kept-claims.ts";
 import { downstreamKubeconfig } from "../../../../operations/managed/running-cluster.ts";
 import { clusterInState } from "../../../../operations/observed/deployed-nodes.ts";
 import type { GitReader } from "../../../../operations/observed/gitops-objects.ts";
-import { observe } from "../../../../operations/observed/observation.ts";
 import { checkRenderedHazards } from "../../../../program/guards/live-hazards.ts";
 import { chartReader } from "../../../../program/guards/references/chart-providers.ts";
 import type { InGit } from "../../../../program/guards/references/deliveries.ts";

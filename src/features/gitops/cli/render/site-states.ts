@@ -6,7 +6,7 @@ import { withEngine } from "../../../../cli/context/with-engine.ts";
 import type { Engine } from "../../../../cli/engine/engine.ts";
 import { readStackFiles } from "../../../../config/load.ts";
 import type { Deployed } from "../../../../model/facts.ts";
-import { type Observation, observe } from "../../../../operations/observed/observation.ts";
+import { type Observation, observe } from "../../../../model/observation.ts";
 import { deployedIn } from "../../../../program/read/deployed.ts";
 import type { RenderRequest } from "./render-request.ts";
 

@@ -17,8 +17,8 @@ import { serverSideApplied } from "../../../../../src/lab/kubernetes/server-side
 import type { KubernetesObject } from "../../../../../src/lab/talos/interface.ts";
 import { timestamp } from "../../../../../src/lab/world/clock.ts";
 import type { ClusterFacts } from "../../../../../src/model/facts.ts";
+import { observe } from "../../../../../src/model/observation.ts";
 import { ClusterTools } from "../../../../../src/operations/clients/cluster-tools.ts";
-import { observe } from "../../../../../src/operations/observed/observation.ts";
 import { openBucketRig } from "../../../parts/s3/bucket-rig.ts";
 import { openRig, type Rig } from "../../../parts/talos/operations-rig.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { completeAnswers } from "../../../../../src/cli/init/answers.ts";
 import { plannedSite, stackFilesFor } from "../../../../../src/cli/init/new-site.ts";
-import { known } from "../../../../../src/operations/observed/observation.ts";
+import { known } from "../../../../../src/model/observation.ts";
 import { checkLiveHazards } from "../../../../../src/program/guards/live-hazards.ts";
 import { checkCluster } from "../../../../../src/program/plan/plan.ts";
 import { clusterWith, deploy, sharedWith } from "../../plan/images/site.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
+import { observe } from "../../../../../src/model/observation.ts";
 import { Recovery } from "../../../../../src/operations/health/recovery.ts";
-import { observe } from "../../../../../src/operations/observed/observation.ts";
 import { readVolumeCopies } from "../../../../../src/operations/observed/storage/volume-copies.ts";
 import { checkStorageFit } from "../../../../../src/program/guards/storage/node-requirements.ts";
 import { describeUnmet, LastingError } from "../../../../../src/util/wait.ts";

@@ -30,9 +30,9 @@ import { removalHooks } from "../../../../../src/features/downstream/resources/d
 import { runningCluster } from "../../../../../src/features/import/cli/first-state.ts";
 import { siteOf } from "../../../../../src/lab/initial-site.ts";
 import { clusterLabel } from "../../../../../src/model/downstream-names.ts";
+import { known } from "../../../../../src/model/observation.ts";
 import { types } from "../../../../../src/model/resource-types.ts";
 import { DeployedStack } from "../../../../../src/operations/guards/deployed-stack.ts";
-import { known } from "../../../../../src/operations/observed/observation.ts";
 import { decisionsProblem } from "../../../../../src/program/plan/guards/open-decisions.ts";
 import { planCluster } from "../../../../../src/program/plan/plan.ts";
 import { expectedSecrets } from "../../../../../src/program/plan/secrets.ts";

@@ -4,11 +4,11 @@ import type { ClusterState } from "../../../../../cli/cluster-state/cluster-stat
 import { hasBootAddress } from "../../../../../cli/run/reset-metal.ts";
 import { orrery } from "../../../../../config/command-name.ts";
 import { askAll, decided, type GuardName } from "../../../../../model/guards.ts";
+import type { Observation } from "../../../../../model/observation.ts";
 import { refusedIf, type Verdict } from "../../../../../model/verdict.ts";
 import { returnProblem } from "../../../../../operations/nodes/metal-replacement.ts";
 import { gateNodesOf } from "../../../../../operations/nodes/running-cluster.ts";
 import { keptProblem } from "../../../../../operations/observed/hardware-requirements.ts";
-import type { Observation } from "../../../../../operations/observed/observation.ts";
 import type { StoredCluster } from "../../../../../operations/observed/stored-state.ts";
 import type { StoreAccess } from "../../../../../operations/snapshots/store.ts";
 import type { ClusterPlan } from "../../../../../program/plan/plan.ts";

@@ -4,7 +4,7 @@ import { type Circumstances, clusterStep, lossOf } from "../../../../../../src/f
 import { dataReportOf } from "../../../../../../src/features/backups/cli/recover/losses.ts";
 import { inOrder } from "../../../../../../src/features/backups/cli/recover/recover.ts";
 import { findVm, type NodeRemains } from "../../../../../../src/features/backups/operations/restore/surviving-nodes.ts";
-import { observe } from "../../../../../../src/operations/observed/observation.ts";
+import { observe } from "../../../../../../src/model/observation.ts";
 import type { Client } from "../../../../../../src/proxmox/group-access.ts";
 import { identifyVms } from "../../../../../../src/proxmox/vms/identify-vms.ts";
 

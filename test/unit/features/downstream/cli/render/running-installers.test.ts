@@ -6,7 +6,7 @@ import { keptInstallers } from "../../../../../../src/features/downstream/cli/re
 import { planStaged } from "../../../../../../src/features/gitops/cli/render/render-stack.ts";
 import { changesIn, writePart } from "../../../../../../src/features/gitops/cli/render/write.ts";
 import { objectsIn } from "../../../../../../src/features/gitops/delivery/rendered-objects.ts";
-import { observe } from "../../../../../../src/operations/observed/observation.ts";
+import { observe } from "../../../../../../src/model/observation.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { managementSite } from "../../../../guards/management-site.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { retainBeforeRender } from "../../../../../../src/features/gitops/cli/render/retained-volumes.ts";
 import { repositoryPart } from "../../../../../../src/features/gitops/plan/git-repository.ts";
-import { observe } from "../../../../../../src/operations/observed/observation.ts";
+import { observe } from "../../../../../../src/model/observation.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { defaultsSite } from "../../../../../support/defaults-site.ts";
 import { fakeKubectl } from "../../../../../support/kubectl.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { planStaged } from "../../../../../../src/features/gitops/cli/render/render-stack.ts";
 import { changesIn, writePart } from "../../../../../../src/features/gitops/cli/render/write.ts";
-import { observe } from "../../../../../../src/operations/observed/observation.ts";
+import { observe } from "../../../../../../src/model/observation.ts";
 import { deployedIn } from "../../../../../../src/program/read/deployed.ts";
 import { testCluster, testShared } from "../../../../../support/site.ts";
 import { managementSite } from "../../../../guards/management-site.ts";

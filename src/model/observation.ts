@@ -1,4 +1,4 @@
-import { messageOf } from "../../model/message.ts";
+import { messageOf } from "./message.ts";
 
 /** The answer of a running system, or why it is unknown. "Unknown" never permits a destructive step. */
 export type Observation<T> = { isKnown: true; value: T } | Unknown;
@@ -28,4 +28,22 @@ export async function observe<T>(ask: () => Promise<T>): Promise<Observation<T>>
 /** Returns the error to throw if a decision needs an answer that is missing. */
 export function errorBehind({ cause, reason }: Unknown): unknown {
   return cause ?? new Error(reason);
+}
+
+/**
+ * Returns the answer to a request that only adds detail to a message, or undefined if the request fails.
+ * The message must be shown, and be true, without it. If the answer decides anything, use {@link observe}.
+ */
+export function optionalDetail<T>(request: Promise<T>): Promise<T | undefined> {
+  return request.catch(() => undefined);
+}
+
+/** Waits for a step whose failure is harmless, because it only saves time or a later step repeats it. */
+export async function bestEffort(step: Promise<unknown>): Promise<void> {
+  await step.catch(() => {});
+}
+
+/** Keeps a promise from ending the process with an unhandled rejection, until other code awaits it and gets the error. */
+export function awaitedLater(promise: Promise<unknown> | undefined): void {
+  promise?.catch(() => {});
 }
