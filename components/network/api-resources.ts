@@ -112,8 +112,8 @@ export class ApiResources<T> {
     const isSame = JSON.stringify(this.deployed(name)) === JSON.stringify(settings);
     if (!isSame || this.context.deployed.isDestroyed) return String(count);
     // A run without other changes does not need Proxmox VE.
-    const plan = await this.plan(settings, settings).catch(() => undefined);
-    return String(count + (plan?.changes.length || plan?.refusal ? 1 : 0));
+    const plan = await observe(() => this.plan(settings, settings));
+    return String(count + (plan.isKnown && (plan.value.changes.length > 0 || plan.value.refusal) ? 1 : 0));
   }
 
   private applier() {

@@ -4,6 +4,8 @@
  * Source: github.com/proxmox/pve-network, 1.3.0: src/PVE/API2/Network/SDN.pm (`reload`), src/PVE/Network/SDN/Zones.pm
  * (`generate_etc_network_config`, `status`).
  */
+
+import { errorBehind, observe, optionalDetail } from "../../src/model/observation.ts";
 import type { ProxmoxApi } from "../../src/proxmox/api.ts";
 import { waitUntil } from "../../src/util/wait.ts";
 import type { ChangePlan } from "./api-resources.ts";
@@ -71,16 +73,15 @@ async function afterReloads(api: Api, bridge: Bridge): Promise<string[]> {
 
 async function hostsWithout(api: Api, { zone, vnet }: Bridge): Promise<string[]> {
   type Content = { vnet: string; status?: string; statusmsg?: string }[];
-  const answers = await Promise.allSettled(
-    (await onlineHosts(api)).map(async (host) => {
-      const content = await api.call<Content>("GET", `/nodes/${host}/sdn/zones/${zone}/content`);
-      return { host, found: content.find((each) => each.vnet === vnet) };
-    }),
-  );
+  const read = async (host: string) => {
+    const content = await api.call<Content>("GET", `/nodes/${host}/sdn/zones/${zone}/content`);
+    return { host, found: content.find((each) => each.vnet === vnet) };
+  };
+  const answers = await Promise.all((await onlineHosts(api)).map((host) => observe(() => read(host))));
   // A host that has just failed must not prevent changes on the others.
-  const hosts = answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
+  const hosts = answers.flatMap((answer) => (answer.isKnown ? answer.value : []));
   const [first] = answers;
-  if (hosts.length === 0 && first?.status === "rejected") throw first.reason;
+  if (hosts.length === 0 && first?.isKnown === false) throw errorBehind(first);
   // Hosts outside the zone do not list the VNet. Other errors are differences in a bridge that exists.
   const isApplied = hosts.some(({ found }) => found);
   return hosts
@@ -88,15 +89,16 @@ async function hostsWithout(api: Api, { zone, vnet }: Bridge): Promise<string[]>
     .map(({ host }) => host);
 }
 
+/** Returns undefined if the tasks cannot be read. That only ends the wait, because the bridges are checked anyway. */
 async function lastReload(api: Api, host: string) {
   const path = `/nodes/${host}/tasks?typefilter=srvreload&source=all&limit=1`;
-  const [task] = await api.call<{ upid: string; endtime?: number }[]>("GET", path).catch(() => []);
-  return task;
+  const tasks = await observe(() => api.call<{ upid: string; endtime?: number }[]>("GET", path));
+  return tasks.isKnown ? tasks.value[0] : undefined;
 }
 
 async function reloadLog(api: Api, host: string): Promise<string[]> {
   const task = await lastReload(api, host);
   const path = task && `/nodes/${host}/tasks/${encodeURIComponent(task.upid)}/log`;
-  const lines = path ? await api.call<{ t: string }[]>("GET", path).catch(() => []) : [];
+  const lines = path ? ((await optionalDetail(api.call<{ t: string }[]>("GET", path))) ?? []) : [];
   return lines.flatMap(({ t }) => (t.trim() === "" || t === "TASK OK" ? [] : `${host}: ${t}`));
 }

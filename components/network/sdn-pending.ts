@@ -7,6 +7,7 @@
  * 9.2.11: PVE/API2/Network.pm (`index`, `reload_network_config`) and www/manager6/sdn/RouteMapPanel.js.
  */
 
+import { errorBehind, observe } from "../../src/model/observation.ts";
 import { hasStatus } from "../../src/model/request-error.ts";
 import type { ProxmoxApi } from "../../src/proxmox/api.ts";
 import { isSilence } from "../../src/proxmox/connection.ts";
@@ -87,7 +88,7 @@ function listIfKnown<T>(api: Api, path: string, none: T): Promise<T> {
 /** Skips hosts that do not answer, because the reload does not reach them either. */
 async function changedHosts(api: Api): Promise<string[]> {
   const hosts = await onlineHosts(api);
-  const replies = await Promise.allSettled(hosts.map((host) => api.reply("GET", `/nodes/${host}/network`)));
-  for (const reply of replies) if (reply.status === "rejected" && !isSilence(reply.reason)) throw reply.reason;
-  return hosts.filter((_, index) => replies[index]?.status === "fulfilled" && replies[index].value.changes);
+  const replies = await Promise.all(hosts.map((host) => observe(() => api.reply("GET", `/nodes/${host}/network`))));
+  for (const reply of replies) if (!reply.isKnown && !isSilence(reply.cause)) throw errorBehind(reply);
+  return hosts.filter((_, index) => replies[index]?.isKnown && replies[index].value.changes);
 }

@@ -4,6 +4,7 @@
  */
 import * as pulumi from "@pulumi/pulumi";
 import type { CauseHooks } from "../../src/addons/delivery/cause-hooks.ts";
+import { observe } from "../../src/model/observation.ts";
 import { whenRegistered } from "../../src/operations/hooks/hooks.ts";
 import { statusLog } from "../../src/operations/hooks/status-log.ts";
 import { failAfterPlan } from "../../src/operations/sdk-patches/late-failure.ts";
@@ -25,11 +26,7 @@ export function setFinalCheck(platform: pulumi.Resource, check: FinalCheck): voi
 export async function checkChangedAddons(platform: pulumi.Resource): Promise<void> {
   const check = checks.get(platform);
   if (!check || pulumi.runtime.isDryRun()) return;
-  try {
-    await whenRegistered(check.resources);
-  } catch {
-    // The engine has already reported the failed resource.
-    return;
-  }
+  // If a resource has failed, the engine has already reported it.
+  if (!(await observe(() => whenRegistered(check.resources))).isKnown) return;
   for (const text of await check.failures(statusLog(platform))) failAfterPlan(text);
 }

@@ -9,6 +9,7 @@ import {
 import type { Secrets } from "@pulumiverse/talos/machine/secrets.js";
 import type { Canaries } from "../../src/model/canaries.ts";
 import type { ClusterFacts, Deployed, MachineRequirement, NodePlan } from "../../src/model/facts.ts";
+import { observe } from "../../src/model/observation.ts";
 import type { MaybeObserved } from "../../src/model/observed.ts";
 import { revealed } from "../../src/model/secret-marks.ts";
 import { isMocked } from "../../src/operations/sdk-patches/mock-monitor.ts";
@@ -137,12 +138,10 @@ function mockedConfiguration(patches: string[]): string {
  */
 function formerText(facts: ClusterFacts, node: NodePlan, patches: Patches, { secrets, parent }: Cluster) {
   const request = requestFor(facts, node, patches, secrets) as unknown as GetConfigurationArgs;
-  return patches.apply(() =>
-    getConfiguration(request, { parent }).then(
-      ({ machineConfiguration }) => machineConfiguration,
-      () => "",
-    ),
-  );
+  return patches.apply(async () => {
+    const result = await observe(() => getConfiguration(request, { parent }));
+    return result.isKnown ? result.value.machineConfiguration : "";
+  });
 }
 
 function requestFor(facts: ClusterFacts, node: NodePlan, patches: Patches, secrets: Secrets) {

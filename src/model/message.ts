@@ -19,6 +19,5 @@ export function withoutHint(error: unknown): string {
 
 /** Waits for all work, and returns the messages of the failures. */
 export async function failuresOf(work: Promise<unknown>[]): Promise<string[]> {
-  const results = await Promise.allSettled(work);
-  return results.flatMap((result) => (result.status === "rejected" ? messageOf(result.reason) : []));
+  return (await Promise.all(work.map((each) => each.then((): string[] => [], messageOf)))).flat();
 }

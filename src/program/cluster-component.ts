@@ -5,6 +5,7 @@ import type { ClusterVersions } from "../../components/stack-plan.ts";
 import type { NodeSummary } from "../../components/talos-cluster.ts";
 import { callerOf } from "../config/caller.ts";
 import { aboutStack } from "../config/hint-context.ts";
+import { awaitedLater, observe } from "../model/observation.ts";
 import { types } from "../model/resource-types.ts";
 import { engineCommand } from "../operations/hooks/engine-command.ts";
 import { readOwnState } from "../operations/hooks/read-state.ts";
@@ -127,7 +128,7 @@ export class Cluster extends pulumi.ComponentResource {
     try {
       const cluster = args && unlessLost(() => plainArguments(name, args));
       // The run reports its error, unless it has an earlier one.
-      cluster?.catch(() => {});
+      awaitedLater(cluster);
       const onComponents = (components: Components): void => {
         // The checks have passed. Commands read the arguments instead of a stack file, even if this run fails later.
         this.registerOutputs(cluster ? { arguments: pulumi.secret(cluster.then(JSON.stringify)) } : {});
@@ -149,7 +150,8 @@ export class Cluster extends pulumi.ComponentResource {
 
 /** Returns the URN of the component in the state, or an alias without effect. The run reports an unreadable state. */
 async function storedUrn(): Promise<pulumi.URN | pulumi.Alias> {
-  const resources = await readOwnState().then(Object.entries, () => []);
+  const state = await observe(readOwnState);
+  const resources = state.isKnown ? Object.entries(state.value) : [];
   return resources.find(([, { type }]) => type === types.cluster)?.[0] ?? {};
 }
 

@@ -5,6 +5,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { SharedConfig } from "../config/index.ts";
 import { isObject } from "../config/is-object.ts";
+import { observe } from "../model/observation.ts";
 import { types } from "../model/resource-types.ts";
 import { revealed } from "../model/secret-marks.ts";
 import { afterUp, knownValue } from "../operations/hooks/after-up.ts";
@@ -42,10 +43,10 @@ export function registerOutputChanges(state: State, next: Outputs, stored: Value
 
 /** Awaits the value, so that the resource gets no dependencies. */
 async function revisionOf(next: unknown, stored: unknown, last: number): Promise<number | string> {
-  const known = await knownValue(pulumi.output({ next })).catch(() => undefined);
+  const seen = await observe(() => knownValue(pulumi.output({ next })));
   // An unknown value can turn out to be the same, which a saved plan must accept too.
-  if (!known) return afterUp(last + 1);
-  return isSame(known.next, revealed(stored)) ? last : last + 1;
+  if (!seen.isKnown || !seen.value) return afterUp(last + 1);
+  return isSame(seen.value.next, revealed(stored)) ? last : last + 1;
 }
 
 /** The state has no properties that are undefined or null. */

@@ -5,6 +5,7 @@ import { programClusters } from "../../config/program-clusters.ts";
 import type { Lab } from "../../lab/lab.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import { revealed } from "../../model/secret-marks.ts";
 import { isExpired } from "../../operations/certificates/valid-credentials.ts";
 import { sharedStack } from "../../program/names.ts";
@@ -368,7 +369,8 @@ export class EngineStack {
     const ask = () =>
       this.run(["stack", "history", "--json", "--page-size", String(recentOperations)]).then(JSON.parse);
     const saved = (await this.engine.stateFolder())?.history(this.name, recentOperations);
-    return hasFailedUp(saved ?? (await ask().catch(() => undefined)));
+    const history = await observe(async () => saved ?? ask());
+    return history.isKnown && hasFailedUp(history.value);
   }
 
   /** Reads the tags once. */

@@ -5,6 +5,7 @@ import { oldestDefaults } from "../../config/defaults.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { defaultsOf } from "../../model/defaults/defaults.ts";
 import type { ClusterFacts, Deployed, KubernetesObject } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import { deliveredIn } from "../read/delivered.ts";
 import { earlierImagesIn } from "./earlier-images.compat.ts";
 import { type ChartsPlan, chartKey, plannedCharts } from "./planned-charts.ts";
@@ -38,7 +39,8 @@ export async function earlierVersionsOfStaging(
   readCluster: (stack: string) => Promise<Deployed>,
 ): Promise<Earlier | undefined> {
   const { config, facts } = plan;
-  if (config.after === undefined || defaultsOf(facts) !== oldestDefaults) return undefined;
+  const { after } = config;
+  if (after === undefined || defaultsOf(facts) !== oldestDefaults) return undefined;
   const added = plannedCharts(plan).filter(
     ({ addon, cluster, source, chart }) =>
       source === "defaults" &&
@@ -47,9 +49,9 @@ export async function earlierVersionsOfStaging(
   );
   if (added.length === 0) return undefined;
   // An installation does not wait for the other cluster, which need not even exist.
-  const staging = await readCluster(config.after).catch(() => undefined);
-  if (!staging) return undefined;
-  const { earlierVersions } = earlierVersionsIn(config, storedCharts(staging), deliveredIn(staging)());
+  const staging = await observe(() => readCluster(after));
+  if (!staging.isKnown) return undefined;
+  const { earlierVersions } = earlierVersionsIn(config, storedCharts(staging.value), deliveredIn(staging.value)());
   if (!earlierVersions) return undefined;
   const [charts, images] = [{ ...facts.earlierVersions?.charts }, { ...facts.earlierVersions?.images }];
   for (const each of added) {

@@ -1,6 +1,7 @@
 /** Checks what a user's function `compose` passes and returns. Node.js runs a site's program without checking its types. */
 import * as pulumi from "@pulumi/pulumi";
 import { isObject } from "../../config/is-object.ts";
+import { bestEffort } from "../../model/observation.ts";
 import type { Outputs } from "../options.ts";
 import { outputNames } from "./record.ts";
 
@@ -12,7 +13,7 @@ export function composeError(problem: string): pulumi.RunError {
 export function ownOutputs(result: unknown): Outputs {
   if (result instanceof Promise) {
     // Ignore a later rejection of the promise, because the error below names the real cause.
-    result.catch(() => {});
+    void bestEffort(result);
     throw composeError("must not be async; await your values before you call program()");
   }
   // An arrow function without braces returns the component that it creates, which is not meant as an output.

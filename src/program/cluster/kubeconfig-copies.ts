@@ -8,6 +8,7 @@ import { lstatSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type * as pulumi from "@pulumi/pulumi";
+import { bestEffort } from "../../model/observation.ts";
 import { whenSettled } from "../../operations/hooks/hooks.ts";
 import { type OwnProcess, ownProcesses } from "../../util/own-processes.ts";
 import { commandRun } from "../command-run.ts";
@@ -29,7 +30,7 @@ export function deleteCopiesAtExit(kubeconfig: pulumi.Output<string>): void {
     kubeconfigs.add(text);
   };
   // Without a kubeconfig, the provider does not start, and the engine reports why.
-  whenSettled(kubeconfig).then(watch, () => {});
+  void bestEffort(whenSettled(kubeconfig).then(watch));
 }
 
 /**

@@ -5,6 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type Canaries, hasCanaries } from "../../model/canaries.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { type Finding, refusals } from "../../model/findings.ts";
+import { observe } from "../../model/observation.ts";
 import type { MaybeObserved, Observed } from "../../model/observed.ts";
 import { onlineNodes } from "../../model/offline.ts";
 import { failureMessage } from "../../model/reports.ts";
@@ -52,8 +53,8 @@ export class ConditionGuard {
     this.read(deployed);
     if (!this.problemOf(intent)) return;
     // The refusal must also name a shutdown or a maintenance that prevents its way out.
-    const marked = vms.inventory().then((inventory) => withCurrentMarks(deployed, vms, inventory));
-    this.read(await marked.catch(() => deployed));
+    const marked = await observe(async () => withCurrentMarks(deployed, vms, await vms.inventory()));
+    this.read(marked.isKnown ? marked.value : deployed);
     this.require(intent);
   }
 

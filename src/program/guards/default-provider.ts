@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { awaitedLater } from "../../model/observation.ts";
 import { isOfFamily } from "../../model/resource-types.ts";
 import { nameOf } from "../../model/urn.ts";
 import { readOwnState, type State } from "../../operations/hooks/read-state.ts";
@@ -37,7 +38,7 @@ export function refuseDefaultKubernetes(): () => Promise<unknown> {
     checks.push(checked);
     const dependsOn = checked.then(() => opts.dependsOn ?? []);
     // The SDK only awaits it when the object is no longer held.
-    dependsOn.catch(() => {});
+    awaitedLater(dependsOn);
     return { props, opts: { ...opts, dependsOn: dependsOn as pulumi.ResourceOptions["dependsOn"] } };
   });
   return whenChecked;

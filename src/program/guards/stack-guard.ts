@@ -3,6 +3,7 @@
 import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
 import type { ApiContext } from "../../../components/network/api-resources.ts";
+import { observe } from "../../model/observation.ts";
 import { DeletionGuard } from "../../operations/guards/deletion-guard.ts";
 import { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import { programObjects } from "../../operations/guards/own-objects/program-objects.ts";
@@ -96,7 +97,8 @@ async function withDeletionGuard(
     .then((late) => ({ ...others, ...late }))
     .then((planned) => (keepsOutputs ? keptOutputs(planned) : planned));
   // An own program has its own outputs, and the next run needs those of the cluster.
-  const ofCluster = own && all.then(recordOf, () => recordOf(clusterOutputsIn(state)));
+  const ofCluster =
+    own && observe(() => all).then((seen) => recordOf(seen.isKnown ? seen.value : clusterOutputsIn(state)));
   const ofProtection = further();
   const record = Promise.resolve(ofCluster).then((recorded) => ({
     ...recorded,

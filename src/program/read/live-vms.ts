@@ -1,6 +1,7 @@
 /** Adds what Proxmox VE reports now to what the state says about the VMs of a cluster. */
 
 import type { Deployed } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import type { MaybeObserved, Observed, ObservedNode } from "../../model/observed.ts";
 import { nodeClaims } from "../../operations/observed/vm-claims.ts";
 import { identifyVms } from "../../proxmox/vms/identify-vms.ts";
@@ -51,7 +52,11 @@ export async function withCurrentMarks(deployed: Deployed, vms: VmControl, liste
   const own = inventory.guests.filter(isClaimed);
   const isOnline = (host: string) => inventory.hosts.some((each) => each.name === host && each.status !== "offline");
   const running = await Promise.all(
-    own.map(async (vm) => isOnline(vm.host) && (await vms.isRunning(vm).catch(() => vm.status === "running"))),
+    own.map(async (vm) => {
+      if (!isOnline(vm.host)) return false;
+      const current = await observe(() => vms.isRunning(vm));
+      return current.isKnown ? current.value : vm.status === "running";
+    }),
   );
   return withInventory(deployed, inventory, (vmId) => own.some((vm, index) => vm.vmId === vmId && running[index]));
 }

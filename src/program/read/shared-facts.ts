@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { deployCommand } from "../../config/command-name.ts";
 import type { SharedFacts } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import { fullStackName } from "../../operations/hooks/read-state.ts";
 import { isMocked } from "../../operations/sdk-patches/mock-monitor.ts";
 import { siteDefaults } from "../charts/kept-defaults.ts";
@@ -18,8 +19,8 @@ function notDeployed(): pulumi.RunError {
  * the reference. @throws pulumi.RunError if the stack `shared` does not exist or is empty
  */
 export async function requireSharedStack(): Promise<void> {
-  const state = isMocked() ? undefined : await readStateOf(sharedStack).catch(() => undefined);
-  if (state && Object.keys(state).length === 0) throw notDeployed();
+  const state = isMocked() ? undefined : await observe(() => readStateOf(sharedStack));
+  if (state?.isKnown && Object.keys(state.value).length === 0) throw notDeployed();
 }
 
 /** Creates the reference to the stack `shared`. A run can only create it once. */

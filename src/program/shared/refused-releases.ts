@@ -5,6 +5,7 @@ import { aboutSettingsOf } from "../../config/hint-context.ts";
 import { clusterKey, locate, type SharedConfig, type StackFiles, stackFileName } from "../../config/index.ts";
 import { describe } from "../../config/problems.ts";
 import type { Deployed } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import { types } from "../../model/resource-types.ts";
 import { withRunningVersions } from "../../operations/observed/running-release.ts";
 import { versionProblems } from "../plan/guards/upgrades/version-changes.ts";
@@ -24,7 +25,9 @@ export async function refusedReleases(state: State, { shared, clusters }: StackF
   );
   const problems = await Promise.all(
     affected.map(async ([stack, config]) => {
-      const deployed = deployedIn(await readStateOf(stack).catch(() => ({})));
+      const stored = await observe(() => readStateOf(stack));
+      if (!stored.isKnown) return [];
+      const deployed = deployedIn(stored.value);
       const problemsOf = (each: Deployed) =>
         aboutSettingsOf(stack, () => versionProblems(each, config, config.name ?? stack, shared));
       if (problemsOf(deployed).length === 0) return [];

@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { observe } from "../../../model/observation.ts";
 import { offlineHint, onlineNodes } from "../../../model/offline.ts";
 import { waitForNodes } from "../../../operations/health/node-states.ts";
 import { clusterFiles } from "../../cluster-state/cluster-files.ts";
@@ -40,10 +41,11 @@ export async function upWithRetry(run: StackRun, stack: EngineStack, options: Op
     const failed = tracker.failedCreates.filter(({ urn }) => !adopted.includes(urn));
     if (failed.length === 0) throw error;
     // If the search fails, the next run repeats it.
-    const settled = await settleFailed(stack, failed, run.begin("checking failed resources")).catch(() => undefined);
-    if (settled) run.note({ ...settled, cleared: [] });
+    const search = run.begin("checking failed resources");
+    const settled = await observe(() => settleFailed(stack, failed, search));
+    if (settled.isKnown) run.note({ ...settled.value, cleared: [] });
     const again = run.returnTo(phase, tracker);
-    if (!settled || settled.adopted.length === 0) throw error;
+    if (!settled.isKnown || settled.value.adopted.length === 0) throw error;
     tracker.clearFailures();
     return upWithRetry(run, stack, { ...options, ...again });
   }

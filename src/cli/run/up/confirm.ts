@@ -1,6 +1,7 @@
 /** The question of `up`, between the plan of a stack and its deployment. */
 import { aboutStack } from "../../../config/hint-context.ts";
 import type { Effect } from "../../../model/effects.ts";
+import { observe } from "../../../model/observation.ts";
 import { sharedStack } from "../../../program/names.ts";
 import { viewOf } from "../../../program/summary/comparison.ts";
 import { countChanges } from "../../../program/summary/plan-text.ts";
@@ -92,9 +93,9 @@ async function planClusters(context: RunContext): Promise<StackPlan[]> {
   const { engine, request, selection } = context;
   const names = Object.keys(selection.plans).sort();
   const plans = new Map<string, StackPlan>();
-  const preview = async (run: StackRun): Promise<boolean> => {
+  const preview = async (run: StackRun): Promise<void> => {
     const stack = await engine.open(run.stack);
-    if (!run.plan || !stack?.deployed.hasSecrets) return true;
+    if (!run.plan || !stack?.deployed.hasSecrets) return;
     if (request.lab) await setLabSecrets(run.stack, engine.folders, run.plan);
     run.outcome.leftToGit = managedByGitIn(stack.opened, run.plan);
     try {
@@ -104,10 +105,9 @@ async function planClusters(context: RunContext): Promise<StackPlan[]> {
     } finally {
       run.begin("waiting");
     }
-    return true;
   };
-  const work = (name: string): Promise<boolean> =>
-    aboutStack({ name }, () => preview(new StackRun(name, context))).catch(() => false);
+  const work = async (name: string): Promise<boolean> =>
+    (await observe(() => aboutStack({ name }, () => preview(new StackRun(name, context))))).isKnown;
   await runSteps([names], request.parallel, work, () => {});
   return names.flatMap((name) => plans.get(name) ?? []);
 }

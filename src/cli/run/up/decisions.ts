@@ -2,6 +2,7 @@
 import { aboutStack } from "../../../config/hint-context.ts";
 import type { Decision } from "../../../model/decisions.ts";
 import type { Deployed } from "../../../model/facts.ts";
+import { bestEffort, observe } from "../../../model/observation.ts";
 import { hostDecisions } from "../../../program/guards/proxmox/host-decisions.ts";
 import { sharedStack } from "../../../program/names.ts";
 import { hasPodVolumes, volumeOwnerDecisions } from "../../../program/plan/guards/storage/csi-vm-id.ts";
@@ -33,7 +34,8 @@ export async function withLiveDecisions(
     return [...volumeOwnerDecisions(plan, deployed, guests), ...ofHosts];
   };
   const usesHosts = hasPodVolumes(plan) || plan.config.downstream?.proxmox || plan.facts.nodes.some(({ vm }) => vm);
-  const live = usesHosts ? await askHosts().catch(() => []) : [];
+  const seen = usesHosts ? await observe(askHosts) : undefined;
+  const live = seen?.isKnown ? seen.value : [];
   const { decisions = [] } = plan;
   return { decisions: [...decisions, ...live.filter(({ risk }) => !decisions.some((each) => each.risk === risk))] };
 }
@@ -49,7 +51,8 @@ export function previewedDecisions(
     const stack = await context.engine.open(name);
     if (!run.plan || !stack?.deployed.hasSecrets) return undefined;
     if (context.request.lab) await setLabSecrets(name, context.engine.folders, run.plan);
-    await previewStack(run, stack, afterShared, false).catch(() => undefined);
+    // The cluster's own run repeats the preview, and reports a failure.
+    await bestEffort(previewStack(run, stack, afterShared, false));
     run.begin("waiting");
     return verdictsIn(run.tracker.reported).find(({ guard, kind }) => guard === "open-decisions" && kind === "refused")
       ?.text;

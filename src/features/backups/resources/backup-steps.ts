@@ -5,7 +5,7 @@
 import { Command } from "@pulumi/command/local/command.js";
 import * as pulumi from "@pulumi/pulumi";
 import { orrery } from "../../../config/command-name.ts";
-import { observe } from "../../../model/observation.ts";
+import { bestEffort, observe } from "../../../model/observation.ts";
 import type { DeployedStack } from "../../../operations/guards/deployed-stack.ts";
 import { liveQuery } from "../../../operations/hooks/ends-with-engine.ts";
 import { hookLog, whenRegistered } from "../../../operations/hooks/hooks.ts";
@@ -127,7 +127,7 @@ export class BackupSteps {
     const { clusterUid, isParked } = this.platform;
     const keep = liveQuery(undefined, () => keepScheduledBackups(this.name, this.args, clusterUid, this.hold));
     // The engine reports a failure of the step that it waits for.
-    if (!pulumi.runtime.isDryRun() && !this.args.deployed.isDestroyed && !isParked) await keep().catch(() => {});
+    if (!pulumi.runtime.isDryRun() && !this.args.deployed.isDestroyed && !isParked) await bestEffort(keep());
     return this.hold;
   }
 
@@ -136,13 +136,7 @@ export class BackupSteps {
     const dependsOn = [this.hold, ...resourcesOf(neededFor(item, this.args.addons)), ...contentsOf(item.namespace)];
     return this.step(`restore-${item.kind}-${item.namespace}.${item.name}`, [item], {
       hooks: this.hooks.restore,
-      dependsOn: [
-        ...dependsOn,
-        this.postponeIfFailing(item).then(
-          () => this.hold,
-          () => this.hold,
-        ),
-      ],
+      dependsOn: [...dependsOn, bestEffort(this.postponeIfFailing(item)).then(() => this.hold)],
     });
   }
 

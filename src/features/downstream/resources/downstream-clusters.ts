@@ -11,6 +11,7 @@ import { archivePath } from "../../../addons/charts/archive.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import { servicesNamespace } from "../../../model/downstream-names.ts";
 import type { ExpectedSecret, KubernetesObject } from "../../../model/facts.ts";
+import { bestEffort } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
 import { liveQuery } from "../../../operations/hooks/ends-with-engine.ts";
 import { hookLog, progressLog, resourceHook, whenKnown, whenRegistered } from "../../../operations/hooks/hooks.ts";
@@ -395,6 +396,6 @@ export class DownstreamClusters extends pulumi.ComponentResource {
       );
     });
     // The engine reports the failure of a dependency.
-    aboutStack({ name: `${pulumi.getStack()}/${cluster}`, hasArguments: false }, show).catch(() => undefined);
+    void bestEffort(aboutStack({ name: `${pulumi.getStack()}/${cluster}`, hasArguments: false }, show));
   }
 }

@@ -5,6 +5,7 @@ import type { EngineStack } from "../../../cli/engine/engine.ts";
 import { awaitsGit } from "../../../cli/run/last-up.ts";
 import type { StackRun } from "../../../cli/run/stack-run.ts";
 import { summaryOf } from "../../../cli/summary/stack-summary.ts";
+import { observe } from "../../../model/observation.ts";
 import { isRehearsal } from "../../../operations/snapshots/rehearsal.ts";
 import type { ClusterPlan } from "../../../program/plan/plan.ts";
 import { stoppedBy } from "../../../util/run-tool.ts";
@@ -55,11 +56,7 @@ async function isGitBehind(run: StackRun): Promise<boolean> {
 
 /** One broken add-on must not keep the data of the others from being backed up. `recover` reports the causes at its end. */
 async function tolerate(run: StackRun, wait: () => Promise<void>): Promise<void> {
-  try {
-    await wait();
-  } catch {
-    run.stopped.throwIfAborted();
-  }
+  if (!(await observe(wait)).isKnown) run.stopped.throwIfAborted();
 }
 
 /** Applications follow the add-ons, and create the data that had no backup. */

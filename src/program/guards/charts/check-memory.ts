@@ -1,5 +1,6 @@
 /** Passes the checks of charts from the preview of `orrery up` to its update. They stay in memory, because of their secrets. */
 import { isDeepStrictEqual } from "node:util";
+import { observe } from "../../../model/observation.ts";
 import type { ChangedRelease } from "../../charts/changed-releases.ts";
 import type { ReleaseCheck, ReleaseContext } from "./release-check.ts";
 
@@ -19,8 +20,8 @@ export class CheckMemory {
     const earlier = this.entries.get(key);
     if (earlier && Date.now() - earlier.timeMs < longestAgeMs && isDeepStrictEqual(earlier.inputs, inputs)) {
       // The full check reports why the cluster does not answer.
-      const renewed = await earlier.renew?.(context).catch(() => undefined);
-      if (renewed) return renewed;
+      const renewed = await observe(async () => earlier.renew?.(context));
+      if (renewed.isKnown && renewed.value) return renewed.value;
     }
     const { renew, ...result } = await check(release, context);
     this.entries.set(key, { inputs, timeMs: Date.now(), renew });

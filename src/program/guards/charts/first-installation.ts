@@ -12,6 +12,7 @@ import { entryOf } from "../../../addons/versions/upgrade-rules.ts";
 import { valueAt } from "../../../config/schema-tree.ts";
 import { groupOf, type KubernetesObject } from "../../../model/facts.ts";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { renderTemplate } from "../../../operations/charts/helm.ts";
 import { hookEvents, isBuiltIn, isDefinition, objectsIn } from "../../../operations/charts/manifest.ts";
 import { findHelm } from "../../../util/helm.ts";
@@ -127,8 +128,8 @@ async function definerOf(
     [...text.matchAll(/\bgroup"?: *["']?([\w.-]+)/g)].some(([, found]) => found === group);
   for (const { name, chart } of addons) {
     if (!chart) continue;
-    const archive = await realArchiveOf(chart, folder).catch(() => undefined);
-    const files = archive && filesIn(readFileSync(archive), /\.(ya?ml|json)$/);
+    const archive = await observe(() => realArchiveOf(chart, folder));
+    const files = archive.isKnown && archive.value && filesIn(readFileSync(archive.value), /\.(ya?ml|json)$/);
     if (files ? files.some(defines) : trustsUnknown && !entryOf(name)) return name;
   }
   return undefined;

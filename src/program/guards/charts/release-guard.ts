@@ -159,8 +159,9 @@ export class ReleaseGuard {
     if ((await observe(() => this.reach(release.cluster))).isKnown) return [];
     const objects = (this.deployed.resources?.() ?? []).map(({ outputs }) => outputs);
     const before = requestedIn(objects, release, this.plan);
+    const offline = before && (await observe(() => checkOffline(release, before, this.context)));
     // The release is already reported as not checked.
-    return (before && (await checkOffline(release, before, this.context).catch(() => []))) ?? [];
+    return offline?.isKnown ? (offline.value ?? []) : [];
   }
 
   /**

@@ -4,6 +4,7 @@ import { correctionHint, orrery, settingsPlace, stackFileCommand } from "../../.
 import type { Canaries } from "../../../model/canaries.ts";
 import type { Versions } from "../../../model/facts.ts";
 import { type Finding, finding, refusals, warnings } from "../../../model/findings.ts";
+import { observe } from "../../../model/observation.ts";
 import type { Located } from "../../../model/observed.ts";
 import { offlineNames, splitOffline } from "../../../model/offline.ts";
 import { apiNames } from "../../../operations/certificates/rotation-record.ts";
@@ -41,12 +42,16 @@ export async function checkOfflineNodes(context: Context): Promise<Finding[]> {
   ];
   if (!isPreview) return refusals(...(await Promise.all(checks.map((check) => check()))).flat());
   // Previews often run without access to the nodes.
-  const found = await Promise.all(checks.map((check) => whileAnswering(check).catch(() => undefined)));
+  const found = await Promise.all(checks.map((check) => observe(() => whileAnswering(check))));
   const doubt = finding.unknown("cannot check the nodes that are or were offline; `up` does", { effects: ["unknown"] });
   return [
     ...(run.correctsState ? [] : refreshWarnings(context)),
     // `up` repeats the checks before its first change, and then waits for a machine that boots.
-    ...found.flatMap((problems) => problems?.map((text) => finding.refusal(text, { isProvisional: true })) ?? doubt),
+    ...found.flatMap((problems) =>
+      problems.isKnown && problems.value
+        ? problems.value.map((text) => finding.refusal(text, { isProvisional: true }))
+        : doubt,
+    ),
   ];
 }
 

@@ -4,6 +4,7 @@ import { isKeptNamespaceResource } from "../../../addons/delivery/object-names.t
 import { cli } from "../../../config/command-name.ts";
 import { isUsersUpdate } from "../../../model/engine-command.ts";
 import { messageOf } from "../../../model/message.ts";
+import { awaitedLater } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
 import { nameOf } from "../../../model/urn.ts";
 import {
@@ -37,7 +38,7 @@ export function guardOwnResources(folder: string, state: Promise<State> = readOw
   const keepsSkipped = isUsersUpdate(engineCommand());
   objects.state = state;
   // The run reports an unreadable state.
-  state.catch(() => {});
+  awaitedLater(state);
   const lossOf = claimLossReader(objects);
 
   const sharedCreation = refusalHook("second-owner", "own-object-creation", async (step) => {

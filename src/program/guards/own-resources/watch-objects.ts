@@ -1,6 +1,7 @@
 /** Records the Kubernetes resources and providers that a program constructs, and gives the user's resources hooks. */
 import * as pulumi from "@pulumi/pulumi";
 import { isKeptNamespaceResource } from "../../../addons/delivery/object-names.ts";
+import { awaitedLater } from "../../../model/observation.ts";
 import { isOfFamily, remoteComponents, types } from "../../../model/resource-types.ts";
 import { chainOf, nameOf, stackOf, urnOf } from "../../../model/urn.ts";
 import type { ProviderSettings } from "../../../operations/clients/provider-kubeconfig.ts";
@@ -17,6 +18,7 @@ type HooksOf = (type: string, props: pulumi.Inputs, isOwn: boolean) => Partial<R
 
 /** Calls back if a value arrives. The engine reports failed inputs and registrations. */
 function when<T>(value: Promise<T>, use: (value: T) => unknown): void {
+  // biome-ignore lint/plugin: this is no request, and the engine reports the error
   value.then(use, () => {});
 }
 
@@ -25,7 +27,7 @@ export function watchObjects(objects: ProgramObjects, hooksOf: HooksOf): void {
   const stored = objects.state.then(
     (state) => new Set(Object.entries(state).map(([urn, { type }]) => type + nameOf(urn))),
   );
-  stored.catch(() => {});
+  awaitedLater(stored);
   const references = new WeakMap<pulumi.ProviderResource, Promise<string>>();
   const referenceOf = (provider: pulumi.ProviderResource): Promise<string> => {
     const reference = references.get(provider) ?? readReference(provider);

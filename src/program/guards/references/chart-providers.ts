@@ -2,6 +2,7 @@
 import { provideArchives } from "../../../addons/charts/provide-archives.ts";
 import { entryOf } from "../../../addons/versions/upgrade-rules.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
+import { observe } from "../../../model/observation.ts";
 import { mapConcurrently } from "../../../model/worker-pool.ts";
 import { hookEvents, objectsIn } from "../../../operations/charts/manifest.ts";
 import { idOfObject } from "../../../operations/observed/gitops-objects.ts";
@@ -31,7 +32,10 @@ export function chartReader(folder: string): ChartReader {
     const { output } = await renderRelease(release, values, { helm, archive, isUpgrade: false });
     return output.error === undefined ? objectsIn(output.manifest) : [];
   };
-  return async (release) => (isMocked() ? [] : render(release).catch(() => []));
+  return async (release) => {
+    const objects = isMocked() ? undefined : await observe(() => render(release));
+    return objects?.isKnown ? objects.value : [];
+  };
 }
 
 /**

@@ -5,8 +5,9 @@ import { storedSdn } from "../../../../components/network/stored-sdn.ts";
 import { deployCommand } from "../../../config/command-name.ts";
 import type { ClusterConfig, SharedConfig, StackFiles } from "../../../config/index.ts";
 import { describeSetting } from "../../../model/answers.ts";
-import { type Finding, refusals } from "../../../model/findings.ts";
+import { type Finding, finding, refusals } from "../../../model/findings.ts";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { types } from "../../../model/resource-types.ts";
 import type { Client } from "../../../proxmox/group-access.ts";
 import { blindSpot, mediaIn, readReferences } from "../../../proxmox/guest-references.ts";
@@ -110,14 +111,22 @@ export async function checkUsedGroups(
   const removed = former.flatMap(({ api }) => api.hosts).filter((host) => !shared.proxmox.hosts[host]);
   if (removed.length === 0) return [];
   const states = await Promise.all(Object.keys(clusters).map(readStateOf));
-  for (const state of [...states, ...(await statesOfPrograms(clusters, stacks))]) {
+  const unread: string[] = [];
+  for (const state of [...states, ...(await statesOfPrograms(clusters, stacks, (stack) => unread.push(stack)))]) {
     const vms = vmsOf(deployedIn(state)).filter(({ host }) => removed.includes(host));
     if (vms.length === 0) continue;
     return refusals(
       `${vms[0]?.host} is no longer in proxmox.hosts, but still has the VMs of ${vms.map(({ name }) => name).join(", ")}; add it again until these nodes are removed`,
     );
   }
-  return [];
+  // A refusal would have no way out if the stack is unrelated and has other keys.
+  return unread
+    .sort()
+    .map((stack) =>
+      finding.warning(
+        `cannot read the state of stack "${stack}" to check for VMs on ${removed.join(", ")}; if it has any, keep their hosts in proxmox.hosts, or they lose their boot images and the data center's firewall`,
+      ),
+    );
 }
 
 /**
@@ -125,9 +134,19 @@ export async function checkUsedGroups(
  * have other keys, so one that cannot be read counts as empty.
  * @param stacks all cluster stacks with a file
  */
-function statesOfPrograms(clusters: Clusters, stacks: readonly string[]): Promise<State[]> {
+function statesOfPrograms(
+  clusters: Clusters,
+  stacks: readonly string[],
+  onUnread?: (stack: string) => void,
+): Promise<State[]> {
   const others = stacks.filter((stack) => !(stack in clusters));
-  return Promise.all(others.map((stack) => readStateOf(stack).catch(() => ({}))));
+  return Promise.all(
+    others.map(async (stack) => {
+      const state = await observe(() => readStateOf(stack));
+      if (!state.isKnown) onUnread?.(stack);
+      return state.isKnown ? state.value : {};
+    }),
+  );
 }
 
 /** Returns why the stack cannot be destroyed; undefined if it can. */

@@ -1,4 +1,6 @@
 /** Distinguishes the VMs that Orrery has created from the Talos VMs of other tools, without their stack files. */
+
+import { observe } from "../../../model/observation.ts";
 import type { ProxmoxApi } from "../../../proxmox/api.ts";
 import { isNodeDescription } from "../../../proxmox/vms/vm-arguments.ts";
 import type { Guest } from "../../plan/guards/proxmox/vm-id-conflicts.ts";
@@ -13,9 +15,7 @@ async function isOwn({ host, vmId, tags = [] }: Guest, api: Pick<ProxmoxApi, "ca
   if (!tags.includes("talos")) return false;
   // The machines of downstream clusters keep the tags of their VM template.
   if (tags.some((tag) => tag.startsWith("orrery-"))) return true;
-  return api.call<{ description?: string }>("GET", `/nodes/${host}/qemu/${vmId}/config`).then(
-    ({ description = "" }) => isNodeDescription(description),
-    // A VM that cannot be read must not lose its network or its boot image.
-    () => true,
-  );
+  const config = await observe(() => api.call<{ description?: string }>("GET", `/nodes/${host}/qemu/${vmId}/config`));
+  // A VM that cannot be read must not lose its network or its boot image.
+  return !config.isKnown || isNodeDescription(config.value.description ?? "");
 }

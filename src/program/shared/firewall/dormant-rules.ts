@@ -30,11 +30,9 @@ export async function findDormantRules(api: Api): Promise<DormantRules> {
   const vnets = listed.isKnown ? listed.value : [];
   const unknown = listed.isKnown ? [] : ["the VNets"];
   const named = async (checks: [name: string, isDormant: Promise<boolean>][]) => {
-    const answers = await Promise.allSettled(checks.map(([, isDormant]) => isDormant));
-    unknown.push(...checks.flatMap(([name], index) => (answers[index]?.status === "rejected" ? name : [])));
-    return checks.flatMap(([name], index) =>
-      answers[index]?.status === "fulfilled" && answers[index].value ? name : [],
-    );
+    const answers = await Promise.all(checks.map(([, isDormant]) => observe(() => isDormant)));
+    unknown.push(...checks.flatMap(([name], index) => (answers[index]?.isKnown ? [] : name)));
+    return checks.flatMap(([name], index) => (answers[index]?.isKnown && answers[index].value ? name : []));
   };
   const sorted = guests.toSorted((a, b) => a.vmId - b.vmId);
   const filtered = await named(sorted.map((each) => [`${each.name ?? "guest"} (${each.vmId})`, isFiltered(api, each)]));

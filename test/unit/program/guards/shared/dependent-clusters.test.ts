@@ -74,6 +74,7 @@ async function checked(
       "pulumi:pulumi:readStackResourceOutputs": ({ stackName }) => {
         const stack = String(stackName).split("/").at(-1) ?? "";
         // Error of the engine in the format of gRPC.
+        if (stack === "locked") throw Object.assign(new Error(), { details: "incorrect passphrase" });
         if (!deployed.includes(stack)) throw Object.assign(new Error(), { details: `unknown stack "${stackName}"` });
         if (stack === "app") return { outputs: ofProgram };
         return { outputs: { "urn:pulumi:x": { type: "talos:machine/secrets:Secrets", outputs: { cdrom } } } };
@@ -130,6 +131,14 @@ describe("clusters that use the stack shared", () => {
       checked(check, [], ["app"]),
       /attic is no longer in proxmox.hosts, but still has the VMs of terracp01/,
     );
+  });
+
+  it("get a warning about such a host if their state cannot be read", async () => {
+    const groups = { former: [{ api: { hosts: ["attic"] } }] };
+    const check = () => checkUsedGroups({ shared: testShared(), clusters }, groups, ["locked", "new"]).then(obey);
+    assert.deepEqual(await checked(check, []), [
+      `cannot read the state of stack "locked" to check for VMs on attic; if it has any, keep their hosts in proxmox.hosts, or they lose their boot images and the data center's firewall`,
+    ]);
   });
 
   it("do not include destroyed ones, or those of other tools", async () => {
