@@ -20,6 +20,7 @@ import { composeCluster } from "./cluster/composition.ts";
 import { clusterOutputs } from "./cluster/outputs.ts";
 import { Protection } from "./cluster/protection.ts";
 import { ConditionGuard } from "./guards/condition-guard.ts";
+import type { Mode } from "./mode.ts";
 import type { Compose, Outputs, ProgramOptions } from "./options.ts";
 import { planCluster } from "./plan/plan.ts";
 import { expectedSecrets } from "./plan/secrets.ts";
@@ -53,12 +54,14 @@ export async function mockedCluster(
   const planned = planCluster(stack, files, { published, groups, deployed, guests: [] });
   const expected = expectedSecrets(planned);
   const placeholders = expected.map(({ configKey }) => [configKey, pulumi.secret(placeholderStart + configKey)]);
+  const mode: Mode = { kind: "up" };
   const plan: CheckedPlan = {
     ...planned,
     folder: options.folder,
     own: options.own,
+    mode,
+    caller: {},
     destroying: false,
-    afterShared: false,
     builds: {},
     deployed,
     published,
@@ -71,7 +74,7 @@ export async function mockedCluster(
     ruleLists: undefined,
     deployment: undefined,
     checkComposed: undefined,
-    conditions: new ConditionGuard(stack, {}, { destroying: false }),
+    conditions: new ConditionGuard(stack, {}, mode),
     protection: new Protection(stack, planned.config.protect, options),
     secrets: readSecrets(expected, stack, Object.fromEntries(placeholders)),
   };

@@ -37,7 +37,7 @@ export interface OpenedStack {
 
 /** @throws pulumi.RunError if a flag, an older checkout, a wrong endpoint or a condition of the cluster forbids the run */
 export async function openStack(stack: string, files: StackFiles, options: ProgramOptions): Promise<OpenedStack> {
-  const { folder, destroying = false, importing, own } = options;
+  const { folder, mode, own } = options;
   warnOfSettings(stack, folder);
   const state = await readOwnState();
   await checkFlags(stack, state, options);
@@ -47,7 +47,7 @@ export async function openStack(stack: string, files: StackFiles, options: Progr
   const checkout = await guardCheckout(stack, state, options);
   options.signal?.throwIfAborted();
   const proxmox = { ...(await connectGroups(files.shared, state)), api: apiOfRun(files.shared.proxmox) };
-  const conditions = new ConditionGuard(stack, state, { destroying, importing });
+  const conditions = new ConditionGuard(stack, state, mode);
   await conditions.checkState(new VmControl(proxmox.api));
   for (const feature of runSteps()) feature.opened?.(options);
   const guardSettings = reportOverrides(files.clusters[stack] ?? files.shared, state, files.shared);

@@ -5,6 +5,7 @@ import type { TalosCluster } from "../../components/talos-cluster.ts";
 import type { ResourceTransform } from "../../components/transforms.ts";
 import type { StackFiles } from "../config/load.ts";
 import type { CheckMemory } from "./guards/charts/check-memory.ts";
+import type { Mode } from "./mode.ts";
 import type { GitHistory } from "./read/git-history.ts";
 
 export type Outputs = Record<string, pulumi.Input<unknown>>;
@@ -29,19 +30,8 @@ export interface SiteOptions {
   compose?: Compose;
 }
 
-/** Options of a run that `recover` starts. */
-export interface RecoveryRun {
-  /** Whether the run only installs the lost nodes, so that a snapshot of etcd can be restored. @default false */
-  awaitsEtcd?: boolean;
-  /** Time in ISO 8601 whose data lost items get. @default their latest backups */
-  until?: string;
-  /** Whose backups they get if two clusters have written them. @default the run fails */
-  line?: "earlier" | "later";
-}
-
-export interface Purpose {
-  /** Whether the run is known to destroy the whole stack. @default false */
-  destroying?: boolean;
+/** What the command that starts the program does around it. It is empty under the Pulumi CLI. */
+export interface Caller {
   /**
    * Whether the stack `shared` is deployed first, so that a preview must use its file instead of its outputs. @default
    * false
@@ -49,7 +39,7 @@ export interface Purpose {
   afterShared?: boolean;
   /** Whether a preview begins with a refresh, which the state does not contain. @default false */
   afterRefresh?: boolean;
-  /** Whether the command has `--refresh`. No provider reads the nodes, so the program asks them. @default false */
+  /** Whether a refresh precedes the run. No provider reads the nodes, so the program asks them. @default false */
   isRefreshed?: boolean;
   /** Whether the caller corrects the state before it deploys. Plain Pulumi does not. @default false */
   correctsState?: boolean;
@@ -63,20 +53,6 @@ export interface Purpose {
   comparesData?: boolean;
   /** Whether a protected cluster can be destroyed anyway. @default false */
   unprotected?: boolean;
-  /**
-   * Node that leaves its cluster and whose VM loses its system disk. The next run creates the disk and the node again.
-   * @default none
-   */
-  emptiedNode?: string;
-  /**
-   * Set while an import builds the state of what already runs, with the address of a control plane that answers.
-   * @default no import
-   */
-  importing?: { controlPlane?: string };
-  /** @default the run is not part of a recovery */
-  recovery?: RecoveryRun;
-  /** Whether the run repairs a cluster, and so does not wait for open decisions. @default only in a recovery */
-  isRepair?: boolean;
   /** Checks of charts from a preview of the same command. @default each chart is fully checked */
   chartChecks?: CheckMemory;
   /** Shares the backups before upgrades with the caller. @default the run takes them all */
@@ -108,7 +84,9 @@ export interface OwnProgram {
   onRegistered(): void;
 }
 
-export interface ProgramOptions extends Purpose {
+export interface ProgramOptions {
+  mode: Mode;
+  caller: Caller;
   /** Folder with `Pulumi.yaml` and the stack files. */
   folder: string;
   /** Folder from which the stack files and their patches are read. @default `folder` */

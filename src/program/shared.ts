@@ -47,7 +47,8 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     const { groups, apiContext } = mockedHosts(files.shared);
     return shared(files.shared, { groups, former: [] }, undefined, apiContext);
   }
-  const { folder, destroying = false, importing } = options;
+  const { folder, mode, caller } = options;
+  const [destroying, isImport] = [mode.kind === "destroy", mode.kind === "import"];
 
   // Read the state.
   const begun = await inTurn((feature) => feature.begin?.(stack, files, options));
@@ -82,14 +83,14 @@ export async function runShared(stack: string, files: StackFiles, options: Progr
     const ofFeatures = destroying ? {} : await inTurn((feature) => feature.sharedOutputs?.(state, files));
     const serial = new StateSerial(state, guard.apiContext.deployed);
     // An older copy must not overtake the current state while the bucket cannot tell them apart.
-    const isUncompared = options.isUncompared || begun.isUncompared;
-    const keepsSerial = destroying || importing || isUncompared || engineCommand().verb === "refresh";
+    const isUncompared = caller.isUncompared || begun.isUncompared;
+    const keepsSerial = destroying || isImport || isUncompared || engineCommand().verb === "refresh";
     const recordDeployment = (): Promise<void> => (keepsSerial ? serial.keep() : serial.raise());
     const { preflight } = guard.apiContext.deployed;
     if (preflight) preflight.thenRequire(recordDeployment);
     else await recordDeployment();
     const stored = { urns: Object.keys(state), builds: scriptsIn(state) };
-    const project = { ...stored, folder, destroying, usedFiles, isImport: importing !== undefined };
+    const project = { ...stored, folder, destroying, usedFiles, isImport };
     const outputs = await shared(config, proxmox, project, guard.apiContext);
 
     // Apply: the engine now calls the providers. The program records which outputs change, and returns them.

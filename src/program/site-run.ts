@@ -22,6 +22,7 @@ import { commandRun } from "./command-run.ts";
 import { refuseDefaultKubernetes } from "./guards/default-provider.ts";
 import { destroysAll } from "./guards/flags/flag-problems.ts";
 import { guardOwnResources } from "./guards/own-resources/own-resources.ts";
+import type { Mode } from "./mode.ts";
 import { sharedStack } from "./names.ts";
 import type { Outputs, OwnProgram, ProgramOptions, SiteOptions } from "./options.ts";
 import { readExistingImages } from "./read/existing-images.ts";
@@ -48,7 +49,7 @@ export async function runInSite(
   else checkNode();
   const prepared = prepareSite(site, own);
   const checkProviders =
-    prepared.destroying || engineCommand().verb === "destroy" ? undefined : refuseDefaultKubernetes();
+    prepared.mode.kind === "destroy" || engineCommand().verb === "destroy" ? undefined : refuseDefaultKubernetes();
   const options = { ...prepared, own, signal, compose: site.compose, checkProviders };
   checkSdk();
   hideOwnFrames();
@@ -86,8 +87,8 @@ function readAndRun(
       const files = isMocked() ? written : await readExistingImages(stack, written, options.folder);
       onRead?.(files);
       if (stack === sharedStack) plan.resolve(noCluster);
-      const destroying = options.destroying || (!isMocked() && (await isWholeDestroy()));
-      return runStack(stack, files, { ...options, destroying });
+      const destroying = options.mode.kind === "destroy" || (!isMocked() && (await isWholeDestroy()));
+      return runStack(stack, files, destroying ? { ...options, mode: { kind: "destroy" } } : options);
     }),
   ).finally(() => plan.resolve(noCluster));
 }
@@ -105,8 +106,12 @@ function prepareSite({ folder = process.cwd(), transforms = [] }: SiteOptions, o
   const source = own?.cluster === undefined ? undefined : (run?.project ?? folder);
   // `recover` sets both when it runs a user's own program.
   const copies = process.env.ORRERY_FILE_COPIES;
-  const recovery = JSON.parse(process.env.ORRERY_RECOVERY || "null") ?? undefined;
-  const options = { source, ...(run?.options ?? { folder: work ?? folder, env: process.env, recovery, copies }) };
+  const recovery = JSON.parse(process.env.ORRERY_RECOVERY || "null");
+  const mode: Mode = recovery ? { ...recovery, kind: "recover" } : { kind: "up" };
+  const options = {
+    source,
+    ...(run?.options ?? { folder: work ?? folder, mode, caller: {}, env: process.env, copies }),
+  };
   if (run) Object.assign(run, { isStarted: true, hasCluster: own !== undefined });
   else useAddonsOf(folder);
   try {

@@ -32,14 +32,15 @@ export async function checkUp(
     available: { releases: plan.shared.releases, images: {} },
     run: {
       folder,
+      mode: { kind: "up" },
       leftovers: { vms: [] },
       ownVms: new OwnVms(apiWith(api), deployed, []),
       groups: [],
       apiContext: { api: apiWith(api), state },
       deployment: new DeploymentRecord("x", state, false),
-      conditions: new ConditionGuard("x", {}, {}),
+      conditions: new ConditionGuard("x", {}, { kind: "up" }),
       // Helm is not installed for the short tests.
-      chartChecks: chartChecksWith([]),
+      caller: { chartChecks: chartChecksWith([]) },
       ...run,
     },
     ...context,

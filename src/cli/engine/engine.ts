@@ -8,8 +8,9 @@ import { messageOf } from "../../model/message.ts";
 import { observe } from "../../model/observation.ts";
 import { revealed } from "../../model/secret-marks.ts";
 import { isExpired } from "../../operations/certificates/valid-credentials.ts";
+import type { Mode } from "../../program/mode.ts";
 import { sharedStack } from "../../program/names.ts";
-import type { Purpose } from "../../program/options.ts";
+import type { Caller } from "../../program/options.ts";
 import type { GitHistory } from "../../program/read/git-history.ts";
 import { backendFolder, runCli } from "../backend/cli.ts";
 import { userAgent } from "../backend/cloud-locks.ts";
@@ -181,8 +182,9 @@ export class EngineStack {
   readonly opened: ExportedState;
   readonly openedMs: number = Date.now();
   readonly state: StackState;
-  /** Is read each time the program runs. */
-  readonly purpose: Purpose;
+  /** The program gets the mode and the caller each time it runs. */
+  mode: Mode = { kind: "up" };
+  readonly caller: Caller;
   private selected?: Promise<automation.Stack>;
   private cluster?: Deployed;
   private tags?: Record<string, string | undefined>;
@@ -201,7 +203,7 @@ export class EngineStack {
       },
       isLocked: async () => (await this.locks()).length > 0,
     });
-    this.purpose = { unprotected: engine.settings.lab !== undefined };
+    this.caller = { unprotected: engine.settings.lab !== undefined };
   }
 
   /** Records the change, so that the command saves the recovery file when it ends. */
@@ -239,7 +241,7 @@ export class EngineStack {
     const copies = files && folders.work;
     const options = { folder: folders.work, files, copies, git: settings.git, env: process.env };
     const workspace = await openWorkspace({
-      program: () => runEntry(folders.project, { ...options, ...this.purpose }),
+      program: () => runEntry(folders.project, { ...options, mode: this.mode, caller: { ...this.caller } }),
       workDir: folders.work,
       envVars: await this.engine.connect(),
       secretsProvider: settings.lab?.secretsProvider,
@@ -270,8 +272,8 @@ export class EngineStack {
 
   /** @param refresh whether the engine reads all resources from their providers first */
   async preview(options: OperationOptions, afterShared = false, refresh = false): Promise<void> {
-    this.purpose.afterShared = afterShared;
-    this.purpose.afterRefresh = refresh;
+    const { isRefreshed } = this.caller;
+    Object.assign(this.caller, { afterShared, afterRefresh: refresh, isRefreshed: isRefreshed || refresh });
     const stack = await this.stack();
     // A refresh configures the Kubernetes provider with the stored kubeconfig, unless it runs the program, which issues
     // a valid one. That is not the default, because the engine then only refreshes what the program still registers.
@@ -283,7 +285,7 @@ export class EngineStack {
     try {
       await stack.preview({ ...options, ...common, refresh, ...(runsProgram && { runProgram: true }) });
     } finally {
-      delete this.purpose.afterRefresh;
+      Object.assign(this.caller, { afterRefresh: false, isRefreshed });
       delete stack.workspace.envVars.PULUMI_PARALLEL_DIFF;
     }
   }
@@ -302,18 +304,19 @@ export class EngineStack {
   /** Removes a node from its cluster and deletes the system disk of its VM. The next {@link up} creates both again. */
   async emptyNode(node: string, machine: string, options: OperationOptions): Promise<void> {
     await this.beginChange();
-    this.purpose.emptiedNode = node;
+    const { mode } = this;
+    this.mode = { kind: "replace", emptiedNode: node };
     try {
       await (await this.stack()).up({ ...options, ...common, target: [machine] });
     } finally {
-      delete this.purpose.emptiedNode;
+      this.mode = mode;
     }
   }
 
   /** Deletes all resources of the stack. Runs the program, because the resources have hooks. */
   async destroy(options: OperationOptions): Promise<void> {
     await this.beginChange();
-    this.purpose.destroying = true;
+    this.mode = { kind: "destroy" };
     await (await this.stack()).destroy({ ...options, ...common, runProgram: true });
   }
 

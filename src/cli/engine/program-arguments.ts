@@ -97,6 +97,7 @@ function firstCall(project: string, main: () => unknown): Promise<ClusterCall | 
     resolve(call);
     throw new pulumi.RunError(stop);
   };
-  const run = { project, options: { folder: project }, isStarted: false, stopAt };
+  const options = { folder: project, mode: { kind: "up" }, caller: {} } as const;
+  const run = { project, options, isStarted: false, stopAt };
   return Promise.race([promise, commandRun.run(run, async () => void (await main()))]);
 }

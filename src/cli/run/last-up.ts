@@ -12,6 +12,7 @@ import { stackFileName } from "../../config/load.ts";
 import { rollBackVariable } from "../../model/checkout.ts";
 import { renewalDays } from "../../model/credential-renewal.ts";
 import { expiryOf } from "../../operations/certificates/valid-credentials.ts";
+import { isRepair } from "../../program/mode.ts";
 import { sharedStack } from "../../program/names.ts";
 import { checkCluster } from "../../program/plan/plan.ts";
 import { tokenVariable } from "../../proxmox/credentials.ts";
@@ -132,8 +133,8 @@ function isRenewalNear({ context, stack }: StackRun): boolean {
 }
 
 /** A repair succeeds with open decisions, so the next run must not be skipped. */
-function leavesDecisions({ plan, context }: StackRun, { name, purpose }: EngineStack, state: ExportedState): boolean {
-  if (!plan || !(purpose.isRepair || purpose.recovery)) return false;
+function leavesDecisions({ plan, context }: StackRun, { name, mode }: EngineStack, state: ExportedState): boolean {
+  if (!plan || !isRepair(mode)) return false;
   return checkCluster(name, context.selection.files, { deployed: deployedOf(state) }).plan?.decisions !== undefined;
 }
 

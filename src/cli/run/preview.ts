@@ -83,9 +83,9 @@ export async function previewStack(
   afterShared = false,
   refresh = run.context.request.refresh,
 ): Promise<void> {
-  stack.purpose.correctsState = true;
-  stack.purpose.comparesData = run.comparesData;
-  stack.purpose.checksRepository ??= run.context.request.push;
+  stack.caller.correctsState = true;
+  stack.caller.comparesData = run.comparesData;
+  stack.caller.checksRepository ??= run.context.request.push;
   const plan = () =>
     stack.preview(
       { ...run.begin("planning"), exclude: refresh ? unrefreshedUrns(run, stack) : undefined },

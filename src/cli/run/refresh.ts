@@ -24,7 +24,7 @@ const absentHost = /hostname lookup '[^']+' failed|HTTP 595 /;
  * reports that etcd is lost. The same steps renew a stored kubeconfig that Kubernetes no longer accepts.
  */
 export async function deployRefreshed<T>(run: StackRun, stack: EngineStack, deploy: () => Promise<T>): Promise<T> {
-  stack.purpose.isRefreshed = true;
+  stack.caller.isRefreshed = true;
   if (await refreshAll(run, stack)) return deploy();
   await refreshMachines(run, stack);
   await deploy();

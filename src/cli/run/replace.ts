@@ -55,8 +55,7 @@ export async function replaceNode(run: StackRun, node: string): Promise<void> {
   requireAllowed("replace", await run.readConditions(stack), [node]);
   await repairState(run, stack);
   requireSameGroups(stack, run.context.selection.files.shared.proxmox);
-  await prepareProgram(run, stack);
-  stack.purpose.isRepair = true;
+  await prepareProgram(run, stack, { kind: "replace" });
   await leaveToGit(run, stack);
 
   if (run.plan) {

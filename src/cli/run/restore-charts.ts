@@ -19,7 +19,7 @@ export async function planRestores(run: StackRun, stack: EngineStack): Promise<v
  * @throws Error if the cluster refuses an object
  */
 export async function withRestoredCharts<T>(run: StackRun, stack: EngineStack, deploy: () => Promise<T>): Promise<T> {
-  if (!run.context.request.refresh || stack.purpose.recovery) return deploy();
+  if (!run.context.request.refresh || stack.mode.kind === "recover") return deploy();
   const changed = new Set(run.changes.map(({ urn }) => nameOf(urn)));
   const isChanged = (finding: ChartFinding): boolean => resourcesOf(run, finding).some((name) => changed.has(name));
   let drift = await readChartDrift(run, stack);

@@ -4,6 +4,7 @@ import { OwnVms } from "../../operations/nodes/vms/own-vms.ts";
 import { registerStorageHooks } from "../../operations/nodes/vms/storage-hooks.ts";
 import { wantedVms } from "../../operations/observed/vm-claims.ts";
 import { guardStack, type StackGuard } from "../guards/stack-guard.ts";
+import { awaitsEtcd } from "../mode.ts";
 import { openStack } from "../open-stack.ts";
 import type { ProgramOptions } from "../options.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
@@ -12,7 +13,7 @@ import { inTurn, runSteps } from "../run-steps.ts";
 import { DeploymentRecord } from "./deployment-record.ts";
 import { Protection } from "./protection.ts";
 import { withStoredPlan } from "./record.ts";
-import type { ClusterPurpose, ClusterRun } from "./run.ts";
+import type { ClusterRun } from "./run.ts";
 import { vnetUsersProblem } from "./vnet-users.ts";
 
 /**
@@ -61,9 +62,10 @@ export async function beginClusterRun(
   apiContext.deployed.newVms = ownVms;
   apiContext.deployed.keptInputs = ownVms.kept.ignored;
   const waitForStorage = registerStorageHooks(proxmox.api, files.shared.proxmox.storages);
+  const { folder, mode, caller, own, signal, compose } = options;
   const run: ClusterRun = {
     ...begun,
-    ...purposeOf(options),
+    ...{ folder, mode, caller, own, signal, compose },
     deployed,
     builds: scriptsIn(state),
     leftovers,
@@ -71,7 +73,7 @@ export async function beginClusterRun(
     apiContext,
     deployedStack: apiContext.deployed,
     conditions,
-    deployment: new DeploymentRecord(stack, state, Boolean(options.importing || options.recovery?.awaitsEtcd)),
+    deployment: new DeploymentRecord(stack, state, mode.kind === "import" || awaitsEtcd(mode)),
     protection,
     providers: proxmox.groups[0] ? { proxmoxve: proxmox.groups[0].provider } : {},
     groups: proxmox.groups,
@@ -89,29 +91,4 @@ async function firstProblem(checks: (() => Promise<string | undefined>)[]): Prom
     if (problem !== undefined) return problem;
   }
   return undefined;
-}
-
-function purposeOf(options: ProgramOptions): ClusterPurpose {
-  const { folder, destroying = false, afterShared = false, afterRefresh, reportsRemaining } = options;
-  const { emptiedNode, importing, recovery, chartChecks, own, signal, compose } = options;
-  return {
-    folder,
-    destroying,
-    afterShared,
-    afterRefresh,
-    isRefreshed: options.isRefreshed || afterRefresh,
-    correctsState: options.correctsState || importing !== undefined,
-    checksRepository: options.checksRepository,
-    comparesData: options.comparesData,
-    reportsRemaining,
-    emptiedNode,
-    importing,
-    recovery,
-    isRepair: options.isRepair || recovery !== undefined,
-    chartChecks,
-    upgradeBackups: options.upgradeBackups,
-    own,
-    signal,
-    compose,
-  };
 }

@@ -10,6 +10,8 @@ import type { ClusterRun } from "./run.ts";
 /** Everything that the components are built from. */
 export interface CheckedPlan extends ClusterPlan, ClusterRun {
   deployed: Located;
+  /** Whether only the guards of a destroy have run. In other modes, a refused version then blocks every change. */
+  destroying: boolean;
   /** Outputs of the stack `shared`, with the cluster's current release while it waits for another cluster. */
   published: SharedFacts;
   canaries?: PlannedCanaries;

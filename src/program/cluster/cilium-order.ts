@@ -2,6 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { PlatformAddons } from "../../../components/platform-addons.ts";
 import type { TalosCluster } from "../../../components/talos-cluster.ts";
 import { isCiliumFirst } from "../../operations/upgrade/upgrade-order.ts";
+import { emptiedNodeOf } from "../mode.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 
 /** Arguments that reverse the usual order of nodes and Cilium; empty if the nodes go first. */
@@ -17,10 +18,10 @@ interface CiliumOrder {
  * Cilium may need an upgrade before Kubernetes, which changes with the first configuration of a node. The run that
  * empties a node has a target, and the engine cannot reverse dependencies of other resources.
  */
-export function ciliumOrder({ addons, deployed, facts, emptiedNode }: CheckedPlan): CiliumOrder {
+export function ciliumOrder({ addons, deployed, facts, mode }: CheckedPlan): CiliumOrder {
   const isNetworkFirst =
     addons.some((addon) => addon.name === "cilium") &&
-    (emptiedNode === undefined
+    (emptiedNodeOf(mode) === undefined
       ? deployed.release !== undefined && isCiliumFirst(deployed.release, facts.release)
       : deployed.isCiliumFirst === true);
   const platform = Promise.withResolvers<PlatformAddons>();

@@ -15,6 +15,7 @@ import type { SharedFacts } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
 import type { HeldResources } from "../../operations/guards/held-resources.ts";
 import { refuseRemovedStorage } from "../guards/storage/removed-storage.ts";
+import { awaitsEtcd, emptiedNodeOf } from "../mode.ts";
 import { withRevertedImages } from "../plan/images/reverted.ts";
 import { merged } from "../run-steps.ts";
 import { platformBeforeRestore } from "./before-restore.ts";
@@ -78,7 +79,7 @@ export class ComponentWiring implements Wiring {
       args: networkArgs(plan),
       opts: { ...place(types.network), dependsOn: asDependsOn(dependsOn) },
       created: (network) => {
-        if (!plan.destroying && !plan.importing) held.thenRequire(() => network.requireRules());
+        if (!plan.destroying && plan.mode.kind !== "import") held.thenRequire(() => network.requireRules());
       },
     });
   }
@@ -88,7 +89,6 @@ export class ComponentWiring implements Wiring {
     const { dependsOn, complete } = calls.begin("TalosCluster", name, opts);
     const image = calls.argument("TalosCluster", "image", given.image, "TalosImage");
     const network = calls.argument("TalosCluster", "network", given.network, "Network");
-    const awaitsEtcd = plan.recovery?.awaitsEtcd;
     const args: TalosClusterArgs = {
       facts: plan.facts,
       config: { ...plan.config, protect: plan.protection.isProtected },
@@ -103,11 +103,11 @@ export class ComponentWiring implements Wiring {
       snapshotFolder: snapshotFolder(plan.folder),
       ...merged((feature) => feature.clusterArgs?.(plan)),
       beforeChanges: () => refuseRemovedStorageOf(plan),
-      emptiedNode: plan.emptiedNode,
-      isImport: plan.importing !== undefined,
-      correctsState: plan.correctsState,
-      awaitsEtcd,
-      ...(awaitsEtcd ? {} : this.beforeNodes()),
+      emptiedNode: emptiedNodeOf(plan.mode),
+      isImport: plan.mode.kind === "import",
+      correctsState: plan.caller.correctsState,
+      awaitsEtcd: awaitsEtcd(plan.mode),
+      ...(awaitsEtcd(plan.mode) ? {} : this.beforeNodes()),
       canaries: this.canaries,
       image: image.image,
       metalInstallers: image.metalInstallers,
@@ -130,7 +130,7 @@ export class ComponentWiring implements Wiring {
       dependsOn: resources,
       deletedWith: talos,
     });
-    if (plan.recovery?.awaitsEtcd) {
+    if (awaitsEtcd(plan.mode)) {
       return complete({
         args: platformBeforeRestore(plan, talos),
         // This run excludes the add-ons. They keep their dependencies, because Pulumi fails if an excluded resource is

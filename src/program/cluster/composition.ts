@@ -8,6 +8,7 @@ import { HeldResources } from "../../operations/guards/held-resources.ts";
 import { programObjects } from "../../operations/guards/own-objects/program-objects.ts";
 import { abandonRegistrations } from "../../operations/sdk-patches/whole-program.ts";
 import { withShortTraces } from "../../util/short-traces.ts";
+import { awaitsEtcd } from "../mode.ts";
 import type { Compose, ProgramOptions } from "../options.ts";
 import { runSteps } from "../run-steps.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
@@ -44,7 +45,7 @@ export async function composeCluster(
     await checkProviders?.();
     if (plan.checkComposed) await plan.checkComposed(calls.own.hasResources);
     // The run before a restore of etcd excludes all that needs Kubernetes.
-    for (const feature of plan.recovery?.awaitsEtcd ? [] : runSteps()) {
+    for (const feature of awaitsEtcd(plan.mode) ? [] : runSteps()) {
       const create = feature.component?.(plan, components, place);
       objects.isInComponent = true;
       if (create) withShortTraces(create);

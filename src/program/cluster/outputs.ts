@@ -12,6 +12,7 @@ import { defaultsOutput } from "../charts/kept-defaults.ts";
 import { plannedCharts } from "../charts/planned-charts.ts";
 import { chartChanges } from "../charts/stored-charts.ts";
 import { fixesOutput } from "../fixes/pending-fixes.ts";
+import { awaitsEtcd, emptiedNodeOf } from "../mode.ts";
 import type { Outputs } from "../options.ts";
 import { registerOutputChanges } from "../output-changes.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
@@ -27,7 +28,7 @@ import { warnOfFailedVolumes } from "./volume-order.ts";
 
 /** Returns all outputs of a cluster stack. `nodeChanges` resolves when the engine has changed the nodes. */
 export function outputsOfRun(plan: CheckedPlan, composed: Composed): Outputs {
-  if (plan.recovery?.awaitsEtcd) return outputsBeforeRestore(plan, composed.talos);
+  if (awaitsEtcd(plan.mode)) return outputsBeforeRestore(plan, composed.talos);
   const outputs = clusterOutputs(plan, composed);
   const { state } = plan.apiContext;
   if (!plan.destroying) registerOutputChanges(state, plannedRecords(outputs), clusterOutputsIn(state));
@@ -92,8 +93,8 @@ export function nodeOutputs({ facts, deployed }: CheckedPlan): (NodeSummary & { 
 }
 
 /** Returns whether a run removes or imports nodes, and so repairs none. */
-export function keepsNodes({ destroying, emptiedNode, importing }: CheckedPlan): boolean {
-  return destroying || emptiedNode !== undefined || importing !== undefined;
+export function keepsNodes({ destroying, mode }: CheckedPlan): boolean {
+  return destroying || emptiedNodeOf(mode) !== undefined || mode.kind === "import";
 }
 
 /**
@@ -120,7 +121,7 @@ async function outputsAfterNodes(
   const isUpgraded = isCurrent || (!isLeaving && (await lifecycle.hooks.isUpgraded()) && (await platform.hasCilium()));
   const canaries = isUpgraded ? planned : unfinished(before);
   // A recovery has further steps, and reports the add-ons at its own end.
-  if (!isLeaving && !plan.recovery) await checkChangedAddons(platform);
+  if (!isLeaving && plan.mode.kind !== "recover") await checkChangedAddons(platform);
   if (!isLeaving) await warnOfFailedVolumes(plan, talos);
   if (!isLeaving) await warnOfRemaining(plan, talos);
   return {

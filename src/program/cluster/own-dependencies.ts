@@ -64,7 +64,7 @@ export class OwnDependencies {
    * (`skippedCreates`).
    */
   withoutSkipped(entries: OwnDependency[]): OwnDependency[] {
-    if (this.plan.importing) return [];
+    if (this.plan.mode.kind === "import") return [];
     return keepsNodes(this.plan) ? filtered(entries, (each) => !this.added.has(each)) : entries;
   }
 

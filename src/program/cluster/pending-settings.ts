@@ -14,7 +14,7 @@ import type { CheckedPlan } from "./checked-plan.ts";
  * Must be called after the nodes have changed. That step has already reported the VMs with pending changes.
  */
 export async function warnOfRemaining(plan: CheckedPlan, talos: TalosCluster): Promise<void> {
-  if (pulumi.runtime.isDryRun() || isMocked() || plan.reportsRemaining) return;
+  if (pulumi.runtime.isDryRun() || isMocked() || plan.caller.reportsRemaining) return;
   // An `up --target` can skip the secrets.
   const talosconfig = (): Promise<string> => requireKnown(talos.talosconfig, "the cluster has no secrets yet");
   const cluster = { ...runningCluster(plan.facts, talos.talosconfig), talosconfig };

@@ -4,6 +4,7 @@ import { types } from "../../model/resource-types.ts";
 import { chainOf, nameOf, withoutCluster } from "../../model/urn.ts";
 import { whenKnown } from "../../operations/hooks/hooks.ts";
 import { inheritLateTransformations } from "../../operations/sdk-patches/inherited-options.ts";
+import { emptiedNodeOf } from "../mode.ts";
 import type { ClusterRun } from "./run.ts";
 
 /** Returns the options of one of the cluster's components. @param name @default that of the cluster */
@@ -21,9 +22,10 @@ export async function placementOf(
   run: ClusterRun,
   hold: pulumi.ResourceTransformation,
 ): Promise<Placement> {
-  const { own, deployed, providers, importing, emptiedNode } = run;
+  const { own, deployed, providers, mode } = run;
+  const emptiedNode = emptiedNodeOf(mode);
   // An import writes URNs without a parent.
-  const parent = importing ? undefined : own?.component;
+  const parent = mode.kind === "import" ? undefined : own?.component;
   const parents = parent ? chainOf(await whenKnown(parent.urn)) : [];
   const earlierUrns = (type: string, name: string) =>
     deployed.urns.filter(

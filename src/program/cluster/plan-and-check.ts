@@ -52,15 +52,17 @@ export async function checkedPlan(
 ): Promise<CheckedPlan> {
   // Read where the machines are, and which versions they run.
   const { available, owned, reference } = inputs;
+  const { mode, caller } = run;
   // An import expects VMs that the state does not have.
-  const guests = run.importing ? [] : inputs.guests;
+  const guests = mode.kind === "import" ? [] : inputs.guests;
   const located = await withLocatedMachines(inputs.deployed, stack, files);
   run.leftovers.nodes = located.nodes;
-  if (!run.importing) await guardLostVms(stack, located, owned, run.destroying);
-  if (!run.correctsState) watchRefusals();
+  if (mode.kind !== "import") await guardLostVms(stack, located, owned, mode.kind === "destroy");
+  if (!caller.correctsState) watchRefusals();
   const isPreview = pulumi.runtime.isDryRun();
   const found = { available, guests, deployed: located };
-  const target: Target = run.destroying ? { kind: "destroy" } : await targetOf(stack, files, found, run, isPreview);
+  const target: Target =
+    mode.kind === "destroy" ? { kind: "destroy" } : await targetOf(stack, files, found, run, isPreview);
   const { kind, pause, confirmed } = target;
   // `held` is set while the cluster keeps its deployed release, because it waits for a staging cluster or for canaries.
   const { held, canaries } = pause ?? {};
@@ -68,7 +70,7 @@ export async function checkedPlan(
 
   // Plan the cluster as plain values.
   const plan = await planFor(stack, files, { ...found, ...target, published, isPreview }, run);
-  const releases = await plannedReleases(plan, located, kind === "up" && run.isRefreshed);
+  const releases = await plannedReleases(plan, located, kind === "up" && caller.isRefreshed);
   const deployed = withVmRecords(located, run.ownVms, owned, plan);
 
   // Check the plan against what runs.
@@ -79,7 +81,7 @@ export async function checkedPlan(
   for (const feature of runSteps())
     amended = (await feature.amend?.(amended, { ...context, kind, reference })) ?? amended;
 
-  const inherited = await readSharedSecrets(reference, inheritedKeys(plan), run.afterShared);
+  const inherited = await readSharedSecrets(reference, inheritedKeys(plan), caller.afterShared === true);
   return {
     ...run,
     deployed,
@@ -101,12 +103,12 @@ async function planFor(
   stack: string,
   files: StackFiles,
   found: Found & Target & { published: SharedFacts; isPreview: boolean },
-  { importing, groups }: ClusterRun,
+  { mode, groups }: ClusterRun,
 ): Promise<ClusterPlan> {
   const { available, published, guests, deployed, confirmed, kind, isPreview } = found;
   const held = found.pause?.held;
   // An imported cluster is not new, and can already run the add-ons.
-  const before = importing && !deployed.outputs ? undefined : deployed;
+  const before = mode.kind === "import" && !deployed.outputs ? undefined : deployed;
   const kept = keptDefaults(files.clusters[stack], before, published.defaults);
   const existing = { published, isHeld: held !== undefined, kept, guests, groups };
   // A destroy does not compare the stack file with the deployed resources, which can differ from it.
@@ -179,7 +181,7 @@ async function targetOf(
   stack: string,
   files: StackFiles,
   { available, guests, deployed }: Found,
-  { groups, importing }: ClusterRun,
+  { groups, mode }: ClusterRun,
   isPreview: boolean,
 ): Promise<Target> {
   const own = files.clusters[stack];
@@ -203,5 +205,5 @@ async function targetOf(
     if (problems.length > 0) return refuse("versions", problems);
   }
   const confirmed: Confirmed = { ...(await withConfirmedSecureBoot(running, own, next)), isConfirmed: true };
-  return { kind: importing ? "import" : "up", pause, confirmed };
+  return { kind: mode.kind === "import" ? "import" : "up", pause, confirmed };
 }

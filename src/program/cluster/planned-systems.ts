@@ -4,12 +4,14 @@ import { isSameInstaller } from "../../operations/observed/configured-versions.t
 import { contentOf, type ExpectedSystem, storedSystem } from "../../operations/observed/running-differences.ts";
 import type { PlannedSystems } from "../../operations/upgrade/catch-up.ts";
 import { keptInstaller } from "../../talos/config/kept-nodes.ts";
+import { awaitsEtcd } from "../mode.ts";
 import type { CheckedPlan } from "./checked-plan.ts";
 import { keepsNodes } from "./outputs.ts";
 
 /** Returns the system that each node must run after this `up`. */
 export function plannedSystems(plan: CheckedPlan): PlannedSystems {
-  const { config, facts, canaries, deployed, conditions, isRefreshed = false } = plan;
+  const { config, facts, canaries, deployed, conditions } = plan;
+  const { isRefreshed = false } = plan.caller;
   const systemOf = ({ release }: ClusterFacts, node: NodePlan): ExpectedSystem => ({
     talos: release.talos,
     kubernetes: facts.release.kubernetes,
@@ -27,6 +29,6 @@ export function plannedSystems(plan: CheckedPlan): PlannedSystems {
       return [node.name, { ...planned, isDeployed }] as const;
     }),
   );
-  const startsNoUpgrade = keepsNodes(plan) || plan.recovery?.awaitsEtcd;
+  const startsNoUpgrade = keepsNodes(plan) || awaitsEtcd(plan.mode);
   return { nodes: new Map(entries), isRefreshed, obstacle: conditions.upgradeProblem, startsNoUpgrade };
 }

@@ -5,7 +5,7 @@ import { sendReport } from "../../operations/hooks/hooks.ts";
 import type { State } from "../../operations/hooks/read-state.ts";
 import type { Outputs, ProgramOptions } from "../options.ts";
 
-type Options = Pick<ProgramOptions, "own" | "destroying" | "unprotected">;
+type Options = Pick<ProgramOptions, "own" | "mode" | "caller">;
 
 /** Whether a cluster has `protect`: in its settings, or in the options of `Cluster` or of one of the four components. */
 export class Protection {
@@ -27,7 +27,7 @@ export class Protection {
   }
 
   get isProtected(): boolean {
-    return this.places.length > 0 && !this.options.unprotected;
+    return this.places.length > 0 && !this.options.caller.unprotected;
   }
 
   /** Why the cluster must not be destroyed; undefined if it may be. */
@@ -41,14 +41,14 @@ export class Protection {
   addComponent(kind: string): void {
     this.places.push(`the options of ${kind}`);
     this.isOfComponent = true;
-    if (this.options.destroying && this.problem) throw new pulumi.RunError(this.problem);
+    if (this.options.mode.kind === "destroy" && this.problem) throw new pulumi.RunError(this.problem);
     this.warnIfIgnored();
   }
 
   /** Otherwise, a user who tries `protect` in the lab concludes that it does not work. */
   private warnIfIgnored(): void {
-    const { destroying, unprotected } = this.options;
-    if (!destroying || !unprotected || this.places.length === 0 || this.hasWarned) return;
+    const { mode, caller } = this.options;
+    if (mode.kind !== "destroy" || !caller.unprotected || this.places.length === 0 || this.hasWarned) return;
     this.hasWarned = true;
     void pulumi.log.warn(`the lab ignores \`protect\` in ${this.places[0]}; on real hosts, it refuses this destroy`);
   }

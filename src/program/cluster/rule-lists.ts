@@ -21,7 +21,7 @@ export async function observeRuleLists(plan: CheckedPlan): Promise<void> {
   });
 }
 
-function vmsOf({ facts, shared, deployed, groups, importing }: CheckedPlan): ClusterFirewall["vms"] {
+function vmsOf({ facts, shared, deployed, groups, mode }: CheckedPlan): ClusterFirewall["vms"] {
   const vms = new Map<string, ClusterFirewall["vms"][number]>();
   // The rules of a removed node are deleted with its VM.
   for (const [name, { vmId, host, live }] of deployed.nodes) {
@@ -32,7 +32,7 @@ function vmsOf({ facts, shared, deployed, groups, importing }: CheckedPlan): Clu
   for (const { name, vm, isOffline } of facts.nodes) {
     if (!vm) continue;
     const host = vms.get(name)?.host ?? vm.host;
-    const exists = vms.has(name) || importing !== undefined;
+    const exists = vms.has(name) || mode.kind === "import";
     const isRead = exists && !isOffline && !vm.isImported && !silent.includes(host);
     vms.set(name, { name, vmId: vm.vmId, host, isPlanned: shared.firewall.enabled, isRead });
   }

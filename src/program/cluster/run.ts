@@ -5,18 +5,16 @@ import type { DeployedStack } from "../../operations/guards/deployed-stack.ts";
 import type { OwnVms } from "../../operations/nodes/vms/own-vms.ts";
 import type { Leftovers } from "../../proxmox/leftovers.ts";
 import type { ConditionGuard } from "../guards/condition-guard.ts";
-import type { Begun, ProgramOptions, Purpose } from "../options.ts";
+import type { Begun, ProgramOptions } from "../options.ts";
 import type { ConnectedGroup, ProxmoxGroups } from "../proxmox-groups.ts";
 import type { ProxmoxProvider } from "../proxmox-provider.ts";
 import type { DeploymentRecord } from "./deployment-record.ts";
 import type { Protection } from "./protection.ts";
 
-export type ClusterPurpose = Required<Pick<ProgramOptions, "folder" | "destroying" | "afterShared">> &
-  Omit<Purpose, "unprotected"> &
-  Pick<ProgramOptions, "own" | "signal" | "compose">;
-
-/** Purpose of the run, and the state of the stack before it. */
-export interface ClusterRun extends ClusterPurpose, Begun {
+/** Options of the run, and the state of the stack before it. */
+export interface ClusterRun
+  extends Pick<ProgramOptions, "folder" | "mode" | "caller" | "own" | "signal" | "compose">,
+    Begun {
   deployed: Deployed;
   /** Scripts of the commands in the state, by resource name. */
   builds: Readonly<Record<string, string>>;

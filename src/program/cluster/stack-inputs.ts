@@ -33,15 +33,9 @@ export interface StackInputs {
 export async function readStackInputs(
   stack: string,
   files: StackFiles,
-  {
-    deployed,
-    groups,
-    afterShared,
-    afterRefresh,
-    ownVms,
-    correctsState,
-  }: Pick<ClusterRun, "deployed" | "groups" | "ownVms" | "afterShared" | "afterRefresh" | "correctsState">,
+  { deployed, groups, ownVms, caller }: Pick<ClusterRun, "deployed" | "groups" | "ownVms" | "caller">,
 ): Promise<StackInputs & { reference: StackReference }> {
+  const { afterShared, afterRefresh, correctsState } = caller;
   enforceFindings("misread-vms", refusals(misreadProblem(stack, deployed, files.shared.proxmox)), RunError);
   const usesHosts = hasVms(files.clusters[stack], stack) || vmsOf(deployed).length > 0;
   // A deployed cluster has found that stack before, and reading a state takes time.

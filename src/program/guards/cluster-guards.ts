@@ -19,6 +19,7 @@ import { plannedCharts } from "../charts/planned-charts.ts";
 import { storedCharts } from "../charts/stored-charts.ts";
 import { clusterWarnings, versionWarnings } from "../cluster/warnings.ts";
 import { pendingFixes } from "../fixes/pending-fixes.ts";
+import { awaitsEtcd, emptiedNodeOf, isRepair } from "../mode.ts";
 import { decisionsProblem } from "../plan/guards/open-decisions.ts";
 import { settingsRefusal } from "../plan/guards/settings/settings-verdict.ts";
 import { keptDiskWarnings } from "../plan/guards/storage/disk-changes.ts";
@@ -78,7 +79,7 @@ const planGuards = {
   "secure-boot": checkSecureBoot,
   owners: ({ stack, plan, deployed }) => checkOwners(stack, plan, deployed),
   "joining-control-planes": ({ stack, plan, deployed, run }) =>
-    checkJoiningControlPlanes(stack, plan, deployed, run.emptiedNode),
+    checkJoiningControlPlanes(stack, plan, deployed, emptiedNodeOf(run.mode)),
   "chart-versions": ({ stack, plan, deployed }) => checkChartSteps(stack, plan, deployed),
   hazards: ({ stack, plan, deployed, isPreview }) => checkLiveHazards(stack, plan, deployed, isPreview),
   "used-objects": checkReferences,
@@ -159,7 +160,7 @@ export async function checkPlan(kind: RunKind, context: CheckContext): Promise<C
 async function checkOwnState({ plan, deployed, guests, run }: GuardContext): Promise<Finding[]> {
   const [ofNodes, ofSerial] = await Promise.all([
     checkState(plan, deployed, guests),
-    run.deployment?.check(deployed, run.destroying) ?? [],
+    run.deployment?.check(deployed, run.mode.kind === "destroy") ?? [],
   ]);
   return ofNodes.length > 0 ? ofNodes : ofSerial;
 }
@@ -173,7 +174,7 @@ async function checkDecisions(context: GuardContext): Promise<Finding[]> {
   const decisions = [...(plan.decisions ?? []), ...ofHosts];
   for (const feature of runSteps()) decisions.push(...((await feature.decisions?.(context, report)) ?? []));
   const problem = decisionsProblem(stack, { decisions });
-  return [...unknowns, ...(run.isRepair ? warnings(problem) : refusals(problem))];
+  return [...unknowns, ...(isRepair(run.mode) ? warnings(problem) : refusals(problem))];
 }
 
 function placementProblem({ run, plan, deployed }: GuardContext): string | undefined {
@@ -198,8 +199,8 @@ async function checkSecureBoot({ stack, plan, confirmed, canaries }: GuardContex
 
 /** Before etcd is restored, no add-on changes. The run after the restore can ask the cluster. */
 async function checkReferences({ plan, deployed, run }: GuardContext): Promise<Finding[]> {
-  if (run.recovery?.awaitsEtcd) return [];
-  const options = { isRecovery: run.recovery !== undefined, readChart: chartReader(run.folder) };
+  if (awaitsEtcd(run.mode)) return [];
+  const options = { isRecovery: run.mode.kind === "recover", readChart: chartReader(run.folder) };
   const findings = await checkUsedObjects(plan, deployed, options);
   const notes = findings.filter(({ kind }) => kind === "warning");
   return notes.length < findings.length && (await hasLostEtcd(plan.facts, deployed)) ? notes : findings;
@@ -218,7 +219,7 @@ async function checkDisks({ run, plan, deployed, owned }: GuardContext): Promise
   const { api } = run.apiContext;
   return [
     ...warnings(...keptDiskWarnings(deployed, plan.facts.nodes), ...(await leftDiskWarnings(api, plan, deployed))),
-    ...(await deletedDisks(run.ownVms.deletions, removedVms(owned, plan), deployed, run.afterRefresh === true)),
+    ...(await deletedDisks(run.ownVms.deletions, removedVms(owned, plan), deployed, run.caller.afterRefresh === true)),
     ...(await observeRemovedDisks(api, plan, deployed)),
   ];
 }
@@ -233,8 +234,8 @@ async function findUnfinishedVms({ stack, plan, deployed, guests, run, isPreview
 
 function checkChartChanges({ releases, run }: GuardContext, guard: ReleaseGuard): Promise<Finding[]> {
   return guard.check(releases, {
-    memory: run.chartChecks,
-    hasUnknownSteps: Boolean(run.isRefreshed || run.recovery || run.own),
+    memory: run.caller.chartChecks,
+    hasUnknownSteps: Boolean(run.caller.isRefreshed || run.mode.kind === "recover" || run.own),
     awaitsCompose: run.compose !== undefined,
   });
 }

@@ -16,7 +16,7 @@ import { type Action, refusalOf } from "../../operations/conditions/table.ts";
 import { refusalHook, type Step } from "../../operations/hooks/guard-hooks.ts";
 import type { VmControl } from "../../proxmox/vms/vm-control.ts";
 import { isHeld } from "../../proxmox/vms/vm-holds.ts";
-import type { Purpose } from "../options.ts";
+import type { Mode } from "../mode.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
 import { deployedIn, type State } from "../read/deployed.ts";
@@ -33,13 +33,13 @@ const systemKeys = ["talos", "kubernetes", "extensions", "kernelArguments"] as c
 export class ConditionGuard {
   private readonly stack: string;
   private readonly state: State;
-  private readonly purpose: Purpose;
+  private readonly mode: Mode;
   private conditions: Condition[] = [];
 
-  constructor(stack: string, state: State, purpose: Purpose) {
+  constructor(stack: string, state: State, mode: Mode) {
     this.stack = stack;
     this.state = state;
-    this.purpose = purpose;
+    this.mode = mode;
   }
 
   /**
@@ -48,7 +48,7 @@ export class ConditionGuard {
    * @throws pulumi.RunError if the program must not run
    */
   async checkState(vms: VmControl): Promise<void> {
-    const intent: Intent = [this.purpose.destroying ? "destroy" : "up"];
+    const intent: Intent = [this.mode.kind === "destroy" ? "destroy" : "up"];
     const deployed = deployedIn(this.state);
     this.read(deployed);
     if (!this.problemOf(intent)) return;
@@ -71,14 +71,14 @@ export class ConditionGuard {
   /** Checks what the plan shows. */
   check(plan: Plan, deployed: Observed): Finding[] {
     this.read(deployed);
-    const intents: Intent[] = this.purpose.destroying ? [["destroy"]] : this.intentsOf(plan, deployed);
+    const intents: Intent[] = this.mode.kind === "destroy" ? [["destroy"]] : this.intentsOf(plan, deployed);
     const problem = intents.map((intent) => this.problemOf(intent)).find(Boolean);
     return refusals(problem);
   }
 
   private read(deployed: MaybeObserved): void {
     const resources = Object.values(this.state);
-    this.conditions = this.purpose.importing ? [] : conditionsOf(this.stack, { resources, deployed });
+    this.conditions = this.mode.kind === "import" ? [] : conditionsOf(this.stack, { resources, deployed });
   }
 
   private problemOf([action, nodes]: Intent): string | undefined {
@@ -114,7 +114,7 @@ export class ConditionGuard {
 
   /** Adds hooks for the changes that only the engine finds. Must follow {@link check}. */
   guardResources({ nodes }: Observed): void {
-    if (this.purpose.destroying || !this.conditions.some(({ stopped }) => stopped)) return;
+    if (this.mode.kind === "destroy" || !this.conditions.some(({ stopped }) => stopped)) return;
     const intentOf = ({ type, name, urn }: Step): Intent => {
       const node = nodes.get(name);
       if (type === types.configurationApply || isUpgradeStep(urn)) return ["up that changes nodes"];

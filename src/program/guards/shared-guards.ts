@@ -8,7 +8,7 @@ import { refusals } from "../../model/findings.ts";
 import { enforceOnPlan, PlanVerdicts } from "../../operations/guards/plan-verdicts.ts";
 import { watchRefusals } from "../../operations/hooks/strict-preview.ts";
 import { sharedStack } from "../names.ts";
-import type { Purpose } from "../options.ts";
+import type { ProgramOptions } from "../options.ts";
 import { splitHazards } from "../plan/guards/hazards.ts";
 import type { ProxmoxGroups } from "../proxmox-groups.ts";
 import { isEmpty } from "../read/deployed.ts";
@@ -23,21 +23,22 @@ export async function checkSharedPlan(
   stacks: readonly string[],
   proxmox: ProxmoxGroups & Proxmox,
   context: ApiContext,
-  { destroying, importing, correctsState }: Purpose,
+  { mode, caller }: Pick<ProgramOptions, "mode" | "caller">,
 ): Promise<void> {
-  if (!correctsState && !importing) watchRefusals();
+  if (!caller.correctsState) watchRefusals();
   const { state } = context;
   const verdicts = new PlanVerdicts(sharedStack);
   if (isEmpty(state)) await verdicts.ask("foreign-vms", () => checkForeignVms(files.clusters, stacks, proxmox));
   // Stop here if the state is the wrong one. The other guards would report Orrery's own objects as foreign.
   await verdicts.enforce();
-  if (destroying) return;
+  if (mode.kind === "destroy") return;
   await verdicts.ask("used-hosts", () => checkUsedGroups(files, proxmox, stacks));
   await verdicts.ask("used-resources", async () => {
     const ofClusters = await checkLostResources(state, files, proxmox, stacks);
     return ofClusters.length === 0 ? refusals(await sdnRemovalProblem(files.shared, context)) : ofClusters;
   });
-  if (!importing) await verdicts.ask("foreign-controller", () => checkForeignController(files.shared, context));
+  if (mode.kind !== "import")
+    await verdicts.ask("foreign-controller", () => checkForeignController(files.shared, context));
   await verdicts.enforce();
 }
 

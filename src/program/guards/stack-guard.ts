@@ -13,6 +13,7 @@ import { whenRegistered } from "../../operations/hooks/hooks.ts";
 import { passedRefusals } from "../../operations/hooks/passed-refusals.ts";
 import { Leftovers } from "../../proxmox/leftovers.ts";
 import { recordOf } from "../cluster/record.ts";
+import { awaitsEtcd, emptiedNodeOf } from "../mode.ts";
 import type { OpenedStack } from "../open-stack.ts";
 import type { Outputs } from "../options.ts";
 import { clusterOutputsIn } from "../read/cluster-outputs.ts";
@@ -56,7 +57,8 @@ export interface StackGuard {
 /** @throws pulumi.RunError if the stack is about to be destroyed but is protected */
 export async function guardStack(opened: OpenedStack, protection: Protection): Promise<StackGuard> {
   const { state, proxmox, options } = opened;
-  const { destroying = false, importing, recovery, emptiedNode } = options;
+  const { mode } = options;
+  const destroying = mode.kind === "destroy";
   const refusal = destroying ? await protection.destroyProblem() : undefined;
   if (refusal !== undefined) throw new pulumi.RunError(refusal);
 
@@ -66,10 +68,17 @@ export async function guardStack(opened: OpenedStack, protection: Protection): P
   const passed = passedRefusals();
   passed.isUpdate = () => deployed.isReplaced();
   passed.destroyProblem = AsyncResource.bind(protection.destroyProblem);
-  passed.isReplacing = emptiedNode !== undefined;
-  if (protection.isRunning && !pulumi.runtime.isDryRun() && !destroying && !importing && !recovery?.awaitsEtcd) {
+  const isReplacing = emptiedNodeOf(mode) !== undefined;
+  passed.isReplacing = isReplacing;
+  if (
+    protection.isRunning &&
+    !pulumi.runtime.isDryRun() &&
+    !destroying &&
+    mode.kind !== "import" &&
+    !awaitsEtcd(mode)
+  ) {
     const storedKubeconfig = protection.storedKubeconfig?.();
-    deployed.preflight = new Preflight({ state, storedKubeconfig, isReplacing: emptiedNode !== undefined });
+    deployed.preflight = new Preflight({ state, storedKubeconfig, isReplacing });
   }
   const keepsOutputs = await watchOmissions(state, options.own);
   return {

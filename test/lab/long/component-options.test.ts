@@ -163,10 +163,9 @@ describe("the resource options of the four components", () => {
     const changes = { addon: "cilium", namespace: "kube-system", version: "1", objects: [], images: [], restarts: [] };
     const check = { findings: [], isComplete: true, objections, changes: { ...changes, hooks: [], unchecked: [] } };
     const chartChecks = { checked: async () => check, clear() {} };
+    const options = { folder: site.work, mode: { kind: "up" }, caller: { chartChecks } };
     const up = (main) =>
-      engine(site, "up", () =>
-        commandRun.run({ project: site.work, options: { folder: site.work, chartChecks }, isStarted: false }, main),
-      );
+      engine(site, "up", () => commandRun.run({ project: site.work, options, isStarted: false }, main));
     configure({ addons: { cilium: { values: { debug: { enabled: true } } } } });
     const isUpdated = () =>
       site.resources().some(({ inputs }) => JSON.stringify(inputs?.values ?? "").includes("debug"));

@@ -16,7 +16,7 @@ export function withPlainStack<T>(
   return withEngine({ lab: true, folder }, { ...settings, files: readStackFiles(folder) }, async (engine) => {
     const stack = await (settings.mustExist ? engine.open(name) : engine.openOrCreate(name));
     if (!stack) throw new Error(`there is no stack ${name}`);
-    stack.purpose.unprotected = false;
+    stack.caller.unprotected = false;
     return work(stack);
   });
 }

@@ -54,7 +54,7 @@ describe("the guards against the wrong hosts and VMs", () => {
 
   testGuard("misread-vms", /mistaken VM 100/, (isHarmful) =>
     untilRead("clusters", { shared: sharedWith({ a: {}, c: { endpoint } }) }, (files) =>
-      readStackInputs("x", files, { deployed: deployedWith(vmOn(isHarmful ? "c" : "a", "web")) }),
+      readStackInputs("x", files, { deployed: deployedWith(vmOn(isHarmful ? "c" : "a", "web")), caller: {} }),
     ),
   );
 
@@ -63,12 +63,12 @@ describe("the guards against the wrong hosts and VMs", () => {
   const planWith = (ownership: object) => {
     const owned = [{ claim: { name: "xwk01", vmId: 100, urns: ["vm"], wanted }, ownership }];
     return withHooks(() =>
-      untilRead("correctsState", { leftovers: {}, destroying: false }, (run) =>
+      untilRead("correctsState", {}, (caller) =>
         checkedPlan(
           "x",
           { shared: { releases: {} }, clusters: {} },
           { guests: [], owned, deployed: deployedWith(vmOn("a")) },
-          run,
+          { leftovers: {}, mode: { kind: "up" }, caller },
         ),
       ),
     );

@@ -46,7 +46,7 @@ describe("the guards of a cluster's plan", () => {
     isPreview = false,
     updatesChart = false,
     decisions = undefined,
-    isRepair = false,
+    mode = { kind: "up" },
     chartFindings = [],
   }): Promise<void> {
     const deployed = { ...deploy(before), talosconfig: () => "context: x", ...state };
@@ -55,7 +55,7 @@ describe("the guards of a cluster's plan", () => {
     plan.decisions = decisions;
     plan.addons = plan.addons.filter(({ name }) => name === addon);
     const leftovers = { vms: [], start: async ({ name }) => started.push(name) };
-    const run = { isRepair, leftovers, chartChecks: chartChecksWith(chartFindings) };
+    const run = { mode, leftovers, caller: { chartChecks: chartChecksWith(chartFindings) } };
     const owned = removedVm
       ? [{ claim: { name: "xwk01", vmId: 50_021, host: "pve", isStored: true }, ownership: removedVm }]
       : [];
@@ -106,7 +106,7 @@ describe("the guards of a cluster's plan", () => {
 
   it("lets a preview and a repair pass with open decisions", async () => {
     await up({ decisions, isPreview: true });
-    await up({ decisions, isRepair: true });
+    await up({ decisions, mode: { kind: "replace" } });
   });
 
   it("asks the cluster whether a namespace with backups is a tenant's", async () => {
@@ -397,7 +397,7 @@ describe("the guards of a cluster's plan", () => {
 
   testGuard("unfinished-keys", /is getting new keys/, (isHarmful) => {
     const record = { type: types.earlierKeys, outputs: { step: isHarmful ? "deleting" : undefined, passwords: [] } };
-    return withHooks(() => keepEarlierKeys("x", { deployed: { resources: () => [record] } }));
+    return withHooks(() => keepEarlierKeys("x", { deployed: { resources: () => [record] }, mode: { kind: "up" } }));
   });
 
   testGuard("retired-key", /has the retired key age1old/, (isHarmful) =>

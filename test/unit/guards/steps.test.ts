@@ -354,7 +354,10 @@ describe("the guards of single steps", () => {
       plan.addons.push({ name: "shop", namespace: { name: "shop" }, objectsBefore: [], objects: [database] });
       await withHooks((watch) => {
         const secrets = { [backupSecretKey]: pulumi.output("secret") };
-        guardEmptyData({ ...plan, secrets, deployed: {}, deployedStack: stackWith() }, kubeconfig);
+        guardEmptyData(
+          { ...plan, mode: { kind: "up" }, secrets, deployed: {}, deployedStack: stackWith() },
+          kubeconfig,
+        );
         watch();
         new pulumi.CustomResource("kubernetes:postgresql.cnpg.io/v1:Cluster", "db", database);
       }).finally(bucket.close);

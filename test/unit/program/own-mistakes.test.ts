@@ -60,19 +60,25 @@ describe("a user's Kubernetes object", () => {
 describe("protect in the lab", () => {
   const protect = (isInFile, options, kinds) =>
     warningsOf(() => {
-      const protection = new Protection("luna", isInFile, { unprotected: true, ...options });
+      const protection = new Protection("luna", isInFile, {
+        mode: { kind: "up" },
+        caller: { unprotected: true },
+        ...options,
+      });
       for (const kind of kinds) protection.addComponent(kind);
     });
 
   it("warns once during a destroy that it is ignored", async () => {
     const text = (place) =>
       `warning: [runtime] the lab ignores \`protect\` in ${place}; on real hosts, it refuses this destroy`;
-    assert.deepEqual(await protect(true, { destroying: true }, ["Network"]), [text("Pulumi.luna.yaml")]);
-    assert.deepEqual(await protect(false, { destroying: true }, ["Network"]), [text("the options of Network")]);
+    assert.deepEqual(await protect(true, { mode: { kind: "destroy" } }, ["Network"]), [text("Pulumi.luna.yaml")]);
+    assert.deepEqual(await protect(false, { mode: { kind: "destroy" } }, ["Network"]), [
+      text("the options of Network"),
+    ]);
   });
 
   it("is silent in other runs, and for a cluster without it", async () => {
     assert.deepEqual(await protect(true, {}, ["Network"]), []);
-    assert.deepEqual(await protect(false, { destroying: true }, []), []);
+    assert.deepEqual(await protect(false, { mode: { kind: "destroy" } }, []), []);
   });
 });

@@ -7,7 +7,8 @@ import { Protection } from "../../../src/program/cluster/protection.ts";
 import { logged } from "../../support/logged.ts";
 
 describe("the protection of a cluster", () => {
-  const protection = (options: object, { inSettings = false } = {}) => new Protection("sol", inSettings, options);
+  const protection = (options: object, { inSettings = false } = {}) =>
+    new Protection("sol", inSettings, { mode: { kind: "up" }, caller: {}, ...options });
   const refusal = (places: string) =>
     `sol is protected and was not destroyed; to destroy it, set \`protect: false\` in ${places} first`;
 
@@ -18,7 +19,7 @@ describe("the protection of a cluster", () => {
     ["the arguments of Cluster set it", { own: { cluster: {} } }, true, "the arguments of Cluster"],
     ["Cluster has the option", { own: { protect: true } }, false, "the options of Cluster"],
     ["both set it", { own: { protect: true } }, true, "the options of Cluster and in Pulumi.sol.yaml"],
-    ["it runs in the lab", { unprotected: true }, true, undefined],
+    ["it runs in the lab", { caller: { unprotected: true } }, true, undefined],
   ] as const) {
     it(`${places ? "refuses" : "allows"} a destroy if ${situation}`, () => {
       const { isProtected, problem } = protection(options, { inSettings });
@@ -28,14 +29,14 @@ describe("the protection of a cluster", () => {
 
   it("ends a destroy at a component with the option, and leaves other runs to the deletion guard", () => {
     const message = refusal("the options of Network");
-    assert.throws(() => protection({ destroying: true }).addComponent("Network"), { message });
+    assert.throws(() => protection({ mode: { kind: "destroy" } }).addComponent("Network"), { message });
     const ofUp = protection({});
     ofUp.addComponent("Network");
     assert.equal(ofUp.problem, message);
   });
 
   it("warns once if the lab destroys a protected cluster", async () => {
-    const lab = { destroying: true, unprotected: true };
+    const lab = { mode: { kind: "destroy" }, caller: { unprotected: true } };
     const warning = (place: string) => [
       `warning: the lab ignores \`protect\` in ${place}; on real hosts, it refuses this destroy`,
     ];
@@ -43,7 +44,11 @@ describe("the protection of a cluster", () => {
     assert.deepEqual(await logged(() => inFile(lab).addComponent("Network")), warning("Pulumi.sol.yaml"));
     assert.deepEqual(await logged(() => protection(lab).addComponent("Network")), warning("the options of Network"));
     assert.deepEqual(await logged(() => inFile(lab)), warning("Pulumi.sol.yaml"));
-    const quiet = () => [protection(lab), inFile({ destroying: true }), inFile({ unprotected: true })];
+    const quiet = () => [
+      protection(lab),
+      inFile({ mode: { kind: "destroy" } }),
+      inFile({ caller: { unprotected: true } }),
+    ];
     assert.deepEqual(await logged(quiet), []);
   });
 

@@ -3,7 +3,7 @@
 import { reasonsIn } from "../../../model/guards.ts";
 import { stopsRun } from "../../../model/verdict.ts";
 import { CheckMemory } from "../../../program/guards/charts/check-memory.ts";
-import type { RecoveryRun } from "../../../program/options.ts";
+import type { Mode } from "../../../program/mode.ts";
 import { compareWithState } from "../../conditions/checkout.ts";
 import { requireAllowed } from "../../conditions/condition-reader.ts";
 import { requireLatestState } from "../../conditions/stack-records.ts";
@@ -68,16 +68,13 @@ export async function repairState(run: StackRun, stack: EngineStack): Promise<vo
   }
 }
 
-/**
- * Sets the inputs of the program that are not in the stack files.
- * @param recovery @default the run is not part of a recovery
- */
-export async function prepareProgram(run: StackRun, stack: EngineStack, recovery?: RecoveryRun): Promise<void> {
+/** Sets the inputs of the program that are not in the stack files. */
+export async function prepareProgram(run: StackRun, stack: EngineStack, mode: Mode = { kind: "up" }): Promise<void> {
   const { engine, request } = run.context;
   if (request.lab && run.plan) await setLabSecrets(run.stack, engine.folders, run.plan);
-  stack.purpose.recovery = recovery;
-  stack.purpose.reportsRemaining = !recovery;
-  stack.purpose.chartChecks = new CheckMemory();
+  stack.mode = mode;
+  stack.caller.reportsRemaining = mode.kind !== "recover";
+  stack.caller.chartChecks = new CheckMemory();
 }
 
 /** Checks the access that the deployment needs before {@link leaveToGit} changes the state. */

@@ -15,11 +15,11 @@ class EarlierKeysRecord extends pulumi.ComponentResource {
 }
 
 /** Keeps what `recover --new-keys` has stored, and refuses to install nodes with the keys that it replaces. */
-export async function keepEarlierKeys(stack: string, { deployed, destroying, recovery }: ClusterRun): Promise<void> {
+export async function keepEarlierKeys(stack: string, { deployed, mode }: ClusterRun): Promise<void> {
   const record = earlierKeysIn(deployed.resources?.());
-  if (!record || destroying) return;
+  if (!record || mode.kind === "destroy") return;
   new EarlierKeysRecord({ ...record, passwords: pulumi.secret(record.passwords) });
   const text = `cluster ${stack} is getting new keys; to finish that, run ${orrery(`recover ${stack} --new-keys --key <file>`)}`;
-  const reminders = record.step === "building" && !recovery ? warnings(text) : [];
+  const reminders = record.step === "building" && mode.kind !== "recover" ? warnings(text) : [];
   await enforceOnPlan(stack, "unfinished-keys", record.step === "deleting" ? refusals(text) : reminders);
 }

@@ -28,7 +28,7 @@ interface Check {
  * a refresh has lost, so the checks are hooks. Call it before the add-ons are registered.
  */
 export function guardEmptyData(plan: CheckedPlan, kubeconfig: pulumi.Output<string>): void {
-  if (plan.destroying || plan.importing) return;
+  if (plan.destroying || plan.mode.kind === "import") return;
   const warn = hookLog("warn");
   const earlier = ((plan.deployed.outputs?.().addons ?? []) as { name: string }[]).map(({ name }) => name);
   const checks = [...volumeChecks(plan, earlier), ...databaseChecks(plan, earlier, kubeconfig)];

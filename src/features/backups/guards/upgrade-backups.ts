@@ -16,7 +16,8 @@ import { isRehearsal } from "../../../operations/snapshots/rehearsal.ts";
 import type { StoreAccess } from "../../../operations/snapshots/store.ts";
 import type { Objects } from "../../../program/charts/delivered-addons.ts";
 import type { ChartsPlan } from "../../../program/charts/planned-charts.ts";
-import type { Purpose } from "../../../program/options.ts";
+import { isRepair, type Mode } from "../../../program/mode.ts";
+import type { Caller } from "../../../program/options.ts";
 import { backUpItems } from "../operations/data/back-up-items.ts";
 import { withClusterAccess } from "../operations/data/context.ts";
 import { backupsIn, dataAccess, dataOwner, dataPasswords } from "../operations/data/record.ts";
@@ -25,7 +26,9 @@ import { earlierPasswordsIn } from "../operations/earlier-keys.ts";
 import { downstreamPrefix } from "../plan/store-settings.ts";
 import { dataName, upgradedData, upgradeRisk } from "./upgraded-data.ts";
 
-interface UpgradeRun extends Pick<Purpose, "isRepair" | "recovery" | "upgradeBackups">, Pick<DataContext, "progress"> {
+interface UpgradeRun extends Pick<Caller, "upgradeBackups">, Pick<DataContext, "progress"> {
+  /** @default the run is no repair */
+  mode?: Mode;
   deployed: Deployed;
   warn(text: string): void;
   /** Receives the reason why the upgrade must not start. @default throws it */
@@ -38,7 +41,7 @@ interface UpgradeRun extends Pick<Purpose, "isRepair" | "recovery" | "upgradeBac
  * @throws if neither does
  */
 export async function backUpBeforeUpgrades(plan: ChartsPlan, before: Objects, run: UpgradeRun): Promise<void> {
-  if (run.isRepair || run.recovery || isRehearsal()) return;
+  if ((run.mode && isRepair(run.mode)) || isRehearsal()) return;
   const { saved = new Set<string>(), confirm } = run.upgradeBackups ?? {};
   const failures: { risk: string; text: string }[] = [];
   for (const data of upgradedData(plan, before, run.deployed.outputs?.() ?? {})) {

@@ -50,9 +50,9 @@ export class RecoveryFileSaver {
   static async open(
     stack: string,
     files: StackFiles,
-    { folder, recovery }: ProgramOptions,
+    { folder, mode }: ProgramOptions,
   ): Promise<RecoveryFileSaver | undefined> {
-    if (commandRun.getStore() || recovery || pulumi.runtime.isDryRun()) return undefined;
+    if (commandRun.getStore() || mode.kind === "recover" || pulumi.runtime.isDryRun()) return undefined;
     const hasBucket = files.shared.backup || Object.values(files.clusters).some(bucketOf);
     if (!hasBucket) return undefined;
     const saver = new RecoveryFileSaver(stack, folder);

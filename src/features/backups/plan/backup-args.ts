@@ -2,6 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { TalosCluster } from "../../../../components/talos-cluster.ts";
 import type { StoreAccess } from "../../../operations/snapshots/store.ts";
 import type { CheckedPlan } from "../../../program/cluster/checked-plan.ts";
+import { isRepair } from "../../../program/mode.ts";
 import { dataAccess, dataPassword } from "../operations/data/record.ts";
 import { deployedSteps } from "../operations/data/step-record.ts";
 import { earlierPasswordsIn } from "../operations/earlier-keys.ts";
@@ -28,9 +29,9 @@ interface ManagedData extends Pick<BackupStepsArgs, "addons" | "hasGitApps"> {
  * @param child a downstream cluster. @default the cluster of the stack
  */
 export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: ManagedData): DataStepsArgs | undefined {
-  const { facts, deployed, deployedStack, isRefreshed = false } = plan;
+  const { facts, deployed, deployedStack, mode, caller } = plan;
   // The first `up` after an import creates the steps.
-  if (plan.importing) return undefined;
+  if (mode.kind === "import") return undefined;
   const steps = deployedSteps(deployed).filter(({ downstream }) => downstream === child?.name);
   const scheduled = steps.find(({ present }) => present);
   const { backups: wanted } = child ?? plan;
@@ -54,11 +55,10 @@ export function backupArgs(plan: CheckedPlan, talos: TalosCluster, child?: Manag
     deployed: deployedStack,
     scheduled,
     lastUid: steps[0]?.clusterUid ?? "",
-    isRefreshed,
-    comparesData: plan.comparesData,
+    isRefreshed: caller.isRefreshed ?? false,
+    comparesData: caller.comparesData,
     acceptRisks: plan.config.acceptRisks,
-    isRepair: plan.isRepair,
-    until: plan.recovery?.until,
-    line: plan.recovery?.line,
+    isRepair: isRepair(mode),
+    ...(mode.kind === "recover" && { until: mode.until, line: mode.line }),
   };
 }

@@ -9,11 +9,19 @@ import { backUpBeforeUpgrades } from "../guards/upgrade-backups.ts";
 
 /** Must be called before the components exist, so that the backups precede the upgrade with every delivery. */
 export async function backUpUpgradedAddons(plan: CheckedPlan): Promise<void> {
-  if (pulumi.runtime.isDryRun() || plan.destroying || plan.importing) return;
+  if (pulumi.runtime.isDryRun() || plan.destroying || plan.mode.kind === "import") return;
+  const { mode, deployed, caller } = plan;
   const problems: string[] = [];
   const refuse = (text: string): void => void problems.push(text);
-  const run = { ...plan, progress: hookLog("info"), warn: hookLog("warn"), refuse };
-  await endsWithEngine(backUpBeforeUpgrades)(plan, deliveredIn(plan.deployed)(), run);
+  const run = {
+    mode,
+    deployed,
+    upgradeBackups: caller.upgradeBackups,
+    progress: hookLog("info"),
+    warn: hookLog("warn"),
+    refuse,
+  };
+  await endsWithEngine(backUpBeforeUpgrades)(plan, deliveredIn(deployed)(), run);
   // Plain `pulumi destroy` also gets here, and must pass.
   if (problems.length > 0) await enforceOnPlan(pulumi.getStack(), "chart-versions", refusals(problems.join("\n")));
 }

@@ -4,6 +4,7 @@ import { hintedStack } from "../../../config/hint-context.ts";
 import { finding, refusals } from "../../../model/findings.ts";
 import { hookLog } from "../../../operations/hooks/hooks.ts";
 import type { PlanGuards } from "../../../program/guards/guard-context.ts";
+import { awaitsEtcd, isRepair } from "../../../program/mode.ts";
 import { clusterOutputsIn } from "../../../program/read/cluster-outputs.ts";
 import type { RunSteps } from "../../../program/run-steps.ts";
 import { keepEarlierKeys } from "../guards/earlier-keys.ts";
@@ -54,7 +55,7 @@ export default {
   guards: planGuards,
   importGuards: ["rehearsal"],
   async decisions({ plan, run, deployed, isPreview }, report) {
-    if (!deployed.isBootstrapped || run.isRepair) return [];
+    if (!deployed.isBootstrapped || isRepair(run.mode)) return [];
     const ask = tenantReader(plan.facts.name, deployed, isPreview ? 15 : 60);
     // A downstream cluster that is down must not block its repair. Its backup step checks again before it writes the key.
     return tenantDecisions(plan, ask, (text, child) => report(child ? finding.warning(text) : finding.unknown(text)));
@@ -72,7 +73,7 @@ export default {
   clusterArgs: (plan) => ({ backupStore: backupStoreOf(plan) }),
   platformArgs(args, plan, talos) {
     const secrets = secretsOfAddons(plan);
-    if (plan.recovery?.awaitsEtcd) return { ...args, secrets };
+    if (awaitsEtcd(plan.mode)) return { ...args, secrets };
     guardEmptyData(plan, talos.kubeconfig);
     const data = backupArgs(plan, talos);
     return { ...args, secrets, around: [...(args.around ?? []), ...(data ? [dataSteps(data)] : [])] };
@@ -82,9 +83,9 @@ export default {
     if (!deployed.hasSecrets) recoveryFile?.saveWith(talos.snapshotPassword);
   },
   outputs: backupOutputs,
-  volumeCauses({ facts, deployed, recovery, backups }, cluster) {
+  volumeCauses({ facts, deployed, mode, backups }, cluster) {
     // A recovery restores data after its last `up`.
-    const kubeconfig = recovery ? undefined : deployed.kubeconfig?.();
+    const kubeconfig = mode.kind === "recover" ? undefined : deployed.kubeconfig?.();
     const saved = { cluster: hintedStack(facts.name), items: backups?.items };
     return kubeconfig ? readLostCausesWith(cluster, kubeconfig, saved) : [];
   },

@@ -58,7 +58,7 @@ export function downstreamArgs(
       ...network.managedReady,
     ],
     keys: savedKeys(plan.deployed),
-    asksAgain: plan.isRefreshed ?? false,
+    asksAgain: plan.caller.isRefreshed ?? false,
     isDestroyed: deployedStack.isDestroyed,
     dataOf: (child) => downstreamDataArgs(plan, talos, child),
     snapshotsAfter: platform.resourcesOf(backupAddon),

@@ -1,5 +1,6 @@
 import { types } from "../../../model/resource-types.ts";
 import type { PlanGuards } from "../../../program/guards/guard-context.ts";
+import { isRepair } from "../../../program/mode.ts";
 import type { RunSteps } from "../../../program/run-steps.ts";
 import { manifestText } from "../../gitops/delivery/manifests.ts";
 import { checkUnreadDownstream } from "../guards/former-downstream.compat.ts";
@@ -10,7 +11,7 @@ import { downstreamToRecord } from "./records.ts";
 
 const planGuards = {
   hazards: ({ stack, plan, deployed, isPreview, run }) =>
-    checkUnreadDownstream(stack, plan, deployed, { isPreview, isRepair: run.isRepair }),
+    checkUnreadDownstream(stack, plan, deployed, { isPreview, isRepair: isRepair(run.mode) }),
 } satisfies PlanGuards;
 
 export default {

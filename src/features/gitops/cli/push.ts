@@ -51,7 +51,7 @@ export async function deployWithGit(run: StackRun, stack: EngineStack, deploy: D
   run.begin("rendering");
   await withRepository(run, (clone) => pushAndDeploy(run, stack, clone, deploy));
   if (run.outcome.git) return;
-  stack.purpose.checksRepository = false;
+  stack.caller.checksRepository = false;
   await deploy(stack);
 }
 
@@ -128,12 +128,12 @@ async function take(step: PushStep, { run, stack, clone, plan, deploy }: Push): 
 }
 
 /** A push upgrades add-ons before the program runs, and the state does not show those that only Git manages. */
-async function backUpBeforePush(run: StackRun, { purpose }: EngineStack): Promise<void> {
+async function backUpBeforePush(run: StackRun, { mode }: EngineStack): Promise<void> {
   if (!run.plan) return;
   const { phase, tracker, context } = run;
   run.begin("backing up");
   await backUpBeforeUpgrades(run.plan, run.objectsBeforePush, {
-    ...purpose,
+    mode,
     deployed: await readerOf(context.engine)(run.stack),
     upgradeBackups: upgradeBackupsOf(run),
     progress: (text) => run.tracker.show(text),
@@ -202,7 +202,7 @@ async function render(run: StackRun, stack: EngineStack, clone: Clone): Promise<
       },
     ));
   if (left) throw new Error(left);
-  stack.purpose.checksRepository = true;
+  stack.caller.checksRepository = true;
   if (wanted.size === 0) return { plan, before: wanted, after: wanted, kept: [], isRead, unchecked: [] };
   const guarded = { ...plan, unapplied: await unappliedFiles(plan, deployed) };
   const charts = await checkCharts(request, engine.folders.project, guarded);

@@ -37,7 +37,8 @@ export async function finishFromGit(
   // Steps that have finished do not repeat their warnings. The next deployment starts the pending backups.
   const pending = run.warningsWith("pending-backup").map(({ text }) => text);
   const ofSteps = run.warnings.filter((text) => !pending.includes(text));
-  Object.assign(stack.purpose, first.purpose);
+  stack.mode = first.mode;
+  Object.assign(stack.caller, first.caller);
   run.earlierChanges = run.changes;
   await deploy(stack);
   run.outcome.result = "changed";

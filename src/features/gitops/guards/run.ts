@@ -5,7 +5,7 @@ import { checkRepositoryMove } from "./repository-move.ts";
 
 const planGuards = {
   "repository-move": ({ run, plan, deployed }) =>
-    run.checksRepository || run.recovery ? [] : checkRepositoryMove(plan, deployed),
+    run.caller.checksRepository || run.mode.kind === "recover" ? [] : checkRepositoryMove(plan, deployed),
 } satisfies PlanGuards;
 
 export default { guards: planGuards, addonHooks: gitHooks } satisfies RunSteps;

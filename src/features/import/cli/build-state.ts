@@ -69,7 +69,7 @@ export async function buildState(run: Import): Promise<string[]> {
     withNextSerial(completed(current, cluster?.survey.nodes ?? [], planned, cluster?.plan.config), last),
   );
   await completeFrozenInputs(stack, cluster?.plan.facts.nodes ?? []);
-  delete stack.purpose.importing;
+  stack.mode = { kind: "up" };
   return warnings;
 }
 
@@ -96,7 +96,8 @@ async function startState(run: Import): Promise<void> {
     ...seen,
     deployment: { manifest, secrets_providers, resources: [...markedStack(name), ...running] },
   });
-  stack.purpose.importing = { controlPlane: controlPlane?.address };
+  stack.mode = { kind: "import", controlPlane: controlPlane?.address };
+  stack.caller.correctsState = true;
   if (controlPlane) {
     const bundle = secretsBundleOf(controlPlane.configuration, controlPlane.name);
     await step("storing the secrets", (options) => replaceSecrets(stack, bundle, options));

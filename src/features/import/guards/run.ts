@@ -2,7 +2,7 @@ import type { RunSteps } from "../../../program/run-steps.ts";
 import { keepNodesUnchanged } from "./running-import.ts";
 
 export default {
-  opened({ importing }) {
-    if (importing) keepNodesUnchanged(importing.controlPlane);
+  opened({ mode }) {
+    if (mode.kind === "import") keepNodesUnchanged(mode.controlPlane);
   },
 } satisfies RunSteps;

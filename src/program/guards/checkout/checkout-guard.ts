@@ -21,17 +21,17 @@ const workCopy = /\/\.orrery(\/lab)?\/work$/;
 export async function guardCheckout(
   stack: string,
   state: State,
-  { folder, git, recovery, correctsState, importing }: ProgramOptions,
+  { folder, git, mode, caller }: ProgramOptions,
 ): Promise<Checkout | string> {
   const stored = storedCheckout(Object.values(state));
   const site = git?.folder ?? folder.replace(workCopy, "");
   const { own, verdicts, warnings } = await compareCheckout(stack, site, stored, {
-    isRecovery: Boolean(recovery),
+    isRecovery: mode.kind === "recover",
     git,
   });
   const problems = reasonsIn(verdicts);
   if (problems && !pulumi.runtime.isDryRun()) throw new pulumi.RunError(problems);
-  if (problems && !correctsState && !importing) watchRefusals();
+  if (problems && !caller.correctsState) watchRefusals();
   for (const verdict of verdicts) verdictLog()(verdict);
   for (const warning of warnings) hookLog("warn")(warning);
   // Record new content even if no resource changes, because it can change the files that Argo CD or Flux reads.

@@ -15,6 +15,8 @@ import { reportingNodes } from "../../../operations/offline/isolate.ts";
 import { type ReturnObstacle, returnObstacle } from "../../../operations/offline/rejoin-check.ts";
 import { isOneUpgrade } from "../../../operations/upgrade/upgrade-order.ts";
 import { whileAnswering } from "../../../util/idle-timeout.ts";
+import { emptiedNodeOf } from "../../mode.ts";
+import type { ProgramOptions } from "../../options.ts";
 import type { ClusterPlan } from "../../plan/plan.ts";
 
 interface Context {
@@ -22,7 +24,7 @@ interface Context {
   plan: ClusterPlan;
   deployed: Located;
   canaries?: Canaries;
-  run: { emptiedNode?: string; correctsState?: boolean };
+  run: Pick<ProgramOptions, "mode" | "caller">;
   isPreview: boolean;
 }
 
@@ -35,7 +37,7 @@ const bootSeconds = 180;
  */
 export async function checkOfflineNodes(context: Context): Promise<Finding[]> {
   const { deployed, run, isPreview } = context;
-  if (!deployed.isBootstrapped || run.emptiedNode !== undefined) return [];
+  if (!deployed.isBootstrapped || emptiedNodeOf(run.mode) !== undefined) return [];
   const checks = [
     () => upgradeProblems(context),
     ...returningNodes(context).map((node) => () => returnProblems(node, context)),
@@ -45,7 +47,7 @@ export async function checkOfflineNodes(context: Context): Promise<Finding[]> {
   const found = await Promise.all(checks.map((check) => observe(() => whileAnswering(check))));
   const doubt = finding.unknown("cannot check the nodes that are or were offline; `up` does", { effects: ["unknown"] });
   return [
-    ...(run.correctsState ? [] : refreshWarnings(context)),
+    ...(run.caller.correctsState ? [] : refreshWarnings(context)),
     // `up` repeats the checks before its first change, and then waits for a machine that boots.
     ...found.flatMap((problems) =>
       problems.isKnown && problems.value

@@ -38,6 +38,7 @@ describe("cli/last-up", () => {
     const opened = { deployment: {} };
     const stack = {
       opened,
+      mode: { kind: "up" },
       deployed: {},
       state: { read: async () => opened },
       tag: async (key: string) => tags.get(key),
@@ -151,6 +152,7 @@ describe("cli/last-up", () => {
       "src/config/load.ts",
       "src/model/checkout.ts",
       "src/model/credential-renewal.ts",
+      "src/program/mode.ts",
       "src/cli/engine/stack-secrets.ts",
       "src/cli/cluster-state/cluster-files.ts",
       "src/cli/run/deploy-steps.ts",

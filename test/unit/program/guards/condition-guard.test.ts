@@ -10,7 +10,7 @@ describe("the steps of a cluster while a host with a drained node is in maintena
     const nodes = new Map([
       ["xwk01", { role: "worker", live: { host: "pve", maintainedHost: "pve", isRunning: true } }],
     ]);
-    const guard = new ConditionGuard("x", {}, {});
+    const guard = new ConditionGuard("x", {}, { kind: "up" });
     guard.read({ nodes });
     const urn = urnOf({ project: "orrery", stack: "x" }, [types.talosCluster, types.localCommand], name);
     const program = (watch) => {

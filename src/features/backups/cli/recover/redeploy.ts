@@ -9,7 +9,7 @@ import { checkCheckout, leaveToGit, prepareProgram, readStack, repairState } fro
 import { reportFeatures } from "../../../../cli/run/up/report.ts";
 import { deploy } from "../../../../cli/run/up.ts";
 import { completeFrozenInputs } from "../../../../cli/state-repair/frozen-inputs.ts";
-import type { RecoveryRun } from "../../../../program/options.ts";
+import type { RecoveryRun } from "../../../../program/mode.ts";
 import { recovering } from "../recovering.ts";
 import { deleteRecord, recordDeployedFile } from "../recovery-file/records.ts";
 import { reportAbandonedRestore } from "../up/records.ts";
@@ -25,7 +25,7 @@ export async function redeploy(run: StackRun, step: RecoveryStep): Promise<void>
   const stack = await readStack(run);
   await checkCheckout(run, stack, { isRecovery: true });
   await repairState(run, stack);
-  await prepareProgram(run, stack, step);
+  await prepareProgram(run, stack, { ...step, kind: "recover" });
   if (step.awaitsEtcd) return installLostNodes(run, stack);
   await leaveToGit(run, stack);
 

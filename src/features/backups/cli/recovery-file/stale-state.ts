@@ -53,9 +53,9 @@ export function staleText(stack: string): string {
 }
 
 /** @throws Error if the state is older */
-export async function requireLatestState({ engine, name, purpose }: EngineStack): Promise<void> {
+export async function requireLatestState({ engine, name, caller }: EngineStack): Promise<void> {
   const age = await ageOf(engine, name);
-  purpose.isUncompared = age === "unknown";
+  caller.isUncompared = age === "unknown";
   if (age !== "older") return;
   refused.add(engine);
   enforceFindings("state", refusals(staleText(name)));

@@ -4,10 +4,10 @@ import { NotConfirmed } from "../../../../cli/confirmations/not-confirmed.ts";
 import type { EngineStack } from "../../../../cli/engine/engine.ts";
 import type { StackRun } from "../../../../cli/run/stack-run.ts";
 import { questionOf } from "../../../../cli/run/up/confirm.ts";
-import type { Purpose } from "../../../../program/options.ts";
+import type { Caller } from "../../../../program/options.ts";
 
 /** Backs up each add-on once in a run, and asks whether to continue after a failure. */
-export function upgradeBackupsOf({ context, stack, savedAddons }: StackRun): NonNullable<Purpose["upgradeBackups"]> {
+export function upgradeBackupsOf({ context, stack, savedAddons }: StackRun): NonNullable<Caller["upgradeBackups"]> {
   const ask = questionOf(context);
   if (!ask) return { saved: savedAddons };
   return {
@@ -26,12 +26,12 @@ export async function withUpgradeBackups<T>(run: StackRun, stack: EngineStack, d
     answer = error;
     throw error;
   };
-  stack.purpose.upgradeBackups = { saved, confirm: confirm && ((warnings) => confirm(warnings).catch(remember)) };
+  stack.caller.upgradeBackups = { saved, confirm: confirm && ((warnings) => confirm(warnings).catch(remember)) };
   try {
     return await deploy();
   } catch (error) {
     throw answer ?? error;
   } finally {
-    delete stack.purpose.upgradeBackups;
+    delete stack.caller.upgradeBackups;
   }
 }

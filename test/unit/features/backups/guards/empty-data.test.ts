@@ -87,6 +87,7 @@ describe("the hooks for databases", () => {
         ...(stored && { resources: () => [{ outputs: stored }] }),
       },
       deployedStack: {},
+      mode: { kind: "up" },
       ...more,
     };
   }
@@ -115,7 +116,7 @@ describe("the hooks for databases", () => {
       ["a restore is announced", restoring, /^warning: .* is restored from generation 1/],
       ["its other hooks stay", { exists: true, hasOwnHook: true }, ["own hook"]],
       ["a destroy is not checked", { destroying: true }, []],
-      ["an import is not checked", { importing: true }, []],
+      ["an import is not checked", { mode: { kind: "import" } }, []],
       ["another object is not checked", { object: { ...database, kind: "Pooler" } }, []],
       ["a resource of another provider is not checked", { of: "my:own:Thing" }, []],
       ["a database with other backups is not checked", { objects: [{ ...database, spec: { backup: {} } }] }, []],

@@ -55,7 +55,7 @@ const record = (step?: string) => ({
 table(
   "a cluster that is getting new keys",
   async (run) => {
-    const warnings = await logged(() => withHooks(() => keepEarlierKeys("x", run)));
+    const warnings = await logged(() => withHooks(() => keepEarlierKeys("x", { mode: { kind: "up" }, ...run })));
     return warnings.map((text) => text.replace(/;.*/, ""));
   },
   [
@@ -64,9 +64,9 @@ table(
       { deployed: record("deleting") },
       /^error: [\s\S]*is getting new keys/,
     ],
-    ["can be destroyed", { deployed: record("deleting"), destroying: true }, []],
+    ["can be destroyed", { deployed: record("deleting"), mode: { kind: "destroy" } }, []],
     ["gets a reminder while it is built", { deployed: record("building") }, ["warning: cluster x is getting new keys"]],
-    ["gets none in the recovery itself", { deployed: record("building"), recovery: {} }, []],
+    ["gets none in the recovery itself", { deployed: record("building"), mode: { kind: "recover" } }, []],
     ["gets none afterwards", { deployed: record() }, []],
     ["differs from one without a state", { deployed: {} }, []],
   ],
@@ -75,9 +75,9 @@ table(
 describe("the passwords of earlier backups", () => {
   it("stay in the state as a secret", async () => {
     const register = mock.method(pulumi.ComponentResource.prototype, "registerOutputs");
-    const { resources } = await runMocked(() => keepEarlierKeys("x", { deployed: record() })).finally(() =>
-      register.mock.restore(),
-    );
+    const { resources } = await runMocked(() =>
+      keepEarlierKeys("x", { deployed: record(), mode: { kind: "up" } }),
+    ).finally(() => register.mock.restore());
     const [{ passwords }] = register.mock.calls[0].arguments;
     assert.deepEqual(
       resources.map(({ type }) => type),

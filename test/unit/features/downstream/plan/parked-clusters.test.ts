@@ -37,6 +37,8 @@ describe("a downstream cluster with VMs that are off", () => {
     };
     const plan = {
       ...planOf(),
+      mode: { kind: "up" },
+      caller: {},
       secrets: {},
       deployed: { resources: () => [{ urn: "", type: "", name: "", outputs: { environment } }] },
     };

@@ -265,9 +265,12 @@ describe("the guards of the stack shared", () => {
       clusters: { luna: testCluster({ id: 102, network: { mode: "sdn" } }, "luna") },
     };
     const context = { state, api: apiWith({ controllers }) };
-    return checked((proxmox) => checkSharedPlan(files, ["luna", "app"], { ...proxmox, former }, context, {}), vms, [
-      "app",
-    ]);
+    const options = { mode: { kind: "up" }, caller: {} };
+    return checked(
+      (proxmox) => checkSharedPlan(files, ["luna", "app"], { ...proxmox, former }, context, options),
+      vms,
+      ["app"],
+    );
   }
 
   testGuard("foreign-vms", /wrong backend/, (isHarmful) => up({ state: {}, vms: [isHarmful ? lunacp01 : foreign] }));
