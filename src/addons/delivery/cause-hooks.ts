@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { aboutThisStack } from "../../config/hint-context.ts";
 import { messageOf } from "../../model/message.ts";
+import { bestEffort } from "../../model/observation.ts";
 import { type ChangedAddon, lastingFailures } from "../../operations/addons/changed-addons.ts";
 import { WaitCauses } from "../../operations/addons/wait-causes.ts";
 import { endsWithEngine } from "../../operations/hooks/ends-with-engine.ts";
@@ -86,7 +87,7 @@ export function causeHooks(name: string, args: CauseHooksArgs): CauseHooks {
   );
   const failed = new pulumi.ErrorHook(`${name}-name-causes`, async ({ urn, errors }) => {
     // After an interruption, the engine must still get the provider's own error.
-    await report(urn, errors.join("\n")).catch(() => undefined);
+    await bestEffort(report(urn, errors.join("\n")));
     return false;
   });
   const withEnd: CauseHooks["chart"] = (hooks) => ({

@@ -5,7 +5,7 @@ import { catalogue } from "../../catalogue/index.ts";
 import { cli, stackFileCommand } from "../../config/command-name.ts";
 import { type Deployed, groupOf } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
-import { type Observation, observe } from "../../model/observation.ts";
+import { errorBehind, type Observation, observe } from "../../model/observation.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
 import { isPartOf } from "../../model/urn.ts";
 import { allowed, refused, type Verdict } from "../../model/verdict.ts";
@@ -131,10 +131,10 @@ function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
     if (ofUser) return refused(ofUser);
     if (step.type === types.helmRelease && isUninstalled(String(oldInputs.name))) {
       const [config, place] = [await configuration(step), { name: oldInputs.name, namespace: oldInputs.namespace }];
+      const history = config ? await observe(() => readHistory(config, place)) : undefined;
       // The run can be the one that repairs the cluster, so only the deletion itself needs an answer.
-      const history =
-        config && (await readHistory(config, place).catch((error) => (isAhead ? [] : Promise.reject(error))));
-      const problem = history && replacedReleaseProblem(urn, place, history);
+      if (history?.isKnown === false && !isAhead) throw errorBehind(history);
+      const problem = history?.isKnown && replacedReleaseProblem(urn, place, history.value);
       if (problem) return refused(problem);
     }
     const risk = deletionRiskOf(deletion, {
