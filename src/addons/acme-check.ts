@@ -1,6 +1,7 @@
 /**
- * Finds the certificates of a previous ACME server, such as Let's Encrypt's staging environment. cert-manager reissues a
- * certificate if its issuer has another name, but not if the issuer has changed. It keeps the order of the current revision.
+ * Finds the certificates of a previous ACME server, such as Let's Encrypt's staging environment. cert-manager reissues
+ * a certificate if its issuer has another name, but not if the issuer has changed. It keeps the ACME Order of the
+ * current revision, which shows the server that issued it.
  * Source: github.com/cert-manager/cert-manager, v1.21.1: internal/controller/certificates/policies/policies.go,
  * pkg/controller/certificaterequests/acme/acme.go, pkg/issuer/acme/setup.go.
  */
@@ -56,7 +57,10 @@ function isCurrentOrder({ metadata: { namespace, annotations }, status }: Order,
   );
 }
 
-/** A directory can point to another host. Right after an edit, the status still has the previous account. */
+/**
+ * Returns the host of the issuer's ACME account, which can differ from the host of the directory URL. Returns undefined
+ * right after an edit, while the status still describes the previous account.
+ */
 function accountHost({ metadata, status }: Issuer): string | undefined {
   const isCurrent = status?.conditions?.some(({ observedGeneration }) => observedGeneration === metadata.generation);
   return isCurrent ? hostOf(status?.acme?.uri) : undefined;

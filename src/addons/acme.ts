@@ -62,7 +62,8 @@ export function acmeIssuer({ email, server, solver }: z.output<typeof acmeSettin
 }
 
 /**
- * Reports certificates for names that exist only inside the cluster, or whose authority other settings must contain.
+ * Rejects the issuer `acme` for certificates that need a private CA: their names exist only inside the cluster, or
+ * other settings must contain their CA.
  */
 export function untrustedNamesProblem(issuer: string, names: string): Problem[] {
   if (issuer !== "acme") return [];

@@ -1,3 +1,4 @@
+/** Defines what an add-on declares (`Addon`), and what planning makes of it for one cluster (`AddonPlan`). */
 import { z } from "zod";
 import type { Defaults } from "../config/defaults.ts";
 import type { Problem } from "../config/problems.ts";
@@ -44,7 +45,10 @@ export interface Need {
   capability: string;
   /** Alternative to enabling an add-on that provides it: `or set addons.cilium.settings.gatewayApi to false`. */
   otherwise?: string;
-  /** Names of the nodes that lack it, if it is part of a node. @default it belongs to the cluster */
+  /**
+   * Names of the nodes that lack the capability, if each node needs it.
+   * @default the capability belongs to the cluster
+   */
   nodes?: string[];
   /** Setting that names the object, below `addons.<name>.settings`: `gateway.issuer`. @default none */
   namedBy?: string;
@@ -76,7 +80,7 @@ export interface Platform {
   settings: Readonly<Record<string, unknown>>;
   /** Namespaces of the add-ons and of the downstream clusters, sorted. */
   namespaces: readonly string[];
-  /** Those of `namespaces` that only have custom add-ons, other than the network plugin. @default none */
+  /** The entries of `namespaces` that contain only custom add-ons, other than the network plugin. @default none */
   customNamespaces?: readonly string[];
 }
 
@@ -105,11 +109,15 @@ export interface BreakingVersions {
   /** Returns whether a cluster is affected. @default every cluster is */
   when?: (addons: PlannedAddons, release: Pick<ClusterFacts["release"], "talos">) => boolean;
   /**
-   * Name of an object with which the add-on can prevent the failure. A cluster that has it is refused even if it already
-   * runs such a version, because it would lose the object. @default none
+   * Name of an object that the add-on can deploy to prevent the failure. If a cluster has this object, Orrery refuses
+   * such a version even if the cluster already runs it, because the object would be deleted. @default none
    */
   preventedBy?: string;
-  /** The defaults from which on Orrery prevents the failure. Hints then name them instead of the version. @default none */
+  /**
+   * The first version of Orrery's defaults that prevents the failure. Hints then recommend those defaults instead of a
+   * chart version.
+   * @default none
+   */
   preventedSince?: Defaults;
 }
 
@@ -179,11 +187,15 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   movable?: true;
   /** Why it is not `movable`: "its objects have no namespace". @default its chart or other add-ons expect it there */
   namespaceReason?: string;
-  /** Returns what it does outside the cluster with these values. A rehearsal of a recovery refuses that. @default nothing */
+  /**
+   * Describes what the add-on changes outside the cluster with these values. A recovery rehearsal refuses such changes.
+   * @default nothing
+   */
   actsOutside?: (values: Values) => string | undefined;
   /**
-   * Returns what it owns outside the cluster, which is compared between all clusters of the site. `overrides` has the
-   * values of the stack file. @default nothing, or only things that have the cluster's name
+   * Returns what the add-on owns outside the cluster, such as DNS records, so that conflicts between the site's
+   * clusters are found. `overrides` has the values of the stack file. @default nothing, or only things that have the
+   * cluster's name
    */
   owns?: (facts: ClaimFacts, settings: z.output<Settings>, overrides: Values) => OutsideClaim[];
   /** Why the software gets no more fixes, and what to use instead. Previews show it as a warning. @default it is maintained */
@@ -199,8 +211,8 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
     planned?: Pick<AddonTemplate, "values" | "objects">,
   ) => string[];
   /**
-   * Like `check`, for values that a deployed cluster can already have. It can then accept the risk instead. The
-   * `value` of each problem is searched for in its chart values. @default none
+   * Like `check`, but for settings that a deployed cluster can already have. Such a cluster can accept the risk instead
+   * of changing them. Orrery recognizes it by finding the problem's `value` in its chart values. @default none
    */
   hazards?: (facts: ClusterFacts, settings: z.output<Settings>) => Problem[];
   /** Schema of `addons.<name>.settings` in the stack file. */
@@ -238,8 +250,9 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   /** Objects that are applied after the chart. @default none */
   objects?: (facts: ClusterFacts, settings: z.output<Settings>, platform?: Platform) => KubernetesObject[];
   /**
-   * Returns the classes that its chart or controller creates with these values, such as an IngressClass. `up` refuses to
-   * remove one that is in use. It already knows `objects`, and the storage classes in `reclaimPolicies`. @default none
+   * Returns the classes that its chart or controller creates with these values, such as an IngressClass. `up` refuses
+   * to remove one that is in use. There is no need to list the classes in `objects`, or the storage classes in
+   * `reclaimPolicies`. @default none
    */
   classes?: (values: Values) => ProvidedClass[];
   /** True for add-ons that work without the network; all others need it. @default false */
@@ -274,9 +287,12 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
    * volumes of `volumeDrivers`. @default those of all values with `name` and `reclaimPolicy`
    */
   reclaimPolicies?: (values: Values) => Record<string, unknown>;
-  /** For a storage with copies on nodes: what these values ask of the nodes. @default it has none */
+  /** For replicated storage: returns what these values require of the nodes. @default nothing */
   layout?: (values: Values) => StorageLayout;
-  /** True if the values list Ceph pools like Rook's cluster chart. Those with volumes cannot be removed. @default false */
+  /**
+   * True if the values list Ceph pools like Rook's cluster chart. A pool that has volumes cannot be removed.
+   * @default false
+   */
   poolPerClass?: true;
   /**
    * Paths of chart values that configure the volume claims of StatefulSets and therefore cannot change:
@@ -322,7 +338,10 @@ export interface Addon<Settings extends z.ZodType = z.ZodType> {
   byDefault?: boolean;
   /** Reason why only Pulumi can apply the add-on. @default every delivery works */
   directOnly?: string;
-  /** Returns why engines cannot install it with this release; undefined if they can. @default they always can */
+  /**
+   * Returns why Argo CD, Flux and Sveltos cannot install the add-on with this release; undefined if they can.
+   * @default they always can
+   */
   undeliverable?: (facts: ClusterFacts) => string | undefined;
   /**
    * Owner of the add-on's objects after it is disabled. If set, the objects are kept.
@@ -340,7 +359,10 @@ export interface AddonTemplate {
   selector: Record<string, string>;
   /** True if the cluster has downstream clusters, which get their add-ons from other profiles. @default false */
   skipsDownstream?: true;
-  /** True for an own add-on of a downstream cluster: no label selects it, only the cluster's name. @default false */
+  /**
+   * True for a custom add-on of a downstream cluster, which is selected by the cluster's name instead of labels.
+   * @default false
+   */
   isPrivate?: true;
   /** True if the stack file adds objects to an add-on of the catalogue. @default false */
   hasManifests?: true;
@@ -374,11 +396,14 @@ export interface AddonPlan extends Omit<AddonTemplate, "selector" | "skipsDownst
   workloads: Workload[];
   /** @default none */
   warnings?: string[];
-  /** Risks of its deployment that it keeps until the stack file decides. @default none */
+  /** Risks that the deployed add-on keeps until the stack file fixes or accepts them. @default none */
   decisions?: Decision[];
   /** True if backups of databases depend on the Barman that is built into CloudNativePG. @default false */
   usesBuiltInBarman?: true;
-  /** Those of `warnings` that compare it with its deployment, which `render` prints too. @default none */
+  /**
+   * The entries of `warnings` that compare the plan with the deployed add-on. `render` prints them too.
+   * @default none
+   */
   keptWarnings?: string[];
   /** With paths below `orrery:cluster`. @default none */
   hazards?: Problem[];
@@ -413,7 +438,7 @@ export const keptAnnotations = {
 
 export type Versioned = Pick<Addon, "name" | "chart">;
 
-/** Released defaults store the rule. */
+/** A function that selects a chart version. It exposes its rule, because released defaults store that rule. */
 type VersionByRule = ((facts: ClusterFacts) => string) & { rule: VersionRule };
 
 /** Selects a chart version. The keys are the first minor versions that each supports, in ascending order. */

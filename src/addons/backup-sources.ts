@@ -1,6 +1,6 @@
 /**
- * Finds scheduled volume backups that no longer fit their storage. A ReplicationSource keeps the copy method that it was
- * scheduled with, and a VolumeSnapshot keeps its class.
+ * Finds scheduled volume backups that no longer fit their storage. A VolSync ReplicationSource keeps the copy method
+ * that it was created with, and a VolumeSnapshot keeps its class.
  * Source: github.com/backube/volsync, v0.16.0: internal/controller/volumehandler/volumehandler.go.
  */
 import { orrery } from "../config/command-name.ts";

@@ -41,7 +41,7 @@ export async function cephDiskCheck(view: ClusterView, { namespace }: AddonView)
     view.list<WorkloadObject>("deployments", { namespace, selector: "app=rook-ceph-osd" }),
   ]);
   const { storage, cleanupPolicy } = cluster?.spec ?? {};
-  // Other selections come from chart values.
+  // Orrery's settings never use these three selectors. If one is set, it comes from the user's chart values.
   const isOwn = storage && !storage.useAllDevices && !storage.deviceFilter && !storage.storageClassDeviceSets;
   if (!cluster || !isOwn || cleanupPolicy?.confirmation) return [];
   const isSearching = cluster.status?.phase === "Progressing";
@@ -58,7 +58,7 @@ export async function cephDiskCheck(view: ClusterView, { namespace }: AddonView)
     const host = labels?.[hostname] ?? name;
     const count = osds.filter(({ spec }) => spec.template.spec.nodeSelector?.[hostname] === host).length;
     const selection = selectionFor(cluster, host);
-    // Rook creates no OSD on a cordoned node, which is how users keep it from a disk that they have purged.
+    // Rook creates no OSD on a cordoned node, which is how users stop Rook from reusing a purged disk.
     if (node.spec?.unschedulable || (count === 0 && !(selection && acceptsOsds(cluster, node)))) return [];
     const all = await view.disks(name);
     const selected = all.filter((disk) => selection && isSelected(selection, disk));
@@ -96,7 +96,10 @@ interface NodeDisks {
   isEncrypted: boolean;
 }
 
-/** Compares numbers, because Talos can still list a disk as empty after Ceph has taken it. */
+/**
+ * Reports selected disks without an OSD. It compares counts, because Talos can still list a disk as empty after Ceph
+ * has taken it.
+ */
 function missingOsds(
   { count, selected, perDisk, isSearching }: NodeDisks,
   search: () => string,
@@ -124,7 +127,10 @@ function usesKernelNames({ devices = [], devicePathFilter }: Selection): boolean
   return devices.some(({ name = "" }) => hasKernelName(name.includes("/") ? name : `/dev/${name}`));
 }
 
-/** An OSD finds its disk by its ID, so a swap of names only changes the disks that Rook takes next. */
+/**
+ * Reports disks that are selected by kernel names, such as `sdb`. An OSD finds its disk by ID, so swapped names only
+ * affect which disks Rook uses next.
+ */
 function unstableNames({ count, all, selected }: NodeDisks): Finding[] {
   const used = all.filter((disk) => isLocal(disk) && (hasFormat(disk, "bluestore") || hasFormat(disk, "lvm2-pv")));
   const disks = count > 0 && used.length > 0 ? used : selected;
@@ -134,7 +140,8 @@ function unstableNames({ count, all, selected }: NodeDisks): Finding[] {
 }
 
 /**
- * Rook labels an OSD as encrypted as soon as the cluster is, so only its disk tells.
+ * Reports OSDs on deselected disks, and OSDs that should be encrypted but are not. Only the disk's format shows that,
+ * because Rook labels every OSD as encrypted once the cluster's setting is on.
  * @param byName whether the selection has the kernel's names, so that a swap looks like a deselected disk
  */
 function outdatedOsds({ count, all, selected, perDisk, isListed, isEncrypted }: NodeDisks, byName: boolean): Finding[] {
@@ -148,7 +155,7 @@ function outdatedOsds({ count, all, selected, perDisk, isListed, isEncrypted }: 
   const dropped = [...plain, ...logical].filter((disk) => !selected.includes(disk));
   // A purged OSD leaves its label on the disk.
   const hasSurplus = !byName && count > kept.length + (selected.length - kept.length) * perDisk;
-  // Talos can still list the deselected disk as empty, so then only the numbers tell.
+  // Talos can still list the deselected disk as empty, in which case only the number of OSDs reveals it.
   const hasEmpty = all.some((disk) => isLocal(disk) && disk.contents?.length === 0 && !selected.includes(disk));
   const isUnseen = hasSurplus && dropped.length === 0 && hasEmpty && (selected.length > 0 || !isListed);
   const unseen = {
@@ -179,7 +186,10 @@ function selectionFor({ spec }: Cluster, host: string): Selection | undefined {
   return own && { ...storage, ...own };
 }
 
-/** Affinities are not evaluated, so with one, only the nodes that have an OSD are checked. */
+/**
+ * Returns whether Rook can place an OSD on a node. Node affinities are not evaluated: if one is set, this returns
+ * false, so only nodes that already have an OSD are checked.
+ */
 function acceptsOsds({ spec }: Cluster, node: NodeObject): boolean {
   if (spec?.placement?.all?.nodeAffinity || spec?.placement?.osd?.nodeAffinity) return false;
   const tolerations = cephTolerations(spec);
@@ -205,7 +215,10 @@ function hasPath({ devicePathFilter, deviceFilter, devices = [] }: Selection, pa
   return Boolean(devicePathFilter && expressionOf(devicePathFilter)?.test(path));
 }
 
-/** Rook uses the syntax of Go, in which a leading `(?i)` ignores the case. */
+/**
+ * Compiles a device filter; undefined if JavaScript cannot parse it. Rook uses Go's syntax, in which a leading `(?i)`
+ * ignores case.
+ */
 function expressionOf(filter: string): RegExp | undefined {
   try {
     return new RegExp(filter.replace(/^\(\?i\)/, "").replaceAll("(?P<", "(?<"), filter.startsWith("(?i)") ? "i" : "");

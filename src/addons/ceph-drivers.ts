@@ -36,7 +36,10 @@ export function hasCephDrivers({ chart, objects }: Pick<AddonPlan, "chart" | "ob
   return chart?.name === "ceph-csi-drivers" || objects.some(isCephDriver);
 }
 
-/** Returns objects with the names that Rook 1.19 used, so an upgrade keeps their pods' other settings and all volumes. */
+/**
+ * Returns the `Driver` objects. They have the names that Rook 1.19 used, so an upgrade keeps all volumes and the other
+ * settings of the drivers' pods.
+ */
 export function driverObjects(csi: Values): KubernetesObject[] {
   if (String(csi.disableCsiDriver) === "true") return [];
   const enabled = Object.entries(switches).flatMap(([type, key]) => (String(csi[key]) === "false" ? [] : type));
@@ -74,12 +77,18 @@ function optionalTypes(csi: Values): string[] {
   return String(valueAt(csi, ["nfs", "enabled"])) === "true" ? ["nfs"] : [];
 }
 
-/** Returns the operator's default name, which running drivers get as soon as the chart is upgraded. */
+/**
+ * Returns the operator's default name for a service account, which running drivers use as soon as the chart is
+ * upgraded.
+ */
 function accountOf(type: string, plugin: Plugin): string {
   return `${type}-${plugin}-sa`;
 }
 
-/** Returns the accounts and their roles. They must exist before the upgrade of the chart deletes those of Rook 1.19. */
+/**
+ * Returns the drivers' service accounts and RBAC roles. They must exist before the upgrade of the chart deletes those
+ * of Rook 1.19.
+ */
 export function driverAccounts(csi: Values): KubernetesObject[] {
   const types = [...Object.keys(switches), ...optionalTypes(csi)];
   const accountsOf = (plugin: Plugin): string[] => types.map((type) => accountOf(type, plugin));
@@ -138,7 +147,7 @@ const controllerRules = [
   ]),
 ];
 
-/** For the election of a controller, and for the sidecar of CSI-Addons, which an upgraded driver can have. */
+/** Rules for the controllers' leader election, and for the sidecar of CSI-Addons, which an upgraded driver can have. */
 const namespaceRules = [
   rule("coordination.k8s.io", "leases", `${read} create update delete`),
   rule("csiaddons.openshift.io", "csiaddonsnodes", `${read} create update delete`),

@@ -1,7 +1,7 @@
 /**
- * The requests of the pods that Rook's operator creates, with the defaults of its charts.
- * Source: github.com/rook/rook, v1.19.10: deploy/charts/rook-ceph/values.yaml, deploy/charts/rook-ceph-cluster/values.yaml,
- * pkg/operator/ceph/csi/operator_driver.go.
+ * Estimates the CPU and memory requests of the pods that Rook's operator creates, with the defaults of its charts.
+ * Source: github.com/rook/rook, v1.19.10: deploy/charts/rook-ceph/values.yaml,
+ * deploy/charts/rook-ceph-cluster/values.yaml, pkg/operator/ceph/csi/operator_driver.go.
  */
 import { valueAt } from "../config/schema-tree.ts";
 import { acceptsPods } from "../model/scheduling.ts";
@@ -22,7 +22,10 @@ export function operatorRequests(values: Values): PodRequests {
   return { ...requestsIn(values.resources, { memoryMiB: 128, cores: 0.2 }), pods: 1 };
 }
 
-/** Up to 1.19, the chart has the requests of the drivers as text. Those that the stack file replaces do not count. */
+/**
+ * Returns the default requests of the CSI drivers. Up to 1.19, the chart takes them as YAML text, so requests that the
+ * stack file overrides are not counted.
+ */
 export function driverRequests(facts: ClusterFacts, values: Values): PodRequests[] {
   const csi: Values = Object(values.csi);
   const nodes = facts.nodes.flatMap((node) => (acceptsPods(facts, node) ? node.name : []));

@@ -1,5 +1,6 @@
 /**
- * Finds the PVCs of add-ons that differ from new ones, because operators only use a storage class to create a PVC.
+ * Finds PVCs of add-ons whose storage class or size differs from the settings. Operators only apply a storage class
+ * when they create a PVC.
  * Source: github.com/cloudnative-pg/cloudnative-pg, v1.30.2: docs/src/storage.md;
  * github.com/prometheus-operator/prometheus-operator: pkg/k8s/statefulset.go (`ForceUpdateStatefulSet`).
  */
@@ -44,7 +45,7 @@ export async function prometheusClaimCheck(view: ClusterView, { namespace }: Add
 }
 
 /**
- * Without a storage class, any class is right.
+ * Reports the PVCs that differ from the wanted class or size. If no class is set, every class is accepted.
  * @param prefix of the PVCs, before their number
  * @param resizes whether the operator enlarges its PVCs, and rejects a smaller size
  */

@@ -64,7 +64,7 @@ export function classProblems(path: string, classes: readonly { name: string; de
 
 export const nodeFolderPath = z.string().regex(/^\/var\/\S*[^/]$/, "a folder below /var, the writable part of Talos");
 
-/** Reason against another folder in an add-on that has volumes. */
+/** Explains why the data folder of an add-on with volumes cannot change. */
 export const fixedFolder = "existing volumes stay in the old folder, which nodes would no longer mount";
 
 /** Mounts a folder of every node into the kubelet's container. Talos creates the folder if it is missing. */

@@ -7,7 +7,7 @@ export function embeddedYaml(value: unknown): string {
   visit(document, {
     Seq: (_, list) => void Object.assign(list, { flow: true }),
     Scalar(_, scalar) {
-      // Deployed settings have these quotes.
+      // Deployed settings quote these strings, so dropping the quotes would cause a diff.
       if (typeof scalar.value === "string" && /^[-+.\d]/.test(scalar.value)) scalar.type = "QUOTE_DOUBLE";
     },
   });

@@ -14,7 +14,10 @@ import { chartVersionOf } from "./versions/chart-version.ts";
 
 const sourceKinds = ["service", "ingress", "gateway-httproute", "gateway-grpcroute", "crd"] as const;
 
-/** The default of external-dns up to 0.21, which the other add-ons use. Later versions ignore it, and delete those records. */
+/**
+ * The default annotation prefix of external-dns up to 0.21, which the other add-ons use. By default, later versions
+ * ignore these annotations and delete their records.
+ */
 export const usualPrefix = "external-dns.alpha.kubernetes.io/";
 
 const ownerPrefix = "%{record_type}-owner.";
@@ -58,15 +61,20 @@ export const ownedRecordSettings = externalDnsSettings.extend({
 });
 type ExternalDnsSettings = z.output<typeof ownedRecordSettings>;
 
-/** Only depends on the stack files, so that a recovery and a rendering without the state get the same owner. */
+/**
+ * Returns the default TXT owner ID. It only depends on the stack files, so that a recovery and a rendering without the
+ * state get the same owner.
+ */
 export function defaultOwner({ name, siteId }: ClaimFacts): string {
   return siteId ? `${name}.${siteId}` : name;
 }
 
 /**
- * Requires an owner for domains that other sites can share. Without a site ID, no default can replace the name, because
- * external-dns would abandon the existing records, and its migration flag also takes those of the other site.
- * Source: github.com/kubernetes-sigs/external-dns, v0.21.0: plan/plan.go (`calculateChanges`), registry/txt/registry.go.
+ * Requires an `ownerId` for domains that other sites can share. Without a site ID, the default must remain the
+ * cluster's name: with another owner, external-dns would abandon the existing records, and its migration flag would
+ * also take over the other site's records.
+ * Source: github.com/kubernetes-sigs/external-dns, v0.21.0: plan/plan.go (`calculateChanges`),
+ * registry/txt/registry.go.
  */
 export function sharedZoneHazards(facts: ClusterFacts, { domains = [], ownerId }: ExternalDnsSettings): Problem[] {
   const { name, domain, siteId } = facts;
@@ -143,7 +151,8 @@ interface DnsProvider {
 }
 
 /**
- * All releases contain the same definition. Each Application of Argo CD would continuously mark it as its own.
+ * Makes Argo CD ignore the tracking ID of CRDs. All external-dns releases contain the same CRD, and their Applications
+ * would keep taking it from each other.
  * Source: github.com/argoproj/argo-cd, issues 18166 and 18417.
  */
 const sharedDefinition: Values = {

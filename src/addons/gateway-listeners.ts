@@ -15,8 +15,8 @@ export type ListenerNames = Readonly<Record<string, string>>;
 type Unnamed = Omit<Listener, "name">;
 
 /**
- * Gives each listener its name: the one in the stack file, else the deployed one, else that of a removed listener whose
- * routes it can serve, else the one for its position, else the first free one.
+ * Names each listener. The first available name wins: the name in the stack file, the deployed name, the name of a
+ * removed listener whose routes it can serve, the name for its position, or the first free name.
  */
 export function withNames<T extends Unnamed>(
   listeners: readonly T[],

@@ -1,3 +1,4 @@
+/** Checks the URL of the Git repository that Argo CD or Flux reads. */
 import { type Problem, problemIf } from "../config/problems.ts";
 
 export function usesSsh(url: string): boolean {

@@ -40,7 +40,7 @@ function hasOwnLabel({ settings }: NodePlan, { label }: GpuVendor): boolean {
 }
 
 /**
- * Returns whether a plugin can get a node.
+ * Returns whether any node has, or can get, the label that the device plugin selects.
  * @param addons settings of the enabled add-ons, by name
  */
 export function canRunPlugin(

@@ -1,8 +1,9 @@
+/** Settings and checks that add-ons share for single sign-on with OpenID Connect. */
 import { z } from "zod";
 import { describe, type Problem } from "../config/problems.ts";
 import type { ClusterFacts, ExpectedSecret } from "../model/facts.ts";
 
-/** A name of the issuer, such as a group. Line breaks would start another setting. */
+/** A name that the OIDC issuer defines, such as a group or a claim. Line breaks would start another setting. */
 export const issuerName = z.string().regex(/^\P{Cc}+$/u, "one line of text");
 
 /** Common OpenID Connect settings of web interfaces; add-ons extend them. */
@@ -37,8 +38,9 @@ export function issuerOf({ oidcIssuer = "" }: ClusterFacts, { issuer }: LoginSet
 const endsWithSlash = /\/application\/o\/[^/]+\/$|\.auth0\.com\/$|^https:\/\/sts\.windows\.net\//;
 
 /**
- * Returns the issuer for a client that compares it with the text in each token. Stack files that work can have a slash
- * too many, so it only stays if it is known to belong to the issuer. The API server needs the exact text too.
+ * Returns the issuer for a client that compares it with the text in each token. Working stack files can have an extra
+ * trailing slash, so the slash is only kept if it is known to be part of the issuer. The API server needs the exact
+ * text too.
  */
 export function exactIssuerOf(facts: ClusterFacts, login: LoginSettings & { exactIssuer?: boolean }): string {
   const { issuer = facts.oidcIssuer ?? "", exactIssuer } = login;

@@ -1,9 +1,10 @@
 /**
- * Finds what Longhorn has not applied. It keeps a setting that leaves the chart's values, only changes tolerations while
- * no volume is attached, and gives a volume the replicas that its class has when it is created.
- * Source: github.com/longhorn/longhorn-manager, v1.12.1: datastore/longhorn.go (`syncSettingCRsWithCustomizedDefaultSettings`),
- * controller/setting_controller.go (`updateTaintToleration`), csi/controller_server.go (`CreateVolume`),
- * controller/volume_controller.go (`cleanupExtraHealthyReplicas`).
+ * Finds settings that are not in effect in Longhorn. It keeps a setting that is removed from the chart's values, only
+ * changes tolerations while no volume is attached, and only reads the replica count of a storage class when it creates
+ * a volume.
+ * Source: github.com/longhorn/longhorn-manager, v1.12.1: datastore/longhorn.go
+ * (`syncSettingCRsWithCustomizedDefaultSettings`), controller/setting_controller.go (`updateTaintToleration`),
+ * csi/controller_server.go (`CreateVolume`), controller/volume_controller.go (`cleanupExtraHealthyReplicas`).
  */
 import { parse } from "yaml";
 import { valueAt } from "../config/schema-tree.ts";
@@ -46,7 +47,7 @@ export async function settingsCheck(cluster: ClusterView, { namespace, values }:
     const about = { kind: "addon-setting", subject: `Longhorn's setting ${name}` };
     const patch = (change: object): string =>
       `\`${kubectl} patch settings.longhorn.io ${name} --namespace ${namespace} --type merge --patch '${JSON.stringify(change)}'\``;
-    // The managers race to write the listed values, and each gives up after a few conflicts.
+    // The longhorn-manager pods race to write the listed values, and each gives up after a few conflicts.
     const listed = parse(text)?.[name];
     if (setting && listed != null && String(listed).trim() !== value) {
       return {
@@ -56,7 +57,7 @@ export async function settingsCheck(cluster: ClusterView, { namespace, values }:
           `run ${patch({ value: String(listed) })}, or keep it with \`values.defaultSettings.${key}\` of the add-on`,
       };
     }
-    // Orrery never sets another drain policy, so that is a decision of the user.
+    // Orrery only ever sets this drain policy, so any other value is the user's choice.
     const isOwn = key !== "nodeDrainPolicy" || value === "allow-if-replica-is-stopped";
     if (value !== "" && value !== String(usual) && isOwn && !isListed(key, name)) {
       return {
@@ -78,7 +79,10 @@ export async function settingsCheck(cluster: ClusterView, { namespace, values }:
   });
 }
 
-/** More replicas than in the class are not reported if the user has changed their number. */
+/**
+ * Reports volumes whose replica count differs from their storage class. Extra replicas are not reported if the user has
+ * changed the count.
+ */
 export async function replicaCheck(
   { list, kubectl }: ClusterView,
   { namespace, values }: AddonView,

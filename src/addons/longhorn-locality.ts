@@ -9,7 +9,7 @@ import { longhornDriver } from "../operations/observed/storage/volume-longhorn.t
 import type { AddonView, ClusterView, Finding } from "./addon.ts";
 import type { StorageClass } from "./reclaim-policy.ts";
 
-/** Leaves out a volume whose locality the user has changed. */
+/** Reports volumes whose data locality differs from their storage class, unless the user has changed it. */
 export async function localityCheck(
   { list, kubectl }: ClusterView,
   { namespace, values }: AddonView,

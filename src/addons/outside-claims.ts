@@ -15,7 +15,10 @@ export interface OutsideClaim {
   parts: readonly string[];
   /** @default none */
   excludedParts?: readonly string[];
-  /** Mark on its entries. @default it treats all entries as its own */
+  /**
+   * ID with which the add-on marks its entries, such as the TXT owner of DNS records.
+   * @default it treats all entries as its own
+   */
   owner?: string;
   /** Returns what it does to other clusters, without subject: `deletes the records of luna`. @default they can share it */
   harm?: (others: string) => string;
@@ -42,7 +45,10 @@ interface GitFolders {
   written: readonly string[];
 }
 
-/** Clusters can apply the same folder, unless it has the rendered add-ons of one of them. */
+/**
+ * Returns a cluster's claims on folders in Git. Several clusters can apply the same folder, unless it contains the
+ * rendered add-ons of one of them.
+ */
 export function gitClaims({ url, branch, read, written }: GitFolders): OutsideClaim[] {
   const system = `git ${repositoryName(url)} ${/^(HEAD|main|master)$/.test(branch) ? "HEAD" : branch}`;
   const partOf = (folder: string): string => posix.resolve("/", folder).slice(1);

@@ -1,3 +1,4 @@
+/** Helpers for the replicas, disruption budgets, tolerations and node placement of add-ons' pods. */
 import { z } from "zod";
 import { controlPlaneTaint, keepsPodsAway, nodesForPods, podsOnControlPlanes } from "../model/scheduling.ts";
 import type { ClusterFacts, KubernetesObject, NodePlan } from "./addon.ts";
@@ -89,8 +90,8 @@ export function tolerationsOf(nodes: readonly NodePlan[]): { key: string; operat
 }
 
 /**
- * Returns the nodes that get a pod of a DaemonSet. A label that the stack file gives to no node excludes none, because
- * another tool can set it.
+ * Returns the nodes that get a pod of a DaemonSet. A selector is ignored if the stack file sets its label on no node,
+ * because another tool can set that label.
  */
 export function daemonNodes(
   facts: Nodes & Pick<ClusterFacts, "clusterApi">,

@@ -53,7 +53,8 @@ export function reclaimPolicyCheck(
         name: volume.metadata.name,
         reason: `the existing volume has the reclaim policy Delete, although the storage class ${compared.join(", ")} has Retain, so deleting the PVC erases its data`,
         next: (names) => `run \`${kubectl} patch pv ${names.join(" ")} --type merge --patch '${retainPatch}'\``,
-        // Only the stack file can ask for it. No hook sees what Git or Sveltos delivers.
+        // Repairs the volume only if the stack file sets `Retain`. No hook does that for charts that Git or Sveltos
+        // delivers.
         ...(planned[name] === "Retain" && { repair: (run) => run(...retainArguments(volume)) }),
       };
     });
@@ -61,7 +62,10 @@ export function reclaimPolicyCheck(
   };
 }
 
-/** A hook only replaces a class if Pulumi applies the chart or its values. */
+/**
+ * Reports a storage class that still has its old reclaim policy. A hook only recreates the class if Pulumi applies the
+ * chart or its values.
+ */
 function outdatedClass(live: StorageClass, wanted: Record<string, unknown>, kubectl: string): Finding[] {
   const {
     metadata: { name },

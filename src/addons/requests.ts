@@ -7,7 +7,7 @@ export interface Requests {
   cores: number;
 }
 
-/** Equal pods, with the requests of each. */
+/** A group of identical pods. The requests are per pod. */
 export interface PodRequests extends Requests {
   /** A number of pods on any nodes, or the name of each pod's node. */
   pods: number | readonly string[];

@@ -1,3 +1,4 @@
+/** Helpers for add-ons that expose a Service through a Gateway API route. */
 import { z } from "zod";
 import type { KubernetesObject, Need, Values } from "./addon.ts";
 

@@ -1,10 +1,11 @@
 /**
- * When a change of an add-on takes effect, for `docs/add-ons.md`. It has every setting of the storage add-ons. Of other
- * add-ons, it only has what their software stores, because all else ends up in objects that Kubernetes updates.
+ * When a change of an add-on takes effect, for `docs/add-ons.md`. It covers every setting of the storage add-ons. For
+ * other add-ons, it only covers settings that their software stores, because all other settings end up in objects that
+ * Kubernetes updates.
  *
  * Sources, in addition to those of the checks in `remaining`:
- * - github.com/longhorn/longhorn-manager, v1.12.1: controller (kubernetes_configmap_controller.go, setting_controller.go,
- *   instance_manager_controller.go, node_controller.go), datastore/longhorn.go
+ * - github.com/longhorn/longhorn-manager, v1.12.1: controller (kubernetes_configmap_controller.go,
+ * setting_controller.go, instance_manager_controller.go, node_controller.go), datastore/longhorn.go
  * - github.com/rook/rook, v1.20.6: Documentation/CRDs/Cluster/ceph-cluster-crd.md (`cephConfig`, `muteHealthWarning`),
  *   pkg/operator/ceph/cluster/mon/health.go, pkg/daemon/ceph/client/pool.go
  * - github.com/openebs/dynamic-localpv-provisioner: deploy/helm/charts/templates/hostpath-class.yaml
@@ -22,8 +23,8 @@
  * - github.com/zitadel/zitadel: cmd/setup/config_change.go
  * - github.com/kubernetes-sigs/external-dns, v0.21.0: plan/plan.go (`filterRecordsForPlan`)
  *
- * Derived values in ConfigMaps restart the pods of Argo CD, Cilium, cloudflared, CoreDNS, Grafana and Zitadel, through a
- * checksum in their charts. capsule-proxy watches its certificate, and Reloader restarts argocd-agent for a new one.
+ * Derived values in ConfigMaps restart the pods of Argo CD, Cilium, cloudflared, CoreDNS, Grafana and Zitadel, through
+ * a checksum in their charts. capsule-proxy watches its certificate, and Reloader restarts argocd-agent for a new one.
  */
 
 /** Effect of a change, in the words of the manual. */

@@ -1,3 +1,4 @@
+/** Names, packs and reads the archives of Helm charts. */
 import { entriesSync } from "tar";
 import { parse } from "yaml";
 import { Unavailable } from "../../util/download.ts";
@@ -17,7 +18,7 @@ export interface Chart {
   local?: { files: Readonly<Record<string, string>>; hash: string };
 }
 
-/** Project folder for charts. Releases store this path in their state. */
+/** Project folder for charts. Pulumi's state stores this path for each Helm release. */
 export const chartsFolder = "vendor/charts";
 
 /** Returns the name that `helm pull` gives an archive. A test ensures that it is unique in the catalogue. */
@@ -26,7 +27,7 @@ export function archiveFile({ name, version }: Chart): string {
 }
 
 /**
- * Returns the path for a release. It is relative, so that it is the same on all machines.
+ * Returns the archive's path for a Helm release. It is relative, so that it is the same on all machines.
  * The Kubernetes provider runs in the folder of `Pulumi.yaml` and does not download charts that are files:
  * pulumi v3.259.0, pkg/resource/plugin/provider_plugin.go; pulumi-kubernetes v4.32.0,
  * provider/pkg/provider/helm_release.go.

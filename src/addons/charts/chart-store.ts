@@ -71,7 +71,10 @@ export class ChartStore {
     }
   }
 
-  /** Later checks compare the checksum only. */
+  /**
+   * Checks that an archive without a recorded checksum contains the expected chart. Later runs only compare the
+   * checksum.
+   */
   private checkFirst(chart: Chart, content: Buffer, present: boolean): void {
     const found = readArchive(content);
     if (found?.name === chart.name) return;

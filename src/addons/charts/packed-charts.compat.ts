@@ -2,10 +2,10 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import { sha256 } from "../../util/checksums.ts";
 
-/** Linux and macOS, in the tenth byte of the header. */
+/** The codes of Linux and macOS in the OS field of a gzip header, which is its tenth byte. */
 const systems = [3, 19];
 
-/** Returns the same files in the archive that has the recorded checksum; the given archive if there is none. */
+/** Returns the variant of an archive that matches the recorded checksum, or the archive itself if no variant does. */
 export function asRecorded(archive: Buffer, recorded: string | undefined): Buffer {
   if (recorded === undefined) return archive;
   const earlier = [archive, gzipSync(gunzipSync(archive), { level: 0 })].flatMap((each) =>

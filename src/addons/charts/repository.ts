@@ -93,8 +93,8 @@ async function pull(url: string, version: string, route?: Route): Promise<Buffer
 }
 
 /**
- * Template of the chart. Helm does not delete what it has installed with this annotation: with a definition, Kubernetes
- * would delete all objects of its kind.
+ * Returns the only template of a chart that wraps published manifests. Its annotation stops Helm from deleting them,
+ * because deleting a CRD deletes all objects of its kind.
  */
 const template = (file: string) =>
   `{{ .Files.Get "${file}" | replace "\\n  annotations:\\n" "\\n  annotations:\\n    helm.sh/resource-policy: keep\\n" }}\n`;

@@ -1,4 +1,7 @@
-/** Hooks that name the causes while the resources of add-ons are awaited. They also run under plain `pulumi`. */
+/**
+ * Hooks that report why an add-on is not ready while Pulumi waits for its resources. They also run under plain
+ * `pulumi`.
+ */
 import { AsyncResource } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
@@ -31,9 +34,9 @@ export interface CauseHooksArgs {
 export interface CauseHooks {
   /** Adds the hooks to those of a chart. */
   chart: (hooks: pulumi.ResourceHookBinding) => pulumi.ResourceHookBinding;
-  /** The same for an object. */
+  /** Adds the hooks to those of a Kubernetes object. */
   object: (resource: string, hooks: pulumi.ResourceHookBinding) => pulumi.ResourceHookBinding;
-  /** Adds the causes to the error of a hook that waits itself. The engine calls no error hook for it. */
+  /** Adds the causes to the error of a hook that waits itself. Pulumi calls no error hook when a hook fails. */
   explain: (urn: string, error: unknown) => Promise<never>;
   /** Records that a resource has changed, if it does not have the hooks above. */
   noteChange: (step: pulumi.ResourceHookArgs) => void;
@@ -43,7 +46,10 @@ export interface CauseHooks {
 
 type Change = "created" | "updated";
 
-/** Time for the engine to receive a message. The SDK can hold it back behind one about an unfinished resource. */
+/**
+ * Time to wait for Pulumi's engine to receive a log message. The SDK can queue it behind a message about an unfinished
+ * resource.
+ */
 const deliveryMs = 5000;
 
 export function causeHooks(name: string, args: CauseHooksArgs): CauseHooks {

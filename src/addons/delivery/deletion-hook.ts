@@ -57,8 +57,8 @@ export function keepHook(name: string, args: PlatformHookArgs): pulumi.ResourceH
 }
 
 /**
- * Returns whether a stored resource has the deletion hooks of add-ons. The sources and values of an engine's chart have
- * none, nor do kept namespaces and the objects that a disabled Cilium leaves.
+ * Returns whether a stored resource has the deletion hooks of add-ons. These resources have none: the chart sources and
+ * values for Flux or Sveltos, kept namespaces, and the objects that a disabled Cilium leaves.
  */
 export function isAddonResource({ urn, type, name }: Step): boolean {
   const isWithoutHooks =
@@ -70,7 +70,10 @@ export function isAddonResource({ urn, type, name }: Step): boolean {
   return isPartOf(urn, types.platformAddons) && isOfFamily(type, "kubernetes") && hasHooks;
 }
 
-/** @param isAhead whether nothing is deleted between the steps, so that one read and one verdict serve several */
+/**
+ * @param isAhead true in a preview or preflight, where nothing is deleted between the steps, so they can share one read
+ * and one verdict
+ */
 function keepGuard(args: PlatformHookArgs, isAhead: boolean): Guard {
   const preview = pulumi.runtime.isDryRun();
   const info = hookLog("info");

@@ -50,7 +50,10 @@ import { removeChangedClasses, usedPoolsHook } from "./storage-classes.ts";
 
 /** The member of `RunSteps` that `PlatformAddons` calls. */
 export interface DeliveryGuards {
-  /** Creates the hooks that refuse a change which an engine would revert, whichever delivery the add-on has. */
+  /**
+   * Creates the hooks that refuse a change which Argo CD, Flux or Sveltos would revert, whichever delivery the add-on
+   * has.
+   */
   addonHooks?(name: string, platform: PlatformHookArgs, provided?: readonly string[]): AddonHooks;
 }
 
@@ -122,7 +125,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     const addon = catalogue().find((entry) => entry.name === release);
     if (addon) await updateDefinitions(addon, join(args.folder, chart), config);
   };
-  /** Groups with definitions before the first installation in this run. */
+  /** The API groups that had CRDs before the first installation in this run. */
   const groups = readOnce(kubeconfig, definedGroups);
 
   const takeOver = hook("take-over", async ({ newInputs }, config) => {
@@ -131,7 +134,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     const versions = Object.keys(definitions);
     const found = versions.length > 0 ? await groups() : undefined;
     if (versions.some((version) => found?.has(groupOf(version)))) {
-      // Another delivery or an earlier installation has left them, and Helm does not update them.
+      // Another delivery or an earlier installation has left the CRDs, and Helm does not update them.
       await updateChartDefinitions(newInputs, config);
       await deliveryNamed(place.name).beforeEngineUpgrade?.(config, releaseIn(newInputs).values);
     }
@@ -166,7 +169,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
     isByPulumi(deliveryOf(addon)) && byName.get(addon)?.namespace.name === namespace && deployed.isReplaced();
   /** Whether a disabled add-on stays a Helm release, which another tool can upgrade. */
   const isLeftToHelm = ({ name: addon }: ReleasePlace) => addon === "cilium" && !byName.has(addon);
-  /** Whether an add-on has moved to an engine that continues Helm's records. */
+  /** Whether an add-on has moved to a delivery engine that keeps using Helm's release history. */
   const keepsRecords = (addon: string) =>
     byName.has(addon) && !isByPulumi(deliveryOf(addon)) && !deliveryNamed(deliveryOf(addon)).bypassesHelm;
   const handOver = hook("hand-over", async ({ oldInputs }, config) => {
@@ -217,7 +220,7 @@ export function deliveryHooks(name: string, args: DeliveryHooksArgs): DeliveryHo
   const ofOthers = (own?: Handover) =>
     [...handovers.values()].flatMap((other) => (other === own ? [] : (other.beforeOthers ?? [])));
 
-  // States have this name of the hook.
+  // The hook serves all add-ons, but keeps this name because existing states refer to it.
   const awaitStart = hook("await-ceph", async ({ newInputs }, config) => {
     const addon = byName.get(releaseIn(newInputs).name);
     const { start } = catalogue().find((entry) => entry.name === addon?.name) ?? {};

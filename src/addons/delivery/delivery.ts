@@ -9,8 +9,9 @@ import type { Addon, AddonPlan, ClusterFacts, DeliveryName, KubernetesObject, Va
 import type { Handover, HandoverTools } from "./handover.ts";
 
 /**
- * Who installs the chart of an add-on: Pulumi, or an engine in the cluster. The members follow the order of a run, and
- * end with those of `DeliveryStatus`. Planning loads every delivery, so none may load the Pulumi SDK.
+ * The tool that installs the chart of an add-on: Pulumi, or a delivery engine in the cluster (Argo CD, Flux or
+ * Sveltos). The members follow the order of a run, and end with those of `DeliveryStatus`. Planning loads every
+ * delivery, so none may load the Pulumi SDK.
  */
 export interface Delivery extends DeliveryStatus {
   /** Set if its objects also serve other clusters, so that they contain placeholders instead of a cluster's facts. */
@@ -21,7 +22,10 @@ export interface Delivery extends DeliveryStatus {
   };
   /** True if the engine renders a chart and applies the result, so that Helm has no record of the release. */
   bypassesHelm?: true;
-  /** True if the engine finds the clusters of Cluster API and reads their facts itself, so that none must be registered. */
+  /**
+   * True if the engine finds the clusters of Cluster API and reads their facts itself, so that Orrery need not register
+   * them.
+   */
   findsClusters?: true;
   /** True if it retries a chart until another tool has defined its kinds. */
   retriesUnknownKinds?: true;
@@ -41,7 +45,10 @@ export interface Delivery extends DeliveryStatus {
   beforeEngineUpgrade?(kubeconfig: KubeconfigText, values: unknown): Promise<void>;
   /** Creates the hooks that wait for a chart, and that move it to or from another delivery. */
   handover?(tools: HandoverTools): Handover;
-  /** Returns the step without which the engine reverts a manual change at once. @param object of the kind `chartKind` */
+  /**
+   * Returns the instruction to pause the engine, which would otherwise revert a manual change immediately.
+   * @param object of the kind `chartKind`
+   */
   pauseStep?(object: Partial<KubernetesObject>): string;
   /** Returns whether someone has paused the engine for a Helm release that has drifted. */
   isPaused?(release: ReleasePlace): Promise<boolean>;
@@ -67,7 +74,7 @@ export function deliveries(): Delivery[] {
   return deliveryStatuses();
 }
 
-/** Returns a delivery without any ability if none has the name. */
+/** Returns the delivery with this name, or one without optional members if the name is unknown. */
 export function deliveryNamed(name: string | undefined): Delivery {
   return deliveryStatus(name);
 }

@@ -11,7 +11,10 @@ interface DeployedValue {
   editedIn?: string;
 }
 
-/** Fields with the chart values. In those with text, a single value has no manager of its own. */
+/**
+ * The field that holds the chart values, by kind. If it holds YAML text, a single value has no field manager of its
+ * own.
+ */
 const valueFields = new Map<string, readonly string[]>([
   ["Application", ["spec", "source", "helm", "valuesObject"]],
   ["ApplicationSet", ["spec", "template", "spec", "source", "helm", "values"]],
@@ -19,7 +22,10 @@ const valueFields = new Map<string, readonly string[]>([
   ["HelmRelease", ["spec", "values"]],
 ]);
 
-/** Returns undefined if the value is unknown or not set. Only a chart without a record needs its resource. */
+/**
+ * Returns the deployed value at a path; undefined if it is unknown or not set. The chart's resource is only read if
+ * Orrery has not recorded the value.
+ */
 export function deployedValue(
   path: readonly string[],
   record: AddonRecord | undefined,

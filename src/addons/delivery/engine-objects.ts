@@ -1,7 +1,10 @@
 import type { AddonPlan, ClusterFacts, KubernetesObject } from "../addon.ts";
 import { deliveries, type EngineObjects } from "./delivery.ts";
 
-/** Omits add-ons that the engine reads from Git. Pulumi itself manages namespaces, Secrets and additional objects. */
+/**
+ * Returns the objects that make Argo CD, Flux or Sveltos install each chart, by add-on. Omits add-ons that they read
+ * from Git. Pulumi itself manages namespaces, Secrets and additional objects.
+ */
 export function engineObjectsOf(addons: readonly AddonPlan[], facts: ClusterFacts): Map<string, EngineObjects> {
   return new Map(deliveries().flatMap((delivery) => delivery.chartObjects?.(addons, facts) ?? []));
 }

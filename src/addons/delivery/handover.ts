@@ -1,4 +1,7 @@
-/** The hooks that a delivery adds to those in `delivery-hooks.ts`. States contain the names of hooks, so keep them. */
+/**
+ * Types of the hooks that Argo CD, Flux and Sveltos add to `delivery-hooks.ts`, to move a chart between deliveries.
+ * States contain the names of hooks, so keep them.
+ */
 import type * as pulumi from "@pulumi/pulumi";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import type { AddonPlan } from "../addon.ts";
@@ -33,7 +36,10 @@ export interface Handover {
   chart: Partial<Record<"afterCreate" | "beforeUpdate" | "afterUpdate" | "beforeDelete", Hook[]>>;
   /** Runs before Pulumi deletes its Helm release of an add-on that has moved to the engine. */
   beforeReceiving?: Step;
-  /** Runs after that deletion. An engine that bypasses Helm also gets it when another engine passes a release on. */
+  /**
+   * Runs after that deletion. For an engine that bypasses Helm, it also runs when another engine hands over a Helm
+   * release.
+   */
   afterReceiving?: Step;
   /** Returns the hook that runs before Pulumi creates or updates one of the engine's own objects. */
   beforeApplying?(resource: string): Hook | undefined;

@@ -1,5 +1,5 @@
 /**
- * Some add-ons register their custom resources when they start. Helm can return long before that: it does not wait for
+ * Some add-ons register their CRDs when they start. Helm can return long before that: it does not wait for
  * the only operator of Cilium on a single node, and a ready operator only registers one kind per second. The Kubernetes
  * provider gives up on an unknown kind after 31 seconds.
  */

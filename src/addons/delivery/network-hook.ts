@@ -5,7 +5,10 @@ import type { AddonPlan } from "../addon.ts";
 import { isNetworkObject } from "../plan/network-installers.ts";
 import { objectResourceName } from "./object-names.ts";
 
-/** Returns the names of the resources for the manifests of an own network plugin. A Job can only change by a replacement. */
+/**
+ * Returns the names of the resources for the manifests of a custom CNI plugin. Jobs are left out, because a Job can
+ * only change by being replaced.
+ */
 export function networkResources(cluster: string, addons: readonly AddonPlan[]): Set<string> {
   if (addons.some(({ name }) => name === "cilium")) return new Set();
   const plugins = addons.filter(

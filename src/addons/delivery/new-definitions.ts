@@ -1,6 +1,6 @@
 /**
- * Allows a custom resource to use a field that the same run adds to its definition. In a preview, the provider would try
- * the object against the old definition. It skips that dry run for an object with an unknown value.
+ * Allows a custom resource to use a field that the same run adds to its CRD. In a preview, the provider would validate
+ * the object against the old CRD in a server-side dry run. It skips that dry run for an object with an unknown value.
  * Source: github.com/pulumi/pulumi-kubernetes, v4.32.0: provider/pkg/provider/provider.go (`Create`, `Update`).
  */
 import * as pulumi from "@pulumi/pulumi";

@@ -1,3 +1,4 @@
+/** Builds and parses the names of the Pulumi resources that belong to add-ons. */
 import type { AddonPlan, KubernetesObject } from "../addon.ts";
 
 /** Returns the name of the resource for an object of an add-on. */
@@ -21,7 +22,9 @@ export function secretResourceName(cluster: string, { name, namespace }: Omit<Re
   return `${cluster}-secret-${namespace}-${name}`;
 }
 
-/** Endings of the further profiles, ConfigMaps, Kustomizations and Applications that deliver an add-on. */
+/**
+ * Name suffixes of the additional ClusterProfiles, ConfigMaps, Kustomizations and Applications that deliver an add-on.
+ */
 export const partEndings: readonly string[] = ["-before", "-namespace", "-objects", "-values"];
 
 /** The object of a resource. A Helm release has no kind. */

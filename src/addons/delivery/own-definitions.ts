@@ -1,6 +1,7 @@
 /**
- * Updates the folder `crds` of a chart whose add-on does not list its definitions. Such a chart can bring along those of
- * other software, and Helm marks none of them, so only those that this stack has created for this chart alone are changed.
+ * Applies the CRDs in a chart's `crds` folder during an upgrade, for add-ons that do not list their CRDs. Such a chart
+ * can bundle the CRDs of other software, and Helm marks no CRD with an owner. Orrery therefore only updates CRDs that
+ * this stack has created for this chart alone.
  * Source: github.com/helm/helm, v3.18.6: pkg/action/install.go (`installCRDs` skips existing ones), pkg/kube/client.go
  * (`getManagedFieldsManager`).
  */
@@ -91,7 +92,7 @@ export function ownDefinitionsNotice([before, after]: [ChartInputs, ChartInputs]
   return `add-on ${name}: \`up\` applies the CRDs of chart ${version}, except those of other tools and add-ons${names && `; new or changed: ${names}`}`;
 }
 
-/** The lookup returns what else in the plan has a definition. */
+/** Returns a function that names the other add-on or tool that also provides a CRD. */
 function plannedOwners(
   addon: string,
   { addons, provided = [], folder = "" }: DefinitionsContext,
@@ -116,7 +117,8 @@ function plannedOwners(
 }
 
 function obstacleIn(live: LiveObject, { spec }: Definition): string | undefined {
-  // The manager of an object that a Pulumi program applies itself has a suffix.
+  // Matches Helm in Pulumi's provider, and Orrery. If a Pulumi program applies an object itself, the field manager has
+  // a suffix.
   const isOwn = ({ manager }: { manager: string }): boolean => /^(pulumi-(resource-)?kubernetes|orrery)$/.test(manager);
   const { managedFields = [] } = live.metadata;
   const { release, application } = originOf(live);

@@ -1,7 +1,8 @@
 /**
- * Replaces Pulumi's wait for a provider of Cluster API with a hook, from the provider's first change on. After one failed
+ * Makes a hook wait for a Cluster API provider instead of Pulumi, once the provider has been updated. After one failed
  * download in an upgrade, the operator never writes the condition `Ready` again, and Pulumi ignores the outdated one.
- * Source: github.com/kubernetes-sigs/cluster-api-operator, v0.28.0: internal/controller/phase_lifecycle.go, healthcheck/.
+ * Source: github.com/kubernetes-sigs/cluster-api-operator, v0.28.0: internal/controller/phase_lifecycle.go,
+ * healthcheck/.
  */
 import { valueAt } from "../../config/schema-tree.ts";
 import { annotated } from "../../model/annotated.ts";
@@ -9,12 +10,15 @@ import type { KubernetesObject, Values } from "../addon.ts";
 import { providerChart } from "../versions/providers.ts";
 import { hasSameValues } from "./stored-inputs.ts";
 
-/** Pulumi stores an update whose hook has failed. A new number makes the next `up` wait again. */
+/**
+ * Annotation that counts update attempts. Pulumi stores an update even if its hook fails, so the next `up` needs a new
+ * number to wait again.
+ */
 const attempt = "orrery/update-attempt";
 
 /**
  * Returns the inputs of a provider that the hook waits for; undefined for all other objects. It only adds annotations,
- * because Argo CD or Flux would revert a change of those that Git has too.
+ * because Argo CD or Flux would revert a change to an annotation that is also in Git.
  * @param stored inputs of the deployed object
  * @param finished returns the version of the last successful `up`
  */

@@ -22,7 +22,10 @@ export function recreatedNamespaceHook(cluster: string, kubeconfig: pulumi.Outpu
   });
 }
 
-/** The API server records no manager for applying only a name, so such a namespace has none even if it is the stack's. */
+/**
+ * Returns whether a namespace has no labels or annotations. The API server records no field manager for such a
+ * namespace, even if the stack has applied it.
+ */
 function isBare({ metadata: { labels, annotations } }: KubernetesObject): boolean {
   return Object.keys({ ...labels, ...annotations }).length === 0;
 }

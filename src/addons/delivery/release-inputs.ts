@@ -2,7 +2,10 @@ import { valueAt } from "../../config/schema-tree.ts";
 import type { KubernetesObject } from "../addon.ts";
 import { deliveries, type ReleaseInputs } from "./delivery.ts";
 
-/** Returns the step without which an engine would immediately revert a manual change to an add-on; empty if it wouldn't. */
+/**
+ * Returns the instruction to pause Argo CD, Flux or Sveltos, which would otherwise revert a manual change to an add-on;
+ * empty if none is needed.
+ */
 export function pauseStep(inputs: unknown): string {
   const object = inputs as Partial<KubernetesObject>;
   const delivery = deliveries().find(({ chartKind }) => chartKind === object.kind);

@@ -75,7 +75,7 @@ function faultOf({ number, status, isByPulumi, content }: Revision, stored: Valu
   if (status !== "deployed") return `has the status ${status}`;
   if (!isByPulumi) return `was changed by another tool in revision ${number}`;
   const { config, manifest } = content();
-  // A stored lab can have records without values and manifest, which prove nothing.
+  // In a saved lab, Helm records can lack both values and manifest, and then there is nothing to compare.
   return (config || manifest) && !hasSameValues(config, stored.values)
     ? "has other values than Orrery has deployed"
     : undefined;

@@ -1,4 +1,7 @@
-/** Charts whose schema of values refers to a URL, which Helm rejects from 4.3.3 on: in Argo CD 3.6.6 and Sveltos 1.19. */
+/**
+ * Returns whether a chart's values schema refers to a URL. Helm rejects that from 4.3.3 on, which affects Argo CD 3.6.6
+ * and Sveltos 1.19.
+ */
 import type { Chart } from "../charts/archive.ts";
 import { inRange } from "../charts/version-range.ts";
 

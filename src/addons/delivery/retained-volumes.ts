@@ -12,8 +12,8 @@ import { entryOf } from "../versions/upgrade-rules.ts";
 import { releaseIn } from "./release-inputs.ts";
 
 /**
- * Creates a `beforeUpdate` hook. The volumes change before the state has the new values, so an interrupted run leaves
- * either the edit or no work.
+ * Creates a `beforeUpdate` hook. The volumes change before the state has the new values, so after an interruption,
+ * either the next run repeats the update, or all volumes have already changed.
  */
 export function retainHook(name: string, kubeconfig: pulumi.Output<string>): pulumi.ResourceHook {
   const options = {

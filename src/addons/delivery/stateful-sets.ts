@@ -1,3 +1,4 @@
+/** Hooks that refuse changes to chart values that existing PVCs or a quorum of servers cannot follow. */
 import type * as pulumi from "@pulumi/pulumi";
 import { catalogue } from "../../catalogue/index.ts";
 import { cli, needsRealCluster } from "../../config/command-name.ts";
@@ -22,7 +23,8 @@ export function fixedClaimsHook(name: string, kubeconfig: pulumi.Output<string>)
     const { oldInputs, newInputs } = step;
     const [before, after] = [releaseIn(oldInputs), releaseIn(newInputs)];
     const addon = catalogue().find((entry) => entry.name === after.name);
-    // An import stores outputs without values. Only the engine has the inputs.
+    // An import stores outputs without values. Only Pulumi's engine has the old inputs, so the preflight cannot compare
+    // them.
     if (step.early && Object.keys(before.values ?? {}).length === 0) return undefined;
     const valuesAt = (path: string) => [before, after].map(({ values }) => valueAt(values, path.split(".")));
     const path = addon?.claimValues?.find((each) => new Set(valuesAt(each)).size > 1);
@@ -80,14 +82,14 @@ function cannotShrink(claim: ClaimObject, wanted: unknown): boolean {
   );
 }
 
-/** Claims of the chart are enlarged with it, those of an operator are not. */
+/** Helm resizes the PVCs that belong to the chart, but a PVC that an operator has created keeps its old size. */
 function keepsSize(claim: ClaimObject, wanted: unknown, size: unknown): boolean {
   return wanted !== undefined && !isOfChart(claim) && claim.spec.resources?.requests?.storage === size;
 }
 
 /**
- * Creates a `beforeUpdate` hook that rejects fewer servers of a cluster that elects a leader: those that remain would
- * wait for the votes of the others. It accepts the change if the StatefulSet is already smaller.
+ * Creates a `beforeUpdate` hook that refuses to scale down servers that elect a leader, because the remaining servers
+ * would wait for the votes of the removed ones. It accepts the change if the StatefulSet is already smaller.
  */
 export function quorumHook(name: string, kubeconfig: pulumi.Output<string>): pulumi.ResourceHook {
   const configuration = kubeconfigFor(kubeconfig);

@@ -1,4 +1,7 @@
-/** Lists what a run writes into Kubernetes for the first time. Pure functions. */
+/**
+ * Lists the Helm releases and objects that a run creates for the first time, so that they can be checked against what
+ * other tools have installed. Pure functions.
+ */
 
 import { catalogue } from "../../catalogue/index.ts";
 import { idOfObject } from "../../operations/observed/gitops-objects.ts";
@@ -23,7 +26,7 @@ export interface Footprint {
 
 interface PlannedNamespace {
   name: string;
-  /** The level for all add-ons in it, and the one that this add-on needs. */
+  /** The Pod Security level for all add-ons in the namespace, and the level that this add-on needs. */
   level: PodSecurity;
   needed: PodSecurity;
   isKept: boolean;
@@ -40,17 +43,17 @@ export interface PlannedRelease extends ChartPlace {
 export interface StoredObjects {
   /** Outputs of the Helm releases and the Kubernetes objects of add-ons. */
   outputs: readonly Record<string, unknown>[];
-  /** Add-ons of the last successful `up`. The state has nothing else of those that only Git manages. */
+  /** Add-ons of the last successful `up`. For an add-on that only Git manages, this is its only trace in the state. */
   addons: readonly string[];
 }
 
 export interface Question {
   footprints: readonly Footprint[];
   stored: StoredObjects;
-  /** The keys of the stack file with these names. */
+  /** `adopt` and `provided` are the stack file's keys of the same names. */
   adopt: readonly string[];
   provided: readonly string[];
-  /** Add-ons that have this key. @default none */
+  /** Add-ons that set `existingSecrets` in the stack file. @default none */
   existingSecrets?: readonly string[];
   /** The key `addons` of the stack file. @default none */
   entries?: Readonly<Record<string, unknown>>;

@@ -1,7 +1,8 @@
 /**
  * Recognizes the stack's objects without its state, by marks that all releases of Orrery have left.
  * Source: github.com/pulumi/pulumi-kubernetes, v4.32.0: provider/pkg/provider/provider.go (`fieldManagerName`), and
- * provider/pkg/version/version.go (the user agent, after which the API server names the manager of Helm's records).
+ * provider/pkg/version/version.go (the user agent, from which the API server derives the field manager of Helm's
+ * records).
  */
 
 import { restoredAnnotation } from "../../model/annotated.ts";
@@ -96,7 +97,10 @@ export class Owners {
     return isRendered || this.known.stored.has(idOfObject(object)) || managersOf(object).some(isProvider);
   }
 
-  /** Other Pulumi programs leave the same manager, so a complete release must also have the planned version. */
+  /**
+   * Returns whether this stack has installed a Helm release that is missing from its state. Other Pulumi programs leave
+   * the same field manager, so outside an import, a deployed release must also have the planned version.
+   */
   private isFromLostRun(release: LiveRelease): boolean {
     const planned = this.known.planned.find((each) => releaseId(each) === releaseId(release));
     if (!planned || !release.managers.some(isProvider)) return false;

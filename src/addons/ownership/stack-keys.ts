@@ -2,7 +2,7 @@ import { type ClusterConfig, type Problem, problemIf, unknownName } from "../../
 import type { Addon } from "../addon.ts";
 import { downstreamData } from "../plan/lost-volumes.ts";
 
-/** Checks the keys that name software of other tools. */
+/** Checks `adopt` and `provided`, the stack file keys that name software that other tools have installed. */
 export function ownershipProblems({ adopt = [], provided, downstream }: ClusterConfig, addons: Addon[]): Problem[] {
   const enabled = addons.map(({ name }) => name);
   const known = [...enabled, ...Object.keys(downstream?.clusters ?? {}).map(downstreamData)];

@@ -1,6 +1,6 @@
 /**
- * Finds the user's objects in a namespace that the stack is about to delete. The answer is the same before and after its
- * add-ons are uninstalled. Claims are left to the guard of volumes.
+ * Finds the user's objects in a namespace that the stack is about to delete. The answer is the same before and after
+ * its add-ons are uninstalled. PVCs are ignored here, because the guard against data loss checks them.
  */
 
 import { catalogue } from "../../catalogue/index.ts";
@@ -27,7 +27,7 @@ interface OwnParts {
   deliverers: readonly LiveObject[];
   /** Names of the stack's add-ons. */
   addons: readonly string[];
-  /** Those that are not known to have their chart in another namespace. */
+  /** The entries of `addons` whose chart is not known to be in another namespace. */
   local: readonly string[];
 }
 
@@ -55,8 +55,8 @@ export function namespaceDeletionProblem(
 }
 
 /**
- * Returns why a namespace in the state is no longer the stack's; undefined if it is. The API server records the managers,
- * whereas a refresh copies the UID and the labels of any namespace with that name.
+ * Returns why a namespace in the state is no longer the stack's; undefined if it is. The API server records the field
+ * managers, whereas a refresh copies the UID and the labels of any namespace with that name.
  */
 export function recreationOf({ live, deliverers }: NamespaceContents): string | undefined {
   if (!live) return undefined;
@@ -121,7 +121,8 @@ function isOfUser(object: LiveObject, { ids, deliverers, addons, local }: OwnPar
   if (origin.tool) return true;
   // The controller manager writes the status of all workloads.
   const managers = managersOf(object).filter((manager) => manager !== "kube-controller-manager");
-  // Another Pulumi program. A server-side apply has such a suffix, and the provider's Helm has none.
+  // Detects another Pulumi program: the field manager of its server-side apply has a suffix, unlike that of the
+  // provider's Helm releases.
   const isApplied = managers.some((manager) => manager.startsWith("pulumi-kubernetes-"));
   if (isApplied && !retainedKeys.includes(titleOf(object))) return true;
   // Controllers leave many Secrets and custom objects without an owner, but few workloads.

@@ -1,4 +1,4 @@
-/** Add-ons of the catalogue in a namespace that the stack file chooses. */
+/** Moves catalogue add-ons to the namespaces that the stack file chooses, and checks that they can move. */
 import { type ClusterConfig, type Problem, pathOf, problemIf } from "../../config/index.ts";
 import { isObject } from "../../config/is-object.ts";
 import { leavesOf } from "../../config/leaf-values.ts";
@@ -84,7 +84,10 @@ function outdatedNames({ addons }: Config, addon: string, usual: string, wanted:
   );
 }
 
-/** Other add-ons only recognize the gateway of envoy-gateway in its usual namespace, and complete their settings for it. */
+/**
+ * Reports settings that become required when envoy-gateway moves. Other add-ons only fill them in for a gateway in its
+ * default namespace.
+ */
 function gatewayProblems({ addons }: Config, wanted: string): Problem[] {
   const leaves = leavesOf(addons, ["addons"]);
   const paths = new Set(leaves.map(({ path }) => pathOf(path)));

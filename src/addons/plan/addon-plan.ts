@@ -68,7 +68,7 @@ export function planAddons(
   const chosen = [...selected.map(({ addon }) => addon), ...invalid];
   problems.push(...allowDataLossProblems(config, chosen, entries));
   problems.push(...ownershipProblems(config, chosen), ...providedNameProblems(config, known, selected, facts));
-  // An own add-on can install the network plugin that `provided` names.
+  // A custom add-on can install the network plugin that `provided` names.
   const hasOwnPlugin = selected.some(
     ({ addon }) => !known.some(({ name }) => name === addon.name) && addon.provides?.(facts, {}).includes("cni"),
   );
@@ -188,7 +188,10 @@ function secretConflicts(addons: readonly AddonPlan[]): Problem[] {
   return problems;
 }
 
-/** Sorted by name: in delivery order, an add-on that moves to another delivery would change every node. */
+/**
+ * Returns what the add-ons require of the nodes' machine configuration, sorted by add-on name. In deployment order,
+ * moving an add-on to another delivery would change the configuration of every node.
+ */
 export function machineRequirements(addons: readonly AddonPlan[]): MachineRequirement[] {
   const sorted = [...addons].sort((a, b) => (a.name < b.name ? -1 : 1));
   return sorted.flatMap(({ machine }) => machine);

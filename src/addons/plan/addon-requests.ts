@@ -1,4 +1,7 @@
-/** Estimates what an add-on requests, without rendering its chart. Defaults of charts are missing, so it is a lower bound. */
+/**
+ * Estimates the CPU and memory requests of an add-on, without rendering its chart. Defaults of charts are missing, so
+ * it is a lower bound.
+ */
 
 import { catalogue } from "../../catalogue/index.ts";
 import { isObject } from "../../config/is-object.ts";
@@ -21,7 +24,10 @@ export function requestsOfAddon(addon: AddonPlan, facts: ClusterFacts): PodReque
   ];
 }
 
-/** Keys below which a number of pods still applies. Other keys of chart values can be other workloads. */
+/**
+ * Keys that belong to the same workload as their parent, and so inherit its replica count. Other keys in chart values
+ * can describe other workloads.
+ */
 const partOfPod = /^(resources|template|spec|containers?$)/;
 
 function requestsBelow(value: unknown, inherited: Pods): PodRequests[] {

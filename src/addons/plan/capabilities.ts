@@ -1,3 +1,4 @@
+/** Derives the dependencies between add-ons from the capabilities that they need and provide, such as `cni`. */
 import { either, suggestion } from "../../config/suggest.ts";
 import { describeSetting } from "../../model/answers.ts";
 import type { Addon, ClusterFacts, Need, Problem } from "../addon.ts";
@@ -159,7 +160,10 @@ export function providedHint(capability: string, { clusterApi }: ClusterFacts): 
   return `add ${capability} to ${clusterApi ? "downstream." : ""}provided if another tool creates it`;
 }
 
-/** Capabilities that add-ons with invalid settings may provide; settings can name anything. */
+/**
+ * Returns a test for the capabilities that add-ons with invalid settings may provide. Their settings can give an object
+ * any name, so only the kind of a named capability is compared.
+ */
 function capabilitiesOf(addons: readonly Addon[], facts: ClusterFacts): (capability: string) => boolean {
   const capabilities = new Set(possibleCapabilities(addons, facts));
   const kinds = new Set([...capabilities].flatMap((one) => (one.includes(":") ? [kindOf(one)] : [])));

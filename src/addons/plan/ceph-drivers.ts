@@ -11,7 +11,9 @@ import { withContent } from "./addon-content.ts";
 
 const rook = "rook-ceph";
 
-/** Leaves the drivers to an own add-on that has them, or to another tool if the stack file sets `allowBreaking`. */
+/**
+ * Adds no drivers if a custom add-on has them, or if the stack file sets `allowBreaking` to leave them to another tool.
+ */
 export function withCephDrivers(addons: AddonPlan[], config: ClusterConfig, facts: ClusterFacts): AddonPlan[] {
   const lacksDrivers = addons.some(({ name, version }) => name === rook && inRange(version, withoutDrivers));
   if (!lacksDrivers || !hasChange(facts, "cephDrivers")) return addons;

@@ -56,8 +56,9 @@ export function removedPools(before: unknown, after: unknown): CephPool[] {
 }
 
 /**
- * A volume records its pools, and keeps them when its class is renamed or gets another one. Rook deletes a `dataPool` that
- * is in use, because it only counts images, and those are in `pool`: `IsPoolEmpty` in pkg/daemon/ceph/client/pool.go.
+ * Returns whether a volume has data in a pool. A volume records its pools, and keeps them if its storage class is
+ * renamed or gets another pool. Its `dataPool` counts too: Rook would delete that pool while it is in use, because Rook
+ * only counts RBD images, which are in `pool`. See `IsPoolEmpty` in pkg/daemon/ceph/client/pool.go.
  */
 export function isInPool(
   { driver, storageClass, attributes }: Pick<Volume, "driver" | "storageClass" | "attributes">,

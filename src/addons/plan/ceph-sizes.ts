@@ -1,6 +1,6 @@
 /**
- * Reduces the requests of a new Rook on small VMs. One that runs keeps the defaults of its charts: a change restarts its daemons, and it
- * can have file systems that the stack file does not name.
+ * Reduces the resource requests of a new Rook installation on small VMs. A running installation keeps the defaults of
+ * its charts, because a change restarts its daemons, and it can have file systems that the stack file does not list.
  */
 import type { ClusterConfig } from "../../config/index.ts";
 import { leavesOf } from "../../config/leaf-values.ts";
@@ -51,7 +51,8 @@ export function withCephSizes(
     return { ...add(addon), ...(addon.template && { template: add(addon.template) }) };
   };
   const isSmall = osdNodes(facts, ceph.values).some(({ vm }) => vm && vm.memoryMiB < roomyMiB);
-  // Otherwise, more memory for the VMs would also double the requests for CPU, which may not fit.
+  // Reduced requests stay reduced. Otherwise, adding memory to the VMs would also double the CPU requests, which may
+  // not fit.
   const running = valueAt(deployed?.chartOf?.(ceph.name)?.values, ["cephClusterSpec", "resources"]);
   const wasSmall = leavesOf(smallDaemons).some(({ path, leaf }) => valueAt(running, path) === leaf);
   return addons.map((addon) => {
@@ -65,7 +66,10 @@ export function withCephSizes(
   });
 }
 
-/** Searches text, because values, templates and inline manifests contain objects in any form. */
+/**
+ * Returns whether anything in the cluster uses CephFS. It searches text, because values, templates and inline manifests
+ * contain objects in any form.
+ */
 function usesCephfs(addons: readonly AddonPlan[], { machine }: ClusterConfig): boolean {
   const texts = addons.flatMap(({ values, objectsBefore, objects, chart }) => [
     JSON.stringify([values, objectsBefore, objects]),

@@ -41,7 +41,7 @@ function classesIn(values: unknown): [name: string, content: Values][] {
 /** Finds everything with a name and a reclaim policy. */
 function namedPolicies(values: unknown): [name: string, content: Values][] {
   if (typeof values !== "object" || values === null) return [];
-  // Kubernetes can change which class is the default.
+  // Ignores the fields that mark the default class, because Kubernetes can update that in place.
   const { name, annotations: _, isDefault: __, isDefaultClass: ___, ...content } = values as Values;
   const isClass = typeof name === "string" && "reclaimPolicy" in content;
   return [...(isClass ? [[name, content] as [string, Values]] : []), ...Object.values(values).flatMap(namedPolicies)];

@@ -46,7 +46,7 @@ function withNeeds(first: Addon, { rest, facts, known }: Choices): string[] {
   return [...all].map(({ name }) => name);
 }
 
-/** Returns undefined if the add-on has a required setting. */
+/** Returns the default settings of an add-on; undefined if it has a required setting. */
 function defaultsOf({ settings }: Addon): unknown {
   return settings.safeParse({}).data;
 }

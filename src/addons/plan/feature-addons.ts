@@ -10,11 +10,14 @@ export interface Addons {
   objects?(objects: KubernetesObject[], facts: ClusterFacts, settings: Readonly<Values>): KubernetesObject[];
   /** Returns the Secrets that the changed objects need. */
   secrets?(objects: KubernetesObject[], settings: Readonly<Values>): ExpectedSecret[];
-  /** Its engines, which can install add-ons in place of Pulumi. */
+  /** The feature's delivery engines, such as Argo CD, which can install add-ons in place of Pulumi. */
   deliveries?: readonly Delivery[];
 }
 
-/** A chart that is no add-on: a feature installs it in the stack's own cluster, once for each managed cluster that needs it. */
+/**
+ * A chart that is not an add-on: a feature installs it in the stack's own cluster, once for each managed cluster that
+ * needs it.
+ */
 export interface HelperChart {
   /** With its default version. A release can name another one under the name of the chart. */
   chart: Chart;

@@ -25,7 +25,10 @@ export function dataProblems(deployed: Deployed, addons: readonly AddonPlan[]): 
   ];
 }
 
-/** Two resources would manage one namespace, and the removal of either would delete it. Deployed ones must stay. */
+/**
+ * Rejects a manifest for a namespace that Orrery creates too, because removing either resource would delete the
+ * namespace. A manifest that is already deployed must stay, and is accepted.
+ */
 function sharedNamespaces({ urns }: Deployed, addons: readonly AddonPlan[]): Problem[] {
   const created = new Set(namespacesOf(addons).map(({ name }) => name));
   return addons.flatMap(({ name, objects }) =>

@@ -1,6 +1,6 @@
 /**
- * Spreads the copies of Ceph and of the catalogue's databases over zones, which are the hosts of VMs. Deployed ones keep
- * their placement, because a change moves data and restarts databases.
+ * Spreads the replicas of Ceph and of the catalogue's databases over zones, where each Proxmox VE host is a zone.
+ * Deployed pools and databases keep their placement, because a change moves data and restarts databases.
  * Source: github.com/rook/rook, v1.19.10: pkg/daemon/ceph/client/pool.go (`updatePoolCrushRule`),
  * Documentation/CRDs/Cluster/ceph-cluster-crd.md (OSD topology); github.com/cloudnative-pg/cloudnative-pg:
  * pkg/specs/pods.go (`CreateAffinitySection`).
@@ -66,7 +66,8 @@ export function withHostSpread(
 }
 
 /**
- * Only the stack file decides for what `render` can write, because that command reads no state.
+ * Returns whether to spread a pool or database over zones. For add-ons that `render` can write, only the stack file
+ * decides, because that command reads no state.
  * @param stored whether the state has it spread over zones; undefined if the state does not have it
  */
 function usesZones(stored: boolean | undefined, { config, deployed, addon }: Context): boolean {
@@ -112,7 +113,10 @@ function spreadCeph(planned: Values, context: Context): Values {
   return isSpread ? mergeValues(values, { cephClusterSpec: { placement } }) : values;
 }
 
-/** With fewer nodes on a host than copies, its loss can stop a pool, but loses no data. */
+/**
+ * Reports a pool that can have all its replicas on one host. If each host has fewer nodes than the pool has replicas,
+ * losing a host can stop the pool, but loses no data.
+ */
 function oneHostDecisions(pool: string, copies: number, nodes: NodePlan[], { config, deployed }: Context): Decision[] {
   const name = "replicas-on-one-host";
   if (!deployed || config.spreadDataOver || config.acceptRisks?.[name]) return [];
@@ -162,7 +166,7 @@ function isDatabase({ apiVersion, kind }: Partial<KubernetesObject>): boolean {
   return apiVersion === "postgresql.cnpg.io/v1" && kind === "Cluster";
 }
 
-/** Pods still start if there are too few zones. */
+/** Returns a preferred anti-affinity between zones, so pods still start if there are too few zones. */
 function apartByZone(matchLabels: Record<string, string>): Values {
   const podAffinityTerm = { labelSelector: { matchLabels }, topologyKey: zoneLabel };
   return { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] };

@@ -101,7 +101,7 @@ function unknownThreat({ kind, group, name, namespace }: Deletion): DeletionRisk
     hint: partialDeletionHint,
     isLost: (volume) =>
       volume.isBound &&
-      // The object of an engine is not in the namespace of its chart.
+      // The Argo CD, Flux or Sveltos object that installs a chart is not in the chart's namespace.
       (isChart
         ? volume.release === name && (kind !== undefined || volume.claim.namespace === namespace)
         : volume.claim.namespace === namespace && belongsTo(volume, { kind, group, name })),
@@ -149,7 +149,10 @@ function addonThreat(deletion: Deletion, addon: Addon, context: Context): Deleti
   };
 }
 
-/** An add-on is deleted with its chart, with its namespace unless another add-on needs it, and with what its controllers do. */
+/**
+ * Returns whether removing an add-on loses a volume: through its CSI driver, its chart, its namespace (unless that
+ * stays), or a custom resource of the add-on that owns the PVC.
+ */
 function isLostWithAddon(
   { driver, claim, isBound, release, owner }: Volume,
   addon: Addon,
@@ -203,7 +206,10 @@ function hintFor(removed: readonly Addon[]): string {
   return `enable ${names} again, or permanently delete the data with \`allowDataLoss: [${name}]\` in ${settingsPlace()}`;
 }
 
-/** Add-ons in the stack file must not be listed, because a later mistake would then delete their data. */
+/**
+ * Checks the entries of `allowDataLoss`. Enabled add-ons must not be listed, because a later mistake would then delete
+ * their data.
+ */
 export function allowDataLossProblems(
   config: Pick<ClusterConfig, "allowDataLoss" | "downstream">,
   enabled: readonly Addon[],

@@ -18,7 +18,10 @@ export function namespacesOf(addons: readonly AddonPlan[]) {
     .map(([name, level]) => ({ name, labels: { [levelLabel]: level } }));
 }
 
-/** Returns whether the stack neither changes nor deletes a namespace. One add-on decides that for all in it. */
+/**
+ * Returns whether the stack neither changes nor deletes a namespace. It is enough that one add-on in it sets
+ * `keepNamespace`.
+ */
 export function isKeptNamespace(name: string, addons: readonly AddonPlan[]): boolean {
   return addons.some(({ namespace, keepNamespace }) => keepNamespace && namespace.name === name);
 }

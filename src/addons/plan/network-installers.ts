@@ -18,13 +18,14 @@ export interface InstalledChart {
 }
 
 /**
- * Returns the charts that the add-ons no longer install. Another delivery takes the objects over, so it can change.
+ * Returns the charts that the add-ons no longer install. A change of delivery does not count, because the new delivery
+ * adopts the objects.
  * @param before outputs of Helm releases, and objects
  */
 export function uninstalledCharts(before: readonly object[], addons: readonly AddonPlan[]): InstalledChart[] {
   const planned = [
     ...addons.map(({ name, namespace, chart }) => ({ addon: name, namespace: namespace.name, chart: chart?.name })),
-    // Own manifests can ask an engine to install a chart.
+    // The user's manifests can ask Argo CD, Flux or Sveltos to install a chart.
     ...chartsIn(addons.flatMap(({ objects }) => objects)),
   ];
   return chartsIn(before).filter((chart) => !planned.some((each) => isDeepStrictEqual(each, chart)));

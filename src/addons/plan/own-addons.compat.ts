@@ -1,4 +1,4 @@
-/** Own add-ons of earlier releases can install software that the catalogue has got since. */
+/** Catalogue entries that were added later, so older stack files can install the same software as a custom add-on. */
 import type { Addon } from "../addon.ts";
 import type { OwnConfig } from "./own-network.ts";
 

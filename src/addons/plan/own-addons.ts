@@ -29,7 +29,7 @@ export const builtInGroups = new Set([
 export const clusterWideKinds =
   /^(APIService|CSIDriver|CustomResourceDefinition|FlowSchema|(Device|Ingress|Priority|Runtime|Storage|VolumeAttributes)Class|(Mutating|Validating)(AdmissionPolicy(Binding)?|WebhookConfiguration)|Namespace|PersistentVolume|PriorityLevelConfiguration|Cluster[A-Z]\w*)$/;
 
-/** Returns the catalogue with the own add-ons of a cluster, and their problems with paths below `orrery:cluster`. */
+/** Returns the catalogue with the custom add-ons of a cluster, and their problems with paths below `orrery:cluster`. */
 export function withOwnAddons(config: OwnConfig, catalogue: readonly Addon[]) {
   const configured = config.addons;
   const own = ownAddons(config, catalogue);
@@ -133,14 +133,14 @@ function dependenciesOf(name: string, config: OwnConfig, catalogue: readonly Add
     .filter(({ apiVersion }) => !config.provided.includes(`crd:${groupOf(apiVersion)}`))
     .flatMap((object) => {
       const usual = definerOf(object, chosen) ?? definerOf(object, catalogue);
-      // Among own add-ons, `after` orders the kinds that the catalogue does not have.
+      // Among custom add-ons, `after` orders the kinds that the catalogue does not have.
       if (isOwn && (!usual || isChosen(usual, config))) return usual?.name ?? [];
       return ownDefinerOf(object, config) ?? usual?.name ?? [];
     });
   return [...new Set([...(definition.after ?? []), ...definers])];
 }
 
-/** Returns the name of the own add-on whose `provides` has the API group of an object. */
+/** Returns the name of the custom add-on whose `provides` has the API group of an object. */
 export function ownDefinerOf({ apiVersion }: KubernetesObject, config: OwnConfig): string | undefined {
   const capability = `crd:${groupOf(apiVersion)}`;
   return Object.keys(config.addons).find((name) => detailsOf(config, name).provides?.includes(capability));
@@ -168,7 +168,10 @@ function inNamespace(object: KubernetesObject, namespace: string, catalogue: rea
   return isClusterWide(object, catalogue) ? object : { ...object, metadata: { namespace, ...object.metadata } };
 }
 
-/** A namespace of Kubernetes or of the catalogue keeps its level. */
+/**
+ * Returns the namespace of a custom add-on. Built-in namespaces and those of catalogue add-ons keep their Pod Security
+ * level.
+ */
 function namespaceOf(name: string, definition: ClusterAddon, catalogue: readonly Addon[]) {
   const usual = definition.provides?.includes("cni") ? "privileged" : "baseline";
   const podSecurity = definition.podSecurity ?? podSecurityInFiles(name, definition) ?? usual;

@@ -1,4 +1,4 @@
-/** Own add-ons that install the network plugin, and therefore cannot wait for the network. */
+/** Handles custom add-ons that install the network plugin, and therefore cannot wait for the network. */
 import type { ClusterAddon } from "../../config/addons.ts";
 import type { ClusterConfig } from "../../config/index.ts";
 import { ownNetworkPlugin } from "../../config/network-plugin.ts";
@@ -12,8 +12,8 @@ export type OwnConfig = Pick<ClusterConfig, "addons" | "provided" | "delivery" |
 export const knownCharts = ["antrea", "cilium", "flannel", "kube-ovn", "tigera-operator"];
 
 /**
- * Returns the own add-on that provides the network. If `provided` contains cni, a known chart needs no mark, unless the stack
- * file orders it after others.
+ * Returns the custom add-on that installs the CNI plugin. If `provided` contains cni, a well-known chart is recognized
+ * without `provides: [cni]`, unless the stack file orders it after other add-ons.
  */
 export function networkAddonOf(config: OwnConfig, own: ReadonlyMap<string, ClusterAddon>): string | undefined {
   const marked = ownNetworkPlugin(config);
@@ -24,7 +24,10 @@ export function networkAddonOf(config: OwnConfig, own: ReadonlyMap<string, Clust
   })?.[0];
 }
 
-/** Returns the fields with which an own add-on can precede the network, or an add-on that only Pulumi can apply. */
+/**
+ * Returns the fields that allow a custom add-on to be installed before the network, or before an add-on that only
+ * Pulumi can apply.
+ */
 export function earlyFields(
   name: string,
   plugin: string | undefined,

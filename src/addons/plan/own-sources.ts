@@ -1,4 +1,4 @@
-/** Chart and objects of an own add-on, from the stack file and from the files that it names. */
+/** Reads the chart and objects of a custom add-on from the stack file and from the files that it names. */
 import type { ClusterAddon } from "../../config/addons.ts";
 import { type Problem, problemIf } from "../../config/index.ts";
 import { sha256 } from "../../util/checksums.ts";

@@ -6,7 +6,10 @@ import type { Addon, ClusterFacts, Problem } from "../addon.ts";
 import type { Selected } from "./addon-selection.ts";
 import { possibleCapabilities } from "./capabilities.ts";
 
-/** Orrery itself reads these, or only settings make an add-on provide them. A kind ends with a colon. */
+/**
+ * Capabilities that are always valid, because Orrery itself reads them, or because add-ons only provide them with
+ * certain settings. An entry that ends with a colon accepts any name after it.
+ */
 const general = `alert-receiver cni default-storage-class load-balancer reloader
   cluster-issuer: crd: delivery: dns: gateway: ingress-class: secret: service: storage-class:`.split(/\s+/);
 
@@ -35,7 +38,10 @@ export function providedNameProblems(
     });
 }
 
-/** Only a release can have an extension of Talos. */
+/**
+ * Returns the capabilities that a stack file can list. Talos extensions are left out, because they come from the node's
+ * image.
+ */
 function capabilitiesIn(catalogue: readonly Addon[], selected: readonly Selected[], facts: ClusterFacts): string[] {
   const provided = possibleCapabilities(catalogue, facts);
   const needed = selected.flatMap(({ addon, settings }) => addon.needs?.(facts, settings) ?? []);

@@ -1,6 +1,7 @@
 /**
- * Keeps the nodes' registry mirrors in use beside Spegel. Spegel moves all of Talos' registry folders away. For each listed
- * registry, it copies back the mirrors and their certificates, but not the top-level entry, which is the last resort.
+ * Keeps the nodes' registry mirrors in use beside Spegel. Spegel moves all of Talos' registry folders away. For each
+ * listed registry, it copies back the mirrors and their certificates, but not the top-level entry, which containerd
+ * falls back to.
  * Source: github.com/spegel-org/spegel, v0.7.4: pkg/oci/containerd.go, pkg/oci/filter.go.
  */
 import { hash } from "node:crypto";
@@ -28,7 +29,10 @@ export function withSpegelMirrors(
   return withoutPrivateImages(withMirrors(addons, facts, spegel, uniqueBy(nodes, textOf)), nodes, listed);
 }
 
-/** Spegel bypasses the login of a registry, so it only shares one that needs a login if the stack file lists it. */
+/**
+ * Excludes registries with credentials from sharing, unless the stack file lists them, because Spegel bypasses a
+ * registry's authentication.
+ */
 function withoutPrivateImages(
   addons: AddonPlan[],
   nodes: readonly RegistryHosts[],
@@ -108,7 +112,7 @@ function listingProblems(name: string, { mirrors }: RegistryHosts, sharesAll: bo
   if (!mirrors.has(name) && mirrors.has("*")) {
     return [{ path, message: `would bypass the mirror for all registries on nodes without a mirror of ${name}`, hint }];
   }
-  // The name of the folder becomes the last resort, and no server has this name.
+  // containerd falls back to the folder's name as a host name, and no server has that name.
   const isOwnMirror = mirrors.get(name)?.endpoints.some((url) => registryOf(url).split("/")[0] === name);
   return problemIf(folderOf(name) !== name && !isOwnMirror, {
     path,

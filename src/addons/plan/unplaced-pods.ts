@@ -27,7 +27,8 @@ const placementSchema = z.object({
 });
 
 /**
- * A label that the stack file gives to no node excludes none, because another tool can set it. `status` reports these.
+ * Returns a warning for each workload or node selector that matches no node. A label that the stack file sets on no
+ * node is ignored, because another tool can set it; `status` reports such pods.
  * @param values chart values of the stack file
  */
 export function unplacedPods(facts: Nodes, values: Values, objects: readonly KubernetesObject[]): string[] {
@@ -62,7 +63,7 @@ function podsIn(objects: readonly KubernetesObject[]): [string, PodPlacement][] 
   });
 }
 
-/** Kubernetes reports a manifest with other types. */
+/** A manifest with wrong field types is skipped here, because the API server rejects it anyway. */
 function isWellFormed(pod: Values): boolean {
   return placementSchema.safeParse(pod).success;
 }

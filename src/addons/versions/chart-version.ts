@@ -32,7 +32,7 @@ export function selectVersion(addon: Versioned, facts: ClusterFacts): SelectedVe
   const named = addon.chart?.local ? undefined : namedVersion(addon.name, facts);
   if (!named) return usual;
   const version = spelledLike(usual.version, named.version);
-  // The entries of these two read the named version themselves, and can reject it.
+  // The Cilium and Gateway API add-ons read the named version themselves, and can reject it.
   return releaseKeys.has(addon.name) && version !== usual.version ? usual : { ...named, version };
 }
 
@@ -60,7 +60,10 @@ export function effectiveChart(addon: Versioned, facts: ClusterFacts): Chart | u
   return addon.chart && { ...addon.chart, version: selectVersion(addon, facts).version };
 }
 
-/** A registry only finds a tag as its project spells it: with a leading v, or without. */
+/**
+ * Adds or removes a leading v to match `usual`. A registry only finds a tag as its project spells it: with a leading v,
+ * or without.
+ */
 export function spelledLike(usual: string, version: string = usual): string {
   return `${usual.startsWith("v") ? "v" : ""}${plainVersion(version)}`;
 }
@@ -94,7 +97,7 @@ export function withOverrides(facts: ClusterFacts, config: Pick<ClusterConfig, "
   return { ...facts, release, ...(Object.keys(charts).length > 0 ? { charts } : {}) };
 }
 
-/** Completes the charts of own add-ons that leave their version to the release. */
+/** Fills in the chart versions of custom add-ons that take their version from the release. */
 export function withOwnVersions(config: ClusterConfig, facts: VersionFacts): ClusterConfig {
   const addons = Object.entries(config.addons).map(([name, entry]) => {
     if (typeof entry !== "object" || !entry.chart?.repository || entry.chart.version) return [name, entry];

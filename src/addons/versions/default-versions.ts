@@ -9,7 +9,10 @@ export function sourceVersion({ chart }: Pick<Addon, "chart">, facts: ClusterFac
   return typeof chart?.version === "function" ? chart.version(facts) : (chart?.version ?? "");
 }
 
-/** Released defaults do not depend on the source code. */
+/**
+ * Returns the version in the cluster's defaults. Released defaults are frozen, so the add-on's source code only decides
+ * if they have no rule for it.
+ */
 export function versionInDefaults(addon: Versioned, facts: ClusterFacts): string {
   const rule = releasedRule(addon.name, facts);
   return rule ? chartVersionBy(rule, gatewayApiVersion)(facts) : sourceVersion(addon, facts);

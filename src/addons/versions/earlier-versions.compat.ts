@@ -23,7 +23,9 @@ export function keptVersion(chart: string, ofDefaults: string, facts: DefaultsFa
   return canKeep ? facts.earlierVersions?.charts[chart] : undefined;
 }
 
-/** OpenBAO's servers had the image of their chart. These are its tags, by the version of the chart. */
+/**
+ * The default tag of OpenBAO's image, by chart version. Earlier releases of Orrery deployed the servers with that tag.
+ */
 export const openbaoOfChart: Readonly<Record<string, string>> = { "0.29.2": "2.6.2", "0.29.6": "2.6.3" };
 
 export const earlierImages = {
@@ -34,5 +36,8 @@ export const earlierImages = {
 /** The defaults v1.4 name no tag for Zitadel, so it has the image of its chart. */
 export const zitadelOfChart: Readonly<Record<string, string>> = { "9.34.0": "v4.13.0", "9.34.1": "v4.13.1" };
 
-/** The image that the defaults up to v2.0 gave this chart. A cluster that stays with the chart keeps it with newer defaults. */
+/**
+ * The OpenBAO image tag that the defaults up to v2.0 used with this chart version. A cluster that stays with the chart
+ * keeps it with newer defaults.
+ */
 export const openbaoPatchOfChart: Readonly<Record<string, string>> = { "0.29.6": "2.6.6" };

@@ -10,7 +10,9 @@ import { includesDefaults } from "../../model/defaults/defaults.ts";
 import type { Addon, BreakingVersions, ClusterFacts, KubernetesRange, PlannedAddons } from "../addon.ts";
 import { inRange } from "../charts/version-range.ts";
 
-/** Returns undefined for a version of the chart that the add-on does not list. */
+/**
+ * Returns the Kubernetes versions that a chart version supports; undefined if the add-on does not list that version.
+ */
 export function kubernetesOf(
   { kubernetes = {} }: Pick<Addon, "kubernetes">,
   version: string,
@@ -83,7 +85,7 @@ const limitsSchema = z.object({
   sameVersionAs: z.string().optional(),
 });
 
-/** Returns the first mistake in these fields. Nothing checks the types of a site's add-on files. */
+/** Returns the first mistake in an add-on's version limits. Nothing checks the types of a site's add-on files. */
 export function limitsProblem(addon: object): string | undefined {
   const [issue] = limitsSchema.safeParse(addon).error?.issues ?? [];
   return issue && `${pathOf(issue.path)}: ${issue.message}`;

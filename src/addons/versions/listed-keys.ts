@@ -5,12 +5,15 @@ import type { ClusterFacts, Versioned } from "../addon.ts";
 import { listedVersions } from "../charts/value-keys.ts";
 import { sourceVersion, versionInDefaults } from "./default-versions.ts";
 
-/** Returns whether an add-on's list of values applies to a version. After a patch in the source, it still applies to the released one. */
+/**
+ * Returns whether an add-on's list of value keys is valid for a chart version. If the catalogue moves to a new patch
+ * version, the list is still valid for the version in the newest released defaults.
+ */
 export function hasListedKeys(addon: Versioned, version: string, facts: ClusterFacts): boolean {
   if (!addon.chart) return true;
   const listed = listedVersions[addon.name] ?? sourceVersion(addon, facts);
   const isReleased = version === versionInDefaults(addon, withDefaults(facts, newestDefaults));
-  // The lists keep the keys of these charts, which most sites run.
+  // The lists still include the keys of the charts in the defaults v2.0, which most sites run.
   const isEarlier = !listedVersions[addon.name] && version === versionInDefaults(addon, withDefaults(facts, "v2.0"));
   return version === listed || isEarlier || (isReleased && minorOf(version) === minorOf(listed));
 }

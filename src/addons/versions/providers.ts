@@ -96,7 +96,7 @@ export function installingAddon(name: string): string {
   return providerNamed(name) ? operatorAddon : name;
 }
 
-/** Returns the chart that stands for an object of the operator; undefined for other objects. */
+/** Returns a provider object of the Cluster API operator as a chart with its version; undefined for other objects. */
 export function providerChart({ apiVersion, kind, metadata, spec }: Partial<KubernetesObject>): Chart | undefined {
   if (apiVersion !== operatorApi) return undefined;
   const found = providers.find((each) => each.kind === kind && each.objectName === metadata?.name);

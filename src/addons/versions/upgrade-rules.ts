@@ -1,4 +1,4 @@
-/** The versions that a running chart can change to, and the charts that have one version. */
+/** Decides which versions a deployed chart can be upgraded or downgraded to, and which charts must share a version. */
 
 // biome-ignore lint/correctness/noUnresolvedImports: a CommonJS module
 import semver from "semver";
@@ -6,7 +6,7 @@ import { catalogue } from "../../catalogue/index.ts";
 import type { Addon, UpgradePath } from "../addon.ts";
 import { coreProvider, providerNamed } from "./providers.ts";
 
-/** Returns undefined for an add-on that a stack file defines. */
+/** Returns the catalogue entry of an add-on; undefined for an add-on that a stack file defines. */
 export function entryOf(addon: string): Addon | undefined {
   return catalogue().find(({ name }) => name === addon);
 }
