@@ -34,7 +34,7 @@ export default defineAddon({
     "https://github.com/projectcapsule/capsule-proxy, v0.13.1 and v0.14.0: charts/capsule-proxy/values.yaml, templates/, crds/",
     "https://github.com/projectcapsule/capsule, v0.13.1, v0.14.0, v0.15.2 and v0.16.1: charts/capsule/Chart.yaml: the version of capsule-proxy that each requires",
   ],
-  // The versions that those of Capsule require.
+  // Each version is the one that the matching version of Capsule requires.
   chart: {
     repository: "oci://ghcr.io/projectcapsule/charts",
     name: "capsule-proxy",

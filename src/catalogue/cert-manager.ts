@@ -106,7 +106,7 @@ export default defineAddon({
     return {
       // Objects of cert-manager cannot be applied while its webhook is unavailable.
       global: { priorityClassName: "system-cluster-critical" },
-      // Keeps the definitions when the chart is uninstalled: deleting them would delete all certificates.
+      // Keeps the CRDs when the chart is uninstalled: deleting them would delete all certificates.
       crds: { enabled: true, keep: true },
       ...shared("controller"),
       webhook: shared("webhook"),
@@ -211,7 +211,7 @@ function vaultIssuer({ name: cluster, addresses }: ClusterFacts, chosen: z.outpu
   const { authoritySecret, privateAuthority, path = `pki/sign/${role}`, mount = role } = chosen;
   const own = privateAuthority ? { name: vaultAuthority(namespace).name, key: "ca.crt" } : undefined;
   const caBundleSecretRef = authoritySecret ? { name: authoritySecret, key: "tls.crt" } : own;
-  // The server presents the token to the cluster's API, whose audience in Talos is its endpoint.
+  // Vault sends the token to the cluster's API server, whose audience on Talos is the cluster endpoint.
   const serviceAccountRef = { name: kubernetesLogin.account, audiences: [addresses.endpoint] };
   const auth = { kubernetes: { mountPath: `/v1/auth/${mount}`, role: namespace, serviceAccountRef } };
   return {

@@ -10,7 +10,7 @@ export default defineAddon({
   chart: { repository: "https://cloudnative-pg.github.io/charts", name: "plugin-barman-cloud", version: "0.9.0" },
   namespace: { name: "cnpg-system", podSecurity: "restricted" },
   movable: true,
-  // The plugin's own manifest has another Deployment than its chart.
+  // The Service identifies the plugin, because the Deployment differs between its published manifest and its chart.
   mainObject: { apiVersion: "v1", kind: "Service", metadata: { name: "barman-cloud" } },
   // Only the leader would become ready, so there is one replica.
   settings: noSettings,
@@ -18,7 +18,7 @@ export default defineAddon({
     fullnameOverride: "cloudnative-pg-barman",
     // Without the plugin, the operator does not manage the databases that use it.
     priorityClassName: "system-cluster-critical",
-    // That includes failovers, so it must not wait for a lost node for the usual five minutes.
+    // Failovers need the plugin too, so its pod must leave a lost node sooner than the default five minutes.
     tolerations: ["not-ready", "unreachable"].map((state) => ({
       key: `node.kubernetes.io/${state}`,
       operator: "Exists",

@@ -32,7 +32,8 @@ export default defineAddon({
   },
   breakingVersions: [
     {
-      // The operator 1.32 removes it, and each minor version of the chart has had the next operator.
+      // Operator 1.32 removes the built-in Barman, and so far each minor version of the chart has shipped the next
+      // operator.
       // Source: cloudnative-pg/cloudnative-pg, v1.31.0: internal/webhook/v1/cluster_webhook.go.
       versions: ">=0.31",
       effect: "backups of databases that use the built-in Barman end",
@@ -45,8 +46,8 @@ export default defineAddon({
   settings,
   values: (facts, { replicas }) => ({
     crds: { create: true },
-    // In days. Clients such as ZITADEL read the authority of a database only when they start. By default, it expires after
-    // 90 days, and they could no longer connect.
+    // In days. Clients such as ZITADEL read the CA certificate of a database only when they start. By default, it
+    // expires after 90 days, and they could no longer connect.
     config: { data: { CERTIFICATE_DURATION: "3650" } },
     replicaCount: replicasOf(facts, replicas),
     priorityClassName: "system-cluster-critical",

@@ -26,7 +26,7 @@ const replacements: Record<string, Record<string, Record<string, unknown>>> = {
       "/spec/template/spec/containers/0/securityContext/privileged": false,
       "/spec/template/spec/volumes/0/secret/secretName": harvesterCertificate,
     },
-    // The Secret of the Proxmox provider has the original name, too.
+    // Renames the Secret, because the Proxmox provider has one with the original name.
     Certificate: { "/spec/secretName": harvesterCertificate },
     // The original selector matches the pods of all providers.
     Service: { "/spec/selector": { "cluster.x-k8s.io/provider": "infrastructure-harvester" } },
@@ -71,7 +71,10 @@ export default defineAddon({
   selectedBy: [{ "cluster-api": "true" }],
 });
 
-/** The operator installs a provider into its object's namespace. `npm run charts` checks that they can share one. */
+/**
+ * The operator installs a provider into its object's namespace. `npm run charts` checks that the providers can share a
+ * namespace.
+ */
 function providerObject({ kind, objectName: name, chart }: Provider, version: string): KubernetesObject {
   const patches = Object.entries(replacements[name] ?? {}).map(([target, fields]) => ({
     target: { kind: target },
@@ -83,7 +86,7 @@ function providerObject({ kind, objectName: name, chart }: Provider, version: st
     metadata: {
       name,
       namespace,
-      // The provider's definitions only exist once it is ready.
+      // The provider's CRDs only exist once it is ready.
       annotations: { "pulumi.com/waitFor": "condition=Ready" },
     },
     spec: {

@@ -57,7 +57,7 @@ export default defineAddon({
     },
     "pkg.crossplane.io/v1beta1": { clusterWide: ["DeploymentRuntimeConfig", "ImageConfig", "Lock"] },
   },
-  // An init container registers them before it starts.
+  // An init container registers the CRDs before Crossplane starts.
   definitionsFrom: "crossplane",
   workloads: () => deployments("crossplane", "crossplane-rbac-manager"),
 });
@@ -73,7 +73,7 @@ const providerObjects = (image: string): KubernetesObject[] => [
   {
     apiVersion: "pkg.crossplane.io/v1",
     kind: "Provider",
-    // The provider's definitions only exist once it is healthy.
+    // The provider's CRDs only exist once it is healthy.
     metadata: { name, annotations: { "pulumi.com/waitFor": "condition=Healthy" } },
     spec: {
       package: image,

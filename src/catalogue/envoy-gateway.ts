@@ -118,7 +118,8 @@ export default defineAddon({
       ...furtherGatewayWarnings(facts, further, platform?.settings),
     ];
   },
-  // The chart contains definitions of the experimental channel. Helm keeps existing ones, but engines replace them.
+  // The chart contains the Gateway API's experimental CRDs. Helm keeps existing CRDs, but delivery engines replace
+  // them.
   undeliverable: ({ release: { cilium } }) =>
     minorNumber(cilium) < 20
       ? undefined
@@ -207,7 +208,10 @@ function passthroughProblems(facts: ClusterFacts, names: string[], terminated: s
   ];
 }
 
-/** Settings of the class or of a gateway, whose service has a fixed name that other workloads can use. */
+/**
+ * Returns the EnvoyProxy for the GatewayClass or for one gateway. A gateway's Service gets a fixed name, which other
+ * workloads can use.
+ */
 function proxySettings(
   facts: ClusterFacts,
   chosen: Settings,
@@ -256,7 +260,10 @@ function hostnamesOf({ name, domain }: ClusterFacts, { hostnames }: { hostnames?
   return hostnames ?? [`*.${domain ?? `${name}.internal`}`];
 }
 
-/** Pi-hole has no wildcards, and external-dns aborts each update at the first one. Its add-on only knows the usual one. */
+/**
+ * Excludes the gateway's wildcard hostnames from external-dns-pihole, which by itself only excludes the usual wildcard.
+ * Pi-hole does not support wildcards, and external-dns aborts each update at the first one.
+ */
 function withoutWildcardRecords(facts: ClusterFacts, { gateway: wanted }: Settings): Record<string, Values> {
   const usual = facts.domain ? [`*.${facts.domain}`] : [];
   const others = (wanted ? hostnamesOf(facts, wanted) : []).filter(

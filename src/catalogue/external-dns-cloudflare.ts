@@ -59,7 +59,7 @@ export default defineAddon({
         .join(",") || undefined,
     extraArgs: { "cloudflare-proxied": chosen.proxied, "zone-id-filter": chosen.zoneIds },
   }),
-  // Which name is a zone, only Cloudflare knows: `example.co.uk` is one.
+  // This is only a warning, because a name with three labels, such as `example.co.uk`, can be a zone too.
   warnings: ({ domain = "" }, { domains, zoneIds }) =>
     domains || zoneIds || domain.split(".").length < 3
       ? []

@@ -71,7 +71,7 @@ export default defineAddon({
     });
     return {
       installCRDs: true,
-      // Keeps the definitions when the chart is uninstalled: deleting them would delete all ExternalSecrets with their
+      // Keeps the CRDs when the chart is uninstalled: deleting them would delete all ExternalSecrets with their
       // Secrets.
       crds: { annotations: { "helm.sh/resource-policy": "keep" } },
       ...shared("external-secrets"),

@@ -107,7 +107,7 @@ export default defineAddon({
     const first = { priorityClassName: "system-cluster-critical" };
     return {
       installCRDs: true,
-      // Keeps the definitions when the chart is uninstalled: deleting them would delete all HelmReleases, and a
+      // Keeps the CRDs when the chart is uninstalled: deleting them would delete all HelmReleases, and a
       // reinstalled Flux would uninstall their charts.
       crds: { annotations: { "helm.sh/resource-policy": "keep" } },
       policies: { create: true },
@@ -150,7 +150,7 @@ export default defineAddon({
   directOnly: "it must run before it can deliver add-ons",
 });
 
-/** For OpenBAO's webhook: the injector sets its authority, and Flux would remove it repeatedly. */
+/** For OpenBAO's webhook: the injector sets its `caBundle`, which Flux's drift detection would keep removing. */
 const ignoredByFlux = { "helm.toolkit.fluxcd.io/driftDetection": "disabled" };
 
 function repositoryToken(url: string, username: string): ExpectedSecret {

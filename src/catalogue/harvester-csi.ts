@@ -84,8 +84,9 @@ interface Revision {
 }
 
 /**
- * A volume does not record the driver's flag, so this finds those that are older than each revision of the DaemonSet with
- * its current value. Source: github.com/harvester/harvester-csi-driver: pkg/csi/controller_server.go.
+ * Finds volumes that were created with another `hostStorageClass`. A volume does not record that flag, so its creation
+ * time is compared with the revisions of the driver's DaemonSet. Source: github.com/harvester/harvester-csi-driver:
+ * pkg/csi/controller_server.go.
  */
 async function hostClassCheck({ list }: ClusterView, { namespace }: AddonView): Promise<Finding[]> {
   const all = await list<Revision>("controllerrevisions.apps", { namespace, selector: "component=csi-driver" });

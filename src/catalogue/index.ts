@@ -1,3 +1,4 @@
+/** Loads the catalogue: the built-in add-ons, those of features, and those in the project's folder `addons`. */
 import { createRequire } from "node:module";
 import { basename, dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -23,7 +24,7 @@ export function catalogue(): readonly Addon[] {
   builtIn ??= [...builtInFiles().values()].map((file) => withDefaults(loadEntry(file)));
   const files = addonFiles();
   if (all?.files !== files) {
-    // The known values belong to the charts of the catalogue.
+    // The lists of value keys only describe the built-in charts, so they do not apply to the project's files.
     const own = files.map((file) => withDefaults({ valueKeys: undefined, ...withLimits(file) }));
     const byName = new Map([...builtIn, ...own].map((addon) => [addon.name, addon]));
     all = { files, entries: [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1)) };

@@ -62,7 +62,8 @@ export default defineAddon({
     version: chartVersionFor("kubernetes", { "1.31": "1.12.2", "1.34": "1.13.1" }),
   },
   kubernetes: { "1.12": { from: "1.25" }, "1.13": { from: "1.34" } },
-  // The manager does not start after another step. Source: longhorn/longhorn-manager, upgrade/util/util.go.
+  // longhorn-manager refuses to start after a downgrade or a skipped minor version.
+  // Source: longhorn/longhorn-manager, upgrade/util/util.go.
   upgradePath: { up: "minor", down: "none" },
   // The manager mounts and formats disks of the host.
   namespace: { name: "longhorn-system", podSecurity: "privileged" },
@@ -98,8 +99,8 @@ export default defineAddon({
         upgradeChecker: false,
         allowCollectingLonghornUsageMetrics: false,
       },
-      // Engines that render the chart would run this job before its service account exists. The manager also checks the
-      // version when it starts.
+      // Delivery engines that render the chart would run this job before its service account exists. The manager also
+      // checks the version when it starts.
       preUpgradeChecker: { jobEnabled: false },
       longhornManager: { resources: { requests: { cpu: "100m", memory: "256Mi" } } },
       longhornUI: { replicas: replicasOf(facts) },

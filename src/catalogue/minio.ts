@@ -142,7 +142,8 @@ function values(
     topologySpreadConstraints: spreadOverNodes({ app: name }),
     podDisruptionBudget: {
       enabled: canMoveReplicas(facts, servers),
-      // All servers of one node: those with local volumes cannot move, and would prevent the node from being drained.
+      // Allows all servers of one node to be down. Servers with local volumes cannot move, and would otherwise block a
+      // drain.
       maxUnavailable: Math.ceil(servers / Math.max(1, nodesForPods(facts))),
     },
     securityContext: {

@@ -125,7 +125,8 @@ function defaultDeny(
             // Kubelets probe the pods on their node; traffic from Cilium's gateways has the identity `ingress`.
             { fromEntities: ["host", ...otherNodes, "health", "ingress"] },
             { fromEndpoints: [{ matchExpressions: [{ key: namespaceLabel, operator: "In", values: system }] }] },
-            // A control plane with an IPv6 VIP connects from it, for example to webhooks. Cilium does not identify it as a node's.
+            // A control plane node with an IPv6 VIP uses it as its source address, for example for webhooks. Cilium
+            // does not give that address a node's identity.
             ...(otherNodes.length > 0 && vip.includes(":") ? [{ fromCIDR: [`${vip}/128`] }] : []),
           ]
         : undefined,

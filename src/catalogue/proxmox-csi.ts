@@ -63,7 +63,10 @@ const configSecret = "proxmox-csi-plugin";
 
 const authorityMap = { name: "proxmox-authority", namespace: "csi-proxmox" };
 
-/** The plugin has no setting for an authority. Go trusts every file in this folder. */
+/**
+ * Mounts the CA certificate into /etc/ssl/certs, where Go trusts every file, because the plugin has no setting for a
+ * CA.
+ */
 const trustedAuthority = {
   extraVolumes: [{ name: "authority", configMap: { name: authorityMap.name } }],
   extraVolumeMounts: [{ name: "authority", mountPath: "/etc/ssl/certs/proxmox.crt", subPath: "proxmox.crt" }],

@@ -192,7 +192,10 @@ function defaultDiskProblems(facts: ClusterFacts, chosen: Written): Problem[] {
   return [{ path: "disks", message: "is required, because no VM that can run Ceph has a data disk", hint }];
 }
 
-/** Rook ignores unknown nodes, and Ceph waits indefinitely for a node to place the next replica. */
+/**
+ * Checks the node names and the replica counts, because Rook ignores unknown nodes, and Ceph waits indefinitely if it
+ * has too few nodes for the replicas.
+ */
 function check(facts: ClusterFacts, { disks, blockPools, fileSystem: shared }: Settings): Problem[] {
   const named = disks.by === "node" ? Object.keys(disks.devices) : undefined;
   const names = facts.nodes.map(({ name }) => name);
@@ -255,7 +258,10 @@ function nodesWithDisks(facts: ClusterFacts, disks: Settings["disks"]): number {
   return disks.by === "node" ? Object.keys(disks.devices).length : nodesForPods(facts);
 }
 
-/** Ends the warnings that a complete cluster would always have. They raise an alert, and Argo CD counts them as a failure. */
+/**
+ * Disables the health warnings that a fully working Ceph cluster would always have. They raise an alert, and Argo CD
+ * counts them as a failure.
+ */
 function withoutLastingWarnings(facts: ClusterFacts, { disks, blockPools }: Settings): Values {
   const places = Math.max(1, nodesWithDisks(facts, disks));
   const global = {
@@ -343,7 +349,7 @@ function blockPool({ name, copies, default: isDefault, reclaimPolicy }: Settings
   };
 }
 
-/** Names of its storage class and of its pools. */
+/** Names of the file system's storage class and pools. */
 const fileSystemNames = ["ceph-filesystem", "ceph-filesystem-metadata", "ceph-filesystem-data0"];
 
 const fileSystem: Values = {

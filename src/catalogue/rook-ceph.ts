@@ -74,7 +74,7 @@ export default defineAddon({
         CephObjectRealm CephObjectStore CephObjectStoreUser CephObjectZone CephObjectZoneGroup
         CephRBDMirror`.split(/\s+/),
     },
-    // Without kinds, so that own add-ons with such objects do not depend on this one.
+    // Without kinds, so that custom add-ons with such objects do not depend on this one.
     "csi.ceph.io/v1": {},
     "objectbucket.io/v1alpha1": { namespaced: ["ObjectBucketClaim"], clusterWide: ["ObjectBucket"] },
   },

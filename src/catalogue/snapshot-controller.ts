@@ -45,7 +45,7 @@ export default defineAddon({
     },
     // Only converts group snapshots of old versions, which a new cluster does not have.
     webhook: { enabled: false },
-    // The chart also contains their definitions, so Helm could not install both at the same time.
+    // The classes are separate objects, because Helm cannot install them in the same release as their CRD.
     volumeSnapshotClasses: [],
   }),
   objects: (_, { classes }) =>
@@ -55,7 +55,8 @@ export default defineAddon({
       metadata: {
         name,
         annotations: {
-          // Clusters can have classes from the chart, which engines would delete after Pulumi has adopted them.
+          // Clusters can have classes from the chart, which delivery engines would delete after Pulumi has adopted
+          // them.
           ...keptAnnotations,
           "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
           ...(isDefault ? { "snapshot.storage.kubernetes.io/is-default-class": "true" } : {}),

@@ -87,7 +87,7 @@ export default defineAddon({
   ],
   // By default, Cilium ignores `trafficDistribution`, and layers would pass through a third node.
   valuesOfOthers: (facts) => ({ cilium: hasOneTarget(facts) ? { loadBalancer: { serviceTopology: true } } : {} }),
-  // Other nodes of own clusters always keep packed layers.
+  // Only downstream clusters and nodes in `kept` need this patch. Orrery already applies it to all other nodes.
   machine: ({ clusterApi, nodes }) =>
     (clusterApi ? ["all" as const] : nodes.flatMap(({ name, isKept }) => (isKept ? { name } : []))).map((target) => ({
       nodes: target,

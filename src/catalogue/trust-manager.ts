@@ -36,7 +36,7 @@ export default defineAddon({
   movable: true,
   settings,
   values: (facts, { replicas }) => ({
-    // Keeps the definitions when the chart is uninstalled: deleting them would delete all bundles.
+    // Keeps the CRDs when the chart is uninstalled: deleting them would delete all bundles.
     crds: { enabled: true, keep: true },
     replicaCount: replicasOf(facts, replicas),
     priorityClassName: "system-cluster-critical",

@@ -25,7 +25,7 @@ const settings = z.strictObject({
 });
 
 /**
- * A fork of VolSync with support for Kopia, which the project's own releases lack. It has the same definitions and all
+ * A fork of VolSync with support for Kopia, which the project's own releases lack. It has the same CRDs and all
  * other movers, so a cluster can only use one of the two.
  */
 export default defineAddon({
@@ -42,7 +42,7 @@ export default defineAddon({
   movable: true,
   settings,
   values: (_, { replicas }) => ({
-    // Keeps the definitions when the chart is uninstalled: deleting them would delete all backup settings.
+    // Keeps the CRDs when the chart is uninstalled: deleting them would delete all backup settings.
     manageCRDs: true,
     replicaCount: replicas,
     resources: { requests: { cpu: "50m", memory: "64Mi" }, limits: { memory: "1Gi" } },

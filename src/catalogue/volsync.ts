@@ -21,7 +21,7 @@ export default defineAddon({
   movable: true,
   settings,
   values: (_, { replicas }) => ({
-    // Keeps the definitions when the chart is uninstalled: deleting them would delete all backup settings.
+    // Keeps the CRDs when the chart is uninstalled: deleting them would delete all backup settings.
     manageCRDs: true,
     replicaCount: replicas,
     resources: { requests: { cpu: "50m", memory: "64Mi" }, limits: { memory: "512Mi" } },

@@ -1,10 +1,10 @@
 /** Common parts of the add-ons argocd-agent and argocd-agent-principal. */
 import { type ExpectedSecret, type KubernetesObject, type Need, secretPlaceholder } from "../../addons/addon.ts";
 
-/** Argo CD creates it. */
+/** The namespace of the add-on argocd, which creates it. */
 export const agentNamespace = "argocd";
 
-/** Does not contain the private key, which agents do not need. */
+/** The Secret with the CA certificate. It omits the private key, which agents do not need. */
 export const agentAuthority: ExpectedSecret = {
   configKey: "argocdAgentAuthority",
   description: "CA certificate for the principal and its agents, in PEM",

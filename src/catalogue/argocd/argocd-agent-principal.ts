@@ -57,7 +57,7 @@ export default defineAddon({
       allowedNamespaces: "*",
       namespaceCreate: { enable: true },
       resourceProxy: { enabled: true, ca: { secretName: sharedClient } },
-      // Only Argo CD itself can use it, and only if configured to.
+      // Only Argo CD would use the Redis proxy, and only if it is configured to.
       redisProxy: { enabled: false },
       additionalArgs: [
         "--enable-self-cluster-registration",
@@ -77,7 +77,7 @@ export default defineAddon({
     agentCertificate(serverSecret, issuer, host ?? `argocd-agent.${domain}`),
     // Traffic between Argo CD and the principal stays in the cluster.
     agentCertificate(proxySecret, "cluster-ca", "argocd-agent-resource-proxy"),
-    // The principal copies it into the Secret of each agent's cluster once, and never updates that copy.
+    // The principal copies this certificate into the Secret of each agent's cluster once, and never updates that copy.
     agentCertificate(sharedClient, "cluster-ca", sharedClient, { days: 3650 }),
   ],
   objects: (facts, { host }) => [publicService(facts, host ?? `argocd-agent.${facts.domain}`)],

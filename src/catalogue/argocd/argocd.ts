@@ -248,8 +248,9 @@ function csvField(text: string): string {
 }
 
 /**
- * Health check for Applications, without which sync waves do not wait for each other. Their own health ignores missing
- * objects. One that cannot be loaded fails the sync, because a sync that waits would never read the commit with the fix.
+ * Health check for Applications, without which sync waves do not wait for each other. An Application's own health
+ * status ignores missing objects. An Application whose source cannot be loaded fails the parent's sync, because a
+ * waiting sync would never read the commit with the fix.
  */
 const applicationHealth = `local health = obj.status and obj.status.health
 if health and health.status == "Healthy" then
@@ -324,9 +325,9 @@ function usualFolder({ name }: Pick<ClusterFacts, "name">): string {
 const renderedFiles = "{platform/*,downstream/*}";
 
 /**
- * Argo CD rejects a whole sync if one kind is unknown, so the user's objects cannot share an Application with the add-ons
- * that define their kinds. An Application only prunes its last object with `allowEmpty`; with `takesOver`, `render`
- * always leaves one in the platform.
+ * Argo CD rejects a whole sync if one kind is unknown, so the user's objects cannot share an Application with the
+ * add-ons that define their kinds. An Application only prunes its last object with `allowEmpty`; with `takesOver`,
+ * `render` always leaves an object in the platform's Application.
  */
 function appsAndPlatform(facts: ClusterFacts, chosen: Settings): KubernetesObject[] {
   const { takesOver } = chosen.repository;

@@ -1,7 +1,8 @@
 /**
- * The applications of downstream clusters: `clusters/<name>/apps` in a Git repository, as one Application or as one for
- * each workload. Both layouts are in the same set, and their Applications have different names and no finalizers. After
- * a change of the layout, the new Applications therefore adopt the objects, and the old ones prune nothing.
+ * Creates the ApplicationSet for the applications of downstream clusters. It deploys `clusters/<name>/apps` from Git,
+ * as one Application or as one for each workload. Both layouts are in the same ApplicationSet, and their Applications
+ * have different names and no finalizers. After a change of the layout, the new Applications therefore adopt the
+ * objects, and the old ones prune nothing.
  * Source: github.com/argoproj/argo-cd, v3.2.3: applicationset/generators/merge.go (later generators override the
  * parameters of the first; keys cannot be nested, so the set does not use Go templates), git.go (`path`, `path[n]`).
  */
@@ -57,7 +58,7 @@ interface ApplicationSpec {
 
 type Clusters = readonly { name: string }[];
 
-/** Returns the generator for the folder `apps`, or for the one above if that has a `kustomization.yaml`. */
+/** Returns the generator for the folder `apps`, or for its parent folder if that has a `kustomization.yaml`. */
 function wholeFolders(clusters: Clusters, { source }: ApplicationSpec): object[] {
   if (clusters.length === 0) return [];
   const { repoURL, targetRevision: revision } = source;

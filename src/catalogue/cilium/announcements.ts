@@ -80,7 +80,8 @@ function blockOf(range: string): object {
 function bgpObjects({ addresses }: ClusterFacts, { announcePods, router }: Announcements): KubernetesObject[] {
   const { bgp, clusterId } = addresses;
   const localASN = router?.localAsn ?? bgp?.ciliumAsn ?? 4_220_000_000 + clusterId * 1000;
-  // Without a router, Cilium peers with each node's own speaker. Those have different ASNs; 0 accepts any.
+  // Without a router, Cilium peers with the BGP speaker on each node. The speakers have different ASNs, and a peer ASN
+  // of 0 accepts any.
   const peerAddress = router?.address ?? (addresses.nodeSubnets[0]?.family === "ipv6" ? "::1" : "127.0.0.1");
   const peer = { name: "node", peerAddress, peerASN: router?.asn ?? 0, peerConfigRef: { name: "node" } };
   const families = addresses.podSubnets.map((cidr) => ({

@@ -1,6 +1,6 @@
 /**
- * Selects the nodes that answer ARP and NDP, and finds settings with which none does. Cilium ignores taints when it
- * elects a node. Source: github.com/cilium/cilium, v1.20.5: pkg/l2announcer/l2announcer.go.
+ * Selects the nodes that answer ARP and NDP, and finds settings with which no node answers. Cilium ignores taints when
+ * it elects a node. Source: github.com/cilium/cilium, v1.20.5: pkg/l2announcer/l2announcer.go.
  */
 
 import type { ClusterFacts, NodePlan, Values } from "../../addons/addon.ts";
@@ -13,7 +13,7 @@ type Labels = Readonly<Record<string, string>>;
 const controlPlaneLabel = "node-role.kubernetes.io/control-plane";
 const hostnameLabel = "kubernetes.io/hostname";
 
-/** Requests for an address do not cross a router. */
+/** Returns the nodes in the cluster's main subnets, because ARP and NDP requests do not cross a router. */
 function localNodes({ nodes, addresses }: ClusterFacts): NodePlan[] {
   return nodes.filter((node) => otherSubnetsOf(addresses, node).length === 0);
 }
@@ -45,7 +45,10 @@ export function announcingNodeWarnings(facts: ClusterFacts, chosen: Labels | und
   ];
 }
 
-/** Kubernetes and Orrery set more labels in the domain `kubernetes.io`, such as the zone. They count as matching. */
+/**
+ * Returns whether a node can match a selector. Labels below `kubernetes.io` that the stack file does not set count as
+ * matching, because Kubernetes and Orrery add more of them, such as the zone.
+ */
 export function canMatch({ name, role, settings }: NodePlan, selector: Labels): boolean {
   const labels: Record<string, string | undefined> = {
     [controlPlaneLabel]: role === "controlplane" ? "" : undefined,

@@ -165,8 +165,9 @@ function operatorTolerations({ clusterApi, release }: ClusterFacts): Values {
 }
 
 /**
- * Hubble Relay finds the agents by name, and neither it nor the web interface tolerates the taint of a cloud provider.
- * With the chart's defaults, their only pod can be unavailable, so Helm does not wait for it.
+ * Returns whether the Helm release only becomes ready once the cluster has DNS. Hubble Relay finds the agents through
+ * DNS, and neither it nor Hubble UI tolerates the taint of a cloud provider. With the chart's defaults, Helm does not
+ * wait for them, because their only pod may be unavailable.
  */
 function waitsForDns({ hubble: chosen }: Values): boolean {
   return ["relay", "ui"].some(
@@ -179,7 +180,10 @@ const agentCapabilities = `CHOWN KILL NET_ADMIN NET_RAW IPC_LOCK SYS_ADMIN SYS_R
   SETUID`.split(/\s+/);
 const cleanCapabilities = ["NET_ADMIN", "SYS_ADMIN", "SYS_RESOURCE"];
 
-/** The chart reuses its CA and Hubble's certificates in every upgrade, and `up` only renews them in own clusters. */
+/**
+ * Validity of Cilium's CA and Hubble's certificates. The chart reuses them in every upgrade, and `up` does not renew
+ * them in downstream clusters.
+ */
 const certificateDays = 3650;
 
 const hubble = {

@@ -6,8 +6,9 @@
 import { compareVersions, minorNumber, minorOf } from "../../config/compatibility.ts";
 
 /**
- * Returns the value of `upgradeCompatibility`. Cilium's guide asks for the first version of the cluster, but a release
- * without the value already runs with the defaults of its own version, which an older one would revert.
+ * Returns the value of `upgradeCompatibility`. Cilium's upgrade guide asks for the version that was first installed.
+ * But a Helm release without this value already runs with the defaults of its deployed version, and an older value
+ * would revert them.
  * @returns undefined until the first minor upgrade
  */
 export function compatibilityFor(planned: string, deployed: { version?: string; value?: unknown }): string | undefined {

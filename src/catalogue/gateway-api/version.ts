@@ -1,3 +1,4 @@
+/** Selects the version of the Gateway API, and checks it against the cluster's Cilium. */
 import type { BreakingVersions, ClusterFacts, Platform } from "../../addons/addon.ts";
 import { namedVersion } from "../../addons/versions/named-version.ts";
 import { plainVersion } from "../../config/addons.ts";

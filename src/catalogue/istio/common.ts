@@ -1,6 +1,6 @@
 /**
  * Common parts of the add-ons for Istio. In ambient mode Istio consists of four charts of one version, installed in
- * this order: definitions, control plane, CNI plugin and ztunnel, the proxy of each node.
+ * this order: CRDs, control plane, CNI plugin and ztunnel, the proxy of each node.
  */
 
 import { chartVersionFor } from "../../addons/addon.ts";
@@ -8,9 +8,8 @@ import { chartVersionFor } from "../../addons/addon.ts";
 const istioVersion = chartVersionFor("kubernetes", { "1.32": "1.31.6", "1.33": "1.32.2" });
 
 /**
- * Values of the webhook that validates Istio's resources, in the two charts that contain it. By default it accepts
- * everything until the control plane changes it to this value, and engines that compare the chart with the cluster
- * would revert it repeatedly.
+ * Values of the webhook that validates Istio's resources, in the two charts that contain it. By default, its failure
+ * policy is `Ignore` until istiod changes it to `Fail`, which Argo CD or Flux would keep reverting.
  */
 export const istioValidation = { base: { validationFailurePolicy: "Fail" } } as const;
 

@@ -114,8 +114,9 @@ export function alertValues(settings: AlertSettings): Values {
 }
 
 /**
- * Alerts that silence others: the same alert with a lower severity, and notes about a namespace without other alerts.
- * The chart's rules do the same but ignore the cluster, and alerts from several clusters can have the same namespace.
+ * Inhibition rules, which mute the same alert with a lower severity, and info alerts in a namespace without other
+ * alerts. The chart's rules do the same but ignore the cluster, and alerts from several clusters can have the same
+ * namespace.
  */
 const inhibitions: Values[] = [
   inhibition("severity = critical", "severity =~ warning|info", ["cluster", "namespace", "alertname"]),

@@ -1,4 +1,7 @@
-/** Completes the alerts of a cluster. Those for storage, renewals and syncs need no feature. */
+/**
+ * Adds a cluster's alert rules to kube-prometheus-stack. The rules for storage, renewals and syncs are built in, and a
+ * feature can add more.
+ */
 import type { AddonPlan } from "../../addons/addon.ts";
 import { type MoreAlerts, withStorageAlerts } from "./data-alerts.ts";
 import { withSyncAlerts } from "./sync-alerts.ts";
@@ -6,7 +9,7 @@ import { withSyncAlerts } from "./sync-alerts.ts";
 export interface FeatureAlerts {
   /** Alerts in the same group as those for storage. @default none */
   data?: MoreAlerts | undefined;
-  /** Adds further groups, and can read the one for storage. */
+  /** Adds the feature's own rule groups. It runs after the storage group is added, so it can read that group. */
   withGroups(addons: AddonPlan[]): AddonPlan[];
 }
 

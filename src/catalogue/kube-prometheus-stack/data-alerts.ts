@@ -1,6 +1,6 @@
 /**
- * Alerts for storage that lacks copies. kube-state-metrics reads the status of the operators' objects, so Prometheus needs
- * no further targets.
+ * Alerts for degraded Ceph and Longhorn storage. kube-state-metrics reads the status of the operators' objects, so
+ * Prometheus needs no further targets.
  *
  * Source: github.com/kubernetes/kube-state-metrics, v2.20.0: pkg/customresourcestate/registry_factory.go;
  * github.com/rook/rook: pkg/apis/ceph.rook.io/v1/types.go; github.com/longhorn/longhorn-manager:
@@ -139,7 +139,10 @@ function listedRules(values: Values): Values {
   return Object.fromEntries(listAt(values, "additionalPrometheusRules").map((each) => [each.name, each]));
 }
 
-/** Keeps the entries of the stack file, which a merge would replace. */
+/**
+ * Configures kube-state-metrics to export the metrics of these sources. It appends to the stack file's lists, which a
+ * merge would replace.
+ */
 export function withMetrics(values: Values, used: readonly Source[]): Values {
   if (used.length === 0) return values;
   const chart = "kube-state-metrics";

@@ -66,7 +66,8 @@ export function grafanaValues(
 function persistence(storageClassName: string | undefined): Values {
   return {
     persistence: { enabled: true, size: "1Gi", storageClassName, annotations: keptAnnotations },
-    // Only one pod at a time can use the volume. Engines cannot change the type of an existing Deployment to `Recreate`.
+    // Only one pod at a time can use the volume. Delivery engines cannot change the type of an existing Deployment to
+    // `Recreate`.
     deploymentStrategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
   };
 }

@@ -101,8 +101,8 @@ export function volumeOf(
 }
 
 /**
- * Chart values of Cilium, which is installed before the definitions of monitors, so it only enables the metrics. The
- * Hubble settings have no effect if Hubble is disabled.
+ * Chart values that enable Cilium's metrics. Its monitors are defined below instead, because Cilium is installed before
+ * their CRDs. The Hubble settings have no effect if Hubble is disabled.
  */
 export const networkMetrics: Values = {
   prometheus: { enabled: true },
@@ -137,8 +137,8 @@ export const controlPlaneTargets: Values = {
 };
 
 /**
- * Configures the components to listen on the nodes' addresses instead of the loopback only. Both managers always
- * require a client token; etcd has a separate address for metrics.
+ * Configures the components to listen on the nodes' addresses instead of the loopback only. The controller manager and
+ * the scheduler always require a client token; etcd has a separate address for metrics.
  */
 export function controlPlaneListens({ addresses }: ClusterFacts): MachineRequirement {
   const ipv6 = addresses.nodeSubnets.some(({ family }) => family === "ipv6");

@@ -1,6 +1,7 @@
 /**
- * Alerts for what still works, but is no longer renewed or synced. Every cluster gets all of them: kube-state-metrics
- * skips a kind without a CRD, and downstream clusters with different add-ons can still share one profile.
+ * Alerts for certificates, Secrets, GitOps objects and DNS records that still work, but are no longer renewed or
+ * synced. Every cluster gets all of them: kube-state-metrics skips a kind without a CRD, and downstream clusters with
+ * different add-ons can still share one profile.
  *
  * Source: github.com/kubernetes/kube-state-metrics, v2.20.0: pkg/customresourcestate/config.go (`FromConfig`);
  * github.com/cert-manager/cert-manager, v1.21.4: pkg/apis/certmanager/v1/types_certificate.go;
@@ -127,7 +128,10 @@ export const syncRules: readonly Values[] = [
   ),
 ];
 
-/** external-dns reports errors in no object, and can be installed before the CRD of its own ServiceMonitor. */
+/**
+ * Scrapes external-dns, which reports its errors in no object's status. Its own ServiceMonitor is not used, because it
+ * can be installed before that CRD.
+ */
 const dnsMonitor: Values = {
   name: "orrery-external-dns",
   namespaceSelector: { any: true },

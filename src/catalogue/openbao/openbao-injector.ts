@@ -34,7 +34,7 @@ export default defineAddon({
   check: (_, chosen) => appRoleProblems(chosen, ""),
   objects: (facts, chosen) => [
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
-    // The injector creates its own certificate, and writes the authority into its webhook.
+    // The injector creates its own certificate, and writes the CA into its webhook's `caBundle`.
     ...clusterGrant(name, { kind: "ServiceAccount", ...metadata }, [
       { ...webhooks, verbs: ["get", "list", "watch"] },
       { ...webhooks, resourceNames: [name], verbs: ["patch"] },
@@ -112,7 +112,7 @@ function injector(facts: ClusterFacts, chosen: Settings): KubernetesObject {
     apiVersion: "apps/v1",
     kind: "Deployment",
     metadata: { ...metadata, annotations: { "reloader.stakater.com/auto": "true" } },
-    // Two pods would overwrite each other's authority in the webhook.
+    // Two pods would overwrite each other's `caBundle` in the webhook.
     spec: {
       strategy: { type: "Recreate" },
       selector: { matchLabels: labels },

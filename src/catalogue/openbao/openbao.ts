@@ -135,7 +135,10 @@ export default defineAddon({
   awaited: false,
 });
 
-/** The chart's webhook has an empty authority, which the injector replaces, and Argo CD would restore. */
+/**
+ * Makes Argo CD ignore the webhook's `caBundle`. The chart leaves it empty and the injector fills it in, so Argo CD
+ * would reset it.
+ */
 const keptAuthority = {
   configs: {
     cm: {
@@ -181,9 +184,10 @@ function hasChart(facts: ClusterFacts, range: string): boolean {
 }
 
 /**
- * A tag of the release applies to any chart. The default only replaces the image of a chart whose OpenBAO is known to
- * be no newer, and of the same minor version: with another, it could be a downgrade or an unwanted upgrade. The user's
- * own repository may have neither tag.
+ * Returns the image tag that overrides the chart's. A tag in the release's `imageTags` applies to any chart. Orrery's
+ * default tag only applies if the chart's OpenBAO is known to be of the same minor version and no newer, to avoid a
+ * downgrade or an unwanted upgrade. An image in the stack file is left alone, because its repository may have neither
+ * tag.
  */
 function patchedImage(facts: ClusterFacts, overrides: unknown, key: "image" | "agentImage"): Values {
   if (["registry", "repository", "tag"].some((part) => valueAt(overrides, [key, part]))) return {};
@@ -194,8 +198,9 @@ function patchedImage(facts: ClusterFacts, overrides: unknown, key: "image" | "a
 }
 
 /**
- * A required webhook without Orrery's conditions could block all pods. Older charts ignore them, and the user's own
- * conditions replace them. Another injector than vault-k8s can use other annotations.
+ * Returns whether the injector's webhook can use `failurePolicy: Fail`, which could block all pods without Orrery's
+ * `matchConditions`. Older charts ignore them, and the user's own conditions replace them. Another injector than
+ * vault-k8s can use other annotations.
  */
 function canRequireAgents(facts: ClusterFacts, overrides: unknown): boolean {
   const repository = String(valueAt(overrides, ["image", "repository"]) ?? "vault-k8s");

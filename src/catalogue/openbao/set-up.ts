@@ -2,8 +2,8 @@
  * Requests that OpenBAO runs at its first start. They create an administrator, a key-value store, a certificate
  * authority, and for each cluster a role that can read its secrets and request certificates.
  * Source: github.com/openbao/openbao, v2.6.2: website/content/docs/configuration/self-init.mdx (requests that run once,
- * in
- * order, as JSON), concepts/profiles.mdx (values from the environment), docs/api/auth/approle.mdx, docs/api/secret/pki.
+ * in order, as JSON), concepts/profiles.mdx (values from the environment), docs/api/auth/approle.mdx,
+ * docs/api/secret/pki.
  */
 
 interface Request {
@@ -93,7 +93,7 @@ function administrator(): Record<string, Request> {
   };
 }
 
-/** Texts in HCL have the syntax of JSON. */
+/** Strings in HCL have the same syntax as in JSON. */
 function policyRule(path: string, capabilities: string[]): string {
   const list = capabilities.map((capability) => JSON.stringify(capability)).join(", ");
   return `path ${JSON.stringify(path)} { capabilities = [${list}] }`;

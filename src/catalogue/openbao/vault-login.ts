@@ -14,7 +14,10 @@ export const kubernetesLogin = {
 
 const rbac = "rbac.authorization.k8s.io";
 
-/** Returns the service account of an add-on. The server has no token of the cluster, so the account reviews its own. */
+/**
+ * Returns the service account of an add-on. Vault has no token for the cluster, so the account needs permission to
+ * create a TokenReview for its own token.
+ */
 export function loginAccount(namespace: string): KubernetesObject[] {
   const name = kubernetesLogin.account;
   return [

@@ -147,7 +147,10 @@ const databaseEnvironment = [
   { name: "PGSSLROOTCERT", value: "/database-authority/ca.crt" },
 ];
 
-/** Uses one transaction: if two containers try at once, one fails and finds the schema when it retries. */
+/**
+ * Script that creates the database schema in one transaction: if two containers try at once, one fails and finds the
+ * schema when it retries.
+ */
 const writeSchema = [
   `if [ -z "$(psql -tAc "select to_regclass('public.domains')")" ]; then`,
   "  psql --single-transaction --set ON_ERROR_STOP=1 --file /schema/schema.pgsql.sql",

@@ -42,7 +42,7 @@ export function serverCommand({ storageGiB }: Pick<Store, "storageGiB">, tag: st
     "-master.volumeSizeLimitMB=1024",
     `-volume.max=${1000 + storageGiB}`,
     "-volume.preStopSeconds=0",
-    // These versions began to send statistics, and to open another port.
+    // Disables the telemetry and the extra port that these versions introduced.
     ...since("4.41", "-master.telemetry=false"),
     ...since("4.43", "-s3.port.lance=0"),
   ];

@@ -64,7 +64,7 @@ export default defineAddon({
   check: ({ domain }, { host }) =>
     problemIf(!host && !domain, { ...missingHost("host"), hint: "or give the cluster a domain" }),
   values,
-  // It has the job that closes the registration.
+  // The stack file extends this list instead of replacing it, because it contains the job that closes registration.
   extendedLists: ["extraManifests"],
   objectsBefore: (facts, { database: wanted }) => [
     postgresCluster(facts, {
@@ -114,8 +114,9 @@ function adminPassword({ name: cluster, domain }: ClusterFacts, { host }: Settin
 }
 
 /**
- * A tag of the release applies to any chart. The default only applies to charts whose Zitadel is known to be no newer.
- * The server and the login must have one version, so the stack file's own image for either disables both.
+ * Returns the image tag that overrides the chart's. A tag in the release's `imageTags` applies to any chart, and
+ * Orrery's default tag only to charts whose Zitadel is known to be no newer. The server and the login must run the same
+ * version, so if the stack file sets an image for either, neither gets this tag.
  */
 function imageValues(tag: string, facts: ClusterFacts, overrides: Values = {}): Values {
   const isOwn = imagePaths.zitadel.some((path) =>
@@ -216,7 +217,8 @@ const postgresAccess = {
   Port: 5432,
   Database: name,
   User: { Username: name, SSL: { Mode: "verify-full", RootCert: `${authority}/ca.crt` } },
-  // The init job requires one. The owner is enough, because the job creates nothing outside the database.
+  // The init job requires an admin user. The database's owner is enough, because the job creates nothing outside the
+  // database.
   Admin: { Username: name, SSL: { Mode: "verify-full", RootCert: `${authority}/ca.crt` } },
 };
 
