@@ -1,8 +1,8 @@
 /** Source: github.com/proxmox/pve-cluster: src/PVE/DataCenterConfig.pm; pve-manager, 9.3.1: PVE/API2/Cluster.pm (`get_options`). */
 
-import { type Observation, observe, type Unknown } from "../../model/observation.ts";
+import { type Observation, observe } from "../../model/observation.ts";
 import type { NextIdOption } from "../../proxmox/vms/vm-id-status.ts";
-import { type Diagnosis, type Get, warning } from "./findings.ts";
+import type { Get } from "./findings.ts";
 
 interface DatacenterOptions {
   "next-id"?: NextIdOption;
@@ -13,9 +13,4 @@ interface DatacenterOptions {
 /** Without `Sys.Audit`, which another check reports, the answer lacks `next-id`. */
 export function readOptions(get: Get): Promise<Observation<DatacenterOptions>> {
   return observe(() => get<DatacenterOptions>("/cluster/options"));
-}
-
-/** @param question that the options would have answered: `whether ...` */
-export function unreadOptions(question: string, { reason }: Unknown): Diagnosis {
-  return warning(`cannot check ${question}: ${reason}`, "check `systemctl status pveproxy` on the hosts");
 }

@@ -1,6 +1,7 @@
 import { describe, type Problem, type StackFiles } from "../../config/index.ts";
 import { counted } from "../../model/counted.ts";
 import type { NodePlan, VmPlan } from "../../model/facts.ts";
+import type { Unknown } from "../../model/observation.ts";
 import type { ClusterPlan } from "../../program/plan/plan.ts";
 
 export interface Diagnosis {
@@ -35,6 +36,11 @@ export function error(message: string, fix: string): Diagnosis {
 
 export function warning(message: string, fix: string): Diagnosis {
   return { severity: "warning", message, fix };
+}
+
+/** Returns the warning for a failed request to Proxmox VE. @param question `whether ...` */
+export function cannotCheck(question: string, { reason }: Unknown): Diagnosis {
+  return warning(`cannot check ${question}: ${reason}`, "check `systemctl status pveproxy` on the hosts");
 }
 
 export function findingOf({ hint, isCommand, allowed, ...problem }: Problem): Diagnosis {

@@ -9,12 +9,13 @@ import { needsRealCluster } from "../../config/command-name.ts";
 import { suggestion } from "../../config/index.ts";
 import { imageStorageOf } from "../../config/shared.ts";
 import { bridgeOf } from "../../model/addressing.ts";
-import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
+import { hasStatus } from "../../model/request-error.ts";
 import { proxmoxFailedWith } from "../../proxmox/errors.ts";
 import { contentTypes } from "../../proxmox/storage-content.ts";
 import { mtuOf } from "../../proxmox/vms/vm-changes.ts";
 import { checkFeatures, otherVmsOf } from "./doctor.ts";
-import { type Diagnosis, error, type Get, type Planned, type PlannedVm, warning } from "./findings.ts";
+import { cannotCheck, type Diagnosis, error, type Get, type Planned, type PlannedVm, warning } from "./findings.ts";
 import { checkVlan, type Interface, networksOf, type VmLink } from "./host-networks.ts";
 import { inStep } from "./steps.ts";
 
@@ -89,8 +90,11 @@ export async function checkPools(planned: Planned, get: Get): Promise<Diagnosis[
 }
 
 async function checkPool(pool: string, get: Get): Promise<Diagnosis[]> {
-  const refusal = await get(`/pools?${new URLSearchParams({ poolid: pool })}`).then(() => "", messageOf);
-  if (!proxmoxFailedWith(refusal, "missing-object")) return [];
+  const found = await observe(() => get(`/pools?${new URLSearchParams({ poolid: pool })}`));
+  // The token needs no `Pool.Audit` on every pool, and the check of the privileges reports where it does.
+  if (found.isKnown || hasStatus(found.cause, 403)) return [];
+  if (!proxmoxFailedWith(found.reason, "missing-object"))
+    return [cannotCheck(`whether the resource pool ${pool} exists`, found)];
   return [inStep("tokens", error(`resource pool ${pool} does not exist`, needsRealCluster(`pveum pool add ${pool}`)))];
 }
 

@@ -3,13 +3,15 @@
 import { needsRealCluster, orrery } from "../../config/command-name.ts";
 import { imageStorageOf } from "../../config/shared.ts";
 import { bridgeOf } from "../../model/addressing.ts";
+import { observe } from "../../model/observation.ts";
 import { shellWord } from "../../model/shell-word.ts";
 import { reachOfOwnToken } from "../../program/guards/proxmox/storage-reach.ts";
 import type { Guest } from "../../program/plan/guards/proxmox/vm-id-conflicts.ts";
 import { volumeStorages } from "../../program/plan/volume-storages.ts";
-import { readOptions, unreadOptions } from "./datacenter-options.ts";
+import { isSilence } from "../../proxmox/connection.ts";
+import { readOptions } from "./datacenter-options.ts";
 import { doctorParts, otherVmsOf } from "./doctor.ts";
-import { type Diagnosis, error, type Get, type Planned, plannedVms, warning } from "./findings.ts";
+import { cannotCheck, type Diagnosis, error, type Get, type Planned, plannedVms, warning } from "./findings.ts";
 import { type Need, on, Permissions } from "./missing-privileges.ts";
 import { tokensOf } from "./pod-tokens.ts";
 import { grantCommands, type Role, rolePrivileges, vmPrivileges } from "./roles.ts";
@@ -42,7 +44,7 @@ export async function checkPrivileges(planned: Planned, get: Get, account: strin
   const missing = await permissions.check(needs, Number(policy?.["require-privilege-separation"]) === 1);
   // The policy only changes the commands that grant the missing privileges.
   if (missing.length > 0 && options?.isKnown === false)
-    missing.push(unreadOptions("whether these roles must be granted to the token too", options));
+    missing.push(cannotCheck("whether these roles must be granted to the token too", options));
   return [...missing, ...outside, ...excess];
 }
 
@@ -58,9 +60,11 @@ async function checkImageDeletion(planned: Planned, get: Get, account: string) {
   const findings: Diagnosis[] = [];
   for (const [storage, members] of Map.groupBy(hosts, (each) => imageStorageOf(proxmox, each))) {
     const path = `/storage/${storage}`;
-    // The check of the storages reports a host that does not answer.
-    const reach = await reachOfOwnToken({ call: (_, asked) => get(asked) }, storage, members).catch(() => []);
-    if (reach.length === 0) continue;
+    const reach = await observe(() => reachOfOwnToken({ call: (_, asked) => get(asked) }, storage, members));
+    // The checks of the hosts and the storages report a host that does not answer.
+    if (!reach.isKnown && !isSilence(reach.cause))
+      findings.push(cannotCheck(`whether ${account} can delete backups on ${storage}`, reach));
+    if (!reach.isKnown || reach.value.length === 0) continue;
     const roles = await get<Role[]>("/access/roles");
     const grant = grantCommands([path, "OrreryUploads"], user, rolePrivileges.OrreryUploads ?? [], roles);
     findings.push(

@@ -5,8 +5,8 @@ import { type Guest, takenVmProblems } from "../../program/plan/guards/proxmox/v
 import { hasPodVolumes } from "../../program/plan/guards/storage/csi-vm-id.ts";
 import { placeholderCommand, unreservedRisk, volumeOwnerId } from "../../proxmox/pod-volumes.ts";
 import { enforcedIdsHint, type VmIdStatus, vmIdStatus } from "../../proxmox/vms/vm-id-status.ts";
-import { readOptions, unreadOptions } from "./datacenter-options.ts";
-import { type Diagnosis, error, type Get, type Planned, plannedVms, warning } from "./findings.ts";
+import { readOptions } from "./datacenter-options.ts";
+import { cannotCheck, type Diagnosis, error, type Get, type Planned, plannedVms, warning } from "./findings.ts";
 import { inStep } from "./steps.ts";
 
 /**
@@ -55,7 +55,7 @@ export async function checkVmIds(planned: Planned, get: Get, guests: Guest[]): P
 /** The option only shows its effect after a VM was deleted. */
 async function checkUniqueIds(get: Get): Promise<Diagnosis[]> {
   const options = await readOptions(get);
-  if (!options.isKnown) return [unreadOptions("whether Proxmox VE lets a new VM reuse an ID", options)];
+  if (!options.isKnown) return [cannotCheck("whether Proxmox VE lets a new VM reuse an ID", options)];
   const { enforce, unique } = options.value["next-id"] ?? {};
   if (!Number(enforce) || !Number(unique)) return [];
   return [

@@ -91,6 +91,19 @@ describe("doctor", () => {
     assert.match((await findings(failing, "OrreryUploads")).join(), /cannot check whether .* the token too: timeout/);
   });
 
+  it("warns if it cannot check a resource pool, unless the token may not read it", async () => {
+    assert.match(
+      (await findings({ "/pools": new Error("timeout") })).join("\n"),
+      /^warning: cannot check whether the resource pool orrery exists: timeout; .*$/,
+    );
+    assert.deepEqual(await findings({ "/pools": new RequestError("forbidden", { status: 403 }) }), []);
+  });
+
+  it("warns if it cannot check whether the token can delete backups", async () => {
+    const failing = { "also /storage/local": { "Datastore.Allocate": 1 }, "/nodes/*/storage": new Error("locked") };
+    assert.match((await findings(failing)).join("\n"), /^warning: cannot check whether .* backups on local: locked;/m);
+  });
+
   it("leaves out a host and a machine that wait for repair", async () => {
     const metal = [{ role: "worker", suffix: 31, installDisk: "/dev/sda", interface: "enp1s0", offline: true }];
     const shared = testShared({
