@@ -100,7 +100,7 @@ function isKnown({ hosts }: Survey, earlier: Endpoint[]): boolean {
   return false;
 }
 
-function describe({ hosts, absent }: Survey): string[] {
+function describe({ hosts, absent, unread }: Survey): string[] {
   return [
     ...hosts.flatMap(({ name, threads, freeMiB, storages, networks }) => [
       `${name}: ${threads} threads, ${Math.floor(freeMiB / 1024)} GiB of free memory`,
@@ -108,5 +108,8 @@ function describe({ hosts, absent }: Survey): string[] {
       `  bridges:  ${[...new Set(networks.map(({ bridge, range }) => (range ? `${bridge} (${range})` : bridge)))].join(", ")}`,
     ]),
     ...absent.map((name) => `${name}: not online, so it is left out`),
+    ...unread.map(
+      ([user, reason]) => `warning: cannot read the addresses of ${user}, so init may propose them: ${reason}`,
+    ),
   ];
 }

@@ -6,7 +6,9 @@
  */
 
 import { isIPv4 } from "node:net";
+import { observe } from "../../model/observation.ts";
 import { shellWord } from "../../model/shell-word.ts";
+import { proxmoxFailedWith } from "../../proxmox/errors.ts";
 import { contentTypes } from "../../proxmox/storage-content.ts";
 import type { Get } from "../doctor/findings.ts";
 import { type FoundNetwork, type Interface, networksOf } from "../doctor/host-networks.ts";
@@ -44,6 +46,8 @@ export interface Survey {
   pools: string[];
   /** Addresses in the configurations of hosts and guests, with their users. Guests that are off answer no probe. */
   addresses: [address: string, user: string][];
+  /** The hosts and guests whose addresses could not be read, each with the reason. */
+  unread: [user: string, reason: string][];
 }
 
 /** @throws Error if the credentials cannot read the hosts */
@@ -83,29 +87,32 @@ export async function survey({ endpoint, get, account }: Session): Promise<Surve
   if (hosts.length === 0)
     throw new Error(`no host of ${endpoint} sends its status; run \`systemctl restart pvestatd\` there`);
   const absent = all.filter(({ status }) => status !== "online").map(({ node }) => node);
-  if (absent.length > 0) addresses.push(...(await memberAddresses(get)));
+  const unread: Survey["unread"] = [];
+  // A Proxmox cluster also lists the addresses of hosts that are off. Both lists need `Sys.Audit` on `/`.
+  for (const path of absent.length > 0 ? ["/cluster/status", "/cluster/config/nodes"] : []) {
+    const members = await observe(() => get<Record<string, string>[]>(path));
+    if (members.isKnown) addresses.push(...members.value.flatMap(memberAddresses));
+    else if (unread.length === 0) unread.push([absent.join(", "), members.reason]);
+  }
   const guests = await get<{ type: string; vmid: number; node: string }[]>("/cluster/resources?type=vm");
   for (const { type, vmid, node } of guests.filter(({ node }) => !absent.includes(node))) {
+    const user = `guest ${vmid} on ${node}`;
+    const config = await observe(() => get<object>(`/nodes/${node}/${type}/${vmid}/config`));
     // The guest can have been moved or deleted since the list was read.
-    const config = await get<object>(`/nodes/${node}/${type}/${vmid}/config`).catch(() => ({}));
-    for (const [key, value] of Object.entries(config)) {
+    if (!config.isKnown && !proxmoxFailedWith(config.reason, "missing-object")) unread.push([user, config.reason]);
+    for (const [key, value] of Object.entries(config.isKnown ? config.value : {})) {
       const [, address] = /(?:^|,)ip=([\d.]+)\//.exec(String(value)) ?? [];
-      if (address && /^(ipconfig|net)\d+$/.test(key)) addresses.push([address, `guest ${vmid} on ${node}`]);
+      if (address && /^(ipconfig|net)\d+$/.test(key)) addresses.push([address, user]);
     }
   }
   const pools = (await get<{ poolid: string }[]>("/pools")).map(({ poolid }) => poolid);
-  return { hosts, absent, vmIds: guests.map(({ vmid }) => vmid), pools, addresses };
+  return { hosts, absent, vmIds: guests.map(({ vmid }) => vmid), pools, addresses, unread };
 }
 
-/** Returns the addresses that a Proxmox cluster knows of its hosts, including those that are off. */
-async function memberAddresses(get: Get): Promise<Survey["addresses"]> {
-  // Both lists need `Sys.Audit` on `/`.
-  const read = (path: string) => get<Record<string, string>[]>(path).catch(() => []);
-  return [...(await read("/cluster/status")), ...(await read("/cluster/config/nodes"))].flatMap((member) =>
-    Object.entries(member)
-      .filter(([key]) => /^(ip|ring\d_addr)$/.test(key))
-      .map(([, address]): [string, string] => [address, `host ${member.name}`]),
-  );
+function memberAddresses(member: Record<string, string>): Survey["addresses"] {
+  return Object.entries(member)
+    .filter(([key]) => /^(ip|ring\d_addr)$/.test(key))
+    .map(([, address]) => [address, `host ${member.name}`]);
 }
 
 function unreadable(host: string, account: string): string {
@@ -139,5 +146,6 @@ export function joined(surveys: Survey[]): Survey {
     vmIds: surveys.flatMap(({ vmIds }) => vmIds),
     pools: surveys.flatMap(({ pools }) => pools),
     addresses: surveys.flatMap(({ addresses }) => addresses),
+    unread: surveys.flatMap(({ unread }) => unread),
   };
 }

@@ -38,6 +38,8 @@ export async function fakeHost(node: string, { bridge = "vmbr0", disks = "local-
     const { authorization } = request.headers;
     if (authorization) requests.push(`${request.method} ${pathname} ${decodeURIComponent(await text(request))}`);
     if (authorization !== `PVEAPIToken=${token}`) return void response.writeHead(401).end();
+    const failure = replies[pathname];
+    if (failure instanceof Error) return void response.writeHead(500, failure.message).end();
     const granted = Object.fromEntries(query.has("userid") ? [] : privileges.map((name) => [name, 1]));
     const read = pathname === "/access/permissions" ? { [query.get("path")]: granted } : (replies[pathname] ?? []);
     response.end(JSON.stringify({ data: request.method === "GET" ? read : { value: `of-${node}` } }));
