@@ -4,6 +4,7 @@
  */
 
 import { cli } from "../../config/command-name.ts";
+import { observe } from "../../model/observation.ts";
 import { truncateList } from "../../model/truncate-list.ts";
 import { nameOf } from "../../model/urn.ts";
 import { sharedStack } from "../../program/names.ts";
@@ -36,8 +37,7 @@ export async function prepareOperation(
   cwd: string,
   named?: string,
 ): Promise<Additions> {
-  // Without a selected stack, Pulumi asks for one.
-  const selected = named ?? (await runCli(["stack", "--show-name"], cwd, await engine.connect()).catch(() => ""));
+  const selected = named ?? (await selectedStack(cwd, await engine.connect()));
   const name = selected.trim().replace(/^organization\/([^/]+\/)?/, "");
   const files = usableFiles(engine.folders);
   if (name !== sharedStack && !files.stacks.includes(name)) return { args: [] };
@@ -59,11 +59,17 @@ export async function prepareOperation(
   const images = await findUnreadableImages(stack, proxmox, operation.verb === "preview");
   const urns = [...new Set([...(images?.urns ?? []), ...offlineUrns(stack, proxmox, files.planOf(name))])];
   if (urns.length > 0) announceSkipped(stack, operation, urns);
-  return {
-    args: urns.flatMap((urn) => ["--exclude", urn]),
-    // Without the passphrase, Pulumi asks for it.
-    runsProgram: await stack.hasExpiredKubeconfig().catch(() => false),
-  };
+  // The kubeconfig cannot be decrypted if the user only enters the passphrase at Pulumi's prompt.
+  const isExpired = await observe(() => stack.hasExpiredKubeconfig());
+  return { args: urns.flatMap((urn) => ["--exclude", urn]), runsProgram: isExpired.isKnown && isExpired.value };
+}
+
+/** Returns an empty name if no stack is selected. Pulumi then prompts for one. */
+async function selectedStack(cwd: string, env: Record<string, string>): Promise<string> {
+  const selected = await observe(() => runCli(["stack", "--show-name"], cwd, env));
+  if (selected.isKnown) return selected.value;
+  if (/no stack selected|no Pulumi\.yaml/.test(selected.reason)) return "";
+  throw new Error(`cannot check the refresh, because the selected stack is unknown; pass --stack: ${selected.reason}`);
 }
 
 /** @throws RefusedError for an `up`, which would also leave the resources out of its update */

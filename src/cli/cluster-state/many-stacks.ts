@@ -1,6 +1,8 @@
 /** Reads the states of several stacks. */
+
 import { existsSync, readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { awaitedLater, observe } from "../../model/observation.ts";
 import { sharedStack } from "../../program/names.ts";
 import type { Engine } from "../engine/engine.ts";
 import { clusterFiles } from "./cluster-files.ts";
@@ -23,16 +25,23 @@ export function timeLimit(seconds: number | undefined): Promise<never> {
   const limit = sleep(seconds * 1000, undefined, { ref: false }).then(() => {
     throw new Error(`no answer in ${seconds} seconds`);
   });
-  limit.catch(() => {});
+  awaitedLater(limit);
   return limit;
 }
 
-/** Returns the stacks of the backend. Without it, returns those whose credentials this machine has. */
-export async function listStacks(engine: Engine, limit: Promise<never>): Promise<string[]> {
+/** Returns the cluster stacks in the backend. If that fails, warns and returns the stacks with a saved talosconfig. */
+export async function listStacks(
+  engine: Engine,
+  limit: Promise<never>,
+  log: (line: string) => void = (line) => void process.stderr.write(`${line}\n`),
+): Promise<string[]> {
   const { folders } = engine;
-  const names = await Promise.race([limit, engine.stackNames()]).catch(() =>
-    readdirSync(folders.root).filter((name) => existsSync(clusterFiles(folders, name).talosconfig)),
-  );
+  const listed = await observe(() => Promise.race([limit, engine.stackNames()]));
+  if (!listed.isKnown)
+    log(`warning: cannot list the stacks, so a cluster without a stack file can be missed: ${listed.reason}`);
+  const names = listed.isKnown
+    ? listed.value
+    : readdirSync(folders.root).filter((name) => existsSync(clusterFiles(folders, name).talosconfig));
   return names.filter((name) => name !== sharedStack);
 }
 
@@ -47,6 +56,7 @@ export async function readClusterStates(
 ): Promise<Map<string, { clusterState?: ClusterState; error?: unknown }>> {
   const results = new Map(stacks.map((name) => [name, {}]));
   let isOver = false;
+  // biome-ignore lint/plugin: the limit is a timer, and `inTime` throws its error
   limit.catch(() => {
     isOver = true;
   });

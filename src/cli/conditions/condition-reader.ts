@@ -5,6 +5,7 @@ import { orrery } from "../../config/command-name.ts";
 import type { ProxmoxServer } from "../../config/host-groups.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import { type Condition, conditionsOf } from "../../operations/conditions/conditions.ts";
 import { describeOldMarks, vmsWithOldMarks } from "../../operations/conditions/old-marks.ts";
 import { type Action, refusalOf } from "../../operations/conditions/table.ts";
@@ -65,18 +66,17 @@ export class ConditionReader {
 
   /** Returns a warning if VMs have started without `power-on`; undefined if none has, or without Proxmox VE. */
   async oldMarksWarning(stack: EngineStack): Promise<string | undefined> {
-    const { nodes } = await this.withMarks(stack, () => {}).catch(() => stack.deployed);
+    const current = await observe(() => this.withMarks(stack, () => {}));
+    const { nodes } = current.isKnown ? current.value : stack.deployed;
     const vms = vmsWithOldMarks(nodes);
     if (vms.length === 0) return undefined;
     return `${describeOldMarks(vms)}; to remove it, run ${orrery(`power-on ${stack.name}`)}`;
   }
 
-  /** Returns whether a host is known to be offline or in maintenance. */
-  hasUnavailableHost({ name }: EngineStack): Promise<boolean> {
-    return this.connect(name).then(
-      ({ inventory }) => unavailableHosts(inventory).size > 0,
-      () => false,
-    );
+  /** Returns whether a host is offline or in maintenance. If Proxmox VE does not answer, any host can be. */
+  async hasUnavailableHost({ name }: EngineStack): Promise<boolean> {
+    const seen = await observe(() => this.connect(name));
+    return !seen.isKnown || unavailableHosts(seen.value.inventory).size > 0;
   }
 
   private async connect(name: string): Promise<{ vms: VmControl; inventory: Inventory }> {
