@@ -5,6 +5,7 @@ import { resolve } from "node:path";
 import { unescape as decoded } from "node:querystring";
 import { promisify } from "node:util";
 import { orrery } from "../../config/command-name.ts";
+import { observe } from "../../model/observation.ts";
 import { cliOverrides } from "./cli-settings.ts";
 import { hasLogin } from "./login.ts";
 
@@ -51,7 +52,8 @@ export async function backendFolder(project: string): Promise<string | undefined
 /** Returns the URL of the backend as the CLI reports it, in the first of the folders in which it can open the backend. */
 export async function reportedUrl(...folders: string[]): Promise<string | undefined> {
   for (const folder of folders) {
-    const { url } = JSON.parse(await runCli(["whoami", "--json"], folder).catch(() => "{}"));
+    const answer = await observe(() => runCli(["whoami", "--json"], folder));
+    const url = answer.isKnown && JSON.parse(answer.value).url;
     if (url) return url;
   }
   return undefined;

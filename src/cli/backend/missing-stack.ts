@@ -3,6 +3,7 @@
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/httpstate/backend.go (`ParseStackReference`), and
  * pkg/cmd/pulumi/org/org.go (`get-default`).
  */
+import { optionalDetail } from "../../model/observation.ts";
 import { UsageError } from "../command-line/arguments.ts";
 import { organizationsPage } from "../project/other-names.ts";
 import { projectSettings } from "../project/project-settings.ts";
@@ -32,7 +33,7 @@ export function backendSource(project: string): AskedBackend["selectedBy"] {
 
 export async function askedBackend(project: string): Promise<AskedBackend> {
   const url = backendUrl(project) ?? (await reportedUrl(project));
-  const organization = canBeCloud(url) ? await defaultOrganization(project).catch(() => undefined) : undefined;
+  const organization = canBeCloud(url) ? await optionalDetail(defaultOrganization(project)) : undefined;
   return { url: shownUrl(url), ...(organization && { organization }), selectedBy: backendSource(project) };
 }
 

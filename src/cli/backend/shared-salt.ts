@@ -10,6 +10,7 @@ import { isDeepStrictEqual } from "node:util";
 import { stackFileName, stackFilesIn } from "../../config/load.ts";
 import { stackContent } from "../../config/stack-yaml.ts";
 import { readText } from "../../config/text-file.ts";
+import { observe } from "../../model/observation.ts";
 import type { ExportedState } from "../state/format.ts";
 import { saltOf } from "../state/passphrase.ts";
 import { fitsSalt } from "./any-salt.ts";
@@ -30,9 +31,9 @@ interface NewStack {
 /** Creates a stack with the site's salt, if Pulumi would otherwise generate one for the same passphrase. */
 export async function createWithSharedSalt(stack: NewStack, create: () => Promise<unknown>): Promise<void> {
   // Any salt works, and the CLI reports files that it cannot read.
-  const undo = await addSalt(stack).catch(() => undefined);
+  const undo = await observe(() => addSalt(stack));
   await create().catch((error: unknown) => {
-    undo?.();
+    if (undo.isKnown) undo.value?.();
     throw error;
   });
 }

@@ -1,6 +1,7 @@
 import { globSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { bestEffort } from "../../model/observation.ts";
 import { projectSettings } from "../project/project-settings.ts";
 import { fileBackend } from "./cli.ts";
 import { backendUrl } from "./login.ts";
@@ -17,14 +18,14 @@ const writingMs = 10_000;
  * @param cwd working directory of the CLI, with the project file
  */
 export async function removeTornSidecars(cwd: string, env: NodeJS.ProcessEnv = process.env): Promise<void> {
-  try {
+  const remove = async (): Promise<void> => {
     const backend = fileBackend(backendUrl(cwd, env), cwd);
     if (!backend) return;
     const project = String(projectSettings(cwd).name);
     await Promise.all(sidecarsIn(join(backend.folder, ".pulumi"), project).map(removeIfTorn));
-  } catch {
-    // Orrery can still read the states of a read-only backend, and the command reports a broken project file.
-  }
+  };
+  // Orrery can still read the states of a read-only backend, and the command reports a broken project file.
+  await bestEffort(remove());
 }
 
 function sidecarsIn(root: string, project: string): string[] {

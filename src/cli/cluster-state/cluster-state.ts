@@ -1,4 +1,5 @@
 /** Read-only view of a cluster's stored state, for commands. The Pulumi program does not run, and no state changes. */
+
 import { existsSync } from "node:fs";
 import type { ClusterConfig } from "../../config/cluster.ts";
 import { talosYaml } from "../../config/go-yaml.ts";
@@ -6,6 +7,7 @@ import type { ProxmoxServer } from "../../config/host-groups.ts";
 import { requireCredential } from "../../model/credentials.ts";
 import type { Deployed } from "../../model/facts.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
+import { observe } from "../../model/observation.ts";
 import { types } from "../../model/resource-types.ts";
 import { revealed } from "../../model/secret-marks.ts";
 import { fetchKubeconfig } from "../../operations/certificates/fetch-kubeconfig.ts";
@@ -116,11 +118,13 @@ export class ClusterState {
     return this.talosAccess;
   }
 
-  /** Asks the control planes if the state has no kubeconfig. */
+  /** If the state has no kubeconfig, requests one from the control plane nodes. Returns undefined if none answers. */
   async kubeconfig(): Promise<KubeconfigText | undefined> {
     const stored = this.valid(this.outputs.kubeconfig, "kubernetes");
     if (!this.stored || this.outputs.kubeconfig) return stored;
-    return fetchKubeconfig(await this.running(), AbortSignal.timeout(answerMs)).catch(() => stored);
+    const cluster = await this.running();
+    const issued = await observe(() => fetchKubeconfig(cluster, AbortSignal.timeout(answerMs)));
+    return issued.isKnown ? issued.value : stored;
   }
 
   private valid(config: unknown, api: Api): string | undefined {

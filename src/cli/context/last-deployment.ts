@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { requireCredential } from "../../model/credentials.ts";
 import { enforceFindings, refusals } from "../../model/findings.ts";
+import { observe } from "../../model/observation.ts";
 import {
   olderStateProblem,
   readLastDeployment,
@@ -47,7 +48,10 @@ async function accessTo(stack: EngineStack): Promise<SerialAccess> {
   const read = (): Promise<ClusterState> => (decrypted ??= ClusterState.read(stack));
   const talosconfig = async (): Promise<string> => requireCredential(await (await read()).talosconfig(), "talosconfig");
   // The command reports a state that it cannot decrypt.
-  const stored = async () => (await read().catch(() => undefined))?.outputs.kubeconfig as string | undefined;
+  const stored = async (): Promise<string | undefined> => {
+    const state = await observe(read);
+    return state.isKnown ? (state.value.outputs.kubeconfig as string | undefined) : undefined;
+  };
   const kubeconfig = hasClusterFiles(engine.folders, name, opened)
     ? readFileSync(clusterFiles(engine.folders, name).kubeconfig, "utf8")
     : await stored();

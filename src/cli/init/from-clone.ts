@@ -1,10 +1,12 @@
 /** `init <folder>` in a clone: installs the clone's version in a site, and then runs the `init` of that package there. */
+
 import { existsSync, readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 // biome-ignore lint/correctness/noUnresolvedImports: a CommonJS module
 import semver from "semver";
 import { orrery } from "../../config/command-name.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import { shellWord } from "../../model/shell-word.ts";
 import { SetupInterrupted } from "../../setup/run-quietly.ts";
 import { gitInSite, hasRepository } from "../../util/git.ts";
@@ -97,8 +99,9 @@ function headline(site: string, version: string, { result, previous }: Installat
 
 async function ignoredWarning(site: string, path: string): Promise<string[]> {
   if (!hasRepository(site)) return [];
-  const result = await gitInSite(site, ["check-ignore", "--quiet", path]).catch(() => undefined);
-  if (result?.code !== 0) return [];
+  const result = await observe(() => gitInSite(site, ["check-ignore", "--quiet", path]));
+  // Without Git on this machine, the user commits nothing from here.
+  if (!result.isKnown || result.value.code !== 0) return [];
   return [`warning: Git ignores ${path}, so npm ci fails for colleagues and in CI; commit it with git add --force`];
 }
 

@@ -1,7 +1,9 @@
 /** Reads the ARP table of this machine. */
+
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
+import { observe } from "../../model/observation.ts";
 
 /** Returns the IPv4 addresses that have answered ARP; none if the table cannot be read. */
 export async function readNeighbors(platform: string = process.platform, arp = "/usr/sbin/arp"): Promise<string[]> {
@@ -9,7 +11,8 @@ export async function readNeighbors(platform: string = process.platform, arp = "
     platform === "linux"
       ? readFile("/proc/net/arp", "utf8")
       : promisify(execFile)(arp, ["-an"], { timeout: 10_000 }).then(({ stdout }) => stdout);
-  return neighborsIn(await table.catch(() => ""));
+  const read = await observe(() => table);
+  return read.isKnown ? neighborsIn(read.value) : [];
 }
 
 /** An address without an answer has the flags `0x0` on Linux, and `(incomplete)` as its MAC address on macOS. */

@@ -1,7 +1,9 @@
 /** Decides where the workflows of a site belong. GitHub only reads `.github/workflows` at the root of a repository. */
+
 import { existsSync, globSync, readFileSync, realpathSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname, join, posix, relative } from "node:path";
+import { observe } from "../../model/observation.ts";
 import { gitInSite } from "../../util/git.ts";
 import { UsageError } from "../command-line/arguments.ts";
 
@@ -48,8 +50,10 @@ export function placeNotes({ folder, suffix }: WorkflowPlace, site: string): str
 /** A site that a repository ignores, or that only lies in a home folder under Git, gets its own repository. */
 async function belongsTo(root: string, site: string): Promise<boolean> {
   const file = relative(root, join(site, "Pulumi.yaml"));
-  const succeeds = async (...args: string[]): Promise<boolean> =>
-    (await gitInSite(root, [...args, "--", file]).catch(() => undefined))?.code === 0;
+  const succeeds = async (...args: string[]): Promise<boolean> => {
+    const result = await observe(() => gitInSite(root, [...args, "--", file]));
+    return result.isKnown && result.value.code === 0;
+  };
   return root === realPath(homedir()) ? succeeds("ls-files", "--error-unmatch") : !(await succeeds("check-ignore"));
 }
 

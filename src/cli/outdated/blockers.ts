@@ -1,4 +1,5 @@
 /** Reasons against a newer version, in addition to the problems that `up` finds in the plan. */
+
 import type { BreakingVersions } from "../../addons/addon.ts";
 import { inRange } from "../../addons/charts/version-range.ts";
 import { sourceVersion } from "../../addons/versions/default-versions.ts";
@@ -7,6 +8,7 @@ import { entryOf, refusedStep } from "../../addons/versions/upgrade-rules.ts";
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
 import { defaultsOf, includesDefaults } from "../../model/defaults/defaults.ts";
 import type { Deployed } from "../../model/facts.ts";
+import { errorBehind, observe } from "../../model/observation.ts";
 import { stepProblem } from "../../program/plan/guards/upgrades/version-changes.ts";
 import { firstRelease } from "../init/templates.ts";
 import { runningVersion } from "./running.ts";
@@ -86,8 +88,9 @@ export async function kubernetesRefusal(
   const isSameChart = version === before.version;
   if (!chart || (isSameChart && kubernetes === before.kubernetes)) return undefined;
   const isSameMinor = minorOf(kubernetes) === minorOf(before.kubernetes);
-  const reading = sources.kubeVersion(chart, project);
+  const required = await observe(() => sources.kubeVersion(chart, project));
   // The outage of one repository must not delay a security fix of Kubernetes.
-  const range = await (isSameChart && isSameMinor ? reading.catch(() => undefined) : reading);
+  if (!required.isKnown && !(isSameChart && isSameMinor)) throw errorBehind(required);
+  const range = required.isKnown ? required.value : undefined;
   return range && !inRange(kubernetes, range) ? `${name} ${version} needs Kubernetes ${range}` : undefined;
 }

@@ -9,6 +9,7 @@ import { readText } from "../../config/text-file.ts";
 import { defaultsOf } from "../../model/defaults/defaults.ts";
 import type { Deployed } from "../../model/facts.ts";
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import { sharedStack } from "../../program/names.ts";
 import { select } from "../cluster-state/stack-selection.ts";
 import { readSiteDefaults } from "../cluster-state/stored-defaults.ts";
@@ -165,7 +166,9 @@ async function rowOf(part: Part, proposal: Proposal, { error, refused }: Choice,
   const { name, stack, version: wanted } = part;
   const fits = proposal.now(part).version;
   const caveat = error ? undefined : caveatIn(proposal, part);
-  const newer = await newerOf(part, survey.sources).catch(() => undefined);
+  const published = await observe(() => newerOf(part, survey.sources));
+  // If the source has failed, `error` has the reason.
+  const newer = published.isKnown ? published.value : undefined;
   const unreadable = survey.unreadable.get(stack);
   const isHeld = refused !== undefined && compareVersions(fits, wanted) <= 0;
   return {

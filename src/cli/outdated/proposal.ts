@@ -6,6 +6,7 @@ import type { StackFiles } from "../../config/load.ts";
 import { releaseSchema } from "../../config/shared.ts";
 import { sharedProblems } from "../../config/shared-rules.ts";
 import { messageOf } from "../../model/message.ts";
+import { bestEffort } from "../../model/observation.ts";
 import { kubernetesRefusal, limitRefusal, releaseRefusal, stepRefusal } from "./blockers.ts";
 import { newerThan, type VersionSources } from "./sources.ts";
 import { newProblem, type Planned, planAll, planIn, reasonOf, type Survey, withUpdate } from "./survey.ts";
@@ -59,7 +60,8 @@ export class Proposal {
   static async find(survey: Survey, reach: Reach): Promise<Proposal> {
     const proposal = new Proposal(survey, reach);
     const parts = proposal.choices.flatMap(({ parts }) => parts);
-    await Promise.allSettled(parts.map((part) => newerOf(part, survey.sources)));
+    // Reads all sources in parallel. `raise` later gets their cached answers and errors.
+    await Promise.all(parts.map((part) => bestEffort(newerOf(part, survey.sources))));
     // A newer chart can allow a newer Kubernetes, and the reverse.
     for (let before: StackFiles | undefined; before !== proposal.files;) {
       before = proposal.files;

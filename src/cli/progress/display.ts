@@ -1,4 +1,5 @@
 import { Listr } from "listr2";
+import { bestEffort } from "../../model/observation.ts";
 import { wrap } from "../command-line/wrap.ts";
 import { duration, progressLine } from "./format.ts";
 import { type Hide, pausableRenderer } from "./pausable-renderer.ts";
@@ -58,7 +59,7 @@ export function terminalDisplay(stacks: string[], screen: Screen): Display {
       rendererOptions: { showErrorMessage: false, collapseSkips: true, formatOutput: "truncate" },
     },
   );
-  const running = tasks.run().catch(() => undefined);
+  const running = bestEffort(tasks.run());
   const show = (stack: string, { startedMs, phase, view }: Line) => {
     const width = screen.columns() - 4;
     const line = progressLine(stack, screen.notice || phase, view(), secondsSince(startedMs), 2 * width);
@@ -117,7 +118,8 @@ function displayWith(
         const resume = hide();
         return work().finally(resume);
       });
-      pauses = result.catch(() => undefined);
+      // The caller gets the error, and the next pause starts anyway.
+      pauses = bestEffort(result);
       return result;
     },
     async close() {

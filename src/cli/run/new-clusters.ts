@@ -1,4 +1,5 @@
 import { ConfigError, clusterKey, locate, stackFileName } from "../../config/index.ts";
+import { observe } from "../../model/observation.ts";
 import type { Selection } from "../cluster-state/stack-selection.ts";
 import type { Engine } from "../engine/engine.ts";
 
@@ -10,10 +11,8 @@ export async function checkNewClusters(engine: Engine, { plans }: Selection): Pr
   const found = Object.entries(plans).map(async ([name, { tolerated }]) => {
     if (!tolerated) return [];
     // The run of a stack repairs or reports a state that cannot be read.
-    const isNew = await engine.open(name).then(
-      (stack) => !stack?.deployed.nodes.size && !stack?.deployed.isRebuilt,
-      () => false,
-    );
+    const stack = await observe(() => engine.open(name));
+    const isNew = stack.isKnown && !stack.value?.deployed.nodes.size && !stack.value?.deployed.isRebuilt;
     return isNew ? locate(tolerated, stackFileName(name), clusterKey) : [];
   });
   const problems = (await Promise.all(found)).flat();

@@ -37,8 +37,10 @@ export function derivedKey(passphrase: string, salt: string): Promise<Buffer> {
 /** @param salt value of `encryptionsalt`, which contains a known text that the passphrase has encrypted */
 export async function fitsKnownSalt(passphrase: string, salt: string): Promise<boolean> {
   const [, proof] = /^v1:[^:]+:(.+)$/.exec(salt) ?? [];
+  if (proof === undefined) return false;
+  const key = await derivedKey(passphrase, salt);
   try {
-    return proof !== undefined && decrypt(await derivedKey(passphrase, salt), proof) === "pulumi";
+    return decrypt(key, proof) === "pulumi";
   } catch {
     return false;
   }
@@ -56,8 +58,9 @@ export async function decryptWithPassphrase(
   const { type } = (state.deployment?.secrets_providers ?? {}) as { type?: string };
   const salt = saltOf(state);
   if (type !== "passphrase" || !salt || !(await fitsKnownSalt(passphrase, salt))) return undefined;
+  const key = await derivedKey(passphrase, salt);
   try {
-    return decryptWithKey(state, await derivedKey(passphrase, salt));
+    return decryptWithKey(state, key);
   } catch {
     return undefined;
   }

@@ -2,7 +2,9 @@
  * Reads and changes the state of a stack. Nothing else in Orrery writes one. The CLI only locks a stack during the import
  * itself, and would overwrite what another run has stored since the export, so every change first checks for other runs.
  */
+
 import { isDeepStrictEqual } from "node:util";
+import { bestEffort } from "../../model/observation.ts";
 import { type ExportedState, hasPendingOperations, resourcesOf } from "./format.ts";
 
 /** Access to the state of one stack. */
@@ -79,7 +81,7 @@ export class StackState {
     } catch (error) {
       checked(await this.read());
       // A killed engine keeps its lock, so that nothing can be stored. The next run then repeats the search.
-      await this.write({}, (current) => checked(current) && fallback).catch(() => {});
+      await bestEffort(this.write({}, (current) => checked(current) && fallback));
       throw error;
     }
     const found = checked(await this.read());

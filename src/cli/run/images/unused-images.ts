@@ -1,4 +1,5 @@
 import { clusterStacksIn } from "../../../config/load.ts";
+import { observe } from "../../../model/observation.ts";
 import { canKeepRelease } from "../../../program/shared/images.ts";
 import { filesInDrivesOf } from "../../../proxmox/vms/vm-drive.ts";
 import type { StackRun } from "../stack-run.ts";
@@ -11,9 +12,10 @@ export async function unusedImageNotices(run: StackRun, outputs: object, prune: 
   // A site without hosts stores no boot images, although its state lists the former releases.
   if (retired.length === 0 || Object.keys(selection.files.shared.proxmox.hosts).length === 0) return [];
   const opened = clusterStacksIn(engine.folders.project).map((stack) => engine.open(stack));
-  const stacks = await Promise.all(opened).catch(() => undefined);
+  const read = await observe(() => Promise.all(opened));
   // A stack whose state or file cannot be read can use any image.
-  if (!stacks || selection.ignored.length > 0) return [];
+  if (!read.isKnown || selection.ignored.length > 0) return [];
+  const stacks = read.value;
   const kept = stacks.flatMap((stack) =>
     stack && canKeepRelease(selection.withoutCluster.has(stack.name) ? undefined : selection.files.clusters[stack.name])
       ? Object.values(stack.deployed.release?.published?.fileIds ?? {})
@@ -21,10 +23,13 @@ export async function unusedImageNotices(run: StackRun, outputs: object, prune: 
   );
   const resources = stacks.flatMap((stack) => stack?.opened.deployment?.resources ?? []);
   // Imported on demand, because it loads the Pulumi SDK.
-  const get = await (await import("../status/json-details.ts")).connect(run).catch(() => undefined);
-  const call = async <T>(_method: string, path: string) => (await get?.(path)) as T;
+  const { connect } = await import("../status/json-details.ts");
+  const get = await observe(() => connect(run));
+  // Without Proxmox VE, any image can be in a drive.
+  if (!get.isKnown) return [];
+  const call = async <T>(_method: string, path: string) => (await get.value(path)) as T;
   const stored = resources.map((resource) => resource.outputs ?? {});
-  const { files, isComplete } = await filesInDrivesOf(stored, get && { call });
+  const { files, isComplete } = await filesInDrivesOf(stored, { call });
   if (!isComplete) return [];
   const unused = unusedImages(retired, [...kept, ...files]);
   if (unused.length === 0) return [];
