@@ -54,7 +54,7 @@ export async function withToolAccess(
     const note = await backendNote(engine.folders.project, engine.settings.lab !== undefined);
     throw new Error(`cluster "${name}" is not deployed${note}; ${hint}`);
   }
-  // Other commands take the usual files as a sign that the cluster is deployed.
+  // Use temporary files, because other commands treat the saved credentials as proof that the cluster is deployed.
   return withPrivateFolder(async ({ write }) =>
     run({
       KUBECONFIG: await write("kubeconfig", String(credentials.kubeconfig ?? "contexts: []\n")),

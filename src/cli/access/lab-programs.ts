@@ -3,12 +3,14 @@ import { basename, join } from "node:path";
 import { projectFolder } from "../../setup/places.js";
 import { UsageError } from "../command-line/arguments.ts";
 
-/** The lab has no stand-ins for these. On a host of Proxmox VE, its tools would change the real data center. */
+/** The lab does not simulate these programs. On a Proxmox VE host, they would change the real data center. */
 const realOnly = ["bao", "flux", "ha-manager", "pct", "pvecm", "pvesh", "pvesm", "pveum", "qmrestore", "vzdump"];
 
 const helmVerbsWithCluster = "delete get history install list ls rollback status test uninstall upgrade".split(" ");
 
-/** These need no cluster, and can be followed by one of the words above: `helm repo list`, `helm template test`. */
+/**
+ * Helm commands that need no cluster. One of the verbs above can follow them: `helm repo list`, `helm template test`.
+ */
 const localHelmVerbs = "create dep dependency help lint package plugin pull repo search show template".split(" ");
 
 /**

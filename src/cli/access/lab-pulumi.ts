@@ -1,4 +1,4 @@
-/** Pulumi's commands for configuration and stacks in the lab, where the CLI only has copies of the stack files. */
+/** Adapts `pulumi config` and `pulumi stack` to the lab, where the Pulumi CLI only sees copies of the stack files. */
 
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

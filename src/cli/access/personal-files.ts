@@ -10,7 +10,7 @@ import type { Terminal } from "../progress/terminal.ts";
 /** `kubeconfig` and `talosconfig` are paths. */
 type Written = Record<"cluster" | "name" | "role" | "expires" | "kubeconfig", string> & { talosconfig?: string };
 
-/** Issues a person's credentials with the cluster's authorities, and saves them in its folder. */
+/** Issues a person's kubeconfig and talosconfig from the cluster's CAs, and saves them in the cluster's folder. */
 export async function writeCredentials(
   cluster: string,
   person: Person,
@@ -22,7 +22,7 @@ export async function writeCredentials(
     const kubeconfig = await found.kubeconfig();
     if (!kubeconfig) throw new Error(`cluster ${cluster} has no kubeconfig yet`);
     const authorities = { talos: await found.authority("talos"), kubernetes: await found.authority("kubernetes") };
-    // The other roles are about the nodes, or give access to all keys anyway.
+    // Other roles always get a talosconfig, because they operate nodes or can read all keys anyway.
     const hasTalos = request.talos === true || role !== "reader";
     const issued = await issueCredentials(
       { ...found, kubeconfig, authorityOf: (api) => authorities[api] },
@@ -35,7 +35,7 @@ export async function writeCredentials(
       writeAtomically(pathOf(kind), text, 0o600);
       return pathOf(kind);
     };
-    // An earlier one can have another role, and would be handed over with the new kubeconfig.
+    // An earlier talosconfig can have another role, and would be handed over with the new kubeconfig.
     rmSync(pathOf("talosconfig"), { force: true });
     return {
       kubeconfig: save("kubeconfig", issued.kubeconfig),

@@ -1,5 +1,5 @@
 /**
- * Reads what a command line of Pulumi is going to do. Pure functions.
+ * Parses a Pulumi command line to find the operation that it runs. Pure functions.
  * Source: github.com/pulumi/pulumi, v3.280.0: pkg/cmd/pulumi/operations, and sdk/go/common/env/env.go (`RunProgram`).
  */
 import { flagValue, isTrue, pulumiArguments, type Verb } from "../../model/pulumi-arguments.ts";

@@ -1,6 +1,6 @@
 /**
- * Gives the commands of `exec pulumi` the precautions of Orrery's own, where the program can't: a refresh comes before
- * it. A refresh with `--target` is left as it is.
+ * Checks the Pulumi commands that `exec pulumi` runs with a refresh, as Orrery's own commands do. The program cannot do
+ * this, because the refresh runs before the program. A refresh with `--target` is left as it is.
  */
 
 import { cli } from "../../config/command-name.ts";
@@ -43,7 +43,7 @@ export async function prepareOperation(
   if (name !== sharedStack && !files.stacks.includes(name)) return { args: [] };
   const stack = await engine.open(name);
   if (!stack || resourcesOf(stack.opened).length === 0) return { args: [] };
-  // The program would only see the time of the refresh.
+  // Check this before the refresh, because the program would only see the state's timestamp from that refresh.
   if (operation.verb === "up") await requireLatestState(stack);
   if (!operation.refreshes || operation.selects === "target" || !files.shared) return { args: [] };
 

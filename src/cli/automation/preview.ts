@@ -52,7 +52,7 @@ export async function preview(stack: automation.Stack, options: automation.Previ
 /** Returns a stack whose preview includes the releases that `shared` has not published yet, as with `exec pulumi preview`. */
 function forReview(stack: automation.Stack, { plan, expectNoChanges }: automation.PreviewOptions): automation.Stack {
   if (process.env[afterSharedVariable]) return stack;
-  // These ask about the cluster's next `up`, which reads the deployed `shared`.
+  // Saved plans and `expectNoChanges` describe the cluster's next `up`, which reads the deployed `shared` stack.
   const envVars = { [afterSharedVariable]: plan || expectNoChanges ? "0" : "1", ...stack.workspace.envVars };
   return Object.assign(Object.create(stack), { workspace: Object.assign(Object.create(stack.workspace), { envVars }) });
 }

@@ -24,7 +24,10 @@ export async function fittingSalt(
   return undefined;
 }
 
-/** Returns a state that no backend has as an export with `--show-secrets`. @throws Error if the passphrase does not fit */
+/**
+ * Decrypts a state that is not in any backend, into the format of `pulumi stack export --show-secrets`.
+ * @throws Error if the passphrase does not fit
+ */
 export async function decryptSaved(state: ExportedState, passphrase: string, salt: string): Promise<ExportedState> {
   if (!isKnownFormat(salt)) return decryptWithCli(state, passphrase, salt);
   return decryptWithKey(state, await derivedKey(passphrase, salt));

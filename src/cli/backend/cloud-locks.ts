@@ -1,6 +1,6 @@
 /**
- * Pulumi Cloud locks a stack while an update is in progress, also after its engine was killed. It does not record the
- * machine, so the Orrery CLI adds that to each update as its user agent.
+ * Pulumi Cloud locks a stack while an update is in progress, even if its engine was killed. It does not record which
+ * machine runs the update, so Orrery puts the hostname and process ID into the update's user agent.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/cmd/pulumi/stack/stack_history.go, pkg/cmd/pulumi/metadata/metadata.go.
  */
 

@@ -1,6 +1,6 @@
 /**
- * Finds the states of a file backend that are not whole. If the disk is full, Pulumi replaces a state and its `.bak` with
- * incomplete files, and then refuses to read, import or remove that stack.
+ * Finds truncated states in a file backend. If the disk is full, Pulumi replaces a state and its `.bak` with incomplete
+ * files, and then refuses to read, import or remove that stack.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy/state.go (`saveCheckpoint`, `addToHistory`).
  */
 import { globSync, readFileSync, statSync } from "node:fs";
@@ -13,7 +13,7 @@ import { writeAtomically } from "../../util/write-atomically.ts";
 
 const damagePage = "docs/state.md#a-damaged-state";
 
-/** The CLI's error for a damaged state in any backend. Orrery only looks into folders. */
+/** The Pulumi CLI's error for a damaged state in any backend. Orrery can only inspect the files of a file backend. */
 export const unreadableState = {
   pattern: /failed to load checkpoint: .*(unexpected end of JSON|invalid character)/,
   hint: `restore the damaged state (${damagePage})`,
@@ -24,7 +24,7 @@ export interface Damage {
   file: string;
   /** A free path for the damaged file, on the same disk. Pulumi ignores it. */
   keptAs: string;
-  /** The newest whole copy in the backend. @default there is none, or it has no resources */
+  /** The newest intact copy in the backend. @default there is none, or it has no resources */
   copy?: { file: string; timeMs: number; deployment: Deployment };
 }
 
@@ -47,7 +47,7 @@ export class DamagedState extends Error {
   }
 }
 
-/** Returns the way out that needs no recovery file. */
+/** Returns the repair steps for a user who has no recovery file. */
 export function manualSteps(damage: Damage): string {
   const { stack, copy } = damage;
   if (copy) return `go back to the copy of ${new Date(copy.timeMs).toISOString()} with \`${copyCommand(damage)}\``;
@@ -58,7 +58,7 @@ export function manualSteps(damage: Damage): string {
   return `run \`${copyCommand(damage)}\` and ${stackFileCommand(`import ${stack}`, stack)}${restart}`;
 }
 
-/** Returns the shell command that keeps the damaged file, and puts any whole copy in its place. */
+/** Returns the shell command that moves the damaged file aside, and restores the intact copy if there is one. */
 function copyCommand({ file, keptAs, copy }: Damage): string {
   const move = `mv ${shellWord(file)} ${shellWord(keptAs)}`;
   return copy ? `${move} && cp ${shellWord(copy.file)} ${shellWord(file)}` : move;
@@ -70,7 +70,7 @@ export function damagedStates(folder: string, project: string, only?: string): D
   return filesIn(join(root, "stacks", project), "*").flatMap((file) => {
     const stack = basename(file).replace(/\.json(\.gz|\.zst)?$/, "");
     if (stack !== (only ?? stack) || deploymentIn(file) !== "damaged") return [];
-    // An edit can keep the time of a state, and the first list then wins.
+    // A state edit can keep the timestamp. Among copies with the same timestamp, the earliest in this list wins.
     const copies = [
       [ownCopy(folder, project, stack)],
       [`${file}.bak`],
@@ -81,8 +81,8 @@ export function damagedStates(folder: string, project: string, only?: string): D
 }
 
 /**
- * Copies a state that is whole. Pulumi's history lacks edits, such as rotated keys or a new passphrase, so its newest
- * checkpoint can have keys that no longer open the cluster.
+ * Backs up an intact state. Pulumi's history lacks state edits, such as rotated keys or a new passphrase, so its newest
+ * checkpoint can have credentials that the cluster no longer accepts.
  * @throws Error if the disk is full, because the next write would then destroy the only current state
  */
 export function copyState(folder: string, project: string, stack: string): void {

@@ -16,7 +16,7 @@ function hasResources(file: string): boolean {
     const { resources = [], pending_operations = [] } = JSON.parse(readFileSync(file, "utf8")).checkpoint.latest ?? {};
     return resources.length + pending_operations.length > 0;
   } catch {
-    // A compressed or damaged state can have some.
+    // Assume that a compressed or damaged state has resources.
     return true;
   }
 }

@@ -51,7 +51,7 @@ export function createLocalBackend(url: string, env: NodeJS.ProcessEnv = process
 export function useLocalBackend(project: string, env: NodeJS.ProcessEnv = process.env): void {
   const folder = localBackendOf(project);
   if (!folder) return;
-  // The CLI would take `~` from the user's account, and not from the environment.
+  // The Pulumi CLI would resolve `~` to the home folder of the user's account, and ignore `HOME`.
   env.PULUMI_BACKEND_URL ||= pathToFileURL(join(folder, "state")).href;
   if (!existsSync(join(folder, "passphrase"))) return;
   // The passphrase of another project would encrypt a new stack, which could then not read `shared`.

@@ -1,5 +1,6 @@
 /**
- * Says where a missing stack was searched. A login applies to all projects of a computer, so it can be for another one.
+ * Describes the backend in which a stack was not found. `pulumi login` applies to all projects on a machine, so the
+ * current login can be that of another project.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/httpstate/backend.go (`ParseStackReference`), and
  * pkg/cmd/pulumi/org/org.go (`get-default`).
  */
@@ -20,10 +21,10 @@ export interface AskedBackend {
   selectedBy: "Pulumi.yaml" | "PULUMI_BACKEND_URL" | "pulumi login";
 }
 
-/** The command line adds the backend to its message. */
+/** The stack is not deployed. `dispatch` appends the searched backend to the message. */
 export class NotDeployed extends UsageError {}
 
-/** Orrery later sets the variable itself, to the absolute path of a folder. */
+/** Read at startup, because Orrery later sets the variable itself, to the absolute path of a file backend. */
 const hasOwnVariable = Boolean(process.env.PULUMI_BACKEND_URL);
 
 export function backendSource(project: string): AskedBackend["selectedBy"] {

@@ -1,4 +1,7 @@
-/** Gives a rehearsal its own backend, whichever one the site names. Its folder marks the clone. */
+/**
+ * Gives a recovery rehearsal its own file backend, whichever backend the site configures. The backend's folder also
+ * marks the Git clone as a rehearsal.
+ */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";

@@ -30,7 +30,7 @@ interface NewStack {
 
 /** Creates a stack with the site's salt, if Pulumi would otherwise generate one for the same passphrase. */
 export async function createWithSharedSalt(stack: NewStack, create: () => Promise<unknown>): Promise<void> {
-  // Any salt works, and the CLI reports files that it cannot read.
+  // A failure is harmless: Pulumi then generates its own salt, and reports any file that it cannot read.
   const undo = await observe(() => addSalt(stack));
   await create().catch((error: unknown) => {
     if (undo.isKnown) undo.value?.();

@@ -6,13 +6,14 @@ import { projectSettings } from "../project/project-settings.ts";
 import { fileBackend } from "./cli.ts";
 import { backendUrl } from "./login.ts";
 
-/** A running engine creates a file empty, and fills it at once. */
+/** Time in which a running engine fills a file that it has just created empty. */
 const writingMs = 10_000;
 
 /**
- * Deletes the incomplete files that a killed engine or a full disk has left around the states of a file backend. Each
- * makes the CLI fail with the error of a parser, even for other stacks, and none has required data. A lock is only
- * incomplete until its process has got it, so a file that another process may still be writing gets time to be completed.
+ * Deletes the incomplete lock, tag, attribute and history files that a killed engine or a full disk has left in a file
+ * backend. Each makes the Pulumi CLI fail with a parse error, even for other stacks, and none has required data. A lock
+ * file is only incomplete until its process has acquired the lock, so this waits for files that another process may
+ * still be writing.
  * Source: github.com/pulumi/pulumi, v3.279.0: pkg/backend/diy (`Lock`, `checkForLock`, `loadStackTags`, `getHistory`);
  * gocloud.dev, v0.46.0: blob/fileblob (a write fails if its temporary file is gone).
  * @param cwd working directory of the CLI, with the project file

@@ -59,7 +59,7 @@ async function deploy(job: Job): Promise<number> {
   return keepingSnapshots(project, stack, () => up(job));
 }
 
-/** Runs `up` between the checks of health. A cluster's own health only counts afterwards, so that `up` can repair it. */
+/** Runs `up` between two health checks. The cluster itself is only checked afterwards, so that `up` can repair it. */
 async function up(job: Job): Promise<number> {
   const stack = job.names[0] as string;
   const { staging, production } = await readStages(projectFolder(job));

@@ -20,7 +20,7 @@ export interface ClusterCommand extends BackupOptions {
   files: string;
   /** Second folder that can contain snapshots of the lab. @default `folder` */
   earlierFolder?: string;
-  /** Reads it from the state or the management cluster, so it needs no node. */
+  /** Reads the cluster's identity from the state or the management cluster, without contacting a node. */
   identity: () => Promise<ClusterIdentity>;
   authority: (api: Api) => Promise<Authority>;
   kubeconfig: () => Promise<KubeconfigText | undefined>;

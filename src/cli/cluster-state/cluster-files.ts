@@ -1,3 +1,5 @@
+/** The credentials of each cluster that commands save in `.orrery/<stack>`. */
+
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { KubeconfigPath } from "../../model/kubeconfig.ts";

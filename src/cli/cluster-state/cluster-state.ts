@@ -22,7 +22,7 @@ import { type Bag, type ExportedState, outputsIn, resourcesOf } from "../state/f
 import { clusterFiles, writeClusterFiles } from "./cluster-files.ts";
 import { settingsIn } from "./program-clusters.ts";
 
-/** Time for the control planes to issue a kubeconfig. */
+/** Timeout for the control plane nodes to issue a kubeconfig. */
 const answerMs = 30_000;
 
 /** Properties only read the state. Methods can ask the nodes. */
@@ -59,7 +59,7 @@ export class ClusterState {
   get outputs(): StackOutputs {
     const { deployed, stored } = this;
     const last = outputsIn(this.state);
-    // The outputs come first, because only they have valid credentials during a rotation.
+    // Prefer the stack outputs, because only they have valid credentials during a CA rotation.
     const credentials = {
       talosconfig: last.talosconfig ?? deployed.talosconfig?.() ?? this.firstTalosconfig,
       kubeconfig: last.kubeconfig ?? deployed.kubeconfig?.(),
@@ -88,7 +88,7 @@ export class ClusterState {
     return settingsIn(this.state, this.stack);
   }
 
-  /** Settings of the providers. */
+  /** The Proxmox VE endpoints that the providers in the state use. */
   get proxmox(): ProxmoxServer {
     const resources = resourcesOf(this.state);
     const { endpoint, insecure } = resources.findLast(({ type }) => type === types.proxmoxProvider)?.inputs ?? {};
@@ -102,7 +102,10 @@ export class ClusterState {
     };
   }
 
-  /** A killed `up` can have created the secrets without storing the outputs of its component. */
+  /**
+   * Builds a talosconfig from the Talos secrets, which a killed `up` can have created without storing the cluster's
+   * outputs.
+   */
   private get firstTalosconfig(): string | undefined {
     const client = clusterResources(this.deployed, types.secrets).at(-1)?.outputs.clientConfiguration;
     if (!client || !this.stored) return undefined;

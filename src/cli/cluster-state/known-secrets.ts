@@ -14,7 +14,10 @@ import type { DeploymentResource } from "../state/format.ts";
 import { machineSecretsIn } from "../state/key-edits.ts";
 import { isDecryptedSecret } from "../state/secrets.ts";
 
-/** Values that only look secret by their place are often words such as `true`, which all logs contain. */
+/**
+ * Minimum length of a value that only its key marks as secret. Shorter ones are often words such as `true`, which all
+ * logs contain.
+ */
 const shortestGuess = 8;
 
 export function secretsInEnvironment(env: NodeJS.ProcessEnv): string[] {
@@ -27,7 +30,8 @@ export function secretsInEnvironment(env: NodeJS.ProcessEnv): string[] {
 }
 
 /**
- * Instead of an invalid stack file, Pulumi reads its earlier copy, and finds no secret without one.
+ * Checks that the earlier copy of an invalid stack file has all its secrets. Pulumi reads that copy instead of the
+ * file, and finds no secrets if there is no copy.
  * @throws Error if that copy can lack a secret
  */
 export function requireCopiedSecrets({ project, work }: Pick<Folders, "project" | "work">, file: string): void {
@@ -60,7 +64,7 @@ export function secretsInState(resources: DeploymentResource[]): string[] {
   return [...keys, ...encrypted(resources)];
 }
 
-/** Returns the texts in a value that are secret by their place or form. It also looks into texts that are YAML. */
+/** Returns the strings in a value whose key or format marks them as secret, including those in embedded YAML. */
 export function secretsIn(value: unknown): string[] {
   const kind = isObject(value) && typeof value.kind === "string" ? [value.kind] : [];
   return leavesOf(value, kind).flatMap(({ leaf, path }) => {

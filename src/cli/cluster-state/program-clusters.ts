@@ -35,13 +35,13 @@ export async function readSettings(stack: EngineStack): Promise<ClusterConfig | 
   return argumentsIn(stack.opened) ? settingsIn(await stack.state.read({ showSecrets: true }), stack) : undefined;
 }
 
-/** Adds the ways out to the problem of a file without a cluster, for a command that also accepts stored settings. */
+/** Adds a hint to the error for a stack file without a cluster, for a command that also accepts stored settings. */
 export function withoutSettings(missing: Problem, stack: string): Problem {
   const hint = `restore it; if your program defines the cluster, run ${cliWithoutStack("pulumi")} up -s ${stack}, which stores its arguments in the state`;
   return { ...missing, hint: missing.hint ?? hint };
 }
 
-/** The same for a command that plans a cluster or runs its program. */
+/** Like {@link withoutSettings}, for a command that plans a cluster or runs its program. */
 export function withoutPlan(missing: Problem): Problem {
   const hint = `restore it; if your program defines the cluster, see ${programCommandsPage}`;
   return { ...missing, hint: missing.hint ?? hint };

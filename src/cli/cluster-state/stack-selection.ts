@@ -1,3 +1,5 @@
+/** Selects the stacks that a command acts on, validates their stack files, and plans their clusters. */
+
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { unencryptedSecrets } from "../../config/ciphertexts.ts";
@@ -62,7 +64,7 @@ export function select(project: string, request: SelectionRequest): Selection {
 }
 
 /**
- * Like {@link select}, but returns the problems. With any of them, only use the selection to find more.
+ * Like {@link select}, but returns the problems. If there are any, the selection is only good for further validation.
  * @throws UsageError if a stack has no file
  */
 export function checkSelection(
@@ -98,7 +100,8 @@ export function checkSelection(
     const files = { shared: checked.shared, clusters: checked.clusters, created: checked.created };
     // An invalid stack file can be the one that defines an add-on.
     if (problems.length + ignored.length === 0) problems.push(...namedChartProblems(files));
-    // After a change of its ID, the file of a stack no longer describes the deployed cluster.
+    // A stack only counts if its kubeconfig has the planned endpoint: after an ID change, the file describes another
+    // cluster.
     const deployedStacks = sidesOf(files).flatMap(({ stack, plan }) => {
       const { kubeconfig } = clusterFiles(folders, stack);
       return existsSync(kubeconfig) && readFileSync(kubeconfig, "utf8").includes(plan.endpoint) ? stack : [];

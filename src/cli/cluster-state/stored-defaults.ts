@@ -1,4 +1,4 @@
-/** Gives a plan from the stack files the versions that the program selects with the state. */
+/** Applies the default versions that the state records to a plan from the stack files, as the program does. */
 import type { Defaults } from "../../config/defaults.ts";
 import type { StackFiles } from "../../config/index.ts";
 import { deployedDefaults, keptDefaults, needsState, siteDefaults } from "../../program/charts/kept-defaults.ts";

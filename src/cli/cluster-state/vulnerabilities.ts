@@ -1,4 +1,4 @@
-/** The known vulnerabilities of what a cluster runs, and its versions without support, for commands that do not change it. */
+/** Lists a cluster's known vulnerabilities and unsupported versions, for read-only commands. */
 
 import { isDeepStrictEqual } from "node:util";
 import type { StackFiles } from "../../config/index.ts";
@@ -13,7 +13,7 @@ import { storedCharts, type VersionOf, versionsIn } from "../../program/charts/s
 import { type ClusterPlan, checkCluster } from "../../program/plan/plan.ts";
 import { supportWarnings } from "./end-of-support-warnings.ts";
 
-/** Observations of the cluster and its repository. The state is ahead of both after an `up` without a push. */
+/** What was read from the cluster and its Git repository. After an `up` without a push, the state is ahead of both. */
 interface Seen {
   /** @default the state decides */
   addons?: readonly AddonState[];

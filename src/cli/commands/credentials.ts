@@ -6,7 +6,7 @@ import { commonOptions, defineCommand } from "../command-line/command.ts";
 const defaultHours = "8";
 const mostHours = 365 * 24;
 
-/** It is part of a file name, a label and a common name, which has at most 64 characters. */
+/** The name becomes part of a file name, a label and a certificate's common name, which has at most 64 characters. */
 const personName = /^[a-z0-9]([a-z0-9._-]{0,38}[a-z0-9])?$/;
 
 const talosNote =

@@ -28,7 +28,7 @@ import { type Folders, foldersOf, projectFolder } from "../project/folders.ts";
 import { refuseOtherName } from "../project/other-names.ts";
 import { projectSettings } from "../project/project-settings.ts";
 
-/** Commands of Pulumi before which a missing stack is created. */
+/** Pulumi commands for which `exec` first creates a missing stack. */
 const createStack = ["config", "preview", "up"];
 
 /** Commands of Pulumi that can run the program. */
@@ -41,7 +41,7 @@ that init saved. Everything after the program's name is passed to it, and its ex
 runs in that folder.`,
   tools: "all",
   passesOn: true,
-  // Whatever these two change is outside the site, except in the lab.
+  // kubectl and talosctl change no files in the site, except in the lab.
   onlyReads: ({ names: [program = ""], options }) => !options.lab && ["kubectl", "talosctl"].includes(program),
   examples: [
     ["List the pods of the cluster luna", "exec --stack luna kubectl get pods -A"],
@@ -108,7 +108,7 @@ runs in that folder.`,
         engine && isChecked
           ? await (await import("../access/pulumi-run.ts")).prepareOperation(engine, operation, cwd, call.stack)
           : { args: [] };
-      // The hooks of a destroy are in the program.
+      // `destroy` must run the program, because the program registers the delete hooks.
       const runsProgram = added.runsProgram || operation?.verb === "destroy";
       return start(runsProgram ? runProgramVariables(process.env) : {}, [...words, ...added.args]);
     };
@@ -199,7 +199,10 @@ async function prepareLabSecrets(stack: string, folders: Folders, files: StackFi
   if (plan) await setLabSecrets(stack, folders, plan);
 }
 
-/** The CLI quotes an unknown alias, which can be a password that starts with `*`. @throws ConfigError */
+/**
+ * Checks the YAML first, because Pulumi's error quotes an unknown alias, which can be a password that starts with `*`.
+ * @throws ConfigError
+ */
 function requireYaml(project: string, file: string): void {
   const text = readText(join(project, file));
   try {

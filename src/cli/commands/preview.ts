@@ -27,7 +27,7 @@ every refusal.`,
     },
     ...engineOptions,
   },
-  // The comment for a pull request also reports a failed set-up.
+  // `run` installs the tools itself, so that the pull request comment can also report a failed setup.
   tools: "none",
   check(call) {
     if (call.options.format && call.options.json) throw new UsageError("--format cannot be used with --json");

@@ -1,4 +1,6 @@
-/** Applies the guards against older checkouts to commands, which can change a cluster or its state without the program. */
+/**
+ * Applies the guards against outdated Git checkouts to commands that change a cluster or its state without the program.
+ */
 import { storedCheckout } from "../../model/checkout.ts";
 import { reasonsIn } from "../../model/guards.ts";
 import type { Verdict } from "../../model/verdict.ts";

@@ -1,4 +1,7 @@
-/** Collects the records of conditions for the commands: the state, the marks of the VMs, and the file of a restore. */
+/**
+ * Reads a cluster's conditions, such as a shutdown, a host maintenance or an unfinished restore, for commands. They are
+ * recorded in the state, in marks on the VMs, and in the file of a restore.
+ */
 
 import { join } from "node:path";
 import { orrery } from "../../config/command-name.ts";
@@ -17,7 +20,7 @@ import { proxmoxOf } from "../engine/proxmox.ts";
 import { resourcesOf } from "../state/format.ts";
 import { stackRecords } from "./stack-records.ts";
 
-/** The table of conditions has refused a command, which has changed nothing. */
+/** A command was refused, for example because of a cluster's conditions, before it changed anything. */
 export class RefusedError extends Error {}
 
 /** @throws RefusedError with the commands that lead out */

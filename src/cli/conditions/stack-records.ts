@@ -1,7 +1,7 @@
 import { featureParts } from "../../features.ts";
 import type { Engine, EngineStack } from "../engine/engine.ts";
 
-/** The members of `Context` for what a feature records outside of the states, such as a copy of them. */
+/** Hooks for the records that a feature keeps outside of the Pulumi states, such as a backup copy of a state. */
 export interface StackRecords {
   /** Returns the restore of a cluster that can continue, from the folder with its credentials. */
   unfinishedRestore?(files: string): { startedAt: string; snapshot?: string } | undefined;

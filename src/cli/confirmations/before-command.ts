@@ -5,7 +5,7 @@ import { usableFiles } from "../project/usable-files.ts";
 import { NotConfirmed } from "./not-confirmed.ts";
 
 /**
- * The question of a command that runs no engine, unless the site sets `confirm: false`.
+ * Asks for confirmation in a command that doesn't run Pulumi's engine, unless the site sets `confirm: false`.
  * @throws NotConfirmed
  */
 export async function confirmCommand(

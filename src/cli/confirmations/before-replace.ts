@@ -3,7 +3,7 @@ import { changeLines } from "../../program/summary/plan-text.ts";
 import type { StackOutcome } from "../summary/outcome.ts";
 import { consequenceLines, consequencesOf } from "./consequences.ts";
 
-/** Describes what the `up` of a replacement deploys too, from a preview of the cluster. */
+/** Describes the other pending changes that `replace` would deploy, based on a preview of the cluster. */
 export function pendingLines(preview: StackOutcome, replaced: string): string[] {
   const { stack, result, effects = [] } = preview;
   const ofOthers = effects.filter(({ kind, node }) => node !== replaced || kind.endsWith("-loss"));

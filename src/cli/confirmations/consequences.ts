@@ -1,4 +1,4 @@
-/** Selects from a plan what a person must agree to. Pure functions. */
+/** Selects the changes in a plan that the user must confirm, such as reboots and deletions. Pure functions. */
 import type { Effect, EffectKind } from "../../model/effects.ts";
 import { types } from "../../model/resource-types.ts";
 import { fullTypeOf } from "../../model/urn.ts";
@@ -37,7 +37,8 @@ export function consequencesOf(effects: readonly Effect[], changes: readonly Cha
 
 function deletionOf({ urn, operation }: Change): Consequence[] {
   const type = fullTypeOf(urn);
-  // A step is replaced to run it again. Only steps on a router own something.
+  // A command resource is replaced to run it again. Only remote commands, which run on a router, have something to
+  // delete.
   if (type === types.localCommand || (type === types.remoteCommand && operation === "replace")) return [];
   return operation === "delete" || operation === "replace" ? [{ kind: operation, text: labelOf(urn) }] : [];
 }

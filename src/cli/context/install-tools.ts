@@ -14,10 +14,16 @@ import type { ProjectRequest } from "../command-line/arguments.ts";
 import type { Command } from "../command-line/command.ts";
 import { foldersOf, projectFolder } from "../project/folders.ts";
 
-/** Time for the check of the login before optional tools. In a power failure, a backend can stay silent for many minutes. */
+/**
+ * Timeout of the login check before optional tools are installed. In a power failure, a backend can hang for many
+ * minutes.
+ */
 const loginSeconds = 10;
 
-/** The others, such as `restore` and `power-on`, must not wait for a download in an outage. */
+/**
+ * Commands that install the provider plugins. Others, such as `restore` and `power-on`, must not wait for a download in
+ * an outage.
+ */
 const commandsWithPlugins = [
   "destroy",
   "doctor",

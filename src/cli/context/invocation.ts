@@ -11,7 +11,7 @@ export interface HintRequest extends Partial<ProjectRequest> {
   stacks?: string[];
 }
 
-/** Sets the command line for all later hints of this process. */
+/** Records the user's `--lab`, `--folder` and stacks, so that the commands in all later hints include them. */
 export function useInHints({ lab = false, folder, stacks = [] }: HintRequest, execTools?: string[]): void {
   // The lab changes the working directory.
   const project = resolve(folder ?? siteFolder() ?? ".");

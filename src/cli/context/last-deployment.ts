@@ -1,4 +1,7 @@
-/** Compares the serial of a state with the one in its cluster, for commands that act before the program or without it. */
+/**
+ * Detects an outdated state by comparing its serial number with the one recorded in the cluster, for commands that act
+ * before the program or without it.
+ */
 
 import { readFileSync } from "node:fs";
 import { requireCredential } from "../../model/credentials.ts";
@@ -35,7 +38,7 @@ export async function clusterSerialOf(stack: EngineStack): Promise<number> {
   return last?.isKnown ? last.value.serial : 0;
 }
 
-/** Gives a cluster the serial that its state has now. If it does not answer, the next `up` does. */
+/** Records the state's current serial in the cluster. If the cluster does not answer, the next `up` records it. */
 export async function publishSerial(stack: EngineStack): Promise<void> {
   const serial = serialOf(await stack.state.read());
   if (stack.deployed.hasSecrets && serial) await recordSerial(await accessTo(stack), serial);

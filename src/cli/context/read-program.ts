@@ -19,7 +19,10 @@ import { invalidFiles, readOwnFiles } from "../project/own-files.ts";
 
 const timeoutSeconds = 120;
 
-/** By site, stack and the text of its file. A command can ask several times, and Node.js only loads the program once. */
+/**
+ * Cached results by site, stack and stack file text. A command can ask several times, and Node.js only loads the
+ * program once.
+ */
 const readings = new Map<string, Reading>();
 
 /**
@@ -90,7 +93,9 @@ function remember(project: string, stack: string, reading: Reading): Reading {
   return reading;
 }
 
-/** Pulumi's mocks are global, and so is what a program does when it is loaded. */
+/**
+ * Runs the program in a child process, because Pulumi's mocks and the side effects of loading the program are global.
+ */
 async function readInChild(project: string, stack: string): Promise<Reading> {
   const command = join(ownFolder, "src", "cli", `main.${isCompiled ? "js" : "ts"}`);
   const child = fork(command, ["read-program", "--folder", project, "--", stack], {

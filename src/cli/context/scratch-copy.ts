@@ -1,6 +1,6 @@
 /**
- * Runs a command that only reads in a site that is read-only or full. Such a command still writes to `.orrery`, such as
- * the engine's copies of the stack files, so it gets a temporary copy of that folder.
+ * Runs a read-only command in a site whose disk is read-only or full. Such a command still writes to `.orrery`, for
+ * example the engine's copies of the stack files, so it gets a temporary copy of that folder.
  */
 import {
   chmodSync,

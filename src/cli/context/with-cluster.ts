@@ -38,7 +38,11 @@ import { withEngine } from "./with-engine.ts";
 export type { ClusterCommand };
 
 interface ClusterRequest extends ProjectRequest {
-  /** Row in the table of conditions, or a function that chooses it. It needs the control planes. @default allowed */
+  /**
+   * The action to check against the cluster's conditions, or a function that chooses it. The check assumes that the
+   * action needs the control plane nodes.
+   * @default allowed
+   */
   action?: Action | ((stack: EngineStack) => Action);
 }
 

@@ -9,7 +9,7 @@ import { run } from "../../util/run-tool.ts";
 import { type Diagnosis, error, warning } from "./findings.ts";
 import { inStep } from "./steps.ts";
 
-/** `refused` comes from a machine without Talos, or from a firewall. `silent` is what a free address does. */
+/** Result of a probe. `refused` comes from a machine without Talos, or from a firewall. A free address is `silent`. */
 export type Answer = "open" | "refused" | "silent" | "no route";
 type Probe = (address: string) => Promise<Answer>;
 

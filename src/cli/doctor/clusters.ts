@@ -26,7 +26,7 @@ export async function checkClusters(planned: Planned, { probes, api, secretOf }:
     const findings = selected.map(async ([stack, plan]) => check(plan, stack));
     return resultOf(name, (await Promise.all(findings.map((each) => each.catch(failed)))).flat());
   };
-  // `up` only refuses these settings and names for a new cluster.
+  // These findings are only errors for a new cluster, because `up` tolerates them in a deployed one.
   const severityFor = (plan: ClusterPlan) =>
     api && plan.facts.nodes.every(({ vm }) => vm) && !isDeployed(plan, api.guests) ? error : warning;
   const harmful = plans.flatMap(([stack, plan]) =>

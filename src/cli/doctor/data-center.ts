@@ -24,7 +24,7 @@ const dataCenterChecks = ["privileges", "hosts", "storages", "bridges", "VM IDs"
 
 const checkToken = (): string =>
   `check the name and the secret of the token; \`${needsRealCluster("pveum user token list <user>")}\` shows whether it has expired`;
-/** By the messages of Node.js. */
+/** Fixes for TLS errors, matched against the error messages of Node.js. */
 const hints: [pattern: RegExp, fix: string, step?: Step][] = [
   [
     /altnames|hostname/i,

@@ -9,7 +9,7 @@ import type { VmLink } from "./host-networks.ts";
 import type { Need } from "./missing-privileges.ts";
 import type { TokenUse } from "./token-needs.ts";
 
-/** The members of `Status` that examine a site before and after it is deployed. */
+/** The hooks with which a feature examines a site before and after it is deployed. They are part of `Status`. */
 export interface Doctor {
   /** Corrects the plans with what only the state shows. */
   amendPlans?<T extends Planned>(planned: T, read: DeployedReader): Promise<T>;

@@ -9,7 +9,7 @@ import { clusterFiles } from "../cluster-state/cluster-files.ts";
 import type { Folders } from "../project/folders.ts";
 import { type CheckResult, type Diagnosis, error, type Planned, resultOf, warning } from "./findings.ts";
 
-/** Returns no result without a finding, because a cluster can be off or not deployed. */
+/** Returns nothing instead of "passed" if there is no finding, because a cluster can be off or not deployed. */
 export async function checkEtcd(plans: Planned["plans"], folders: Folders): Promise<CheckResult[]> {
   const reading = Object.entries(plans).map(async ([name, { facts }]): Promise<Diagnosis[]> => {
     const cluster = savedCluster(name, facts, folders);

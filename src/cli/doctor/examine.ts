@@ -1,4 +1,4 @@
-/** Checks before the first `up` what would otherwise fail halfway. */
+/** Runs the checks of `doctor`, which find the problems that would make the first `up` fail halfway. */
 
 import { cliWithoutStack } from "../../config/command-name.ts";
 import { hostGroups, type ProxmoxServer } from "../../config/host-groups.ts";

@@ -67,8 +67,8 @@ export interface VmLink {
 }
 
 /**
- * Compares the VLAN of VMs with those in which their host has addresses. For a tag on a bridge that is not VLAN aware,
- * Proxmox VE connects that VLAN of the bridge's ports to a new bridge, so the old one no longer gets it.
+ * Compares the VLAN of VMs with the VLANs in which their host has addresses. If a VM has a tag on a bridge that is not
+ * VLAN aware, Proxmox VE moves that VLAN from the bridge's ports to a new bridge, which disconnects the host from it.
  * Source: github.com/proxmox/pve-common: src/PVE/Network.pm (`tap_plug`, `activate_bridge_vlan`).
  */
 export function checkVlan(

@@ -170,7 +170,7 @@ export async function checkBridges(
     if (cards.length === 0) return [];
     const own = files.shared.proxmox.hosts[host];
     const setting = `bridge in the cluster's stack file${own?.endpoint || own?.bridge ? `, or proxmox.hosts.${host}.bridge` : ""}`;
-    // Only the second list has VNets, and only the first one the ports of bridges.
+    // Only the second request lists SDN VNets, and only the first lists the ports of bridges.
     const [interfaces, bridges] = await Promise.all([
       get<Bridge[]>(`/nodes/${host}/network`),
       get<Bridge[]>(`/nodes/${host}/network?type=any_bridge`),

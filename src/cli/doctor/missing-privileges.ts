@@ -80,7 +80,7 @@ export class Permissions {
   }
 }
 
-/** Returns the need of privileges on one path, which a role grants there. */
+/** Returns a requirement for privileges on one path, with the role that grants them there. */
 export function on(path: string, privileges: string[], purpose: string, role: string): Need {
   return { privileges, paths: [path], purpose, grant: [path, role] };
 }

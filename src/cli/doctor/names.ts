@@ -1,4 +1,4 @@
-/** Asks the DNS servers of the nodes, from this machine. They can give the nodes other answers, so findings are warnings. */
+/** Queries the nodes' DNS servers from this machine. The nodes can get other answers, so all findings are warnings. */
 
 import { offersOf } from "../../addons/plan/offers.ts";
 import { orrery } from "../../config/command-name.ts";

@@ -50,7 +50,7 @@ async function ask(server: string | undefined, name: string, type: "A" | "SOA"):
 function certificate(url: string, authority: string | undefined): Promise<string | undefined> {
   const { hostname, port } = new URL(url);
   const host = hostname.replace(/^\[|\]$/g, "");
-  // Pods do not have the authorities that were added to this machine.
+  // Use only the public CAs and the given one, because pods don't trust the CAs that were added to this machine.
   const trust = { ca: [...rootCertificates, ...(authority ? [authority] : [])], rejectUnauthorized: false };
   return new Promise((resolve) => {
     const name = isIP(host) ? {} : { servername: host };
@@ -87,7 +87,7 @@ async function files({ url, revision, username }: Repository): Promise<string[]>
   }
 }
 
-/** It tries objects that exist, because S3 can report a missing one without checking the permission. */
+/** Reads objects that exist, because S3 can report a missing object without checking the permission. */
 async function readableObject(access: BucketAccess, folders: readonly string[]): Promise<string | undefined> {
   const bucket = new Bucket(access);
   const refused = (error: unknown): undefined => {

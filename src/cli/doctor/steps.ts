@@ -34,7 +34,10 @@ export function inStep(step: Step, finding: Diagnosis): Diagnosis {
   return { ...finding, step: titleOf(step) };
 }
 
-/** Gives each finding its step. Those of other checks concern the stack files. */
+/**
+ * Adds a step to each finding that has none. Checks that are not in `stepOfCheck` belong to the step for the stack
+ * files.
+ */
 export function withSteps(results: readonly CheckResult[]): CheckResult[] {
   return results.map((result) => ({
     ...result,
@@ -44,7 +47,7 @@ export function withSteps(results: readonly CheckResult[]): CheckResult[] {
   }));
 }
 
-/** The page is only about clusters that have downstream clusters. */
+/** Removes the steps, for a site without downstream clusters, to which docs/platform.md does not apply. */
 export function withoutSteps(results: readonly CheckResult[]): CheckResult[] {
   return results.map((result) => ({ ...result, findings: result.findings.map(({ step: _, ...finding }) => finding) }));
 }

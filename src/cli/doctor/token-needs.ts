@@ -1,6 +1,6 @@
 /**
- * The roles of the tokens that pods use. Roles for VMs are on pools, because Proxmox VE removes the roles on `/vms/<id>`
- * together with the VM, and the pods create or follow new VMs.
+ * Defines the Proxmox VE roles for the API tokens that pods use. Roles for VMs are granted on resource pools, because
+ * Proxmox VE removes the ACL entries on `/vms/<id>` together with the VM, and the pods must also reach new VMs.
  */
 import type { Need } from "./missing-privileges.ts";
 import { rolePrivileges } from "./roles.ts";

@@ -5,7 +5,9 @@ import type { Folders } from "../project/folders.ts";
 import { savedCluster } from "./etcd.ts";
 import { type CheckResult, type Diagnosis, error, type Planned, resultOf } from "./findings.ts";
 
-/** Returns no result without a finding, because a cluster can be off or not deployed. */
+/**
+ * Reports failed Talos user volumes. Returns nothing instead of "passed", because a cluster can be off or not deployed.
+ */
 export async function checkUserVolumes(plans: Planned["plans"], folders: Folders): Promise<CheckResult[]> {
   const reading = Object.entries(plans).map(async ([name, plan]): Promise<Diagnosis[]> => {
     const cluster = savedCluster(name, plan.facts, folders);

@@ -52,7 +52,9 @@ export async function checkVmIds(planned: Planned, get: Get, guests: Guest[]): P
   return [...findings, ...(await checkUniqueIds(get))];
 }
 
-/** The option only shows its effect after a VM was deleted. */
+/**
+ * Warns about the data center option that forbids reusing VM IDs, which only causes a failure after a VM was deleted.
+ */
 async function checkUniqueIds(get: Get): Promise<Diagnosis[]> {
   const options = await readOptions(get);
   if (!options.isKnown) return [cannotCheck("whether Proxmox VE lets a new VM reuse an ID", options)];

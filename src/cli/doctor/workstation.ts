@@ -36,7 +36,7 @@ export function checkTools({ files, plans }: Planned, path = process.env.PATH ??
   return [...missing, ...unsuitable.map(({ message, hint }) => error(message, hint))];
 }
 
-/** Checks what set-up continues without if a download fails. The lab needs none of it. */
+/** Checks the plugins and tools that setup skips if their download fails. The lab needs none of them. */
 export async function checkDownloads(folder: string, env: NodeJS.ProcessEnv = process.env): Promise<Diagnosis[]> {
   if (env.ORRERY_LAB) return [];
   const findings = missingPlugins(env).map((plugin) => {

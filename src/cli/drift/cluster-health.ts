@@ -20,7 +20,7 @@ export interface ClusterHealth {
   causes: Cause[];
 }
 
-/** Leaves out the clusters that are not deployed, and then names the backend. */
+/** Omits the clusters that are not deployed. If there are any, the result names the backend that was searched. */
 export async function readHealth(
   request: Omit<RunRequest, "verb">,
   options: RunOptions,

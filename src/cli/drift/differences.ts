@@ -1,7 +1,7 @@
 /**
- * Tells changes of the stack files that are not deployed yet from drift. A preview without a refresh only compares the
- * files with the state, so everything else that a refreshed preview finds was changed outside of Orrery,
- * unless an import or a restore explains it.
+ * Distinguishes undeployed changes in the stack files from drift. A preview without a refresh only compares the files
+ * with the state, so any further difference in a refreshed preview was made outside of Orrery, unless an import or a
+ * restore explains it.
  */
 
 import { orrery } from "../../config/command-name.ts";
@@ -63,7 +63,7 @@ export function differencesOf(
   });
 }
 
-/** The step for repairs has no inputs that tell why it runs. The cluster warns of each repair that `up` will make. */
+/** Describes the repairs from the preview's warnings, because the inputs of the repair step don't show why it runs. */
 function repairsIn(warnings: readonly { urn?: string; text: string }[]): string[] {
   const texts = warnings
     .filter(({ urn = "", text }) => fullTypeOf(urn) === types.talosCluster && /`up` (?!leaves)/.test(text))

@@ -48,7 +48,10 @@ export interface Drift {
   health?: ClusterHealth[];
   /** Settings that are deployed, but not in effect. They do not change the exit code. Absent if there are none. */
   remaining?: string[];
-  /** What is going on with clusters. Nodes that are off on purpose are not checked. Absent if nothing is. */
+  /**
+   * Conditions of clusters, such as a shutdown. Nodes that are off on purpose are not checked. Absent if there are
+   * none.
+   */
   conditions?: string[];
   /** Backend in which the stacks were searched. Only if a cluster is not deployed, and not in the lab. */
   backend?: AskedBackend;

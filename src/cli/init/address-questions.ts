@@ -4,7 +4,10 @@ import { freeAddresses, type IsAnswering, isInRange, numberIn, spanIn } from "./
 
 export const tooFewAddresses = "init has found too few free addresses outside the range of DHCP";
 
-/** Skips a question for a new VLAN, and the search for a default if an option has the answer. */
+/**
+ * Wraps a default that needs an existing IPv4 range. It skips the question for a new VLAN, and skips the search if an
+ * option has the answer.
+ */
 export function inRange(suggest: (range: string, earlier: Answers) => string | Promise<string>): Question["suggest"] {
   return (earlier, given) =>
     earlier.network === "vlan" ? undefined : given || suggest(earlier.network ?? "", earlier);

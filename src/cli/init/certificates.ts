@@ -60,7 +60,7 @@ export async function confirmCertificate(
   );
 }
 
-/** Returns why no authority would make later commands accept a certificate. */
+/** Returns why later commands would reject a certificate even if they trusted its CA. */
 export function obstacleOf(endpoint: string, certificate: X509Certificate): string | undefined {
   if (Date.parse(certificate.validTo) < Date.now())
     return "it has expired; run `pvecm updatecerts --force` on the host";
@@ -69,7 +69,9 @@ export function obstacleOf(endpoint: string, certificate: X509Certificate): stri
   return `it is not valid for ${name}; use one of its names (${certificate.subjectAltName?.replace(/DNS:|IP Address:/g, "") ?? "none"})`;
 }
 
-/** Returns the authority that has signed a certificate, if the host has it. Unlike the certificate, it stays after a renewal. */
+/**
+ * Returns the CA that has signed a certificate, if the host has it. Unlike the certificate, the CA survives a renewal.
+ */
 export async function authorityOf(certificate: X509Certificate, get: Get): Promise<string | undefined> {
   const files = await get<{ pem?: string }[]>("/nodes/localhost/certificates/info");
   return [...files.flatMap(({ pem }) => (pem ? new X509Certificate(pem) : [])), certificate]

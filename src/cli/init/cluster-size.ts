@@ -42,7 +42,7 @@ export function clusterSize(all: Capacity[]): ClusterSize {
     .filter((host) => host.threads >= 2 && sizeOn([host], []))
     .sort((a, b) => Math.round(b.freeMiB / 1024) - Math.round(a.freeMiB / 1024))
     .slice(0, 3);
-  // With fewer hosts, one of them would have the majority of three control planes anyway.
+  // Three control plane nodes need three hosts. With fewer, one host would hold the etcd quorum anyway.
   for (const controlPlanes of [...(usable.length === 3 ? [usable] : []), ...usable.slice(0, 1).map((host) => [host])]) {
     const others = usable.filter((host) => !controlPlanes.includes(host));
     const spread = usable.length === 1 ? [...usable, ...usable] : usable;

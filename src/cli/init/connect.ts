@@ -25,7 +25,7 @@ export interface Session {
   token?: string;
   /** Variables of the login, with their secrets. */
   credentials: Variables;
-  /** Of the certificate that the endpoint has shown. */
+  /** SHA-256 fingerprint of the endpoint's certificate. */
   fingerprint: string;
   /** Whether later commands skip the verification of the certificate. */
   insecure: boolean;

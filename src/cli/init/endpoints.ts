@@ -39,7 +39,8 @@ export async function chooseEndpoints(
   if (endpoint.length === 0 && (given.hosts ?? given["shared-storages"]) !== undefined) return [];
   const needsHosts = [...endpoint, ...fingerprint, insecure, createsToken, given.dhcp, given.addresses].some(Boolean);
   const suggested = ((ask || needsHosts || hasCredentials(env)) && env.PROXMOX_VE_ENDPOINT) || "none";
-  // A script can have the variables for its later commands, and rely on files that follow from its options alone.
+  // A script can set these variables for later commands, and still expect files that only depend on the options of
+  // `init`.
   if (!ask && !needsHosts && suggested !== "none") {
     tell(
       'warning: init uses default hosts; to read yours, delete the new Pulumi*.yaml files and add --endpoint "$PROXMOX_VE_ENDPOINT"',

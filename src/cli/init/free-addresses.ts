@@ -50,7 +50,7 @@ interface Search {
   isAnswering: IsAnswering;
 }
 
-/** Behind a firewall that rejects connections, every address answers. */
+/** Limits the search, because every address seems to be in use behind a firewall that rejects connections. */
 const mostProbes = 256;
 
 /** Returns the next free addresses from a number on, and then those before it. Returns fewer if there are not enough. */

@@ -58,7 +58,10 @@ export async function initFromClone(site: string, given: InitOptions, pack = pac
   return code;
 }
 
-/** The line that has created a site also updates it, so its options are not an error. */
+/**
+ * Drops the options that only affect a new site. The command line that created a site also updates it, so they are no
+ * error.
+ */
 function withoutIneffective(site: string, given: InitOptions): { options: InitOptions; notes: string[] } {
   const ineffective = ineffectiveOptions(site, given);
   const omitted = ineffective.flatMap(({ keys }) => keys);

@@ -29,7 +29,7 @@ export function typedLayout(answers: Answers): Layout {
   const { "image-storage": imageStorage = "", "disk-storage": diskStorage = "", bridge = "" } = answers;
   const storage = (name: string) => ({ name, isShared: listOf(answers["shared-storages"]).includes(name) });
   const hosts = listOf(answers.hosts);
-  // With fewer hosts, one of them would have the majority of three control planes anyway.
+  // Three control plane nodes need three hosts. With fewer, one host would hold the etcd quorum anyway.
   const count = hosts.length < 3 ? 1 : 3;
   return {
     hosts: Object.fromEntries(hosts.map((name) => [name, {}])),
@@ -101,7 +101,7 @@ function nodesOf(answers: Answers, found: Survey): Pick<Layout, "controlPlanes" 
   const size = sizeFor(found, answers);
   const [controlPlanes, workers] = [pool(size.controlPlanes), pool(size.workers)];
   const addresses = listOf(answers.addresses);
-  // With its number as the first suffix, later workers get the addresses after those of the first ones.
+  // Start the suffixes at the first worker's address, so that workers added later get the addresses that follow.
   const number = addresses.map((address) => numberIn(network, address))[controlPlanes.count] ?? 0;
   const firstSuffix =
     number >= workerRange.first && number + workers.count - 1 <= workerRange.last ? number : workerRange.first;

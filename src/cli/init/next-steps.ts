@@ -10,7 +10,7 @@ import { backendUrl, canBeCloud, hasLogin, shownUrl } from "../backend/login.ts"
 import { backendSource } from "../backend/missing-stack.ts";
 import type { NewSite } from "./interview.ts";
 
-/** The work that `init` does itself if it has an endpoint. */
+/** The manual steps for a site that was created without an endpoint. With one, `init` does them itself. */
 const beforeRealHosts = [
   "No host was contacted. Before you use real hosts, check the hosts, storages and network in the stack files.",
   "Also trust their certificates: node_modules/orrery/docs/first-cluster.md#certificates",

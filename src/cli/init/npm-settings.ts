@@ -1,4 +1,4 @@
-/** Settings with which every later `npm ci` and `npm install` of a site installs what it has now. */
+/** Writes the npm settings and the Pulumi SDK version with which later installs in a site get the same packages. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../../model/message.ts";

@@ -3,7 +3,7 @@ import type { Dialog } from "../command-line/dialog.ts";
 import type { NewSite } from "./interview.ts";
 import type { InitOptions } from "./options.ts";
 
-/** Something that `init` can create a site from. */
+/** A starting point from which `init` can create a site, such as Proxmox VE hosts or empty machines. */
 export interface SiteStart {
   /** Answer to the first question. */
   name: string;
@@ -18,7 +18,7 @@ export interface SiteStart {
   run(folder: string, options: InitOptions, dialog: Dialog): Promise<NewSite>;
 }
 
-/** The member of `CommandLines` that `init` calls. */
+/** The hook with which a feature adds a starting point to `init`. It is part of `CommandLines`. */
 export interface FurtherStart {
   /** Loads a further way for `init` to create a site, which prepares it for these commands. */
   siteStart?(): SiteStart;

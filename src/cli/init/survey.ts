@@ -1,6 +1,7 @@
 /**
- * Reads what an endpoint offers. The API refuses none of the lists, but omits the size of a host without `Sys.Audit`,
- * storages without `Datastore.Audit`, bridges without `SDN.Audit`, guests without `VM.Audit` and pools without `Pool.Audit`.
+ * Reads the hosts, storages, networks and guests of a Proxmox VE endpoint. Missing privileges don't fail these lists.
+ * Instead, the API omits the size of a host without `Sys.Audit`, storages without `Datastore.Audit`, bridges without
+ * `SDN.Audit`, guests without `VM.Audit` and pools without `Pool.Audit`.
  * Source: github.com/proxmox/pve-manager: PVE/API2/{Nodes,Network,Cluster,Pool}.pm; github.com/proxmox/pve-storage:
  * src/PVE/API2/Storage/Status.pm; github.com/proxmox/pve-cluster: src/PVE/API2/ClusterConfig.pm.
  */
@@ -28,7 +29,7 @@ export interface FoundStorage {
 export interface FoundHost {
   name: string;
   endpoint: string;
-  /** Tells it from another host with its name. */
+  /** Distinguishes the host from another one with the same name. */
   identity: string;
   threads: number;
   freeMiB: number;
@@ -65,7 +66,7 @@ export async function survey({ endpoint, get, account }: Session): Promise<Surve
     const [networks, storages] = [networksOf(interfaces), await readStorages(name, get, permissions)];
     if (!maxcpu || (networks.length === 0 && storages.length === 0)) throw new Error(unreadable(name, account));
     const { dns1, dns2, dns3 } = await get<Record<string, string>>(`/nodes/${name}/dns`);
-    // Only the host itself reaches a local resolver, and that of Tailscale.
+    // Skip local resolvers and Tailscale's, which only the host itself can reach.
     const nameServers = [dns1, dns2, dns3].flatMap((each = "") =>
       isIPv4(each) && !/^(127\.|169\.254\.|100\.100\.100\.100$)/.test(each) ? each : [],
     );

@@ -47,7 +47,10 @@ export function placeNotes({ folder, suffix }: WorkflowPlace, site: string): str
   return notes;
 }
 
-/** A site that a repository ignores, or that only lies in a home folder under Git, gets its own repository. */
+/**
+ * Returns whether a site is part of a repository. It is not if the repository ignores it, or is the home folder and
+ * doesn't track it.
+ */
 async function belongsTo(root: string, site: string): Promise<boolean> {
   const file = relative(root, join(site, "Pulumi.yaml"));
   const succeeds = async (...args: string[]): Promise<boolean> => {

@@ -75,7 +75,8 @@ export async function writeSite(
   else if (site || url) lines.push(...nextSteps(folder, site));
   if (repository) lines.push(...workflowNotes(folder, repository, workflows));
   process.stdout.write(`${lines.join("\n")}\n`, () => {
-    // An aborted request keeps its connection to a silent proxy, and with it the process.
+    // Exit explicitly, because an aborted request keeps its connection to an unresponsive proxy open, and the process
+    // alive.
     if (getsPatches) setTimeout(() => process.exit(), 500).unref();
   });
   return exitCodes.ok;

@@ -16,7 +16,8 @@ import type { VersionSources } from "./sources.ts";
 import type { Part } from "./versioned-parts.ts";
 
 /**
- * Checks the way from the running version. If Git deploys a part, the state can lack it, and the stack file counts instead.
+ * Checks the upgrade path from the running version. If Git deploys a chart, the state can lack its version, and the
+ * stack file counts instead.
  * @param part as the user has written it
  * @param published newer versions
  */

@@ -1,4 +1,7 @@
-/** `--update deployed` writes the versions that only the states know into the releases. It changes no cluster. */
+/**
+ * `--update deployed` writes the deployed versions that only the states record into the releases. It changes no
+ * cluster.
+ */
 import { earlierCharts } from "../../addons/versions/earlier-versions.compat.ts";
 import { valueAt } from "../../config/schema-tree.ts";
 import { defaultsOf } from "../../model/defaults/defaults.ts";

@@ -1,4 +1,7 @@
-/** Distinguishes a version that is known to fit from one against which nothing is known. Pure functions. */
+/**
+ * Distinguishes versions that are known to be compatible from those that only have no known incompatibility. Pure
+ * functions.
+ */
 
 import { sourceVersion } from "../../addons/versions/default-versions.ts";
 import { helperNamed } from "../../addons/versions/helper-charts.ts";
@@ -24,7 +27,7 @@ export function caveatOf(part: Part, others: readonly Part[]): string | undefine
   return names ? `${version} is not known to work with ${names}` : undefined;
 }
 
-/** The patches of a minor version are as well known as the tested one. */
+/** All patch releases of a tested minor version count as tested. */
 function chartCaveat({ name, version, kubernetes, facts }: Part): string | undefined {
   const [first = name] = versionGroup(name);
   const chart = (helperNamed(name) ?? providerNamed(name))?.chart;

@@ -16,7 +16,7 @@ import { planIn, type Survey, withUpdate } from "./survey.ts";
 export interface DefaultsRow {
   /** The stack. The row includes its downstream clusters. */
   cluster: string;
-  /** Those that `up` deploys. */
+  /** The defaults that `up` deploys. */
   wanted: Defaults;
   latest: Defaults;
   /** Whether the release names them. Otherwise, only the state has them. */

@@ -105,7 +105,7 @@ export async function findOutdated(
     }
     const stacks = named.includes(sharedStack) ? clusters : named;
     const programs = [...selection.withoutCluster.keys()];
-    // Only a cluster that is not deployed needs these.
+    // Only clusters that are not deployed yet use the site's defaults, so a failure only affects them.
     const defaults = await readSiteDefaults(engine).catch((error: unknown): undefined => {
       for (const stack of clusters.filter((each) => !deployed.get(each)?.outputs && !unreadable.has(each)))
         unreadable.set(stack, `cannot read the state of ${sharedStack}: ${messageOf(error)}`);
@@ -206,7 +206,7 @@ function updatesOf(proposal: Proposal): Update[] {
   });
 }
 
-/** Writes no file unless it can edit all. */
+/** Writes the updates to the stack files. If any file cannot be edited, none is written. */
 function write(project: string, texts: Record<string, string>, updates: readonly Update[]): Change[] {
   const edits = updates.flatMap(({ place: { stack, paths }, ...update }) =>
     paths.map((path) => ({

@@ -1,4 +1,7 @@
-/** Raises the versions of a site one at a time, and keeps each change that the plans of all clusters accept. */
+/**
+ * Finds the newest compatible versions for a site. It upgrades one version at a time, and keeps each change that the
+ * plans of all clusters accept.
+ */
 
 import { plainVersion } from "../../config/addons.ts";
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
@@ -14,10 +17,10 @@ import type { Part, Place } from "./versioned-parts.ts";
 
 export type Reach = "patches" | "newest";
 
-/** The result for one place. */
+/** The proposal for one version setting in the stack files. */
 export interface Choice {
   place: Place;
-  /** Everything that gets its version from there, as the user has written it. */
+  /** The components that get their version from this setting, before any proposed change. */
   parts: Part[];
   /** @default it stays */
   version?: string;
@@ -27,7 +30,7 @@ export interface Choice {
   error?: string;
 }
 
-/** The default versions of the other charts follow from these. */
+/** These are upgraded first, because the default versions of the other charts depend on them. */
 const first = ["talos", "cilium", "kubernetes", "gateway-api"];
 
 export async function newerOf(part: Part, sources: VersionSources): Promise<string[]> {

@@ -14,7 +14,7 @@ import { type Part, type Place, partsOf } from "./versioned-parts.ts";
 export interface Survey {
   project: string;
   files: StackFiles;
-  /** The clusters whose versions are raised. The others only limit the releases that they share. */
+  /** The clusters to upgrade. The other clusters only constrain the releases that they share with these. */
   stacks: readonly string[];
   /** By stack; without those that have no state. */
   deployed: ReadonlyMap<string, Deployed>;
@@ -23,7 +23,7 @@ export interface Survey {
   /** Stacks whose settings are in a program. */
   programs: readonly string[];
   sources: VersionSources;
-  /** Those that the site began with. @default it is a new site */
+  /** The defaults that the site was created with. @default it is a new site */
   defaults?: Defaults;
 }
 

@@ -1,4 +1,6 @@
-/** Raises releases to the newest defaults. A chart that cannot get there in one step is named with its next step. */
+/**
+ * Upgrades releases to the newest defaults. A chart that cannot get there in one `up` is pinned to its next version.
+ */
 
 import { refusedStep, versionGroup } from "../../addons/versions/upgrade-rules.ts";
 import { compareVersions, minorOf } from "../../config/compatibility.ts";
@@ -40,7 +42,7 @@ export async function defaultsUpdates(survey: Survey, files: StackFiles, raisesN
   for (const parts of byChartKey([...before.values()].flatMap((each) => each.parts))) {
     const [{ origin, facts }] = parts;
     const isRaised = raisesNamed && releases.some((release) => release.name === facts.releaseName);
-    // The line can have been raised by hand, or a step can have been removed before all clusters had it.
+    // The user can have edited `defaults` by hand, or removed an intermediate version before all clusters ran it.
     const isStuck = (part: Part): boolean =>
       Boolean(stepRefusal(part, part.version, [], survey.deployed.get(part.stack)));
     const isDue =
@@ -93,7 +95,7 @@ async function nextStep(
 ): Promise<Updates | undefined> {
   const [first] = parts;
   const { name, place, origin } = first;
-  // A version that `up` refuses is not one to keep.
+  // If `up` would refuse the planned version, start from the running one.
   const current = (part: Part): string =>
     (origin !== "release" &&
       stepRefusal(part, part.version, [], deployed.get(part.stack)) &&
@@ -122,7 +124,7 @@ async function nextStep(
   const stepsRefusal = (version: string): string | undefined =>
     refusal(version) ?? parts.map((part) => planRefusal(part, version)).find(Boolean);
   const to = steps.find((version) => !stepsRefusal(version)) ?? from;
-  // The reason is that against the version that comes next.
+  // Report why the next minor version is refused.
   const next = steps.findLast((version) => compareVersions(version, to) > 0 && minorOf(version) !== minorOf(to));
   const reason = stepsRefusal(next ?? goal) ?? refusal(goal);
   const short = `${name} does not get ${goal} yet, because ${reason}`;

@@ -1,4 +1,4 @@
-/** Lists what has a version in a cluster's plan, and where the stack files set it. Pure functions. */
+/** Lists the versioned components in a cluster's plan, and where the stack files set their versions. Pure functions. */
 
 import type { Chart, PlannedAddons } from "../../addons/addon.ts";
 import { effectiveChart, type SelectedVersion } from "../../addons/versions/chart-version.ts";

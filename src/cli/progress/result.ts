@@ -1,4 +1,4 @@
-/** How the commands that run no engine stop, and print their results. */
+/** Handles Ctrl-C and prints the result for the commands that don't run Pulumi's engine. */
 
 import { resultJson } from "../../config/locations.ts";
 import { printable } from "../../config/printable.ts";

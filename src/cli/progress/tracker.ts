@@ -48,7 +48,7 @@ const changeOf: Record<string, Change["operation"]> = {
   "delete-replaced": "replace",
 };
 
-/** Time that a message without an end stays visible, in milliseconds. Long operations repeat theirs earlier. */
+/** Milliseconds for which a message stays visible if no end is reported. Long operations repeat theirs more often. */
 const messageMs = 45_000;
 
 export class Tracker extends Reports {

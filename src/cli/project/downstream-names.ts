@@ -1,4 +1,4 @@
-/** Names of downstream clusters on the command line. A stack with the same name comes first. */
+/** Resolves the names of downstream clusters on the command line. A stack with the same name takes precedence. */
 import { orrery } from "../../config/command-name.ts";
 import { checkStackFiles, clusterStacksIn, stackFileName } from "../../config/load.ts";
 import { sharedStack } from "../../program/names.ts";

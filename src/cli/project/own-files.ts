@@ -1,4 +1,7 @@
-/** Separates the problems of the clusters that a command reads or rescues from those of their neighbors. */
+/**
+ * Separates the errors in the stack files that a command needs from those in other clusters' files, so that the command
+ * can still read or repair its clusters.
+ */
 import { join } from "node:path";
 import { checkFile } from "../../config/check-file.ts";
 import type { StackFiles } from "../../config/load.ts";

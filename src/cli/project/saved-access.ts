@@ -13,7 +13,7 @@ export const tokensFile = ".orrery/tokens.env";
 export const passphraseFile = ".orrery/passphrase";
 export const authoritiesFile = "proxmox-ca.pem";
 
-/** The authorities of Debian, Fedora, openSUSE and Alpine. */
+/** The system CA bundles of Debian, Fedora, openSUSE and Alpine. */
 const systemBundles = [
   "/etc/ssl/certs/ca-certificates.crt",
   "/etc/pki/tls/certs/ca-bundle.crt",
@@ -46,7 +46,7 @@ export function useSavedAccess(project: string, env: NodeJS.ProcessEnv = process
   }
   const [own, bundle] = [join(project, authoritiesFile), join(foldersOf(project, false).root, "authorities.pem")];
   if (!existsSync(own) || env.SSL_CERT_FILE === bundle) return;
-  // The provider has no setting for an authority. Go and Node.js read this variable instead of the system's file.
+  // The Proxmox provider has no setting for a CA. Go and Node.js read `SSL_CERT_FILE` instead of the system's bundle.
   const system = [env.SSL_CERT_FILE ?? "", ...systemBundles].filter((file) => existsSync(file)).slice(0, 1);
   mkdirSync(dirname(bundle), { recursive: true, mode: 0o700 });
   writeAtomically(bundle, [...system.map((file) => readFileSync(file, "utf8")), readText(own)].join("\n"), 0o600);

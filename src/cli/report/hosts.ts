@@ -83,7 +83,7 @@ function impactRow({ cluster, stack, nodes, etcd, workers, losesQuorum, losesAll
     <small>would ${effects.map((each, index) => [index > 0 && ", ", each])}</small></li>`;
 }
 
-/** Omits the name of the cluster, with which those of most nodes begin. */
+/** Returns a label for each node, without the cluster's name, which is the prefix of most node names. */
 function chips(cluster: string, nodes: NodeView[]): Content {
   return nodes.map((node) => {
     const rest = node.name.startsWith(cluster) ? node.name.slice(cluster.length).replace(/^-/, "") : "";

@@ -8,7 +8,7 @@ type Entry = [id: string, title: string, description: string];
 
 const joined = (...parts: (string | false | undefined)[]) => parts.filter(Boolean).join(" · ");
 
-/** Returns everything that typing finds. Of equally good matches, the page shows earlier ones first. */
+/** Returns the entries for the page's search box. Of equally good matches, the page shows earlier ones first. */
 export function searchIndex(view: FleetView): Entry[] {
   const { clusters, downstream, hosts, others } = view;
   const node = (id: string, cluster: string, each: NodeView): Entry => {

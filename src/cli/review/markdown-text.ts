@@ -17,7 +17,10 @@ function longestTicks(text: string): number {
   return Math.max(0, ...(text.match(/`+/g) ?? []).map(({ length }) => length));
 }
 
-/** Returns a message as one line. Its quoted code stays code, and so does every word that could have a meaning. */
+/**
+ * Returns a message as one line. Text in backticks stays code, and each word that Markdown could interpret becomes
+ * code.
+ */
 export function sentence(message: string): string {
   const words = printable(message).match(/(?<!\S)`[^`\n]+`(?=[,;:.)]*(?!\S))\S*|\S+/g) ?? [];
   const line = words.map(wordOf).join(" ");

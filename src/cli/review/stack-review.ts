@@ -157,7 +157,7 @@ function missingIn<T extends { name: string }>(list: readonly T[], candidates: r
   return candidates.filter(({ name }) => !list.some((each) => each.name === name));
 }
 
-/** The order of the engine's events varies. */
+/** Sorts texts and removes duplicates, because the order of the engine's events varies. */
 export function sorted(texts: readonly string[]): string[] {
   return [...new Set(texts)].sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
 }

@@ -16,7 +16,7 @@ export async function destroy(run: StackRun): Promise<void> {
   run.outcome.result = "absent";
   if (!stack) return;
   await requireCurrent(stack);
-  // The program asks the cluster.
+  // Only check the saved copy of the state here. The program compares the serial with the one in the cluster.
   await requireSavedSerial(stack);
   run.note(await settle(stack, opening, selection.files.shared.proxmox));
   run.outcome.warnings.push(...(await correctLostVms(stack, selection.files, "destroy", opening)));

@@ -132,7 +132,7 @@ function isRenewalNear({ context, stack }: StackRun): boolean {
   return ends.some((end) => end !== undefined && end.getTime() < limitMs);
 }
 
-/** A repair succeeds with open decisions, so the next run must not be skipped. */
+/** Returns whether a repair has succeeded although the user still has risks to decide on, so the next `up` must run. */
 function leavesDecisions({ plan, context }: StackRun, { name, mode }: EngineStack, state: ExportedState): boolean {
   if (!plan || !isRepair(mode)) return false;
   return checkCluster(name, context.selection.files, { deployed: deployedOf(state) }).plan?.decisions !== undefined;
@@ -158,7 +158,7 @@ async function fingerprintOf({ context, stack: name }: StackRun, state: Exported
     // Secrets are only in the file.
     selection.texts[name],
     selection.plans[name] ?? selection.files.shared,
-    // As text, the default equals a list that names its server.
+    // In JSON, the default NTP server looks the same as a list that names it.
     namedTimeServers(selection.files.shared),
     [chartsFolder, imagesFolder].map((folder) => textOf(join(folders.project, folder, "SHA256SUMS"))),
     name !== sharedStack && (await engine.sharedOutputs()),

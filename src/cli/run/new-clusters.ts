@@ -4,13 +4,13 @@ import type { Selection } from "../cluster-state/stack-selection.ts";
 import type { Engine } from "../engine/engine.ts";
 
 /**
- * Completes the validation of the stack files with the settings that only deployed clusters can have.
+ * Rejects the settings that `up` only tolerates in clusters that are already deployed.
  * @throws ConfigError if a new cluster has one
  */
 export async function checkNewClusters(engine: Engine, { plans }: Selection): Promise<void> {
   const found = Object.entries(plans).map(async ([name, { tolerated }]) => {
     if (!tolerated) return [];
-    // The run of a stack repairs or reports a state that cannot be read.
+    // A stack whose state cannot be read does not count as new. Its own run repairs or reports that state.
     const stack = await observe(() => engine.open(name));
     const isNew = stack.isKnown && !stack.value?.deployed.nodes.size && !stack.value?.deployed.isRebuilt;
     return isNew ? locate(tolerated, stackFileName(name), clusterKey) : [];

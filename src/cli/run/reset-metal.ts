@@ -32,7 +32,7 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
   }
   // Only the program checks the whole plan against the state. An `up` that it refuses would leave the node empty.
   await previewStack(run, stack, false, false);
-  // A new installation is the way out of a refused configuration.
+  // Ignore refused machine configurations, because reinstalling the node is how the user resolves them.
   const { reported } = run.tracker;
   const changes = new Map([...reported.changes].filter(([urn]) => fullTypeOf(urn) !== types.configurationApply));
   stopIfRefused(run, { ...reported, changes });
@@ -41,7 +41,7 @@ export async function emptyMetal(run: StackRun, stack: EngineStack, node: NodePl
   await clusterState.saveCredentials();
   await clearLastUp(run, stack);
   const talosconfig = () => readFile(clusterFiles(run.context.engine.folders, run.stack).talosconfig, "utf8");
-  // For the program, a node that still answers does not join.
+  // Check this here, because the program does not treat a node that still answers as one that joins.
   const access = stack.deployed.isBootstrapped ? await talosconfig() : undefined;
   if (access)
     enforceFindings(

@@ -79,7 +79,10 @@ export class StackRun {
     return this.context.selection.plans[this.stack];
   }
 
-  /** Gives the plan the versions that the cluster keeps. Until then, it only knows the stack files. */
+  /**
+   * Applies the versions that the cluster keeps from its state to the plan, which until then only reflects the stack
+   * files.
+   */
   async planWithState(stack: EngineStack): Promise<void> {
     const { plans, files } = this.context.selection;
     if (this.plan) plans[this.stack] = await withStoredDefaults(this.plan, files, stack);
@@ -183,7 +186,7 @@ export class StackRun {
     return this.trackers.flatMap((tracker) => tracker.warningsWith(reason));
   }
 
-  /** Warnings of all phases that have a meaning, by their text. */
+  /** The structured warnings of all phases, by their text. */
   get reportedWarnings(): Map<string, Warning> {
     return new Map(this.trackers.flatMap(({ reported }) => [...reported.warnings]));
   }

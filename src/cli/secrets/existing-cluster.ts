@@ -1,4 +1,7 @@
-/** Decides whether a cluster can have secrets. An empty state proves nothing: it can be lost, or in another backend. */
+/**
+ * Finds out whether a cluster already exists, and so can have secrets in use. An empty state proves nothing: the real
+ * one can be lost, or in another backend.
+ */
 import { existsSync } from "node:fs";
 import { hostGroups } from "../../config/host-groups.ts";
 import { types } from "../../model/resource-types.ts";
@@ -13,7 +16,7 @@ import type { EngineStack } from "../engine/engine.ts";
 import { proxmoxOf, variablesOf } from "../engine/proxmox.ts";
 import { resourcesOf } from "../state/format.ts";
 
-/** The cluster exists, but the state does not have it. The message is the sign of the cluster. */
+/** The cluster exists, but is not in the state. The message is the evidence that it exists. */
 export class UnstoredCluster extends Error {}
 
 /**

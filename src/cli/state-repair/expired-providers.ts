@@ -8,9 +8,9 @@ import { authorityIn, machineSecretsIn, withClient } from "../state/key-edits.ts
 import type { StackState } from "../state/stack-state.ts";
 
 /**
- * Gives the cluster's Kubernetes providers a new certificate if theirs has expired. The search for the objects of a
- * killed run comes before the renewal by `up`, and would otherwise block it. All other credentials stay as they are, so
- * that `up` still renews them.
+ * Gives the cluster's Kubernetes providers a new client certificate if theirs has expired. The refresh that finds the
+ * objects of a killed run happens before `up` renews the certificate, and would otherwise fail. All other credentials
+ * stay as they are, so that `up` still renews them.
  * @param urns resources that the providers will read
  */
 export async function withValidProviders(

@@ -27,7 +27,7 @@ import { type ExportedState, resourcesOf, without, withResources, withValues } f
 type Decided = VmDecision & { urns: string[] };
 
 /**
- * Must precede a refresh, which would read the other guest.
+ * Corrects the VM IDs in a state. This must precede a refresh, which would read any other guest that now has an old ID.
  * @returns a warning for each correction
  * @throws Error if the stack file must change first
  */

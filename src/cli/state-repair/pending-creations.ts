@@ -3,7 +3,7 @@ import { identityOf } from "../../model/lost-objects.ts";
 import { writeAtomically } from "../../util/write-atomically.ts";
 import type { DeploymentResource, ExportedState, PendingOperation } from "../state/format.ts";
 
-/** Reads interrupted creations that were not resolved yet; an imported state cannot contain them. */
+/** Reads the unresolved interrupted creations from their file. `pulumi stack import` drops them from the state. */
 export function readNotes(file: string): PendingOperation[] {
   return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : [];
 }

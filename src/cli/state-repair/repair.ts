@@ -1,3 +1,5 @@
+/** Resolves the pending operations that an interrupted run has left in a state. Pure functions. */
+
 import { differenceOf, identityOf } from "../../model/lost-objects.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";
 import { labelOf } from "../../program/summary/labels.ts";

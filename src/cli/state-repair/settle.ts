@@ -56,7 +56,8 @@ export async function settle(
     const api = await proxmoxOf(stack.engine, stack.name, server);
     return (await readInventory(api)).guests;
   });
-  // An import removes interrupted operations. Those are resolved with the new endpoint.
+  // `pulumi stack import` drops pending operations. If there are any, `settleState` resolves them with the new
+  // endpoint.
   if (moved && isSettled(repair(before))) await stack.state.replace(exported, moved);
   return settleState(stack, exported, before, options);
 }

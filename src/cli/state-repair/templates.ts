@@ -1,4 +1,7 @@
-/** Proxmox VE chooses the ID of a VM template. After an interrupted creation, a second template would stop Cluster API. */
+/**
+ * Finds the VM template that an interrupted run has created. Proxmox VE chooses its ID, so the state lacks it, and a
+ * second template would stop Cluster API.
+ */
 
 import { types } from "../../model/resource-types.ts";
 import type { ListedGuest } from "../../proxmox/vms/vm-inventory.ts";

@@ -1,6 +1,7 @@
 /**
- * Disks in the state of a VM. For one that does not exist, a refresh reads an empty entry, or the volume of a pod that has
- * taken its interface. The provider fails on the first after it has changed the VM, and attaches the second as the node's disk.
+ * Removes lost disks from the state of a VM. For a disk that does not exist, a refresh reads an empty entry, or the
+ * volume of a pod that has taken the disk's interface. With an empty entry, the provider fails after it has changed the
+ * VM. With a pod's volume, it attaches that volume as the node's disk.
  * Source: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/disk/disk.go (`Read`, `Update`) and
  * proxmoxtf/resource/vm/vm.go (`vmPlanDiskLocationAndSizeChanges`).
  */
@@ -11,8 +12,8 @@ import type { Bag, DeploymentResource } from "../state/format.ts";
 import { withoutTypeDescription } from "../state/private-fields.ts";
 
 /**
- * Returns a resource without such entries; the same object if nothing changes. Before another disk, an empty entry stays,
- * because the new disk would get the volume at its position.
+ * Returns a resource without the entries of lost disks; the same object if nothing changes. An empty entry stays if
+ * another disk follows it, because the new disk would otherwise get the volume at its position.
  * @param isImported whether the VM keeps its disks, and so gets no new one. @default as in the state
  */
 export function withoutLostDisks(resource: DeploymentResource, isImported = keepsDisks(resource)): DeploymentResource {

@@ -1,6 +1,9 @@
 import { type ExportedState, resourcesOf } from "./format.ts";
 
-/** The engine updates a resource that has an error, and then removes the error. */
+/**
+ * Initialization error that marks an imported Helm release. The engine updates such a resource, and then removes the
+ * error.
+ */
 export const importedMark = "it was imported";
 
 /** Returns the URNs of the Helm releases that no `up` has deployed since their import. */

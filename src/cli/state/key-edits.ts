@@ -1,6 +1,6 @@
 /**
- * Changes to a state with secrets in plain text. No provider can do them: `Secrets` has no input for an authority, and
- * `Kubeconfig` only fetches again before its certificate expires.
+ * Edits the CAs and client certificates in a decrypted state. No provider can do this: `Secrets` has no input for a CA,
+ * and `Kubeconfig` only fetches a new certificate shortly before the old one expires.
  */
 import { isObject } from "../../config/is-object.ts";
 import { isOfFamily, types } from "../../model/resource-types.ts";

@@ -1,6 +1,6 @@
 /**
- * Resources as the engine and the providers would have stored them. This needs fields that are private to them, and only
- * this file names those, except the one that the program also reads.
+ * Builds state entries as Pulumi's engine and the providers would have stored them. This needs their private fields.
+ * Only this file names those fields, except for one that the program also reads.
  */
 import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";

@@ -7,7 +7,10 @@ export function serialOf(state: ExportedState): number | undefined {
   return serialIn(resourcesOf(state));
 }
 
-/** Raises the serial of a state, so that all earlier copies count as older. @param others serials that it must exceed */
+/**
+ * Increases the serial number of a state, so that all earlier copies count as outdated.
+ * @param others serials that it must exceed
+ */
 export function withNextSerial(state: ExportedState, ...others: number[]): ExportedState {
   const resources = resourcesOf(state);
   const parent = resources.find(({ type }) => type === types.stack)?.urn;

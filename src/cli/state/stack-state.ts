@@ -21,7 +21,7 @@ export interface ReadOptions {
   showSecrets?: boolean;
 }
 
-/** A state that is stored so that the providers read some of its resources. */
+/** A temporary state that is imported so that a refresh can look up some of its resources. */
 interface Search {
   state: ExportedState;
   /** Resources to read. */

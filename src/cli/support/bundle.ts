@@ -1,4 +1,4 @@
-/** Collects a support bundle. A part that cannot be read has the reason instead, because bundles are for broken sites. */
+/** Collects a support bundle. Bundles are for broken sites, so a part that cannot be read is replaced by the reason. */
 import { readFileSync } from "node:fs";
 import { release } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 /**
- * The part of the script that restricts an existing token of pods. The token has what the pods need at every step.
+ * Generates the script lines that restrict an existing API token that pods use. The token keeps the privileges that the
+ * pods need at every step.
  * Source: github.com/proxmox/pve-access-control, 9.1.1: src/PVE/API2/ACL.pm, src/PVE/API2/User.pm (`update_token_info`
  * keeps the secret); github.com/proxmox/pve-manager, 9.2.11: PVE/API2/Cluster.pm (`resources`).
  */

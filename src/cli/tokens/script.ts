@@ -66,7 +66,7 @@ warn_about_excess() {
   done
 }`;
 
-/** The version of the hosts is unknown. Newer versions check more privileges. */
+/** The Proxmox VE version to assume, because the real one is unknown and newer versions check more privileges. */
 export const newest = [Number.POSITIVE_INFINITY];
 
 /** @param account Orrery's own token: `user@realm!name` */
@@ -91,7 +91,10 @@ export function tokenScript(planned: Planned, account: string): string {
   ]);
 }
 
-/** Returns a script that takes from a token of pods what they do not need. @param token must be one of {@link podTokens} */
+/**
+ * Returns a script that removes the privileges that pods don't need from their token.
+ * @param token must be one of {@link podTokens}
+ */
 export function narrowingScript(planned: Planned, token: string): string {
   const uses = podTokens(planned).filter(({ account }) => account === token);
   return textOf([

@@ -196,7 +196,10 @@ function ignoredKeyWarnings(project: string, stack: string, reported: readonly P
     });
 }
 
-/** Warnings are texts. Most begin with the path of their setting or the name of their add-on, or name it in their hint. */
+/**
+ * Extracts the path of a setting from a warning's text. Most warnings begin with that path or an add-on's name, or name
+ * the path in their hint.
+ */
 function withPath(text: string): Problem {
   const [, addon, rest = text] = /^add-on ([\w-]+): (.*)$/s.exec(text) ?? [];
   const [, path, message = rest] = /^([a-z]\w*(?:\.[\w-]+|\[[^\]]+\])*): (.*)$/s.exec(rest) ?? [];

@@ -1,7 +1,10 @@
 /** The everyday commands of Pulumi, Terraform, kubectl and Helm, and what they are in Orrery. */
 import { cli, needsRealCluster, orrery } from "../../../config/command-name.ts";
 
-/** Names for the same thing, and the answer to them. It is a function, because a hint depends on the command line. */
+/**
+ * Synonymous command names, and the hint to print for them. The hint is a function, because it depends on the command
+ * line.
+ */
 type Pointer = [names: readonly string[], answer: (name: string) => string];
 
 /** Commands that mean the same here. None stands for `destroy`: `helm uninstall` and `kubectl delete` remove far less. */

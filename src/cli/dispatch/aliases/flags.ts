@@ -14,7 +14,7 @@ export const flagAliases: ReadonlyMap<string, string> = new Map([
   ["auto-approve", "yes"],
 ]);
 
-/** Names for the same thing, and the answer for a command. An undefined answer leaves the flag unknown. */
+/** Synonymous flag names, and the hint to print in a given command. Without a hint, the flag is reported as unknown. */
 type FlagPointer = [names: readonly string[], answer: (command: string) => string | undefined];
 
 const isDeployment = (command: string): boolean => ["up", "preview", "start"].includes(command);

@@ -1,4 +1,4 @@
-/** Rewrites the flags of other tools to Orrery's own, or answers them, before the parser reads a command line. */
+/** Translates the flags of other tools to Orrery's own before the command line is parsed, or finds a hint for them. */
 import { invocation, setInvocation } from "../../../config/hint-context.ts";
 import { shellWord } from "../../../model/shell-word.ts";
 import { UsageError } from "../../command-line/arguments.ts";

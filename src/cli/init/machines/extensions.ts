@@ -42,7 +42,9 @@ export function hasNvidiaGpu(machine: EmptyMachine): boolean {
   return hasDevice(machine, display, "0x10de");
 }
 
-/** Returns a machine's share of an answer. An extension that was proposed for no machine is meant for all. */
+/**
+ * Returns the chosen extensions that a machine gets. An extension that was proposed for no machine is meant for all.
+ */
 export function chosenExtensions(machine: EmptyMachine, all: EmptyMachine[], chosen: string[]): string[] {
   const [own, proposed] = [extensionsFor(machine), all.flatMap(extensionsFor)];
   return chosen.filter((name) => own.includes(name) || !proposed.includes(name));

@@ -5,7 +5,7 @@ import { isWritable } from "../../../operations/observed/install-disk.ts";
 import { describeDisk, type SeenDisk } from "../../../operations/observed/storage/disk-contents.ts";
 import { listOf, type Question, valueOn } from "../answers.ts";
 
-/** Talos needs 10 GiB. Images and logs soon fill a disk below the second size, which a 32 GB disk has. */
+/** Talos needs 10 GiB. Images and logs soon fill a disk below `comfortableBytes`, which a 32 GB disk just exceeds. */
 const smallestBytes = 10 * 1024 ** 3;
 const comfortableBytes = 30e9;
 
@@ -43,8 +43,8 @@ export function chosenDisk(machine: EmptyMachine, answer: string | undefined): S
 }
 
 /**
- * Returns whether a name for several machines selects a USB disk, which can have taken it from an internal one. `up`
- * would not notice, because the stack file then has that disk's serial number.
+ * Returns whether a disk name that applies to several machines selects a USB disk, which can have taken that device
+ * name from an internal disk. `up` would not notice, because the stack file then has the USB disk's serial number.
  */
 function selectsStrayDisk(machine: EmptyMachine, answer: string): boolean {
   const isOwn = listOf(answer).some((part) => part.startsWith(`${machine.address}=`));

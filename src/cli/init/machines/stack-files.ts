@@ -12,7 +12,10 @@ import { chosenExtensions } from "./extensions.ts";
 import { chosenDisk } from "./install-disks.ts";
 import { rolesOf } from "./roles.ts";
 
-/** Talos uses them unless DHCP names others. Source: github.com/siderolabs/talos, pkg/machinery/constants. */
+/**
+ * The DNS and NTP servers that Talos uses unless DHCP provides others.
+ * Source: github.com/siderolabs/talos, pkg/machinery/constants.
+ */
 const talosDefaults = ["1.1.1.1", "8.8.8.8", "time.cloudflare.com"];
 
 export function filesForMachines(machines: EmptyMachine[], answers: Answers): Files {

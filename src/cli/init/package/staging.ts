@@ -1,4 +1,4 @@
-/** npm changes `node_modules` in many steps, so it works in a copy of the site's manifests until everything is installed. */
+/** Stages an installation in a copy of the site's manifests, because npm does not update `node_modules` atomically. */
 import { cpSync, existsSync, mkdirSync, readdirSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isRunning } from "../../../util/is-running.ts";

@@ -37,7 +37,7 @@ export async function unusedImageNotices(run: StackRun, outputs: object, prune: 
 }
 
 /**
- * Finds images that are in no drive.
+ * Returns the images that no VM has in its CD drive.
  * @param retired names such as `stable v1.11.5-a1b2c3d4e5f6`
  * @param files names in drives, such as `resources:iso/talos-v1.11.5-a1b2c3d4e5f6...-nocloud-amd64.iso`
  */

@@ -16,8 +16,8 @@ import { chartsOfStep } from "./upgrade-charts.ts";
 import type { ReleaseVersions } from "./upgrade-path.ts";
 
 /**
- * The release of a step. An Image Factory has extensions for every Talos version. For images from the imager, a release
- * in the stack file must list them.
+ * Returns the release of a step. An Image Factory has extensions for every Talos version, but images from the imager
+ * need a release in the stack file that lists the extensions for that version.
  */
 export function releaseFor(step: ReleaseVersions, target: Release, releases: Release[]): Release {
   if (target.image.source === "factory" || step.talos === target.talos) return { ...target, ...step };
