@@ -16,7 +16,7 @@ export function readApis(kubeconfig: KubeconfigText): Promise<string[]> {
   return withKubectl(kubeconfig, "cannot list the APIs", async (kubectl) => {
     const partly = (error: unknown): string => (error instanceof ToolError && error.answer?.stdout) || "";
     const [versions, resources] = await Promise.all([
-      kubectl("api-versions").catch(partly),
+      kubectl("api-versions"),
       kubectl("api-resources", "--no-headers").catch(partly),
     ]);
     const kinds = [...resources.matchAll(/(\S+) +(?:true|false) +(\w+)$/gm)].map(([, api, kind]) => `${api}/${kind}`);
