@@ -3,6 +3,7 @@
 import { describeSetting } from "../../model/answers.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { messageOf } from "../../model/message.ts";
+import { reasonOf } from "../../util/run-tool.ts";
 import { requireWithin } from "../../util/wait.ts";
 import { credentialsIn, withCredentials } from "../certificates/certificates.ts";
 import { issueCertificate } from "../certificates/client-certificate.ts";
@@ -61,16 +62,18 @@ export async function issueCredentials(
 }
 
 /** Only administrators can read a machine configuration, unless the node has no role-based access control. */
-function tryOnNodes(cluster: RunningCluster, role: Role, log: Issuer["log"]): Promise<void> {
+export function tryOnNodes(cluster: RunningCluster, role: Role, log: Issuer["log"]): Promise<void> {
   return new ClusterTools(cluster).use(async ({ talosctl }) => {
     const unrestricted: string[] = [];
     const failures: string[] = [];
+    const unchecked: string[] = [];
     const attempts = cluster.nodes.map(async (node) => {
       try {
         await talosctl.machineStatus(node);
         if (role === "admin") return;
-        const { code } = await talosctl.tryCall(node, ["get", "machineconfig", "v1alpha1", "-o", "json"]);
+        const { code, stderr } = await talosctl.tryCall(node, ["get", "machineconfig", "v1alpha1", "-o", "json"]);
         if (code === 0) unrestricted.push(node.name);
+        else if (!/PermissionDenied|not authorized/.test(stderr)) unchecked.push(`${node.name}: ${reasonOf(stderr)}`);
       } catch (error) {
         failures.push(messageOf(error));
       }
@@ -83,6 +86,6 @@ function tryOnNodes(cluster: RunningCluster, role: Role, log: Issuer["log"]): Pr
         `every talosconfig is an administrator on ${unrestricted.sort().join(", ")}; set ${describeSetting("machine.features.rbac", true)} in a patch, and deploy the cluster first`,
       );
     }
-    for (const failure of failures) log(`warning: the role was not checked on one node: ${failure}`);
+    for (const failure of [...failures, ...unchecked]) log(`warning: the role was not checked on one node: ${failure}`);
   });
 }
