@@ -6,6 +6,7 @@
 
 import { stackFileCommand } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
+import { observe } from "../../model/observation.ts";
 import { newHardwareHint } from "../../talos/config/disk-key.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";
 import type { RunningCluster, Tools } from "../clients/cluster-tools.ts";
@@ -31,7 +32,9 @@ export async function findMachine(node: Sought, tools: Asking): Promise<Machine 
   // The waiting machine would get an address that is in use.
   if (isFaulty(answer) || node.maintenanceAddress === undefined) return undefined;
   const found = await machineAt({ name: node.name, address: node.maintenanceAddress }, tools);
-  return found && (await isMachineOf(node, found, tools).catch(() => false)) ? found : undefined;
+  // A machine that cannot be identified can be any other one, so no step may act on it.
+  const isOwn = found && (await observe(() => isMachineOf(node, found, tools)));
+  return isOwn?.isKnown && isOwn.value ? found : undefined;
 }
 
 /**
@@ -99,10 +102,13 @@ export async function oldMachineProblem(
   );
 }
 
-/** Returns the machine at `maintenanceAddress`, if it has no configuration and a MAC address of the node. */
+/**
+ * Returns the machine at `maintenanceAddress`, if it has no configuration and a MAC address of the node.
+ * @throws Error if a machine waits there, but does not report its MAC addresses
+ */
 export async function findWaiting(node: GateNode, tools: Asking): Promise<Machine | undefined> {
   const waiting = node.macAddresses?.length ? await anyWaiting(node, tools) : undefined;
-  return waiting && (await isMachineOf(node, waiting, tools).catch(() => false)) ? waiting : undefined;
+  return waiting && (await isMachineOf(node, waiting, tools)) ? waiting : undefined;
 }
 
 export function hasMacOf({ macAddresses = [] }: Sought, links: string[][]): boolean {

@@ -1,4 +1,6 @@
 /** Finds the nodes on which Talos does not answer as a node of their cluster. */
+
+import { observe } from "../../../model/observation.ts";
 import { mapConcurrently } from "../../../model/worker-pool.ts";
 import type { GateNode } from "../../clients/cluster-nodes.ts";
 import { ClusterTools, type RunningCluster } from "../../clients/cluster-tools.ts";
@@ -18,8 +20,10 @@ export function findSilentNodes(cluster: RunningCluster): Promise<SilentNode[]> 
     const probe = async (node: GateNode): Promise<SilentNode[]> => {
       const answer = await answerOf(node, tools.talosctl);
       if (answer.kind === "running") return [];
-      const waiting = "status" in answer || isFaulty(answer) ? undefined : await findWaiting(node, tools);
-      return [{ node, answer: waiting ? { kind: "empty", status: waiting.status } : answer }];
+      if ("status" in answer || isFaulty(answer)) return [{ node, answer }];
+      // The node only counts as empty once its machine is identified.
+      const seen = await observe(() => findWaiting(node, tools));
+      return [{ node, answer: seen.isKnown && seen.value ? { kind: "empty", status: seen.value.status } : answer }];
     };
     return (await mapConcurrently(cluster.nodes, parallelProbes, probe)).flat();
   });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readDetails } from "../../../../src/features/import/operations/running-node.ts";
 import { configurationProblem } from "../../../../src/operations/configuration/configuration-problem.ts";
-import { hasLeftMaintenance } from "../../../../src/operations/observed/find-machine.ts";
+import { findWaiting, hasLeftMaintenance } from "../../../../src/operations/observed/find-machine.ts";
 import { ToolError } from "../../../../src/util/run-tool.ts";
 import { table } from "../../../support/tables.ts";
 
@@ -32,6 +32,12 @@ describe("the machine of a node", () => {
       ["not if the state has that worker", { own: "closed", isRecorded: true }, false],
     ],
   );
+
+  it("is not taken for absent if it waits, but does not report its MAC addresses", async () => {
+    const machineStatus = async () => ({ stage: "maintenance" });
+    const talosctl = { machineStatus, maintenanceStatus: machineStatus, links: async () => assert.fail("timeout") };
+    await assert.rejects(findWaiting({ ...node, macAddresses: ["02:00:00:00:00:01"] }, { talosctl }), /timeout/);
+  });
 
   it("gets no changed configuration if it is another node", async () => {
     const named = (hostname: string) => JSON.stringify({ machine: { network: { hostname } } });
