@@ -1,4 +1,6 @@
 /** Reads from Proxmox VE what `ownershipOf` needs for some claims. */
+
+import { observe } from "../../model/observation.ts";
 import { type Client, clientOf } from "../group-access.ts";
 import { type ConfiguredGuest, GuestConfigs } from "./guest-configs.ts";
 import { pathOf, type Setting } from "./vm-control.ts";
@@ -53,8 +55,9 @@ async function withRunningUuid(
   const { config, status } = guest;
   const uuid = claims.find((claim) => isSameVm(guest, claim))?.record?.uuid;
   if (!config || !uuid || status !== "running" || uuidIn(config.smbios1) === uuid) return guest;
-  const settings = await api.call<Setting[]>("GET", `${pathOf(guest)}/pending`).catch(() => []);
-  const smbios1 = settings.find(({ key }) => key === "smbios1")?.value;
+  const settings = await observe(() => api.call<Setting[]>("GET", `${pathOf(guest)}/pending`));
+  if (!settings.isKnown) return { ...guest, config: undefined, problem: settings.reason };
+  const smbios1 = settings.value.find(({ key }) => key === "smbios1")?.value;
   return uuidIn(smbios1) === uuid ? { ...guest, config: { ...config, smbios1 } } : guest;
 }
 

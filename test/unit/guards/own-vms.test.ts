@@ -503,14 +503,15 @@ table(
       { name: "xwk02", vmId: 101, isNew: true },
       { name: "xwk01", vmId: 100, record: known ?? undefined },
     ];
-    const [{ config }] = (await identifyVms(api, claims)).guests;
+    const [{ config, problem }] = (await identifyVms(api, claims)).guests;
+    if (!config) return `unknown: ${problem}`;
     return `${config.name} ${config.smbios1 === nas.smbios1 ? "next" : config.smbios1 === ours.smbios1 && "running"}`;
   },
   [
     ["by the one that it runs with", {}, "nas running"],
     ["by the next one once it is off", { status: "stopped" }, "nas next"],
     ["by the next one if it runs with a third", { pending: [{ key: "smbios1", value: "uuid=1" }] }, "nas next"],
-    ["by the next one without an answer", { pending: new Error("timeout") }, "nas next"],
+    ["by neither without an answer", { pending: new Error("timeout") }, "unknown: timeout"],
     ["by the next one without a record", { known: null, pending: [] }, "nas next"],
   ],
 );
