@@ -24,12 +24,14 @@ export class HaMembership {
     this.api = api;
   }
 
-  /** Must be called before a move. Returns the function that must be called after it, also if it has failed. */
+  /**
+   * Must be called before a move. Returns the function that must be called after it, even if the move has failed.
+   * @throws Error if the VM or its rules cannot be read
+   */
   async keep(vmId: number, host?: string): Promise<() => Promise<void>> {
     const vms = new VmControl(this.api);
-    // The provider reports a VM that cannot be read.
-    const vm = await vms.locate({ vmId, host }).catch(() => undefined);
-    if (!vm?.haState || (await vms.isRunning(vm).catch(() => true))) return async () => {};
+    const vm = await vms.locate({ vmId, host });
+    if (!vm.haState || (await vms.isRunning(vm))) return async () => {};
     const [earlier, { promise, resolve }] = [this.lastMove, Promise.withResolvers<void>()];
     this.lastMove = promise;
     await earlier;

@@ -73,6 +73,14 @@ describe("operations with several endpoints", () => {
     assert.deepEqual(changes, [`b /cluster/ha/resources/vm:${vmId}`]);
   });
 
+  for (const failing of ["/cluster/resources", "/status/current"]) {
+    it(`do not move a VM with high availability if ${failing} fails`, async () => {
+      const api = vms.api.of("b");
+      const call = (method, path) => (path.includes(failing) ? assert.fail("timeout") : api.call(method, path));
+      await assert.rejects(new HaMembership({ call }).keep(vmId, "b"), /timeout/);
+    });
+  }
+
   it("find a stray VM with the ID of a known one", async () => {
     const [stray] = await findStrayVms([hosted()], await vms.inventory(), vms);
     assert.equal(stray?.vm.host, "a");
