@@ -4,19 +4,20 @@
  * `check_protection`).
  */
 import { qm } from "../../config/command-name.ts";
+import { known, type Observation, observe } from "../../model/observation.ts";
+import { hasStatus } from "../../model/request-error.ts";
 import { waitUntil } from "../../util/wait.ts";
 import type { ProxmoxApi } from "../api.ts";
+import { proxmoxFailedWith } from "../errors.ts";
 import { pathOf, type VmAddress, type VmConfig } from "./vm-control.ts";
 
 const backupSeconds = 1800;
 
-/** Returns nothing for a VM that cannot be read. Proxmox VE enforces its locks itself, and a lost VM has none. */
-async function configOf(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<VmConfig> {
-  return (await api.call<VmConfig>("GET", `${pathOf(vm)}/config`).catch(() => undefined)) ?? {};
-}
-
-async function lockOf(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<string | undefined> {
-  return (await configOf(api, vm)).lock?.toString();
+/** A deleted VM has an empty configuration. It has left its pool, so a token for that pool gets the status 403. */
+async function configOf(api: Pick<ProxmoxApi, "call">, vm: VmAddress): Promise<Observation<VmConfig>> {
+  const seen = await observe(() => api.call<VmConfig>("GET", `${pathOf(vm)}/config`));
+  const isDeleted = !seen.isKnown && (proxmoxFailedWith(seen.reason, "missing-object") || hasStatus(seen.cause, 403));
+  return isDeleted ? known({}) : seen;
 }
 
 export function protectionProblem({ vmId, host }: VmAddress, { protection }: VmConfig): string | undefined {
@@ -41,15 +42,18 @@ export async function requireUnlocked(
   refusal: string,
   log?: (message: string) => void,
 ): Promise<void> {
-  let lock = await lockOf(api, vm);
+  // Proxmox VE enforces its locks itself, and a node must stay replaceable while its host is down.
+  const first = await configOf(api, vm);
+  let lock = first.isKnown ? first.value.lock : undefined;
   if (lock === "backup") {
     log?.(`waiting up to ${backupSeconds / 60} minutes for the backup of VM ${vm.vmId}`);
     await waitUntil(async () => {
-      lock = await lockOf(api, vm);
+      const seen = await configOf(api, vm);
+      if (seen.isKnown) lock = seen.value.lock;
       return lock === "backup" ? [lock] : [];
     }, backupSeconds);
   }
-  if (lock) throw new Error(`${refusal}, because ${lockProblem(vm, lock)}`);
+  if (lock) throw new Error(`${refusal}, because ${lockProblem(vm, String(lock))}`);
 }
 
 /**
@@ -63,10 +67,11 @@ export function deletionProblem(vm: VmAddress, config: VmConfig): string | undef
     : protectionProblem(vm, config);
 }
 
-/** Like {@link requireUnlocked}, but throws for a {@link deletionProblem}. */
+/** Like {@link requireUnlocked}, but throws for a {@link deletionProblem}, and if the VM cannot be read. */
 export const requireDeletable: typeof requireUnlocked = async (api, vm, refusal, log) => {
-  const config = await configOf(api, vm);
-  const problem = deletionProblem(vm, config);
+  const seen = await configOf(api, vm);
+  if (!seen.isKnown) throw new Error(`${refusal}, because its VM cannot be read: ${seen.reason}`);
+  const problem = deletionProblem(vm, seen.value);
   if (problem) throw new Error(`${refusal}, because ${problem}`);
-  if (config.lock === "backup") await requireUnlocked(api, vm, refusal, log);
+  if (seen.value.lock === "backup") await requireUnlocked(api, vm, refusal, log);
 };

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
+import { RequestError } from "../../../../../src/model/request-error.ts";
 import { findObstacle } from "../../../../../src/operations/nodes/vms/update-blockers.ts";
 import type { ProxmoxApi } from "../../../../../src/proxmox/api.ts";
 import { blockingVolume } from "../../../../../src/proxmox/leftover-volumes.ts";
 import { describedDisks } from "../../../../../src/proxmox/vms/disk-ownership.ts";
 import { emptied } from "../../../../../src/proxmox/vms/vm-changes.ts";
 import type { VmConfig } from "../../../../../src/proxmox/vms/vm-control.ts";
-import { requireUnlocked } from "../../../../../src/proxmox/vms/vm-lock.ts";
+import { requireDeletable, requireUnlocked } from "../../../../../src/proxmox/vms/vm-lock.ts";
 
 describe("obstacles to the update of a VM", () => {
   const disk = (name: string, size: number) => ({ interface: name, datastoreId: "lvm", size });
@@ -260,6 +261,23 @@ describe("obstacles to the update of a VM", () => {
     const replies = [{ lock: "backup" }, { lock: "backup" }, {}];
     await requireUnlocked({ call: async () => replies.shift() } as ProxmoxApi, { vmId: 7, host: "a" }, "refused");
     assert.deepEqual(replies, []);
+  });
+
+  it("are waited for when a request fails during a backup", async () => {
+    const replies = [{ lock: "backup" }, undefined, { lock: "backup" }, {}];
+    const call = async () => replies.shift() ?? Promise.reject(new Error("500 got timeout"));
+    await requireUnlocked({ call } as ProxmoxApi, { vmId: 7, host: "a" }, "refused");
+    assert.deepEqual(replies, []);
+  });
+
+  it("include a VM that can be protected against its deletion, unless it is deleted already", async () => {
+    const check = (error: Error) =>
+      requireDeletable({ call: () => Promise.reject(error) }, { vmId: 7, host: "a" }, "refused");
+    await assert.rejects(check(new RequestError("500 got timeout", { status: 500 })), {
+      message: "refused, because its VM cannot be read: 500 got timeout",
+    });
+    await check(new RequestError("500 Configuration file 'qemu-server/7.conf' does not exist", { status: 500 }));
+    await check(new RequestError("403 Permission check failed", { status: 403 }));
   });
 
   it("are named from the error of a block storage", () => {
