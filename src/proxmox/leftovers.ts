@@ -9,6 +9,7 @@ import { stackFileCommand } from "../config/command-name.ts";
 import { aboutThisStack, hintedStack } from "../config/hint-context.ts";
 import type { Deployed } from "../model/facts.ts";
 import { apiPathOf, isOwnReply } from "../model/lost-objects.ts";
+import { bestEffort, observe } from "../model/observation.ts";
 import { types } from "../model/resource-types.ts";
 import { withoutCluster } from "../model/urn.ts";
 import type { ProxmoxApi } from "./api.ts";
@@ -169,7 +170,7 @@ export class Leftovers {
     if (!proxmoxFailedWith(problem, "missing-object")) return;
     const vm = { vmid: String(vmId), name: String(name), description: placeholderDescription(resource) };
     // The VM can also be on another host, which the provider then reports.
-    await this.api.run("POST", path, poolId ? { ...vm, pool: String(poolId) } : vm).catch(() => undefined);
+    await bestEffort(this.api.run("POST", path, poolId ? { ...vm, pool: String(poolId) } : vm));
   }
 
   private async deleteVm(name: string): Promise<void> {
@@ -191,8 +192,9 @@ export class Leftovers {
     }
   }
 
-  /** Returns undefined if the object does not exist. The provider reports other errors when it creates the object. */
-  private find<T>(path: string): Promise<T | undefined> {
-    return this.api.call<T>("GET", path).catch(() => undefined);
+  /** Returns undefined if the object is missing or unreadable. The provider then refuses to create it twice. */
+  private async find<T>(path: string): Promise<T | undefined> {
+    const seen = await observe(() => this.api.call<T>("GET", path));
+    return seen.isKnown ? seen.value : undefined;
   }
 }

@@ -2,6 +2,8 @@
  * Names the cause while the provider waits for a chart or an object, and when that wait fails. Helm itself only reports
  * "context deadline exceeded". All waits of a cluster share one reading.
  */
+
+import { optionalDetail } from "../../model/observation.ts";
 import { stopSignal } from "../../util/run-tool.ts";
 import { causeLine, describeCause } from "../observed/platform/causes.ts";
 import type { Cause, PlatformHealth } from "../observed/platform/types.ts";
@@ -91,11 +93,9 @@ export class WaitCauses {
   private tryRead(waits: readonly Wait[]): Promise<PlatformHealth | undefined> {
     const { reading } = this;
     if (reading && waits.every((wait) => reading.waits.includes(wait))) return reading.result;
-    const result = this.read(new Set(waits.flatMap(({ addons }) => addons)))
-      .catch(() => undefined)
-      .finally(() => {
-        this.reading = undefined;
-      });
+    const result = optionalDetail(this.read(new Set(waits.flatMap(({ addons }) => addons)))).finally(() => {
+      this.reading = undefined;
+    });
     this.reading = { waits, result };
     return result;
   }

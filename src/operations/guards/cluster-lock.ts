@@ -6,6 +6,7 @@
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { HintedError } from "../../model/message.ts";
+import { bestEffort, observe } from "../../model/observation.ts";
 import { stopSignal, throwIfStopped } from "../../util/run-tool.ts";
 import { waitUntil } from "../../util/wait.ts";
 import { ClusterTools, type OperationOptions } from "../clients/cluster-tools.ts";
@@ -91,7 +92,7 @@ export class ClusterLock {
     return this.inTurn(async () => {
       if (!this.renewal) return;
       this.stopRenewing();
-      await this.withLeases((leases) => this.changeOwn(leases, { holderIdentity: null })).catch(() => {});
+      await bestEffort(this.withLeases((leases) => this.changeOwn(leases, { holderIdentity: null })));
     });
   }
 
@@ -136,8 +137,8 @@ export class ClusterLock {
     return this.inTurn(async () => {
       if (!this.renewal) return;
       const startedMs = Date.now();
-      const renewing = this.withLeases((leases) => this.changeOwn(leases, { renewTime: leaseTime() }));
-      if (await renewing.catch(() => false)) this.renewedMs = startedMs;
+      const seen = await observe(() => this.withLeases((leases) => this.changeOwn(leases, { renewTime: leaseTime() })));
+      if (seen.isKnown && seen.value) this.renewedMs = startedMs;
     });
   }
 

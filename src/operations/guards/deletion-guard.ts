@@ -69,9 +69,9 @@ export class DeletionGuard extends pulumi.ComponentResource {
     if (isIndivisible) this.refusePartialDestroy(problemOf, keep, deployed);
     // The engine skips the guard with its dependencies. `refresh --run-program` would then fail when it gets the outputs.
     // Source: github.com/pulumi/pulumi, v3.279.0: pkg/resource/deploy/step_generator.go (`hasSkippedDependencies`).
+    // biome-ignore lint/plugin: the registration reports the error
     before.then(
       ({ hasSkipped }) => hasSkipped || super.registerOutputs(record),
-      // The registration reports the error.
       () => {},
     );
   }

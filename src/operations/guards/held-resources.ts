@@ -22,6 +22,7 @@ export class HeldResources {
     const checked = this.turn.then(check);
     this.checks.push(checked);
     // After a failed check, later resources wait forever instead of failing, so that only `run` reports the error.
+    // biome-ignore lint/plugin: `run` awaits the same promise
     this.turn = checked.catch(() => new Promise(() => {}));
   }
 

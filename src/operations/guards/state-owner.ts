@@ -1,6 +1,7 @@
 /** Asks control planes whether they belong to the cluster in a state. Nodes that do not answer prove nothing. */
 
 import { messageOf } from "../../model/message.ts";
+import { observe } from "../../model/observation.ts";
 import { ToolError } from "../../util/run-tool.ts";
 import { ClusterTools, type RunningCluster } from "../clients/cluster-tools.ts";
 import { failedWith } from "../clients/errors.ts";
@@ -45,9 +46,11 @@ export async function ownershipOfNode(node: NodeAddress, talosctl: Talosctl): Pr
 
 /** Returns the names of the etcd members that the holder of an address reports; empty if it does not answer. */
 export async function membersAt(cluster: Access, address: string): Promise<string[]> {
-  const members = await ask(cluster, AbortSignal.timeout(answerMs), (talosctl) =>
-    talosctl.etcdMembers({ name: "the endpoint", address }).catch(() => []),
-  );
+  const members = await ask(cluster, AbortSignal.timeout(answerMs), async (talosctl) => {
+    const seen = await observe(() => talosctl.etcdMembers({ name: "the endpoint", address }));
+    // Nothing answers at the endpoint of a lost cluster, and its repair must stay possible.
+    return seen.isKnown ? seen.value : [];
+  });
   return members.map(({ hostname }) => hostname);
 }
 

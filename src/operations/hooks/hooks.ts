@@ -11,6 +11,7 @@ import {
   type PlannedUpgrade,
   type WarningLog,
 } from "../../model/effects.ts";
+import { bestEffort } from "../../model/observation.ts";
 import { encodeProgress, encodeReport, type Report } from "../../model/reports.ts";
 import { withStepOptions } from "../sdk-patches/step-options.ts";
 import { endsWithEngine } from "./ends-with-engine.ts";
@@ -36,11 +37,8 @@ export function sendReport(report: Report, about?: pulumi.Resource): void {
   failIfStrict(report);
   const record = previewRecord();
   if (record && about) {
-    whenSettled(about.urn).then(
-      (urn) => record.reports.push({ report, urn }),
-      // The engine reports a failed registration.
-      () => {},
-    );
+    // The engine reports a failed registration.
+    void bestEffort(whenSettled(about.urn).then((urn) => record.reports.push({ report, urn })));
   } else record?.reports.push({ report });
 }
 

@@ -1,3 +1,4 @@
+import { observe } from "../../model/observation.ts";
 import { splitOffline } from "../../model/offline.ts";
 import type { RunningCluster } from "../clients/cluster-tools.ts";
 import { ClusterTools } from "../clients/cluster-tools.ts";
@@ -33,20 +34,21 @@ export async function findDisplaced(
   const found = cluster.nodes.map(async (node): Promise<[string, string][]> => {
     const maintenanceAddress = maintenanceAddressOf(node.name) ?? node.address;
     if (maintenanceAddress === node.address) return [];
-    const address = await new ClusterTools(cluster)
-      .use((tools) => displacedTo({ ...node, maintenanceAddress }, tools))
-      .catch(() => undefined);
-    return address ? [[node.name, address]] : [];
+    const seen = await observe(() =>
+      new ClusterTools(cluster).use((tools) => displacedTo({ ...node, maintenanceAddress }, tools)),
+    );
+    // Without an answer, the node keeps its own address, where the caller's next request shows whether it runs.
+    return seen.isKnown && seen.value ? [[node.name, seen.value]] : [];
   });
   return new Map((await Promise.all(found)).flat());
 }
 
 /** Returns whether a machine at an address accepts the credentials of the cluster. */
-export function runsAt(address: string, talos: string, talosconfig: () => string | Promise<string>): Promise<boolean> {
-  return new ClusterTools({ name: "", talos, nodes: [], talosconfig: async () => talosconfig() })
-    .use(({ talosctl }) => talosctl.machineStatus({ name: address, address }))
-    .then(
-      () => true,
-      () => false,
-    );
+export async function runsAt(
+  address: string,
+  talos: string,
+  talosconfig: () => string | Promise<string>,
+): Promise<boolean> {
+  const tools = new ClusterTools({ name: "", talos, nodes: [], talosconfig: async () => talosconfig() });
+  return (await observe(() => tools.use(({ talosctl }) => talosctl.machineStatus({ name: address, address })))).isKnown;
 }

@@ -5,6 +5,7 @@
  * internal/pkg/dns.
  */
 import { randomBytes } from "node:crypto";
+import { errorBehind, observe } from "../../model/observation.ts";
 import { reasonOf, type ToolResult, ToolTimeout } from "../../util/run-tool.ts";
 import { parseResources } from "../clients/talos-resources.ts";
 import { failure, type NodeAddress, type Talosctl } from "../clients/talosctl.ts";
@@ -32,11 +33,11 @@ export async function dnsProblem(node: NodeAddress, talosctl: Talosctl): Promise
 export async function timeProblem(node: NodeAddress, talosctl: Talosctl): Promise<string | undefined> {
   const { stdout } = await talosctl.call(node, ["get", "timeservers", "-o", "json"], { timeoutSeconds: 10 });
   const servers = parseResources<"timeservers">(stdout)[0]?.spec?.timeServers ?? [];
-  const results = await Promise.allSettled(servers.map((server) => queryTime(node, server, talosctl)));
-  const errors = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+  const results = await Promise.all(servers.map((server) => observe(() => queryTime(node, server, talosctl))));
+  const errors = results.flatMap((result) => (result.isKnown ? [result.value] : []));
   if (errors.includes(undefined)) return undefined;
-  const unknown = results.find((result) => result.status === "rejected");
-  if (unknown) throw unknown.reason;
+  const unknown = results.find((result) => !result.isKnown);
+  if (unknown) throw errorBehind(unknown);
   return errors[0];
 }
 

@@ -6,6 +6,7 @@
  */
 import { cli } from "../../config/command-name.ts";
 import { printable } from "../../config/printable.ts";
+import { observe, optionalDetail } from "../../model/observation.ts";
 import { failedWith } from "../clients/errors.ts";
 import { parseResources } from "../clients/talos-resources.ts";
 import type { MachineStatus, NodeAddress, Talosctl } from "../clients/talosctl.ts";
@@ -97,7 +98,10 @@ export async function diagnoseUplink(node: NodeAddress, talosctl: Talosctl): Pro
 async function lostDns(node: NodeAddress, talosctl: Talosctl): Promise<NodeCause[]> {
   const log = await readLog(node, talosctl, ["logs", "dns-resolve-cache", "--tail", "20"]);
   const error = lastError(log, /error serving dns request.*"error": "(.*)"/);
-  if (!error || !(await dnsProblem(node, talosctl).catch(() => undefined))) return [];
+  if (!error) return [];
+  // The logged error can be old, so it only counts if a probe confirms it.
+  const probe = await observe(() => dnsProblem(node, talosctl));
+  if (!probe.isKnown || !probe.value) return [];
   const hint = `${dnsHint}, or set \`dnsServers\``;
   return [{ node: node.name, kind: "dns", problem: "it reaches no DNS server", error: readableError(error), hint }];
 }
@@ -107,8 +111,8 @@ async function lostTime(node: NodeAddress, talosctl: Talosctl): Promise<NodeCaus
   const logged = lastError(log, timeError, lastingMs.time);
   if (!logged) return [];
   // Confirm the error with a probe. Talos logs no success, and logs one server's error even while another one works.
-  const error = await timeProblem(node, talosctl).catch(() => undefined);
-  if (error) return [timeCause(node, "it reaches no NTP server", error)];
+  const probe = await observe(() => timeProblem(node, talosctl));
+  if (probe.isKnown && probe.value) return [timeCause(node, "it reaches no NTP server", probe.value)];
   // The probe uses plain NTP, so it misses a blocked key exchange. Talos does log the success of that.
   const lacksSession = ntsError.test(logged) && log.lastIndexOf("established NTS session") < log.lastIndexOf(logged);
   return lacksSession ? [timeCause(node, "its clock does not synchronize", logged)] : [];
@@ -229,11 +233,8 @@ function lastError(log: string, pattern: RegExp, withinMs: number = Number.POSIT
   return timeOf(lines.at(-1)) - timeOf(line) > withinMs ? undefined : line?.match(pattern)?.[1];
 }
 
-function readLog(node: NodeAddress, talosctl: Talosctl, command: string[] = ["dmesg"]): Promise<string> {
-  return talosctl.call(node, command, quick).then(
-    ({ stdout }) => stdout,
-    () => "",
-  );
+async function readLog(node: NodeAddress, talosctl: Talosctl, command: string[] = ["dmesg"]): Promise<string> {
+  return (await optionalDetail(talosctl.call(node, command, quick)))?.stdout ?? "";
 }
 
 /**
@@ -242,8 +243,8 @@ function readLog(node: NodeAddress, talosctl: Talosctl, command: string[] = ["dm
  */
 async function isSynchronized(node: NodeAddress, status: MachineStatus, talosctl: Talosctl): Promise<boolean> {
   if (status.stage !== "installing") return !status.unmetConditions.some(({ name }) => name === "time");
-  return talosctl
-    .call(node, ["get", "timestatus", "-o", "json"], quick)
-    .then(({ stdout }) => parseResources<"timestatus">(stdout)[0]?.spec?.synced === true)
-    .catch(() => true);
+  const seen = await observe(async () =>
+    parseResources<"timestatus">((await talosctl.call(node, ["get", "timestatus", "-o", "json"], quick)).stdout),
+  );
+  return !seen.isKnown || seen.value[0]?.spec?.synced === true;
 }

@@ -7,6 +7,7 @@
  */
 import { RunError, runtime } from "@pulumi/pulumi";
 import { messageOf } from "../../model/message.ts";
+import { awaitedLater } from "../../model/observation.ts";
 import { withSourcePositions } from "../../util/source-positions.ts";
 import { hideStatusCode, isOfConnection } from "./lost-engine.ts";
 
@@ -32,7 +33,7 @@ function causeOf(reason: unknown): string {
  */
 export function reportOnce(...others: Promise<unknown>[]): void {
   const stack = runtime.getStackResource() as { outputs?: Partial<Record<"isKnown" | "isSecret", Promise<unknown>>> };
-  for (const rejected of [stack?.outputs?.isKnown, stack?.outputs?.isSecret, ...others]) rejected?.catch(() => {});
+  for (const rejected of [stack?.outputs?.isKnown, stack?.outputs?.isSecret, ...others]) awaitedLater(rejected);
 }
 
 /**

@@ -5,6 +5,7 @@
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import { awaitedLater } from "../../model/observation.ts";
 import { hideStatusCode } from "./lost-engine.ts";
 import { inlineRun, type RunStore } from "./run-store.ts";
 
@@ -41,6 +42,7 @@ export function holdProgram(): Hold {
   const release = openCall(settings);
   const stack = pulumi.runtime.getStackResource() as unknown as { outputs: { promise(): Promise<unknown> } };
   // `apply` would handle rejections that Node.js has already reported, which prints a warning.
+  // biome-ignore lint/plugin: the SDK reports the error of the program
   const hasReturned = stack.outputs.promise().then(
     () => true,
     () => false,
@@ -94,7 +96,7 @@ function controlWaits(settings: Settings): Waits {
   let barrier = Promise.resolve();
   const set = (value: Promise<unknown>): void => {
     calls = Promise.race([Promise.all([value, barrier]), interruption]);
-    calls.catch(() => {});
+    awaitedLater(calls);
   };
   Object.defineProperty(settings, "rpcDone", { configurable: true, get: () => calls, set });
   return {

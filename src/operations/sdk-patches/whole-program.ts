@@ -7,6 +7,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import { awaitedLater } from "../../model/observation.ts";
 import { deleteNothingAfterErrors } from "./end-of-plan.ts";
 import { hideLaterRejections, withoutStackTrace } from "./failed-calls.ts";
 import { isOfConnection, lostEngine } from "./lost-engine.ts";
@@ -69,7 +70,7 @@ export async function unlessLost<T>(
 ): Promise<T> {
   const store = currentRun();
   const { promise: lost, reject } = Promise.withResolvers<never>();
-  lost.catch(() => {});
+  awaitedLater(lost);
   const end = (reason: unknown) => {
     // Resources that depend on a failed call are never registered, and the program and the SDK would wait for them.
     abandonRegistrations(store);

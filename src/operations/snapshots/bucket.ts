@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AwsClient } from "aws4fetch";
 import pRetry from "p-retry";
 import { messageOf } from "../../model/message.ts";
+import { bestEffort } from "../../model/observation.ts";
 import { fileStream } from "../../setup/network/file-stream.ts";
 import { useSystemNetwork } from "../../setup/network/system-network.ts";
 import { fetchTrusting } from "./authority.ts";
@@ -199,7 +200,7 @@ function repeated(send: () => Promise<Response>): Promise<Response> {
   const sendOnce = async (attempt: number): Promise<Response> => {
     const response = await send();
     if (attempt === attempts || (response.status < 500 && response.status !== 429)) return response;
-    await response.body?.cancel().catch(() => {});
+    if (response.body) await bestEffort(response.body.cancel());
     throw new Error(`status ${response.status}`);
   };
   return pRetry(sendOnce, {

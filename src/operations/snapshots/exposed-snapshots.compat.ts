@@ -2,6 +2,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { orrery } from "../../config/command-name.ts";
+import { observe } from "../../model/observation.ts";
 import { hasPublicPassword } from "./snapshot-file.ts";
 
 /** @param subject the files, as the object of a sentence */
@@ -24,8 +25,10 @@ export async function exposedWarnings(
   const own = new RegExp(`^(${cluster}-talos-v|${stack}-\\d{8}T).*\\.db\\.enc$`);
   const exposed: string[] = [];
   for (const name of existsSync(folder) ? readdirSync(folder).sort() : []) {
+    if (!own.test(name)) continue;
     // A file that cannot be read must not stop a deployment.
-    if (own.test(name) && (await hasPublicPassword(join(folder, name)).catch(() => false))) exposed.push(name);
+    const seen = await observe(() => hasPublicPassword(join(folder, name)));
+    if (seen.isKnown && seen.value) exposed.push(name);
   }
   if (exposed.length > 0) return [exposedWarning(stack, `${exposed.join(", ")} in .orrery/snapshots`)];
   return isInState ? [exposedWarning(stack, `the etcd snapshots from earlier upgrades of ${cluster}, if any`)] : [];

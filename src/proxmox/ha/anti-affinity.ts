@@ -6,6 +6,7 @@
  * (`get_resource_motion_info`), src/PVE/HA/Rules.pm (`check_negative_resource_affinity_node_affinity_consistency`).
  */
 import type { NodePlan } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import type { ProxmoxApi } from "../api.ts";
 import { proxmoxFailedWith } from "../errors.ts";
 import { readInventory } from "../vms/vm-inventory.ts";
@@ -85,7 +86,8 @@ export class ApartRule {
   }
 
   /** Most clusters have no rule, and their token cannot read any. Proxmox VE then reports an obstacle itself. */
-  private read(): Promise<{ resources: string; disable?: number } | undefined> {
-    return this.api.call<{ resources: string }>("GET", this.path).catch(() => undefined);
+  private async read(): Promise<{ resources: string; disable?: number } | undefined> {
+    const seen = await observe(() => this.api.call<{ resources: string }>("GET", this.path));
+    return seen.isKnown ? seen.value : undefined;
   }
 }

@@ -9,6 +9,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { needsRealCluster } from "../../config/command-name.ts";
 import { aboutThisStack } from "../../config/hint-context.ts";
 import type { NodePlan } from "../../model/facts.ts";
+import { observe } from "../../model/observation.ts";
 import { frozenIfOffline } from "../../model/offline.ts";
 import type { MachineContext } from "../../talos/infrastructure.ts";
 import { machineParts } from "../../talos/nodes/machine-parts.ts";
@@ -74,7 +75,11 @@ export function createHighAvailability(
     const vm = machines.get(node.name);
     const expected = isHeld(before) && !before?.live?.isRunning ? "stopped" : "started";
     // An update of the VM can start or stop it.
-    const read = () => currentState(api, Number(node.vm?.vmId)).catch(() => expected);
+    const read = async () => {
+      const seen = await observe(() => currentState(api, Number(node.vm?.vmId)));
+      // A preview has no new VM to read. Before an update, the hook `keep` compares this state with the live one.
+      return seen.isKnown ? seen.value : expected;
+    };
     const state = isSame || !vm ? expected : vm.urn.apply(read);
     const resource = new Haresource(
       node.name,
@@ -136,6 +141,6 @@ async function waitForManager(api: ProxmoxApi): Promise<void> {
 /** Deletes a resource or rule that an interrupted `up` has created. The provider reports those of other tools. */
 async function deleteLeftover(api: ProxmoxApi, { rule, resourceId, comment }: Record<string, unknown>): Promise<void> {
   const path = rule ? `/cluster/ha/rules/${rule}` : `/cluster/ha/resources/${resourceId}`;
-  const found = await api.call<{ comment?: string }>("GET", path).catch(() => undefined);
-  if (found && found.comment === comment) await api.call("DELETE", path);
+  const found = await observe(() => api.call<{ comment?: string }>("GET", path));
+  if (found.isKnown && found.value.comment === comment) await api.call("DELETE", path);
 }

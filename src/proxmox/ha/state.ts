@@ -6,6 +6,7 @@
  */
 import { orrery } from "../../config/command-name.ts";
 import { hintedStack } from "../../config/hint-context.ts";
+import { observe } from "../../model/observation.ts";
 import type { ProxmoxApi } from "../api.ts";
 import { VmControl } from "../vms/vm-control.ts";
 
@@ -19,8 +20,8 @@ export function haSettings({ comment, failback, group, maxRestart, maxRelocate }
 
 /** Returns the state that leaves a VM as it is: that of its resource, or for a new resource that of the VM. */
 export async function currentState(api: Api, vmId: number): Promise<string> {
-  const requested = await requestedState(api, `vm:${vmId}`).catch(() => undefined);
-  if (requested) return requested;
+  const requested = await observe(() => requestedState(api, `vm:${vmId}`));
+  if (requested.isKnown) return requested.value;
   const vms = new VmControl(api);
   return (await vms.isRunning(await vms.locate({ vmId }))) ? "started" : "stopped";
 }

@@ -52,6 +52,7 @@ export class GuestConfigs {
     const shared = this.api.previewReads;
     const read = (shared?.get(path) as Promise<VmConfig> | undefined) ?? this.api.call<VmConfig>("GET", path);
     shared?.set(path, read);
+    // biome-ignore lint/plugin: the caller gets the error
     read.catch(() => shared?.delete(path));
     return read;
   }

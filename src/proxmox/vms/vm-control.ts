@@ -3,6 +3,8 @@
  * request to its manager, so each step also waits for the result.
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/API2/Qemu.pm.
  */
+
+import { observe } from "../../model/observation.ts";
 import { requireWithin, tryUntil } from "../../util/wait.ts";
 import type { ProxmoxApi } from "../api.ts";
 import { type Client, clientOf } from "../group-access.ts";
@@ -79,12 +81,9 @@ export class VmControl {
   /** Returns false if the credentials are known to lack the privilege for starting a VM. */
   async mayStart({ vmId, host }: KnownVm): Promise<boolean> {
     const path = `/vms/${vmId}`;
-    return clientOf(this.api, host)
-      .call<Record<string, object>>("GET", `/access/permissions?${new URLSearchParams({ path })}`)
-      .then(
-        (answer) => "VM.PowerMgmt" in (answer[path] ?? {}),
-        () => true,
-      );
+    const request = `/access/permissions?${new URLSearchParams({ path })}`;
+    const seen = await observe(() => clientOf(this.api, host).call<Record<string, object>>("GET", request));
+    return !seen.isKnown || "VM.PowerMgmt" in (seen.value[path] ?? {});
   }
 
   /** Returns all settings. Unlike `config`, which the provider reads, it tells pending values from applied ones. */
@@ -137,12 +136,14 @@ export class VmControl {
   async shutdown(vm: VmAddress & Pick<ListedGuest, "haState">, timeoutSeconds = shutdownSeconds): Promise<Stop> {
     const state = await this.guestState(vm);
     if (state === "off" && !isManaged(vm)) return "clean";
-    const earlier = await this.lastShutdown(vm).catch(() => undefined);
+    const earlier = await observe(() => this.lastShutdown(vm));
     const [startedMs, limit] = [Date.now(), timeoutSeconds + reactionSeconds];
     const parameters = { timeout: String(timeoutSeconds), forceStop: "1" };
     await this.api.run("POST", `${pathOf(vm)}/status/shutdown`, parameters, limit);
     if (!(await this.hasStoppedWithin(vm, limit))) throw new Error(`VM ${vm.vmId} is still running`);
-    const isCut = await this.wasTerminated(vm, earlier).catch(() => Date.now() - startedMs >= timeoutSeconds * 1000);
+    const terminated = await observe(() => this.wasTerminated(vm, earlier.isKnown ? earlier.value : undefined));
+    // Without the log of the task, a shutdown that has used up its timeout counts as a power cut.
+    const isCut = terminated.isKnown ? terminated.value : Date.now() - startedMs >= timeoutSeconds * 1000;
     return isCut || state === "paused" ? "lost power" : "clean";
   }
 

@@ -4,6 +4,8 @@
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`vmconfig_update_disk` changes the medium of a
  * running VM; `vmstatus`) and src/PVE/QemuMigrate.pm ("local cdrom image").
  */
+
+import { observe } from "../../model/observation.ts";
 import type { ProxmoxApi } from "../api.ts";
 import { blindSpot, mediaIn, readReferences } from "../guest-references.ts";
 import { pathOf, type VmAddress, type VmConfig } from "./vm-control.ts";
@@ -74,13 +76,14 @@ export async function filesInDrivesOf(
 ): Promise<{ files: string[]; isComplete: boolean }> {
   const stored = resources as { vmId?: number; nodeName?: string; cdrom?: { fileId?: string; interface?: string } }[];
   const vms = stored.filter(({ cdrom }) => cdrom);
-  const inventory = api && (await readInventory(api).catch(() => undefined));
+  const inventory = api && (await observe(() => readInventory(api)));
   const files = vms.map(async ({ vmId, nodeName: host, cdrom = {} }) => {
-    const guest = inventory?.guests.find((each) => isSameVm(each, { vmId, host }));
-    const file = api && guest && (await fileIn(api, guest, cdrom.interface ?? bootDrive).catch(() => undefined));
-    return file ?? cdrom.fileId ?? [];
+    const guest = inventory?.isKnown && inventory.value.guests.find((each) => isSameVm(each, { vmId, host }));
+    const file = api && guest ? await observe(() => fileIn(api, guest, cdrom.interface ?? bootDrive)) : undefined;
+    return (file?.isKnown ? file.value : undefined) ?? cdrom.fileId ?? [];
   });
-  const references = api && (await readReferences(api, mediaIn, ({ isVm }) => isVm).catch(() => undefined));
+  const seen = api && (await observe(() => readReferences(api, mediaIn, ({ isVm }) => isVm)));
+  const references = seen?.isKnown ? seen.value : undefined;
   const others = (references?.found ?? []).map(({ names }) => names.filter((file) => isBootImage(file)));
   const isComplete = references !== undefined && blindSpot(references) === undefined;
   return { files: (await Promise.all([...files, ...others])).flat(), isComplete };

@@ -5,6 +5,7 @@
  * internal/app/machined/pkg/controllers/block (internal/volumes/locate.go, mount.go, user_disk_config.go).
  */
 import { posix } from "node:path";
+import { optionalDetail } from "../../../model/observation.ts";
 import { documentsOf } from "../../../talos/config/configuration-diff.ts";
 import { listAt } from "../../../talos/config/patches/stack-patches.ts";
 import { parseResources, type TalosResource } from "../../clients/talos-resources.ts";
@@ -136,7 +137,7 @@ async function readMountedStatuses(
 
 /** Returns the last error of the controller. It can name another volume, because one failure stops the later mounts. */
 async function readMountError(node: NodeAddress, talosctl: Client): Promise<string | undefined> {
-  const { stdout } = await talosctl.call(node, ["logs", "controller-runtime"], quick).catch(() => ({ stdout: "" }));
+  const { stdout = "" } = (await optionalDetail(talosctl.call(node, ["logs", "controller-runtime"], quick))) ?? {};
   const errors = stdout.matchAll(/controller failed .*"block\.MountController".*"error": ?"((?:[^"\\]|\\.)*)"/g);
   return [...errors].at(-1)?.[1]?.replaceAll('\\"', '"');
 }
