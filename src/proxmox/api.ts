@@ -18,12 +18,12 @@ const lists = ["/nodes", "/cluster/resources?type=vm"];
 export class ProxmoxApi {
   /** A client for each group. */
   readonly groups: ProxmoxApi[];
-  /** Its hosts in the stack file. */
+  /** The hosts that the stack file lists for this client. */
   readonly hosts: string[];
   /** Configurations of guests that a preview has requested, by path. @default each decision reads them again */
   previewReads?: Map<string, Promise<unknown>>;
   private readonly foreignHosts: string[];
-  /** Hosts that its endpoint has listed. A VM can be on one that the stack file lacks. */
+  /** Hosts that its endpoint has listed. A VM can be on a host that is not in the stack file. */
   private readonly seenHosts = new Set<string>();
   private readonly connect: () => Promise<Connection>;
   private connection?: Promise<Connection>;

@@ -12,7 +12,7 @@ type Headers = Record<string, string>;
 export type Reply = Record<string, unknown>;
 export type Method = "GET" | "POST" | "PUT" | "DELETE";
 
-/** A host that is off often refuses no connection. */
+/** Connection timeout. A host that is off often doesn't refuse the connection, so the attempt would hang. */
 const connectMs = 10_000;
 
 const readAttempts = 3;
@@ -50,7 +50,7 @@ export class Connection {
     return pRetry(() => this.send(method, path, headers, new URLSearchParams(parameters).toString()), {
       retries: readAttempts - 1,
       minTimeout: 0,
-      // Any other request can have been carried out.
+      // Only retry a GET, because the server may already have carried out any other request.
       shouldRetry: ({ error }) => method === "GET" && isBroken(error),
     });
   }
@@ -100,7 +100,7 @@ export class Connection {
           const { statusCode = 0, statusMessage = "" } = response;
           if (statusCode !== 200) {
             const reason = reasonOf(statusMessage, text);
-            // A host that passes a request on has its own statuses, with the error of its connection.
+            // A host that proxies a request to another host reports a connection error with a status from 590.
             const code = /^(Broken pipe|Connection reset)/.test(reason) && statusCode >= 590 ? "ECONNRESET" : undefined;
             return fail(`${statusCode} ${reason}`, { status: statusCode, code });
           }
@@ -124,8 +124,8 @@ export class Connection {
 }
 
 /**
- * Returns the reason of an error, with that for each rejected parameter. Only newer versions repeat the status message in
- * the body, and a reverse proxy can replace it.
+ * Returns the message of an error response, and the reason for each rejected parameter. Only newer versions repeat the
+ * status message in the body, and a reverse proxy can replace it.
  */
 function reasonOf(statusMessage: string, body: string): string {
   let reply: { message?: unknown; errors?: object } | null = null;

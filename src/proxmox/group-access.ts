@@ -1,4 +1,7 @@
-/** Reaches the groups of hosts, some of which can be down. */
+/**
+ * Selects and checks the API endpoints of a site. A group is the set of hosts behind one endpoint: a Proxmox cluster or
+ * a standalone host. Some groups can be down.
+ */
 import { messageOf } from "../model/message.ts";
 import { hasStatus } from "../model/request-error.ts";
 import type { ProxmoxApi } from "./api.ts";
@@ -70,7 +73,7 @@ export async function checkEndpoints({ groups }: ProxmoxApi): Promise<EndpointCh
   return result;
 }
 
-/** A group without its own token has tried the common one. */
+/** Returns a hint for a rejected token. A group without its own token has used the common token. */
 function tokenHint(error: unknown, { hosts: [first = ""] }: ProxmoxApi): string {
   return hasStatus(error, 401) ? `check the endpoint, and set its token in ${tokenVariable(first)}` : "";
 }

@@ -21,7 +21,7 @@ export function describeGuest({ isVm, isTemplate, vmId, name }: ListedGuest): st
 /** Returns why the list of guests can be incomplete; undefined if it is complete. @param api of one Proxmox cluster */
 export async function hiddenGuestsProblem(api: Client): Promise<string | undefined> {
   const granted = await api.call<Record<string, Record<string, number>>>("GET", "/access/permissions?path=/vms");
-  // The value tells whether the privilege propagates.
+  // The value is 1 if the privilege propagates to the guests.
   return granted["/vms"]?.["VM.Audit"] ? undefined : "the API token lacks `VM.Audit` on /vms";
 }
 

@@ -37,9 +37,12 @@ type Bag = Record<string, unknown>;
 /** Types of the resources whose objects are deleted. */
 const cleared: string[] = [types.vm, types.firewallRules, types.subnet, types.vnet, types.sdnZone, types.sdnController];
 
-/** Clears the way for resources that are not in the state, each before its creation, and for deletions of VMs. */
+/**
+ * Registers hooks that delete a leftover object before its resource is created, and that prepare a VM for an update or
+ * a deletion.
+ */
 export class Leftovers {
-  /** Set them before the first VM is registered. */
+  /** The VMs to delete and create again. Must be set before the first VM is registered. */
   vms: readonly UnfinishedVm[] = [];
   /** Nodes in the state before this run, and before its refresh. */
   nodes: Deployed["nodes"] = new Map();
@@ -112,7 +115,7 @@ export class Leftovers {
     if (type === types.firewallRules && newInputs.vmId === undefined) return;
     const resource = { type, inputs: newInputs };
     const path = apiPathOf(resource) ?? "";
-    // The provider reports objects of other tools.
+    // Leave another tool's object alone. The provider then fails to create ours, and reports the conflict.
     const isOwn = (reply: unknown) => isOwnReply(resource, reply);
     if (type === types.subnet) return this.deleteSubnets(path, (each) => each.cidr === newInputs.cidr && isOwn(each));
     const found = await this.find<unknown>(path);

@@ -1,9 +1,12 @@
 /**
- * Hints for connections from a Mac. They follow documentation and reports, and have not run on one.
+ * Hints for connections from a Mac. They follow documentation and reports, and have not been tested on a Mac.
  * Source: Apple's `security add-trusted-cert`, as others document it; github.com/microsoft/vscode/issues/228862.
  */
 
-/** Since macOS 15, a program without this permission gets the error of a missing host. Returns a text to append. */
+/**
+ * Since macOS 15, a program without the permission "Local Network" gets EHOSTUNREACH. Returns a hint to append to that
+ * error.
+ */
 export function localNetworkHint(code: string | undefined): string {
   if (process.platform !== "darwin" || code !== "EHOSTUNREACH") return "";
   return '; your terminal may lack the permission "Local Network" (System Settings > Privacy & Security)';

@@ -10,8 +10,9 @@ import { isPodVolume } from "./vms/vm-changes.ts";
 import type { Setting } from "./vms/vm-control.ts";
 
 /**
- * The plugin's `controllerVmID` cannot change this once it has volumes: it would take them for replicated ones, and fail
- * to delete them. Source: github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/utils.go (`deleteReplication`).
+ * The VM ID that owns the volumes of proxmox-csi. The plugin's `controllerVmID` cannot change it once volumes exist:
+ * the plugin would treat them as replicated, and fail to delete them.
+ * Source: github.com/sergelogvinov/proxmox-csi-plugin, v0.19.1: pkg/csi/utils.go (`deleteReplication`).
  */
 export const volumeOwnerId = 9999;
 

@@ -1,4 +1,6 @@
-/** VMs on Proxmox VE. */
+/**
+ * Describes the disk, NICs and topology labels of a node on Proxmox VE, and loads the optional VM resources on demand.
+ */
 import { createRequire } from "node:module";
 import { undeletableVms } from "../model/offline.ts";
 import type { OwnMachines } from "../talos/infrastructure.ts";

@@ -1,6 +1,7 @@
 /**
- * Matches the groups of the stack file with the providers in a state. A group keeps its provider when its endpoint or its
- * hosts change, and with it the names of the resources that exist once for each group. Pure functions.
+ * Matches the groups of hosts in the stack file, one for each API endpoint, with the providers in a state. A group
+ * keeps its provider when its endpoint or its hosts change, and with it the names of the resources that exist once for
+ * each group. Pure functions.
  */
 import type { HostGroup } from "../config/host-groups.ts";
 import { isOfFamily, types } from "../model/resource-types.ts";
@@ -37,7 +38,7 @@ export function hostOf({ type, outputs }: Resource): string | undefined {
   return isOfFamily(type, "proxmox") && typeof outputs?.nodeName === "string" ? outputs.nodeName : undefined;
 }
 
-/** Omits the providers of a user's own resources. */
+/** Returns the groups of the Proxmox providers in a state, except for providers that the user has created. */
 export function storedGroups(resources: readonly Resource[]): StoredGroup[] {
   const providers = resources.filter(({ type }) => type === types.proxmoxProvider);
   const groups = providers.flatMap(({ urn, outputs: { ssh, endpoint, insecure } = {} }): StoredGroup[] => {

@@ -59,7 +59,10 @@ export class RuleRequests {
     await this.api.call("DELETE", `${this.path}/${pos}?digest=${digest}`);
   }
 
-  /** Rules only have positions. With the digest, Proxmox VE refuses a request if the list has changed since. */
+  /**
+   * Finds the current position of a rule, because rules have no IDs. With the digest, Proxmox VE refuses a request if
+   * the list has changed since.
+   */
   private async find(rule: Rule): Promise<ListedRule> {
     const found = (await this.list()).find((each) => this.isSame(each, rule));
     if (found) return found;

@@ -1,5 +1,5 @@
 /**
- * Suspends the rule that keeps the control planes of a cluster on different hosts, while they move. Proxmox VE refuses a
+ * Disables the HA anti-affinity rule of a cluster's control plane nodes while they migrate. Proxmox VE refuses a
  * migration to the host of another member, and a list of hosts that is shorter than the rule. The provider can disable a
  * rule, but not enable it again.
  * Source: github.com/proxmox/pve-ha-manager, 5.2.0: src/PVE/API2/HA/Rules.pm (`update_rule`), src/PVE/HA/Config.pm
@@ -33,7 +33,7 @@ export function apartRuleName(cluster: string): string {
   return `orrery-${cluster}_apart`;
 }
 
-/** Returns one control plane of each host; none if all share one, because a rule needs two members. */
+/** Returns one control plane node for each host; none if they all share a host, because a rule needs two members. */
 export function keptApart(nodes: readonly NodePlan[]): NodePlan[] {
   const controlPlanes = nodes.filter((node) => isManaged(node) && node.role === "controlplane");
   const first = [...Map.groupBy(controlPlanes, ({ vm }) => vm?.host).values()].flatMap((each) => each.slice(0, 1));
@@ -58,7 +58,7 @@ export class ApartRule {
     if (guests.some((guest) => guest.host === target && members.includes(`vm:${guest.vmId}`))) await this.suspend();
   }
 
-  /** Must be called before the control planes prefer this number of hosts. */
+  /** Suspends the rule if it has more members than `count` hosts. Call it before the node affinity rule changes. */
   async allowHosts(count: number): Promise<void> {
     if ((await this.enforced()).length > count) await this.suspend();
   }
@@ -85,7 +85,10 @@ export class ApartRule {
     return rule && !rule.disable ? rule.resources.split(",") : [];
   }
 
-  /** Most clusters have no rule, and their token cannot read any. Proxmox VE then reports an obstacle itself. */
+  /**
+   * Returns undefined if the rule is missing or unreadable. Most clusters have no rule, and their token cannot read
+   * any. If an unread rule forbids a migration, Proxmox VE refuses it itself.
+   */
   private async read(): Promise<{ resources: string; disable?: number } | undefined> {
     const seen = await observe(() => this.api.call<{ resources: string }>("GET", this.path));
     return seen.isKnown ? seen.value : undefined;

@@ -1,7 +1,7 @@
 /**
- * Keeps a VM that is off in its rules for high availability while the provider moves it. The provider deletes its resource
- * for that, and creates it again without `failback`. Proxmox VE removes a deleted resource from all rules, and deletes
- * empty rules.
+ * Restores the HA rules of a stopped VM after the provider has migrated it. For that migration, the provider deletes
+ * the VM's HA resource, and creates it again without `failback`. Proxmox VE removes a deleted resource from all rules,
+ * and deletes empty rules.
  * Sources: github.com/bpg/terraform-provider-proxmox, v0.111.1: proxmoxtf/resource/vm/vm.go (`migrateStoppedHAVM`);
  * github.com/proxmox/pve-ha-manager, 5.2.0: src/PVE/HA/Config.pm (`delete_service_from_config`).
  */

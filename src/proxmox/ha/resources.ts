@@ -1,5 +1,5 @@
 /**
- * High availability of Proxmox VE 9, which starts the VMs of a failed host on other hosts.
+ * Creates the HA resources and rules with which Proxmox VE 9 restarts the VMs of a failed host on other hosts.
  * Source: github.com/proxmox/pve-ha-manager: src/PVE/API2/HA/{Resources,Rules}.pm and src/PVE/HA/Rules/.
  */
 
@@ -87,7 +87,7 @@ export function createHighAvailability(
       {
         ...{ parent, dependsOn: vm, hooks: { beforeCreate: [adopt], beforeUpdate: [keep] } },
         ...providerOn(context, node.vm?.host),
-        // Another state alone causes no update. An update needs the current one instead of the stored one.
+        // A changed HA state alone causes no update, but an update must send the live state, not the stored one.
         ignoreChanges: changed.has(node.name) ? [] : ["state"],
         ...frozenIfOffline(node),
       },
@@ -138,7 +138,10 @@ async function waitForManager(api: ProxmoxApi): Promise<void> {
     );
 }
 
-/** Deletes a resource or rule that an interrupted `up` has created. The provider reports those of other tools. */
+/**
+ * Deletes a resource or rule that an interrupted `up` has created. If it belongs to another tool or can't be read, it
+ * stays, and the provider reports the conflict.
+ */
 async function deleteLeftover(api: ProxmoxApi, { rule, resourceId, comment }: Record<string, unknown>): Promise<void> {
   const path = rule ? `/cluster/ha/rules/${rule}` : `/cluster/ha/resources/${resourceId}`;
   const found = await observe(() => api.call<{ comment?: string }>("GET", path));

@@ -10,7 +10,7 @@ import { disksOf, type VmValues } from "./vm-volumes.ts";
 
 type DiskRecord = Pick<VmRecord, "disks" | "spareVolumes" | "formerSizesGiB">;
 
-/** Users enlarge it by hand, but do not exchange it. */
+/** Interface of the system disk, which users enlarge by hand but do not exchange. */
 const systemDisk = "scsi0";
 
 /** Returns the disks in the inputs or outputs of a VM, without their volumes. */
@@ -90,7 +90,7 @@ function isProven(disk: AttachedDisk, config: VmConfig, { before, wanted, stored
   const known = at(recorded, disk);
   const isDescribed = wanted.some((each) => each.interface === disk.interface && isAt(each, disk));
   if (!known) return isDescribed;
-  // Users move and enlarge these without a change in the stack file.
+  // Users move and enlarge system disks and imported disks without a change in the stack file.
   const isUnplanned = isImported || disk.interface === systemDisk;
   if (isUnplanned && (known.volume === disk.volume || known.sizeGiB === disk.sizeGiB)) return true;
   // A migration or a restore has renamed it, unless the recorded volume is still there.

@@ -112,7 +112,10 @@ export function kindsToKeep(
   });
 }
 
-/** The provider would write such devices again in every run, and restart the VM. */
+/**
+ * Returns whether the state only lacks devices in slots that the provider writes but never reads. It would write them
+ * again in every run, and restart the VM.
+ */
 function onlyLacksUnread(kind: DeviceKind, config: VmConfig | undefined, stored: VmValues, wanted: VmValues): boolean {
   const { input, slots, writtenSlots } = kind;
   const unread = writtenSlots ? inValues(kind, wanted).slice(slots) : [];

@@ -1,4 +1,7 @@
-/** Reads from Proxmox VE what `ownershipOf` needs for some claims. */
+/**
+ * Reads the VM configurations from which `ownershipOf` decides whether a stack's VMs are ours. A claim is a VM that the
+ * stack expects at an ID.
+ */
 
 import { observe } from "../../model/observation.ts";
 import { type Client, clientOf } from "../group-access.ts";
@@ -46,7 +49,10 @@ export async function identifyWith(
   return deployed.every(isSettled) ? first : read(vms);
 }
 
-/** A VM that still runs with its recorded UUID stays ours while another one is pending, so that it is not powered off. */
+/**
+ * Replaces a pending SMBIOS UUID with the recorded one if the VM still runs with it. The VM then stays ours, so that it
+ * is not powered off. If the request fails, the VM counts as unread.
+ */
 async function withRunningUuid(
   api: Client,
   claims: readonly VmClaim[],

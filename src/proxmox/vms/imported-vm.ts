@@ -1,4 +1,7 @@
-/** VMs that another tool has created. With Orrery's firmware, disks or drives, they would no longer boot. */
+/**
+ * Keeps the hardware of VMs that another tool has created. With Orrery's firmware, disks or drives, they would no
+ * longer boot.
+ */
 import type { VmLegacyArgs } from "@muhlba91/pulumi-proxmoxve/vmLegacy.js";
 import type { NodeOverride } from "../../config/index.ts";
 import type { Problem } from "../../config/problems.ts";

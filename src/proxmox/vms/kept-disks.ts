@@ -2,7 +2,10 @@
 import type { DeployedNode, SmallVolumes, VmPlan } from "../../model/facts.ts";
 import { at } from "./disk-ownership.ts";
 
-/** Returns the planned disks with those changes. An edit that asks for a smaller disk, or a third storage, stays one. */
+/**
+ * Returns the planned disks with the manual moves and resizes applied. If the stack file requests a smaller disk or a
+ * third storage, that request is kept.
+ */
 export function keptDisks(planned: VmPlan["disks"], { disks, formerDisks }: DeployedNode = {}): VmPlan["disks"] {
   return planned.map((disk) => {
     const [former, present] = [at(formerDisks, disk), at(disks, disk)];
@@ -15,7 +18,10 @@ export function keptDisks(planned: VmPlan["disks"], { disks, formerDisks }: Depl
   });
 }
 
-/** The small volumes follow the planned system disk. While that is on another storage, they stay where they are. */
+/**
+ * Returns the storages of the EFI disk, the TPM state and the cloud-init drive. They follow the planned system disk,
+ * but stay where they are while that disk is on another storage than planned.
+ */
 export function smallVolumeStorages(planned: VmPlan["disks"], before: DeployedNode = {}): SmallVolumes {
   const storage = planned[0]?.storage;
   const kept = keptDisks(planned, before)[0]?.storage === storage ? undefined : before.smallVolumes;

@@ -26,7 +26,7 @@ export const speedOptions = {
 };
 
 /**
- * Returns the names of these settings.
+ * Returns the names of the manual settings that an update would revert.
  * @param read returns the configuration with its pending changes. It is only called if the update sends such settings
  */
 export async function revertedSettings(

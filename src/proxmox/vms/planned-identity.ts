@@ -6,7 +6,10 @@ import { tagsIn } from "./vm-marks.ts";
 
 /** The identity that the stack file gives a VM. A refresh cannot change it. */
 export interface PlannedIdentity {
-  /** Of a node, in lower case: the one in the stack file, and the one that its deployed suffix implies. @default none */
+  /**
+   * A node's MAC addresses, in lower case: the one in the stack file, and the one that its deployed suffix implies.
+   * @default none
+   */
   macAddresses?: readonly string[];
   /** Names of the stack's clusters. A cluster of another site with the same ID has the same MAC addresses. @default any */
   clusterNames?: readonly string[];

@@ -131,7 +131,7 @@ export class VmControl {
 
   /**
    * Shuts the guest down, and cuts its power after the timeout. With a guest agent, Talos drains its node for this request.
-   * High availability also gets it for a VM that is off, so that the VM stays off.
+   * For an HA VM, the request is sent even if the VM is off, so that the HA manager doesn't start it.
    */
   async shutdown(vm: VmAddress & Pick<ListedGuest, "haState">, timeoutSeconds = shutdownSeconds): Promise<Stop> {
     const state = await this.guestState(vm);
@@ -161,7 +161,10 @@ export class VmControl {
     return (await tryUntil(async () => ((await this.guestState(vm)) === "off" ? [] : ["runs"]), seconds)).length === 0;
   }
 
-  /** Returns whether a shutdown uses the power button if the guest agent does not run. Before 8.4, it can wait in vain. */
+  /**
+   * Returns whether a shutdown uses the power button if the guest agent does not run. Before Proxmox VE 8.4, it can
+   * wait for the agent until its timeout.
+   */
   async detectsStoppedAgent(host: string): Promise<boolean> {
     const { release } = await clientOf(this.api, host).call<{ release: string }>("GET", "/version");
     return Number.parseFloat(release) >= 8.4;
@@ -207,7 +210,7 @@ export class VmControl {
     return guest;
   }
 
-  /** During a backup, QEMU keeps running after its guest has switched off. */
+  /** Returns the power state of the guest. During a backup, QEMU keeps running after its guest has shut down. */
   private async guestState(vm: VmAddress): Promise<"off" | "paused" | "running"> {
     const { status, qmpstatus = "" } = await this.api.call<Record<string, string>>(
       "GET",
@@ -223,7 +226,10 @@ export class VmControl {
     return (await this.api.call<{ upid: string }[]>("GET", `/nodes/${host}/tasks?${query}`))[0]?.upid;
   }
 
-  /** A task that cuts the power succeeds, and only its log tells. Source: src/PVE/QemuServer.pm (`_do_vm_stop`). */
+  /**
+   * Returns whether the last shutdown has cut the power. Such a task succeeds, so only its log shows that.
+   * Source: src/PVE/QemuServer.pm (`_do_vm_stop`).
+   */
   private async wasTerminated(vm: VmAddress, earlierTask: string | undefined): Promise<boolean> {
     const task = await this.lastShutdown(vm);
     if (task === undefined || task === earlierTask) return false;
@@ -231,12 +237,15 @@ export class VmControl {
     return log.some(({ t }) => t.includes("terminating now"));
   }
 
-  /** Leaves a running VM alone, which would be stopped. */
+  /** Clears the HA state `error` of a stopped VM. A running VM is skipped, because this would stop it. */
   private async leaveHaError(vm: VmAddress): Promise<void> {
     if (!(await this.isRunning(vm))) await this.disableAfterHaError(vm);
   }
 
-  /** The digest makes the request fail if another tool has changed the VM since it was read. */
+  /**
+   * Changes a VM's marks and other settings. The digest makes the request fail if another tool has changed the VM since
+   * it was read.
+   */
   private async change(vm: VmAddress, changesOf: (config: VmConfig) => [Marks, Record<string, string>?]) {
     const config = await this.config(vm);
     const [marks, others = {}] = changesOf(config);

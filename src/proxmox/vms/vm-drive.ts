@@ -1,6 +1,7 @@
 /**
- * The CD drive of a VM. The provider only fills it when it creates the VM. An image on a local storage prevents every
- * migration, so it is taken out after the installation, and put back when the system disk is empty again.
+ * Inserts and ejects the boot image in a VM's CD drive. The provider only fills the drive when it creates the VM. An
+ * image on a local storage prevents every migration, so it is taken out after the installation, and put back when the
+ * system disk is empty again.
  * Source: github.com/proxmox/qemu-server, 9.2.6: src/PVE/QemuServer.pm (`vmconfig_update_disk` changes the medium of a
  * running VM; `vmstatus`) and src/PVE/QemuMigrate.pm ("local cdrom image").
  */
@@ -47,7 +48,10 @@ export class VmDrives {
     return this.insert(vm, noImage);
   }
 
-  /** The firmware only searches for a system once. Unlike a stop, a reset does not involve high availability. */
+  /**
+   * Inserts an image and resets the VM, because the firmware only searches for a boot device once. Unlike a stop, a
+   * reset does not involve high availability.
+   */
   async boot(vm: VmAddress, fileId: string): Promise<void> {
     await this.insert(vm, fileId);
     await this.api.run("POST", `${pathOf(vm)}/status/reset`);

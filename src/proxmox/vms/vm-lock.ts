@@ -1,5 +1,6 @@
 /**
- * Proxmox VE does not change, stop or delete a locked VM, and deletes neither a protected VM nor one of its drives.
+ * Checks a VM's lock and protection before a step. Proxmox VE does not change, stop or delete a locked VM, and deletes
+ * neither a protected VM nor one of its drives.
  * Source: github.com/proxmox/qemu-server, 9.2.26: src/PVE/API2/Qemu.pm and src/PVE/QemuServer.pm (`check_lock`,
  * `check_protection`).
  */

@@ -1,6 +1,6 @@
 /**
- * Tags with which commands tell later runs why a VM is off or on another host. Proxmox VE lists tags also for the VMs of
- * an offline host, and every machine that runs Orrery sees the same ones.
+ * Marks are the Proxmox VE tags in which commands record why a VM is off or on another host. Proxmox VE lists tags also
+ * for the VMs of an offline host, and every machine that runs Orrery sees the same ones.
  */
 
 const maintenancePrefix = "orrery-maintenance-";

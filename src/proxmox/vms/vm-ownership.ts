@@ -15,7 +15,7 @@ import { uuidIn } from "./vm-uuid.ts";
 
 /** A VM that a stack expects at an ID. It contains nothing that a refresh can have copied from another guest. */
 export interface VmClaim extends PlannedIdentity {
-  /** Of its resource. */
+  /** Name of its Pulumi resource. */
   name: string;
   vmId: number;
   /** A host that it has been on, which selects the endpoint. @default all endpoints */
@@ -40,7 +40,7 @@ export interface IdentifiedVms extends Inventory {
 
 type ReadGuest = ConfiguredGuest & { config: VmConfig };
 
-/** `other` is the guest that has the claimed ID instead. Nothing that hangs on this ID must be touched then. */
+/** `other` is the guest that has the claimed ID instead. No resource that acts on this ID may change then. */
 export type VmOwnership =
   /** `rival` is a copy that runs while ours is off, or a backup of ours that the stack file names. */
   | { kind: "own"; guest: ReadGuest; rival?: ConfiguredGuest }
@@ -137,7 +137,10 @@ export function identityIn(config: VmConfig): Pick<VmRecord, "uuid" | "macAddres
   };
 }
 
-/** A template without its tags is not a twin, because Cluster API does not find it. */
+/**
+ * Returns whether a VM is ours, restored under another ID. A template also needs its tags, by which Cluster API finds
+ * it.
+ */
 function isRestored(claim: VmClaim, config: VmConfig): boolean {
   const isSame = hasUuid(config, claim.record?.uuid);
   if (claim.template) return isSame && hasPlannedIdentity(claim, config);

@@ -1,6 +1,6 @@
 /**
- * Proxmox VE only deletes a VM on its host. While that waits for repair, a removed node leaves its cluster, and its VM stays
- * in the state. The first `up` after the repair deletes it.
+ * Keeps the VM of a removed node while its host is down, because Proxmox VE can only delete a VM on a running host. The
+ * node leaves its cluster, and its VM stays in the state. The first `up` after the repair deletes it.
  */
 import { OptionsLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/optionsLegacy.js";
 import { RulesLegacy } from "@muhlba91/pulumi-proxmoxve/firewall/rulesLegacy.js";
