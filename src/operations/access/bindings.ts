@@ -9,12 +9,12 @@ interface Metadata {
   annotations?: Record<string, string>;
 }
 
-/** Each kubeconfig has its own bindings, which would otherwise pile up. */
+/** Deletes the bindings of expired kubeconfigs. Each kubeconfig has its own, so they would otherwise pile up. */
 export async function deleteExpiredBindings(kubectl: Kubectl): Promise<void> {
   await deleteBindings(kubectl, ({ annotations }) => Date.parse(annotations?.[expiryAnnotation] ?? "") < Date.now());
 }
 
-/** Returns the people whose bindings it has deleted. */
+/** Deletes the selected ClusterRoleBindings, and returns the names of their users. */
 export async function deleteBindings(kubectl: Kubectl, isSelected: (metadata: Metadata) => boolean): Promise<string[]> {
   const all = await listObjects<{ metadata: Metadata }>(kubectl, "clusterrolebindings", "--selector", userLabel);
   const selected = all.map(({ metadata }) => metadata).filter(isSelected);

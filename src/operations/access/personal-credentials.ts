@@ -1,4 +1,4 @@
-/** A kubeconfig and a talosconfig with a person's name, a role and a lifetime. */
+/** Issues a kubeconfig and a talosconfig for one person, with a role and an expiry time. */
 
 import { describeSetting } from "../../model/answers.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
@@ -15,7 +15,7 @@ import { grantsOf, newUser, type Person, type Role } from "./roles.ts";
 
 interface Issuer {
   cluster: RunningCluster;
-  /** Of the administrator. */
+  /** The administrator's kubeconfig. */
   kubeconfig: KubeconfigText;
   authorityOf: (api: Api) => Authority;
   log: (message: string) => void;
@@ -61,7 +61,10 @@ export async function issueCredentials(
   return { kubeconfig, talosconfig };
 }
 
-/** Only administrators can read a machine configuration, unless the node has no role-based access control. */
+/**
+ * Checks that the nodes accept a talosconfig and enforce its role. With RBAC enabled, only an administrator can read a
+ * machine configuration.
+ */
 export function tryOnNodes(cluster: RunningCluster, role: Role, log: Issuer["log"]): Promise<void> {
   return new ClusterTools(cluster).use(async ({ talosctl }) => {
     const unrestricted: string[] = [];

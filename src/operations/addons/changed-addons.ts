@@ -13,8 +13,9 @@ const settleSeconds = 90;
 const pollSeconds = 3;
 
 /**
- * These depend on other services, such as an OpenBAO that a reboot has sealed. Unless the object itself changes, its
- * error outlasts a repair: External Secrets retries after up to 7 minutes, and cert-manager after up to 32 hours.
+ * Kinds that depend on other services, such as an OpenBAO that a reboot has sealed. Unless the object itself changes,
+ * it keeps its error after the service is repaired: External Secrets retries after up to 7 minutes, and cert-manager
+ * after up to 32 hours.
  * Source: github.com/external-secrets/external-secrets (`BuildRateLimiter`); github.com/cert-manager/cert-manager
  * (`shouldBackoffReissuingOnFailure`).
  */
@@ -87,8 +88,9 @@ function counts(
 }
 
 /**
- * New pods can crash for minutes, until the services that they need have started. In a small cluster, Helm has not
- * waited for a new DaemonSet either, whose image can take as long to arrive.
+ * Returns how many seconds to wait for a problem to clear. New pods can crash for minutes, until the services that they
+ * need have started. In a small cluster, Helm has not waited for a new DaemonSet either, whose image can take as long
+ * to arrive.
  */
 function limitOf({ state, object }: Cause, { isNew, timeoutSeconds }: ChangedAddon): number {
   const needsTime = state === "failed" || (state === "pending" && object.startsWith("DaemonSet "));

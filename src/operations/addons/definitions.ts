@@ -1,4 +1,4 @@
-/** Definitions of custom resources in a running cluster. */
+/** Applies and reads the CRDs of a running cluster. */
 import { cli } from "../../config/command-name.ts";
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { tryUntil } from "../../util/wait.ts";
@@ -23,7 +23,7 @@ export async function applyDefinitions(
   });
 }
 
-/** Returns those of the definitions that exist, with their field managers. */
+/** Returns the named CRDs that exist, with their field managers. */
 export async function liveDefinitions(names: readonly string[], kubeconfig: KubeconfigText): Promise<LiveObject[]> {
   const how = ["--ignore-not-found", "--show-managed-fields", "--output", "json"];
   const text = await withKubectl(kubeconfig, "cannot read the definitions of custom resources", (kubectl) =>

@@ -35,7 +35,7 @@ export function placeOfRelease(inputs: unknown, kubeconfig: KubeconfigText): Rel
 /** Value of the label `owner` for records that are temporarily hidden from Helm. */
 const hiddenOwner = "orrery";
 
-/** Label of a record that temporarily replaces others. */
+/** Label of the placeholder record that marks a release as uninstalled while its add-on moves. */
 const placeholderLabel = "orrery/stand-in";
 
 /** Attempts to find a free revision number while other tools also write records. */
@@ -69,7 +69,7 @@ export async function protectFromUninstall(place: ReleasePlace, keep: boolean): 
   await withRelease(place, "prepare the move of", async (kubectl, write) => {
     for (let attempt = 1, taken = 0; ; attempt += 1) {
       const records = await readRecords(kubectl, { release: place });
-      // An interrupted run has already created one.
+      // An interrupted run has already created the placeholder.
       if (records.some(({ metadata }) => metadata.labels[placeholderLabel] !== undefined)) return;
       if (keep) await relabel(kubectl, place.namespace, records, hiddenOwner);
       const revision = 1 + Math.max(taken, ...records.map(({ metadata }) => Number(metadata.labels.version)));

@@ -26,7 +26,7 @@ function keyData(addon: string, { name }: ExpectedSecret): string {
   return `${addon}/secret/${name}`;
 }
 
-/** An add-on has encrypted nothing with a key of another length. */
+/** Returns whether a key has a length that the add-on accepts. No data can be encrypted with any other key. */
 function isValid({ encrypts }: ExpectedSecret, key: string | undefined): key is string {
   return key !== undefined && (encrypts?.lengths.includes(key.length) ?? false);
 }
@@ -91,7 +91,7 @@ export function keyProblem(change: KeyChange): string | undefined {
   const { configKey, encrypts, name, namespace } = secret;
   const found = live === null && record ? undefined : (live ?? stored);
   const hasOtherKey = isValid(secret, found) && found !== planned;
-  // Without a record, the state shows the deployed key. A Secret that Pulumi does not have is that of another tool.
+  // Without a record, the state shows the deployed key. A Secret that is not in the state is another tool's.
   const unrecorded = isEdited ? undefined : isValid(secret, stored) ? stored : found;
   const isDeployed = (key: string | undefined): boolean =>
     record ? isRecordedKey(record, key) : isValid(secret, key) && key === unrecorded;

@@ -27,7 +27,10 @@ export async function retainedVolumesOf(
   return released.length > 0 ? { releasedVolumes: released.map(({ metadata }) => metadata.name) } : {};
 }
 
-/** Kubernetes reserves a PV for the next PVC with the name in `claimRef`, unless that has the UID of a deleted one. */
+/**
+ * Explains how to bind a released PV again. Kubernetes reserves a PV for the next PVC with the name in `claimRef`,
+ * unless `claimRef` still has the UID of the deleted PVC.
+ */
 export function releasedObstacle(cluster: string, names: readonly string[]): string {
   const patch = JSON.stringify({ spec: { claimRef: { uid: null, resourceVersion: null } } });
   const volume = names.length === 1 ? names[0] : "<name>";

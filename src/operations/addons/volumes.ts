@@ -1,4 +1,6 @@
-/** Claims, StatefulSets and storage classes of add-ons. Error messages begin with `purpose`. */
+/**
+ * Reads and changes the PVCs, PVs, StatefulSets and storage classes of add-ons. Error messages begin with `purpose`.
+ */
 
 import type { KubeconfigText } from "../../model/kubeconfig.ts";
 import { failedWith } from "../clients/errors.ts";

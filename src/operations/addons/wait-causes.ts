@@ -1,6 +1,6 @@
 /**
- * Names the cause while the provider waits for a chart or an object, and when that wait fails. Helm itself only reports
- * "context deadline exceeded". All waits of a cluster share one reading.
+ * Reports why a chart or an object is not ready, while the provider waits for it and when that wait fails. Helm itself
+ * only reports "context deadline exceeded". All waits in a cluster share one health check.
  */
 
 import { optionalDetail } from "../../model/observation.ts";
@@ -8,7 +8,7 @@ import { stopSignal } from "../../util/run-tool.ts";
 import { causeLine, describeCause } from "../observed/platform/causes.ts";
 import type { Cause, PlatformHealth } from "../observed/platform/types.ts";
 
-/** Time before the first reading, and between two. Most charts are ready earlier, and cause no request. */
+/** Time before the first health check, and between two checks. Most charts are ready earlier, and cause no request. */
 const intervalMs = 20_000;
 
 /** Source: github.com/helm/helm, v3.20.2: pkg/action/install.go and upgrade.go. */
@@ -18,7 +18,7 @@ interface Wait {
   /** The add-on of the resource, and then those that it needs. */
   addons: readonly string[];
   shown?: string;
-  /** Failures of Jobs at the last reading that had any. Helm can delete the Job of a hook as soon as it has failed. */
+  /** The most recently seen Job failures. Helm can delete the Job of a hook as soon as it has failed. */
   ofJobs?: Cause[];
 }
 

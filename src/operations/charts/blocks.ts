@@ -1,4 +1,4 @@
-/** Joins the fields of an added or removed map or list. */
+/** Shortens the diff of a chart by showing an added or removed map or list as one YAML block, not field by field. */
 import { stringify } from "yaml";
 import { type FieldChange, hiddenValue } from "../../model/chart-changes.ts";
 import type { Difference } from "./differences.ts";

@@ -52,7 +52,7 @@ export interface Transition {
 
 interface Comparison extends Pick<ReleaseChanges, "objects" | "images" | "restarts" | "unchecked"> {
   regenerated: RegeneratedObject[];
-  /** Objects that are wrong in themselves. */
+  /** Objects that the API server rejects as invalid, whatever else the cluster contains. */
   rejected: Rejection[];
   denied: Denial[];
   /** Returns the entry of `unchecked` for a result whose dry run has failed. */
@@ -192,13 +192,19 @@ async function tried(
 
 const immutable = /immutable|updates to .* forbidden|cannot change|may not (be )?change|can ?not be less than/;
 
-/** The server has judged the object. Other errors, such as timeouts and conflicts, say nothing about it. */
+/**
+ * Matches the errors of validation and admission. Other errors, such as timeouts and conflicts, say nothing about the
+ * object.
+ */
 const judgment = /^Error from server \((Forbidden|Invalid)\)|^The .* is invalid|denied (the )?request/;
 
-/** These answers end without any change, or are about Orrery's own access. */
+/** Matches errors that are transient, or that are about Orrery's own permissions. */
 const passing = /being terminated|is terminating|status unknown for quota|not yet ready|User ".*" cannot/;
 
-/** Sorts the errors of the dry run. A denial also counts as unchecked, because only the caller knows the rest of the run. */
+/**
+ * Classifies the errors of the dry run. A denial also counts as unchecked, because only the caller knows the rest of
+ * the run.
+ */
 function failuresOf(
   steps: readonly Step[],
   mask: Mask,

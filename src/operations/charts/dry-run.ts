@@ -68,7 +68,7 @@ export async function dryRun(
   const answers = await Promise.all(retried.map((object) => (failed.length === 1 ? all : attempt([object]))));
   const warnings: Trial["warnings"] = [];
   const single = new Map(retried.map((object, index) => [object, failed.length > 1 ? answers[index] : undefined]));
-  // pod-security.ts asks for the level that is enforced instead.
+  // Skip Pod Security warnings, because pod-security.ts checks the enforced level instead.
   for (const text of all.warnings.filter((each) => !each.startsWith("would violate PodSecurity"))) {
     // kubectl prints each warning once, and without its object.
     const suspects = objects.filter((object) => canCause(object, text));

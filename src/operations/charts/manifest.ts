@@ -1,4 +1,4 @@
-/** The objects in the output of Helm. */
+/** Parses and normalizes the Kubernetes objects in a manifest that Helm has rendered. */
 
 import { parse } from "yaml";
 import { isBuiltInGroup } from "../../model/api-groups.ts";

@@ -37,11 +37,11 @@ export async function tryPods(
   );
   for (const [own = "", group] of Map.groupBy(workloads, ({ metadata }) => metadata.namespace)) {
     const level = levelIn(planned, own);
-    // Another namespace answers for one that does not have its planned level yet.
+    // If a namespace doesn't have its planned level yet, the dry run uses another namespace with that level.
     const names = live.map(({ metadata }) => metadata.name);
     const fitting = names.filter((name) => (level ? levelIn(live, name) === level : name === own));
     const namespace = fitting.includes(own) ? own : fitting[0];
-    // Only the warnings in `default` are then about `restricted`, and they do not name their pod.
+    // If no namespace enforces `restricted`, read the warnings in `default` instead. They don't name their pod.
     const readsWarnings = !namespace && level === "restricted";
     for (const some of readsWarnings ? group.map((each) => [each]) : [group]) {
       const pods = some.map((each, index) => podOf(each, `orrery-dry-run-${index}`, namespace ?? "default"));

@@ -1,4 +1,7 @@
-/** Reads what is going on with a cluster. Several conditions can hold at the same time. Pure functions. */
+/**
+ * Derives a cluster's conditions, such as a shutdown or an unfinished upgrade, from what commands have recorded.
+ * Several conditions can apply at the same time. Pure functions.
+ */
 
 import { orrery } from "../../config/command-name.ts";
 import type { MaybeObserved, ObservedNode } from "../../model/observed.ts";
@@ -82,7 +85,10 @@ export function hostsWithQuorum(controlPlanes: readonly Partial<LiveNode>[]): st
   return 2 * held.length >= controlPlanes.length ? [...new Set(held)].sort() : [];
 }
 
-/** Once a node runs, only those count that `power-on` can start. A host that does not return is an outage. */
+/**
+ * Returns the shutdown condition, if any. Once a node runs again, only the nodes that `power-on` can start count as
+ * shut down, because a host that does not return is an outage.
+ */
 function shutdownOf(stack: string, nodes: LiveNode[]): Condition[] {
   const isOff = !nodes.some(({ isRunning }) => isRunning);
   const canStart = ({ host, isOffline, maintainedHost }: LiveNode) => !isOffline && host !== maintainedHost;

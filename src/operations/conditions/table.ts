@@ -1,6 +1,6 @@
 /**
- * Every command against every condition of a cluster. The command that ends a condition is only refused in the columns
- * before that condition, so there is always one that can run.
+ * Defines which commands can run during each condition of a cluster. The command that ends a condition is only refused
+ * in the columns before that condition, so the user always has a command that can run.
  */
 import type { Condition } from "./conditions.ts";
 
@@ -14,7 +14,7 @@ export type Column = (typeof columns)[number];
 
 /**
  * Whether a command can run during a condition.
- * `any`: refused if the condition holds one of the nodes that the command needs. `all`: if it holds all of them.
+ * `any`: refused if the condition affects one of the nodes that the command needs. `all`: if it affects all of them.
  */
 export type Cell = "yes" | "no" | "any" | "all";
 
@@ -136,7 +136,7 @@ function refuses(condition: Condition, action: Action, nodes: readonly string[])
   });
 }
 
-/** Returns the columns of a condition, each with the nodes that it holds. */
+/** Returns the columns of a condition, each with the nodes that it affects. */
 function columnsOf({ kind, stopped = [], drained = [], migrated = [] }: Condition): [Column, string[]][] {
   if (kind !== "maintenance") return [[kind, stopped]];
   const found: [Column, string[]][] = [];

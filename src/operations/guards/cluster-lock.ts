@@ -20,14 +20,14 @@ const durationSeconds = 60;
 const renewalMs = 15_000;
 /** Time after a renewal in which no other run can have taken the lease. */
 const certainMs = 30_000;
-/** Age of a lease that has expired although the clocks of two machines differ. */
+/** Age at which a lease counts as expired without a wait, even with clock skew between two machines. */
 const abandonedMs = 900_000;
 
 /** Holders in this process, which can run several operations with the Automation API. */
 const running = new Set<string>();
 
 interface ClusterLockOptions extends Pick<OperationOptions, "cluster" | "progress"> {
-  /** Name of this run for others: `reboot`. */
+  /** Name of the command, such as `reboot`, which other runs show while they are locked out. */
   command: string;
 }
 
@@ -132,7 +132,7 @@ export class ClusterLock {
     return lease;
   }
 
-  /** The next {@link hold} reports a lease that was lost. */
+  /** Renews the lease. If it was lost, the next {@link hold} reports that. */
   private renew(): Promise<void> {
     return this.inTurn(async () => {
       if (!this.renewal) return;

@@ -1,4 +1,7 @@
-/** A Lease in which a cluster records the serial of the state that has last deployed it. */
+/**
+ * Detects an outdated copy of a Pulumi state. The cluster records in a Lease the serial of the state that last deployed
+ * it.
+ */
 import { hostname } from "node:os";
 import { cliWithoutStack, orrery } from "../../config/command-name.ts";
 import { printable } from "../../config/printable.ts";
@@ -16,7 +19,7 @@ export interface SerialAccess {
   kubeconfig: KubeconfigText | undefined;
   /** Its nodes issue another kubeconfig, which works after a rotation, and without the VIP. @default they are not asked */
   cluster?: RunningCluster | undefined;
-  /** Time for each of the two. @default 10 */
+  /** Timeout for each of the two kubeconfigs. @default 10 */
   timeoutSeconds?: number;
 }
 

@@ -126,7 +126,7 @@ export function collectResources(state: readonly string[]): () => Promise<Collec
   const keyOf = (urn: string) => `${fullTypeOf(urn)} ${nameOf(urn)}`;
   const keys = new Set(state.map(keyOf));
   const resources: { resource: pulumi.Resource; key: string; isRemote: boolean; parent?: pulumi.Resource }[] = [];
-  // A component has no ID, nor has a new resource in a preview. Only a hook tells it from a skipped one.
+  // Components and new resources in a preview have no ID, so only a hook shows that the engine hasn't skipped them.
   const planned = new Set<string>();
   let note: pulumi.ResourceHook | undefined;
   pulumi.runtime.registerStackTransformation(({ resource, type, name, props, opts }) => {
@@ -148,7 +148,7 @@ export function collectResources(state: readonly string[]): () => Promise<Collec
     const custom: pulumi.Resource[] = [...existing.map(({ resource }) => resource), ...added].filter(
       pulumi.CustomResource.isInstance,
     );
-    // Only its component can stand for a child that a provider creates.
+    // The program can't see the children that a provider creates, so the guard depends on their component.
     const remote = existing.filter(
       ({ resource, isRemote }) =>
         isRemote && all.every((each) => each.parent !== resource || custom.includes(each.resource)),

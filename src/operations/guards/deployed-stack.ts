@@ -7,8 +7,9 @@ import { refusalHook, type Step } from "../hooks/guard-hooks.ts";
 import type { Preflight } from "./preflight.ts";
 
 /**
- * Ends the refusal to replace an object. With `pulumi up --refresh`, the program reads the state from before the refresh,
- * so the creation of a lost object looks like a replacement. The refresh is saved although the update fails.
+ * Last sentence of the message that refuses to replace an object. With `pulumi up --refresh`, the program reads the
+ * state from before the refresh, so the creation of a lost object looks like a replacement. The refresh is saved
+ * although the update fails.
  */
 export const ifLost = "if `--refresh` has found that it no longer exists, run `up` again to create it";
 

@@ -1,4 +1,4 @@
-/** Reads what only the running cluster knows, before the program registers resources. */
+/** Queries the running cluster for the facts that guards need, before the program registers resources. */
 
 import { clusterLabel } from "../../model/downstream-names.ts";
 import type { Deployed, KubernetesObject } from "../../model/facts.ts";

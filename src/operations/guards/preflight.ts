@@ -1,6 +1,7 @@
 /**
- * Asks the guards before the first change of an update. The engine only calls a hook when it reaches its step, and
- * deletes last. A preview does not replace this: `pulumi up` continues after warnings, and the Automation API runs none.
+ * Runs the guards before the first change of an update. Hooks alone would refuse too late: the engine only calls a hook
+ * when it reaches its step, and deletes last. A preview does not replace this: `pulumi up` continues after warnings,
+ * and the Automation API runs none.
  */
 
 import * as pulumi from "@pulumi/pulumi";
@@ -43,7 +44,7 @@ export class Preflight {
   /** Must be called after the user's transformations are registered. */
   constructor(args: PreflightArgs) {
     this.args = args;
-    // Those of a parent and of the stack run after `hold`, and can change the inputs.
+    // Transformations of a parent and of the stack run after `hold`, and can change the inputs.
     pulumi.runtime.registerStackTransformation((transformed) => {
       const key = keyOf(transformed);
       if (this.planned.get(key)?.resource === transformed.resource) this.planned.set(key, transformed);
@@ -110,7 +111,7 @@ export class Preflight {
     if (this.planned.size > 0) abandonRegistrations();
   }
 
-  /** A guard that gets no answer in time decides at its step. */
+  /** Runs the guards for all expected steps. A guard that times out here still runs in the hook of its step. */
   private async verdicts(): Promise<Verdict[]> {
     const stored = storedSteps(this.args.state);
     const early = { storedKubeconfig: this.args.storedKubeconfig };

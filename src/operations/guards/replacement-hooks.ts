@@ -23,7 +23,10 @@ export function replacedSecrets(cluster: string): string {
   return `the secrets of cluster ${cluster} cannot be replaced, because its nodes accept no others; to get new ones, run ${orrery(`recover ${hintedStack(cluster)} --new-keys --key <file>`)}`;
 }
 
-/** The engine runs the hooks of a new node for a replacement, and those have no gate. */
+/**
+ * Refuses to replace a machine configuration. The engine would run the hooks of a new node, which skip the health
+ * checks.
+ */
 export function keepConfigurations(cluster: string, stack: DeployedStack): pulumi.ResourceHook {
   const reasonOf = (_: unknown, node: string): string => replacedConfiguration(node);
   return stack.refuseReplacement("configuration-replacement", `${cluster}-keep-configuration`, reasonOf);

@@ -1,4 +1,4 @@
-/** Asks control planes whether they belong to the cluster in a state. Nodes that do not answer prove nothing. */
+/** Asks control plane nodes whether they belong to the cluster in a state. Nodes that do not answer prove nothing. */
 
 import { messageOf } from "../../model/message.ts";
 import { observe } from "../../model/observation.ts";
@@ -54,7 +54,10 @@ export async function membersAt(cluster: Access, address: string): Promise<strin
   return members.map(({ hostname }) => hostname);
 }
 
-/** Returns nothing without talosctl: a run without changes to nodes does not need it. */
+/**
+ * Runs `work` with talosctl. Returns an empty list if the tool fails or is missing, because a run that changes no node
+ * doesn't need it.
+ */
 async function ask<T>(cluster: Access, signal: AbortSignal, work: (talosctl: Talosctl) => Promise<T[]>): Promise<T[]> {
   try {
     return await new ClusterTools({ ...cluster, nodes: [] }, signal).use(({ talosctl }) => work(talosctl));

@@ -1,4 +1,7 @@
-/** Decides whether the copies of data fit a set of nodes: the planned ones, or those that run. Pure functions. */
+/**
+ * Checks whether the planned or the running nodes are enough for all replicas of Longhorn and Ceph, and whether new
+ * taints keep pods away from their data. Pure functions.
+ */
 
 import { isDeepStrictEqual } from "node:util";
 import { describeSetting } from "../../model/answers.ts";
@@ -136,13 +139,16 @@ function findingsOf(holding: Holding, { nodes, storages, reboots }: FitPlan): St
   return [{ isRefused, before: shortage.before, volumes, after: effect + shortage.after }];
 }
 
-/** The pods can have other tolerations than the values. These stay while the run does not change those of the values. */
+/**
+ * Returns the tolerations of the storage's pods after the run. The live ones can differ from the chart's values, and
+ * stay unless the run changes the tolerations in those values.
+ */
 function tolerationsAfter(running: Spread, planned?: FitPlan["storages"][number]): readonly Toleration[] {
   if (!planned || isDeepStrictEqual(planned.tolerations, planned.before?.tolerations)) return running.tolerations;
   return planned.tolerations;
 }
 
-/** The tolerations of the pods are unknown. */
+/** Reports a new taint on a node with local volumes. It only warns, because the pods' tolerations are unknown. */
 function pinnedFindings({ name, taints, currentTaints = [] }: FitNode, volumes: string[]): StorageMisfit[] {
   const added = taints.filter((key) => !currentTaints.includes(key)).join(", ");
   const after = "their pods cannot start again unless they tolerate it";
@@ -178,7 +184,7 @@ function isClosing({ taints, currentTaints = [] }: FitNode, { tolerations }: Spr
   return isOpen && untolerated(taints, layout?.tolerations ?? tolerations).length > 0;
 }
 
-/** The copies of nodes that leave the plan are lost too. */
+/** Returns the harm of losing the copies on the `closed` nodes, and on the nodes that leave the plan. */
 function harmWithout(
   closed: readonly FitNode[],
   { copies, harmOf }: Holding,

@@ -52,7 +52,7 @@ function findingOf(volume: RestrictedVolume, change: NodeChange) {
   const before = change.before.filter((node) => canUse(node, affinity));
   const after = nodes.filter((node) => canUse(node, affinity));
   const [was, is] = [bestRank(before), bestRank(after)];
-  // If no other node is better, the affinity is not what stops the pods.
+  // If no node outside the affinity could run the pods either, the volume is not the cause.
   if (is <= bestRank(nodes) || (is <= was && is < rank.none)) return undefined;
   const place = describePlace(affinity);
   const finding = (before: string, after: string, isRefused = false) => ({

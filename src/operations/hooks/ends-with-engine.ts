@@ -39,7 +39,7 @@ export function liveQuery<A extends unknown[], R>(
 
 function watchChannel(channel: EngineChannel): AbortSignal {
   const controller = new AbortController();
-  // All tools of a run wait for it.
+  // Every child process of the run listens to this signal.
   setMaxListeners(0, controller.signal);
   interruptSignal()?.addEventListener("abort", () => controller.abort());
   const watch = () => {

@@ -1,6 +1,6 @@
 /**
  * Reads the command line of the engine that runs this program, because Pulumi tells a program neither its verb nor its
- * flags. Only their meaning leaves this file: the line can contain secrets.
+ * flags. This file only exposes the parsed result, because the command line can contain secrets.
  */
 import * as pulumi from "@pulumi/pulumi";
 import { type EngineCommand, engineCommandOf } from "../../model/engine-command.ts";
@@ -9,12 +9,15 @@ import { ancestorRunning, type CommandLine, childrenRunning } from "../../util/r
 import { isMocked } from "../sdk-patches/mock-monitor.ts";
 import { inlineRun } from "../sdk-patches/run-store.ts";
 
-/** The language host and a package manager can be in between. A `pulumi` further up runs another program. */
+/**
+ * Number of ancestor processes that are searched for the engine. The language host and a package manager can be in
+ * between, and a `pulumi` further up runs another program.
+ */
 const generations = 3;
 
 const ofRuns = new WeakMap<object, EngineCommand>();
 
-/** Returns that of the current run. Must be called by the program, because a hook has no run. */
+/** Returns the engine's command for the current run. Must be called by the program, because a hook has no run. */
 export function engineCommand(): EngineCommand {
   const run = pulumi.runtime.getMonitor();
   if (!run || isMocked()) return engineCommandOf();
@@ -28,7 +31,10 @@ function commandIn(line: CommandLine | undefined): EngineCommand {
   return engineCommandOf(isClear ? line.args : undefined, line?.env ?? process.env);
 }
 
-/** The Automation API starts the engine of an inline program as a child. Two with the same stack look alike. */
+/**
+ * The Automation API starts the engine of an inline program as a child. Two engines for the same stack can't be told
+ * apart.
+ */
 function inlineEngine(): CommandLine | undefined {
   const engines = childrenRunning("pulumi").filter(({ args }) => {
     const call = pulumiArguments(args);

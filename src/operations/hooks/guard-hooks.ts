@@ -12,9 +12,9 @@ import { passedRefusals } from "./passed-refusals.ts";
 /** The creation, update or deletion of a resource. */
 export interface Step
   extends Pick<pulumi.ResourceHookArgs, "urn" | "name" | "type" | "oldInputs" | "oldOutputs" | "newInputs"> {
-  /** @default the preflight expects the step */
+  /** Options of the resource. @default the preflight predicts the step, so the engine has sent none */
   options?: StepOptions;
-  /** Set if the preflight expects the step. Outputs of resources have no values then. @default the engine is at it */
+  /** Set if the preflight predicts the step, when outputs have no values yet. @default the engine runs the step */
   early?: { storedKubeconfig: KubeconfigText | undefined };
 }
 

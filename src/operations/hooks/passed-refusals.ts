@@ -1,7 +1,7 @@
 /**
- * The refusals of a plan that a run has passed. Only the engine knows which targets of an update have a change, and
- * without its command line the run can also be a destroy. So both continue, and the update is refused at each step that
- * a refusal is about.
+ * Enforces refusals that could not stop the whole run in advance. Only the engine knows which targets of an update have
+ * a change, and without its command line the run can also be a destroy. So such a run continues, and an update is
+ * refused at each step that a refusal is about.
  */
 import { AsyncResource } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
@@ -84,7 +84,7 @@ class PassedRefusals {
 
 const ofRuns = new WeakMap<object, PassedRefusals>();
 
-/** Returns those of the current run. Must be called by the program, because a hook has no run. */
+/** Returns the deferred refusals of the current run. Must be called by the program, because a hook has no run. */
 export function passedRefusals(): PassedRefusals {
   const run = pulumi.runtime.getMonitor() ?? {};
   const passed = ofRuns.get(run) ?? new PassedRefusals();

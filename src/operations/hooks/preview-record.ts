@@ -1,4 +1,4 @@
-/** Keeps what the program finds in a preview of plain Pulumi, for the summary at its end. */
+/** Collects the reports, deletions and hook errors of a plain `pulumi preview`, for the summary at its end. */
 import type * as pulumi from "@pulumi/pulumi";
 import type { Override } from "../../config/overrides.ts";
 import { messageOf } from "../../model/message.ts";

@@ -6,8 +6,8 @@ import { displacedTo } from "./find-machine.ts";
 import type { StoredCluster } from "./stored-state.ts";
 
 /**
- * Returns a cluster with the nodes that have had a configuration, at their current addresses. Only asks those whose
- * address an unfinished `up` is changing.
+ * Returns a cluster with the nodes that have had a configuration, at their current addresses. Only queries the nodes
+ * whose address an unfinished `up` is changing.
  */
 export async function locatedCluster(
   name: string,

@@ -1,6 +1,6 @@
 /**
- * Tells whether a machine has booted from its disk. Talos reports the system that runs, and never the one on the disk, so
- * only the traces of the boot loader in the kernel's command line show that they are the same.
+ * Detects whether a machine has booted from its disk. Talos reports the system that runs, and never the one on the
+ * disk, so only the traces of the boot loader in the kernel's command line show that they are the same.
  * Source: github.com/siderolabs/talos, v1.14.1: pkg/imager/imager.go (`buildCmdline` starts with `talos.platform`),
  * controllers/runtime/security_state.go (`bootedWithUKI` follows from the NVRAM); github.com/ipxe/ipxe:
  * src/image/efi_image.c (the name of the image comes first) and src/arch/x86/image/bzimage.c (it adds nothing).

@@ -28,7 +28,10 @@ export interface DeletedVm extends VmAddress {
   diskEncryption?: DiskEncryption;
 }
 
-/** `removal` of one node keeps the node's detached disks too, and a `deletion` only those of others. */
+/**
+ * Why a VM is deleted. A `removal` of one node is also refused for that node's own detached disks, while a `deletion`
+ * only warns about them.
+ */
 export type Cause = "removal" | "deletion";
 
 /** Bytes by the ID of the volume. */

@@ -32,7 +32,7 @@ export interface EmptyMachine {
   disks: SeenDisk[];
   /** The link that has `address`. */
   link: NodeLink;
-  /** Of all its NICs. */
+  /** MAC addresses of all its NICs. */
   macAddresses: string[];
   nameServers: string[];
   timeServers: string[];
@@ -98,7 +98,7 @@ async function read(at: NodeAddress, talosctl: Talosctl): Promise<EmptyMachine> 
   };
 }
 
-/** No resource has the architecture. */
+/** Reads the architecture from `talosctl version`, because no Talos resource has it. */
 async function architectureOf(at: NodeAddress, talosctl: Talosctl): Promise<string | undefined> {
   const { stdout } = await talosctl.call(at, ["version", "--insecure"], { timeoutSeconds: 10 });
   return /^Server:[\s\S]*?^\s*OS\/Arch:\s+linux\/(\w+)/m.exec(stdout)?.[1];

@@ -29,7 +29,7 @@ type Sought = Pick<GateNode, "name" | "address" | "leasedAddress" | "maintenance
 export async function findMachine(node: Sought, tools: Asking): Promise<Machine | undefined> {
   const answer = await answerOf(node, tools.talosctl);
   if ("status" in answer) return { at: node, status: answer.status };
-  // The waiting machine would get an address that is in use.
+  // A faulty machine still holds the node's address, so a machine that waits elsewhere must not get it.
   if (isFaulty(answer) || node.maintenanceAddress === undefined) return undefined;
   const found = await machineAt({ name: node.name, address: node.maintenanceAddress }, tools);
   // A machine that cannot be identified can be any other one, so no step may act on it.

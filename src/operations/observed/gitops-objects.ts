@@ -1,6 +1,6 @@
 /**
- * Reads from the engines which objects they apply from Git. The program cannot read the repository, because its
- * credentials are in the cluster.
+ * Reads from the status of Argo CD and Flux which objects they apply from Git. The program cannot read the repository,
+ * because its credentials are in the cluster.
  * Source: github.com/argoproj/argo-cd, v3.2.3: controller/state.go (`status.resources` of an Application lists the
  * objects in Git, and with `requiresPruning` those that were in it); github.com/fluxcd/kustomize-controller, v1.6.1:
  * internal/controller/kustomization_controller.go (`status.inventory` lists what was applied last, without objects that
@@ -18,7 +18,7 @@ export interface GitReader {
   has: ReadonlySet<string>;
   /** IDs of all objects that it can delete: those in Git, and those deleted from Git but still in the cluster. */
   prunable: ReadonlySet<string>;
-  /** Of an Application. @default none */
+  /** Sync options of an Application. @default none */
   syncOptions?: readonly string[];
 }
 
@@ -49,7 +49,7 @@ export function readersIn(engine: GitReader["engine"], objects: readonly Kuberne
   });
 }
 
-/** Returns the engine's object that applies an object from Git; undefined if there is none. */
+/** Returns the Application or Kustomization that applies an object from Git; undefined if there is none. */
 export function readerWith(object: ObjectIdentity, readers: readonly GitReader[]): GitReader | undefined {
   return readers.find(({ has }) => has.has(idOfObject(object)));
 }

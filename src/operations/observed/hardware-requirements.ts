@@ -145,7 +145,10 @@ async function inspectDisk(
   };
 }
 
-/** A disk image on a stick or an SD card is an installed Talos. The stick can also take the name of the intended disk. */
+/**
+ * Reports a Talos installation on another disk than `installDisk` selects. A disk image on a USB stick or an SD card
+ * counts as installed, and the stick can also take the device name of the intended disk.
+ */
 function misplacedProblem(wanted: InstallDisk, system: SeenDisk, disks: readonly SeenDisk[]): string | undefined {
   const [target] = selectedDisks(wanted, disks);
   if (!target || (canTakeName(system.dev_path, wanted) && system.transport !== "usb")) return undefined;

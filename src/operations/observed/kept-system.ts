@@ -75,7 +75,7 @@ export async function keptDifference(
   if (disk === "written" || !macAddresses) return undefined;
   const source = await readBootSource(at, talosctl);
   if (source === "elsewhere") return "has not booted from its disk, which can have another system";
-  // One of two members cannot reboot, and a doubt is no reason to refuse it.
+  // With two etcd members, neither can reboot, and an unknown boot source is no reason to refuse the node.
   const canReboot = !(system.hasEtcdPair && role === "controlplane");
   return source === "unknown" && disk === "kept" && canReboot ? "may have another system on its disk" : undefined;
 }
@@ -98,7 +98,7 @@ export function keptTalosObstacle(
     : undefined;
 }
 
-/** Talos accepts neither a reset nor an upgrade in maintenance mode. */
+/** Explains how to erase the old Talos by hand, because maintenance mode accepts neither a reset nor an upgrade. */
 export function keptTalosProblem(kept: string, obstacle: string, { talos, isNewCluster }: SystemGoal): string {
   const other = isNewCluster && minorNumber(kept) < minorNumber(talos);
   return (

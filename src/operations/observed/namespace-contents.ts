@@ -44,7 +44,11 @@ async function objectsIn(kubectl: Kubectl, namespace: string): Promise<LiveObjec
   return read(await deletedTypes(kubectl));
 }
 
-/** Source: github.com/kubernetes/kubectl, pkg/cmd/apiresources: if a group is unavailable, it prints the others and fails. */
+/**
+ * Returns the resource types that are deleted with a namespace.
+ * Source: github.com/kubernetes/kubectl, pkg/cmd/apiresources: if a group is unavailable, it prints the others and
+ * fails.
+ */
 async function deletedTypes(kubectl: Kubectl): Promise<string[]> {
   const text = await kubectl("api-resources", "--namespaced", "--verbs", "list,delete", "--output", "name").catch(
     (error: unknown) => {

@@ -166,10 +166,10 @@ export function installerCause({ name }: NodeAddress, log: string): NodeCause | 
   return { node: name, kind: "installer", problem: "its installer has failed", error, hint: "check its install disk" };
 }
 
-/** Commands of `talosctl` that show more about a condition. Kubernetes has the reason for the last one, `nodeReady`. */
+/** Commands of `talosctl` that show more about a condition. For `nodeReady`, only Kubernetes has the reason. */
 const inspections = { network: "get routes", time: "dmesg", services: "services", staticPods: "containers -k" };
 
-/** Returns whether a cause is one that a healthy node does not have while it starts. */
+/** Returns whether a cause is a real fault, and not a normal phase of a node's boot. */
 export function isFault({ kind }: NodeCause): boolean {
   return kind !== "silent" && kind !== "waiting";
 }

@@ -22,7 +22,7 @@ export interface NodeLink {
   names: string[];
   /** Name of the link with the addresses. */
   name: string;
-  /** Of the port or the bond. */
+  /** MAC address of the port or the bond. */
   macAddress: string;
   /** MAC address of its first port. For a tunnel, that of the port with the default route; empty if there is none. */
   portAddress: string;

@@ -1,5 +1,5 @@
 /**
- * Decides whose a Kubernetes object is, from the marks that each tool leaves on it. Pure functions.
+ * Determines which tool manages a Kubernetes object, from its labels, annotations and field managers. Pure functions.
  * Source: github.com/helm/helm, pkg/action/validate.go (`setMetadataVisitor`); github.com/argoproj/argo-cd, 3.6:
  * util/argo/resource_tracking.go, controller/state.go (`isSelfReferencedObj`), pkg/apis/application/v1alpha1/types.go
  * (`InstanceName`); github.com/fluxcd/kustomize-controller, internal/controller/kustomization_controller.go
@@ -11,7 +11,7 @@ import { groupOf, type KubernetesObject } from "../../model/facts.ts";
 import { isProvider } from "../../model/field-managers.ts";
 import { type LiveObject, managersOf } from "./owner-inventory.ts";
 
-/** An object keeps the marks of its earlier tools, so it can have several. */
+/** The tools that have marked an object. It can have several, because it keeps the marks of earlier tools. */
 interface Origin {
   /** `user` includes other Pulumi programs. Only the state can tell their objects from those that the stack applies. */
   kind: "orrery" | "controller" | "helm" | "argocd" | "flux" | "sveltos" | "user";
@@ -50,7 +50,7 @@ const [releaseName, releaseNamespace] = ["meta.helm.sh/release-name", "meta.helm
 
 const argoManagers = ["argocd-controller", "argocd-application-controller"];
 
-/** An edit, as by `kubectl-patch`, does not count. */
+/** Field managers of the tools with which users create objects. An edit, as by `kubectl-patch`, does not count. */
 const userTools =
   `kubectl kubectl-autoscale kubectl-client-side-apply kubectl-create kubectl-expose kubectl-run helm flux
   helm-controller kustomize-controller ${argoManagers.join(" ")} Terraform HashiCorp OpenAPI-Generator
@@ -127,7 +127,7 @@ function kindOf(object: Marked, marks: Omit<Origin, "kind">, deliverers: readonl
   return all.length === 0 || marks.tool || all.some(isProvider) ? "user" : "controller";
 }
 
-/** Controllers often copy the labels and annotations of the object that they work for. */
+/** Returns whether a controller has created an object for another one, whose labels and annotations it often copies. */
 function isDerived(object: Marked, helmRelease: string | undefined, profile = ""): boolean {
   return (
     Boolean(object.metadata.ownerReferences?.length) ||
@@ -140,8 +140,8 @@ function isDerived(object: Marked, helmRelease: string | undefined, profile = ""
 }
 
 /**
- * The installation ID is not compared: an Argo CD without one, as Orrery installs it, also claims and prunes the objects
- * of another installation's Application with the same name.
+ * Returns the Argo CD Application that tracks an object. The installation ID is not compared: an Argo CD without one,
+ * as Orrery installs it, also claims and prunes the objects of another installation's Application with the same name.
  */
 function applicationOf(object: Marked): string | undefined {
   const { apiVersion = "", kind, metadata } = object;
@@ -149,7 +149,7 @@ function applicationOf(object: Marked): string | undefined {
   const id = annotations[trackingAnnotation];
   if (id !== undefined) {
     const [, application = "", ...target] = /^([^:]+):(.*)\/(.*):(.*)\/(.*)$/.exec(id) ?? [];
-    // Argo CD ignores an ID that was copied from another object. That of a cluster-wide object has any namespace.
+    // Argo CD ignores an ID that was copied from another object. A cluster-wide object's ID has any namespace.
     const own = [groupOf(apiVersion), kind, metadata.namespace ?? target[2], metadata.name];
     return own.join() === target.join() ? instanceName(application) : undefined;
   }
@@ -170,7 +170,10 @@ function qualified(name: string, namespace: string | undefined, usual: string): 
   return namespace === undefined || namespace === usual ? name : `${namespace}/${name}`;
 }
 
-/** Rendered manifests only have a sync wave and sync options. Users set those too, so their tool must also fit. */
+/**
+ * Returns whether an object comes from the manifests that `render` writes. Their only marks are a sync wave and sync
+ * options, which users also set, so the tool that has applied the object must match too.
+ */
 function isRendered(object: Marked, marks: Omit<Origin, "kind">, deliverers: readonly LiveObject[]): boolean {
   const { annotations = {} } = object.metadata;
   const options = annotations["argocd.argoproj.io/sync-options"] ?? "";

@@ -1,5 +1,5 @@
 /**
- * Reads the software in a cluster, with the marks of the tools that have installed it.
+ * Lists the Helm releases, workloads and GitOps objects in a cluster, with the metadata that shows who installed them.
  * Source: github.com/fluxcd/helm-controller, v1.3.0:
  * api/v2/helmrelease_types.go (`GetReleaseName`, `GetReleaseNamespace`).
  */
@@ -43,7 +43,7 @@ export interface LiveRelease extends ChartPlace {
 export interface Inventory {
   releases: LiveRelease[];
   workloads: LiveObject[];
-  /** Objects by which software extends the whole cluster; empty unless they are requested. */
+  /** Cluster-scoped objects, such as CRDs, webhooks and storage classes; empty unless they are requested. */
   clusterWide: LiveObject[];
   /** Objects that make Argo CD, Flux or Sveltos apply something to this cluster. */
   deliverers: LiveObject[];
@@ -115,7 +115,7 @@ export async function readInventory(kubectl: Kubectl, request: InventoryRequest)
   ]);
 
   const objects = new Map([...allNamespaces, ...workloads].map((object) => [idOfObject(object), object]));
-  // An own add-on also gives its namespace to objects of custom kinds that have none.
+  // A custom add-on also sets its namespace on cluster-scoped custom resources, so these are always read.
   const open = request.objects.filter(({ kind, apiVersion, metadata: { namespace = "default" } }) =>
     apiVersion.includes(".") ? true : kind !== "Namespace" && namespaces.has(namespace),
   );

@@ -7,7 +7,7 @@ import { identifyVms, ownVm } from "../../proxmox/vms/identify-vms.ts";
 import type { ListedGuest } from "../../proxmox/vms/vm-inventory.ts";
 import { type PlannedNode, plannedClaim } from "./vm-claims.ts";
 
-/** Leaves out VMs that cannot be proven to be ours now, and those that `maintain` holds. */
+/** Returns the nodes' VMs, except any that can't be proven to be ours now, or that `maintain` has stopped or moved. */
 export async function ownVmsOf<Node extends PlannedNode>(
   api: Client,
   nodes: readonly Node[],

@@ -20,7 +20,7 @@ export interface TaintedNode extends LabeledNode {
   taints: readonly Taint[];
 }
 
-/** Taints of a node that is starting, cordoned or down. They end, and such a node has its own report. */
+/** Taints of a node that is starting, cordoned or down. They are temporary, and the node is reported separately. */
 const passing = /^node\.(cloudprovider\.)?kubernetes\.io\//;
 
 /** Returns why a pod fits none of the nodes, and the way out; undefined if it fits one. */

@@ -12,7 +12,7 @@ import { imageDifference, storedSystem } from "./running-differences.ts";
 import { observeEach, type RunningSystem, readRunning, readRunningImage } from "./running-system.ts";
 
 /**
- * Returns the systems of the nodes that answer, by name. Those of the others are unknown.
+ * Returns the systems of the nodes that answer, by name. Nodes that don't answer are left out.
  * @param talos version that determines the `talosctl`
  * @param isOptional whether `talosctl` can be missing, as in a preview
  */
@@ -49,7 +49,7 @@ export async function otherImages(
   });
 }
 
-/** Returns whether it depends on the nodes if a cluster can get the next versions. */
+/** Returns whether the nodes must be queried to decide if the cluster can move to the next versions. */
 export function dependsOnNodes({ release, upgradingTo }: Deployed, next: Versions): boolean {
   if (!release) return false;
   const parts = ["talos", "kubernetes"] as const;
@@ -87,7 +87,7 @@ export async function withRunningVersions<T extends Deployed>(
     return minorNumber(next[part]) < minorNumber(newest) ? newest : oldest;
   };
   const [talos, kubernetes] = [farthest("talos"), farthest("kubernetes")];
-  // Returns the nodes that no single release fits together with the newest one.
+  // Returns the nodes that are more than one minor version behind the newest node.
   const behind = (part: keyof Versions): string[] => {
     const newest = Math.max(...versions.map((each) => minorNumber(each[part])));
     return [...systems]

@@ -1,4 +1,7 @@
-/** Selectors that find a disk under any name. Each function returns undefined if nothing tells the disk from the others. */
+/**
+ * Builds disk selectors that still match if the kernel gives the disk another device name. Each function returns
+ * undefined if no property distinguishes the disk from the others.
+ */
 import { printable } from "../../config/printable.ts";
 import type { Disk } from "../clients/talos-resources.ts";
 
@@ -26,7 +29,7 @@ export function stableMatch(disk: Disk, disks: readonly Disk[], isExcluded = fal
   return path && (isExcluded ? `!('${path}' in disk.symlinks)` : `'${path}' in disk.symlinks`);
 }
 
-/** Returns a link of udev. Those in other folders follow the disk's contents or the order of the boot. */
+/** Returns a udev link in `by-id` or `by-path`. Other links depend on the disk's contents or on the boot order. */
 export function stablePath({ symlinks = [] }: Disk): string | undefined {
   const inFolder = (folder: string) =>
     symlinks.find((link) => link.startsWith(`/dev/disk/${folder}/`) && plain.test(link));

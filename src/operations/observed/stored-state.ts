@@ -1,6 +1,6 @@
 /**
- * What the state of a stack has stored about its cluster. The resources decide which nodes exist, because the outputs of
- * a stack only change with a successful `up`. Pure functions.
+ * Reads a cluster and its nodes from the Pulumi state of its stack. The resources decide which nodes exist, because the
+ * outputs of a stack only change with a successful `up`. Pure functions.
  */
 import type { Deployed, DeployedNode, NodePlan } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";

@@ -1,4 +1,4 @@
-/** Searches for a cluster that a stack file wants and that exists, although the state does not have it. */
+/** Detects that the cluster in a stack file already exists, although it is missing from the Pulumi state. */
 
 import type { ClusterFacts, Deployed } from "../../model/facts.ts";
 import { type Observation, observe } from "../../model/observation.ts";

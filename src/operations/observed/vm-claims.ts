@@ -98,7 +98,10 @@ export function claimOf(
   };
 }
 
-/** The machines have the tag, unless Git manages them. A cluster has its ID in it if an older one has templates too. */
+/**
+ * Returns the tags that mark this cluster's VM templates. The downstream machines name the tag, unless Git manages
+ * them. The tag contains the cluster's ID if an older cluster has templates too.
+ */
 function ownerTagsOf(deployed: Deployed | undefined): string[] {
   const used = [...(deployed?.downstream?.values() ?? [])].flatMap(({ templateTag }) => templateTag ?? []);
   const id = deployed && storedCluster(deployed)?.id;

@@ -59,7 +59,7 @@ export class VmDeletions {
   private readonly api: Client;
   private readonly allowDataLoss: readonly string[];
   private readonly diskEncryption?: DiskEncryption;
-  /** Deletions at the same time share one reading. */
+  /** The running request for all guests, which concurrent deletions share. */
   private reading?: Promise<Guests>;
 
   constructor(api: Client, allowDataLoss: readonly string[], diskEncryption?: DiskEncryption) {
@@ -68,7 +68,7 @@ export class VmDeletions {
     this.allowDataLoss = allowDataLoss;
   }
 
-  /** Only judges a VM that is ours or lost. Its ownership decides about any other. */
+  /** Returns the findings about deleting a VM that is ours or lost. The ownership check handles all other VMs. */
   async findings({ claim, ownership }: OwnedVm, deletion: Deletion): Promise<Finding[]> {
     const { stored, isRefreshed } = deletion;
     const { name, vmId } = claim;
@@ -167,8 +167,8 @@ export class VmDeletions {
 }
 
 /**
- * A guest can be deleted or migrated between the list and its configuration, so a failure gets a second reading. That only
- * asks for the missing ones, because a destroy keeps deleting others.
+ * A guest can be deleted or migrated between the list and its configuration, so a failed read is retried once. The
+ * retry only reads the missing configurations, because a destroy keeps deleting other guests.
  */
 async function readGuests(api: Client, earlier?: readonly ConfiguredGuest[]): Promise<Guests> {
   const inventory = await readInventory(api);

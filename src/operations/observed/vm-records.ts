@@ -1,4 +1,7 @@
-/** Writes the records of a stack's VMs. A state can already be wrong, so only a VM that is proven gets one. Pure functions. */
+/**
+ * Computes the records that prove which VMs, disks and devices a stack owns. The state can already be wrong, so a VM
+ * only gets a record once it is proven to be ours. Pure functions.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { Deployed } from "../../model/facts.ts";
 import { types } from "../../model/resource-types.ts";
@@ -24,7 +27,7 @@ export interface PlannedVm {
 
 interface Evidence extends DiskEvidence {
   before?: VmRecord;
-  /** The wanted ones, as the record lists them. */
+  /** The planned devices, in the format of the record. */
   devices: readonly string[];
 }
 

@@ -1,5 +1,6 @@
 /**
- * Rules for what users refer to by its name alone: classes, issuers, secret stores and network attachments. Pure functions.
+ * Rules for objects that other objects refer to only by name: classes, issuers, secret stores and network attachments.
+ * Pure functions.
  * Source: cert-manager/cert-manager, pkg/controller/certificate-shim/sync.go; external-secrets/external-secrets, apis/;
  * backube/volsync, api/; cloudnative-pg/cloudnative-pg, api/v1/cluster_types.go; k8snetworkplumbingwg/multus-cni,
  * pkg/k8sclient/k8sclient.go; kubernetes/ingress-nginx, charts/ingress-nginx/templates/_params.tpl.

@@ -1,4 +1,4 @@
-/** Reads the objects that the rules of references judge. */
+/** Reads the live objects that can depend on an add-on, for the rules in this folder. */
 import { messageOf } from "../../model/message.ts";
 import { mapConcurrently } from "../../model/worker-pool.ts";
 import type { GateNode } from "../clients/cluster-nodes.ts";

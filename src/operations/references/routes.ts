@@ -103,7 +103,10 @@ export function attachmentsOf(
     );
 }
 
-/** The port counts, because a route without its HTTPS listener is still attached to the one for HTTP. */
+/**
+ * Returns the host names and ports that a route loses. The port counts, because a route without its HTTPS listener is
+ * still attached to the one for HTTP.
+ */
 function routeLoss(route: KubernetesObject, gateway: KubernetesObject, remainder: Remainder): Loss | undefined {
   const { providers, namespaces } = remainder;
   const missingIn = (gateways: readonly KubernetesObject[]): Attachment[] => {

@@ -1,4 +1,7 @@
-/** The form of the rules that say how users' objects depend on an object that an add-on provides. */
+/**
+ * Types for the rules that detect when a change breaks an object that depends on an add-on. A "provider" is the
+ * add-on's object, such as a Gateway, and a "user" is an object that refers to it, such as an HTTPRoute.
+ */
 import type { KubernetesObject } from "../../model/facts.ts";
 
 /** The objects that the cluster has after a change. */

@@ -47,7 +47,10 @@ export function strandedWarnings(live: readonly KubernetesObject[], ofAddons: re
   ];
 }
 
-/** Other parents are not judged: a Service of a mesh, or a ListenerSet. */
+/**
+ * Returns whether no Gateway accepts a route. Routes with other parents, such as a mesh's Service or a ListenerSet, are
+ * skipped.
+ */
 function isOrphan(route: KubernetesObject, gateways: KubernetesObject[], namespaces: KubernetesObject[]): boolean {
   const parents = parentsOf(route);
   const isAttached = gateways.some((gateway) => attachmentsOf(route, gateway, namespaces).length > 0);

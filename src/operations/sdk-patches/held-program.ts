@@ -24,7 +24,7 @@ interface Hold {
 
 const holds = new WeakMap<RunStore, Hold>();
 
-/** Returns the hold of a run, if it has one. */
+/** Returns the result of {@link holdProgram} for a run, if it was called. */
 export function holdOf(store: RunStore): Hold | undefined {
   return holds.get(store);
 }

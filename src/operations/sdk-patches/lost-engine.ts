@@ -22,8 +22,9 @@ export function isOfConnection(reason: unknown): boolean {
 }
 
 /**
- * The SDK reports success, and the engine deletes, if a program fails with the `code` of a lost connection. A command
- * that exits with 1 has that code too. The error is changed in place, because it can also reject the program's outputs.
+ * Removes a misleading `code` from an error. The SDK reports success, and the engine deletes resources, if a program
+ * fails with the `code` of a lost connection. A command that exits with 1 has that code too. The error is changed in
+ * place, because it can also reject the program's outputs.
  */
 export function hideStatusCode(reason: unknown): void {
   if (hasConnectionCode(reason)) Reflect.defineProperty(reason as object, "code", { value: undefined });

@@ -52,8 +52,9 @@ interface RegistrationGuard {
 }
 
 /**
- * Only the first refusal is reported, and it ends the program. A refused resource gets no answer unless the program can't
- * end without one, because the SDK prints the error again for outputs that are rejected.
+ * Passes each resource registration to a guard before the engine gets it. Only the first refusal is reported, and it
+ * ends the program. A refused resource gets no answer unless the program can't end without one, because the SDK prints
+ * the error again for outputs that are rejected.
  */
 export function guardRegistrations(guard: RegistrationGuard): void {
   const stack = { project: pulumi.getProject(), stack: pulumi.getStack() };

@@ -10,7 +10,10 @@ interface Monitor {
   registerResourceOutputs(request: { getUrn(): string }, answer: (...result: unknown[]) => void): void;
 }
 
-/** Call it before `registerOutputs`. It also resolves if the call fails, which the SDK reports. */
+/**
+ * Resolves once the outputs are stored. Call it before `registerOutputs`. It also resolves if the call fails, which the
+ * SDK reports.
+ */
 export function whenOutputsRegistered(urn: string): Promise<void> {
   const monitor = pulumi.runtime.getMonitor() as unknown as Monitor;
   const register = monitor.registerResourceOutputs.bind(monitor);

@@ -1,10 +1,10 @@
-/** Gives the bucket's private certificate authority to Orrery's own requests. */
+/** Sends Orrery's own requests to an S3 server that uses a private CA. */
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 
 /**
- * Like `fetch`, which has no option for an authority. As with Restic and Barman, no other authority is trusted, so a wrong
- * one fails here first.
+ * Like `fetch`, but trusts only the given CA. Restic and Barman trust no other CA either, so a wrong certificate fails
+ * here first.
  */
 export function fetchTrusting(
   ca: string,

@@ -1,4 +1,4 @@
-/** Objects in an S3 bucket. */
+/** A small S3 client that lists, reads, writes and deletes the objects in a bucket. */
 
 import { createHash } from "node:crypto";
 import { openAsBlob } from "node:fs";
@@ -195,7 +195,10 @@ export function serverOf(endpoint: string, isLab = "ORRERY_LAB" in process.env):
   return isLab && new URL(endpoint).hostname !== "127.0.0.1" ? process.env.ORRERY_LAB_BUCKETS : endpoint;
 }
 
-/** A server can be busy, or close an idle connection just as it is used again. All requests can be repeated. */
+/**
+ * Retries a request, because a server can be busy, or close an idle connection just as it is reused. All requests of
+ * this client are idempotent.
+ */
 function repeated(send: () => Promise<Response>): Promise<Response> {
   const sendOnce = async (attempt: number): Promise<Response> => {
     const response = await send();

@@ -16,7 +16,7 @@ export interface IdentitySecrets {
   secrets?: { bootstrapToken?: string };
 }
 
-/** Password of stored snapshots that were encrypted without a secret. It only decrypts. */
+/** Password of old snapshots that were encrypted without a secret. It is only used to decrypt them. */
 export const publicPassword: string = sha256("snapshot undefined");
 
 /** Returns the password for a cluster's secrets; empty if they are not known, and then nothing can be encrypted. */

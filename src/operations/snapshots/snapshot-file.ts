@@ -1,5 +1,5 @@
 /**
- * Files with an etcd snapshot: their encryption, integrity and origin.
+ * Encrypts and decrypts etcd snapshot files, and checks their integrity and which cluster they come from.
  * Source: github.com/etcd-io/etcd, v3.6: etcdutl/snapshot/v3_snapshot.go (a snapshot is the database and its SHA-256).
  */
 import { createDecipheriv, createHash, pbkdf2Sync } from "node:crypto";
@@ -161,7 +161,7 @@ function webStream(file: string): ReadableStream<Uint8Array> {
   return Readable.toWeb(createReadStream(file)) as ReadableStream<Uint8Array>;
 }
 
-/** A full disk says nothing about the snapshot. */
+/** Returns whether an error comes from the file system, such as a full disk, and not from a damaged snapshot. */
 function isFileError(error: unknown): boolean {
   return error instanceof Error && "syscall" in error;
 }

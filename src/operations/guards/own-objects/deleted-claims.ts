@@ -1,4 +1,4 @@
-/** Answers one question: which bound PVCs are deleted with an object? */
+/** Finds the bound PVCs that Kubernetes deletes together with an object. */
 import { valueAt } from "../../../config/schema-tree.ts";
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { KubeconfigText } from "../../../model/kubeconfig.ts";

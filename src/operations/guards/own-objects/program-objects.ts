@@ -116,7 +116,7 @@ export function optionsOf({ options }: Step): StepOptions {
 
 const ofRuns = new WeakMap<object, ProgramObjects>();
 
-/** Returns those of the current run. Must be called by the program, because a hook has no run. */
+/** Returns the objects of the current run. Must be called by the program, because a hook has no run. */
 export function programObjects(): ProgramObjects {
   const run = pulumi.runtime.getMonitor() ?? {};
   const objects = ofRuns.get(run) ?? new ProgramObjects();

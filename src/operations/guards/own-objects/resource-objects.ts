@@ -11,7 +11,10 @@ import { knownInputs } from "../../hooks/plain-inputs.ts";
 
 type Values = Record<string, unknown>;
 
-/** Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/kinds/util.go. It only sets and removes fields. */
+/**
+ * Returns whether a resource is a patch, which only sets and removes fields of an object.
+ * Source: github.com/pulumi/pulumi-kubernetes, v4.34.2: provider/pkg/kinds/util.go.
+ */
 export function isPatch(type: string, { kind }: Values = {}): boolean {
   return type.endsWith(`:${kind}Patch`);
 }
@@ -52,7 +55,10 @@ export function namespaceOf({ metadata }: KubernetesObject): string {
   return metadata.namespace ?? "default";
 }
 
-/** Returns whether a resource's object is a live one, if both are in one cluster. Only the live one shows its scope. */
+/**
+ * Returns whether a resource refers to a live object in the same cluster. Only the live object shows whether its kind
+ * is namespaced.
+ */
 export function isSameObject(object: KubernetesObject, live: KubernetesObject): boolean {
   return idOf(object, live.metadata.namespace ? namespaceOf(object) : "") === idOf(live);
 }

@@ -140,7 +140,7 @@ export async function deletionProblem(
     return access !== undefined && uidOf(await readResourceObject(access, live)) === uidOf(live);
   };
   const releases = others.flatMap(({ object }) => (object && !isSameObject(object, live) ? object : []));
-  // A release that has adopted an object has also replaced the marks of the first one, so only its manifest tells.
+  // A release that adopts an object overwrites Helm's annotations, so only the manifests show the first owner.
   const neighbors = others.flatMap((each) => (objects.hasProvider(each, provider) && each.object) || []);
   const charted = isRelease(live) ? await chartedObjects(kubeconfig, neighbors.filter(isRelease)) : [];
   for (const deleted of new Set([live, ...(await deletedObjects(kubeconfig, live))])) {

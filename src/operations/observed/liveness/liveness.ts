@@ -1,4 +1,4 @@
-/** Answers "is this machine really gone?" before another one takes its name and address. */
+/** Checks that a machine has really stopped, before another machine takes its name and address. */
 
 import { type Observation, observe } from "../../../model/observation.ts";
 import { waitUntil } from "../../../util/wait.ts";
@@ -26,7 +26,7 @@ type Kubelets = Observation<ReadonlyMap<string, boolean>>;
 const noticedSeconds = 120;
 
 /**
- * Returns the life of each node, in their order.
+ * Returns for each node, in the given order, whether its machine still runs.
  * @param isPreview does not wait, so a node that was lost in the last minute is still alive. @default false
  */
 export async function lifeOf(
@@ -77,7 +77,7 @@ async function watchKubelets(names: string[], cluster: Cluster, tools: Asking, s
   return found;
 }
 
-/** The status of a member can still name a leader that is lost. */
+/** Checks for an etcd quorum by listing the members, because a member's status can still name a lost leader. */
 async function hasQuorum({ nodes }: Cluster, { talosctl }: Asking): Promise<boolean> {
   const lists = controlPlanesOf(nodes).map((node) => talosctl.etcdMembers(node));
   return (await observe(() => Promise.any(lists))).isKnown;

@@ -1,4 +1,4 @@
-/** Asks the Talos API at an address, and tells silence from an answer with an error. */
+/** Probes the Talos API at an address, and distinguishes an unreachable machine from one that returns an error. */
 
 import { messageOf } from "../../../model/message.ts";
 import { ToolError, ToolTimeout } from "../../../util/run-tool.ts";

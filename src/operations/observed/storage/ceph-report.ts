@@ -1,6 +1,6 @@
 /**
- * Only Rook's operator copies the health of Ceph into the CephCluster, so the last report stays while it is stopped.
- * Rook's guide stops it to purge OSDs, which is when the health changes.
+ * Evaluates the Ceph health in the status of a CephCluster. Only Rook's operator updates that status, so it goes stale
+ * while the operator is stopped. Rook's guide stops the operator to purge OSDs, which is when the health changes.
  * Source: github.com/rook/rook, v1.19.10: pkg/operator/ceph/cluster/cephstatus.go.
  */
 import { cli } from "../../../config/command-name.ts";
@@ -47,7 +47,7 @@ export function errorCodes({ status }: CephCluster): string[] {
   return codes.length > 0 ? codes.filter((code) => code !== "MGR_MODULE_ERROR") : [health];
 }
 
-/** Like {@link errorCodes}, but only those with which no node may stop. */
+/** Like {@link errorCodes}, but only returns the errors that make it unsafe to stop a node. */
 export function dataErrorCodes(cluster: CephCluster): string[] {
   return errorCodes(cluster).filter((code) => !isKeyTypeCheck(code));
 }

@@ -27,7 +27,7 @@ export interface SeenDisk extends Disk {
   volumeGroups?: string[];
 }
 
-/** Their labels are IDs, or names that do not tell what they are. */
+/** Display names for the formats whose labels are IDs, or don't show what the disk contains. */
 const formatNames: Record<string, string> = {
   "lvm2-pv": "LVM",
   zfs: "ZFS",

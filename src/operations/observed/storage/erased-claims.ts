@@ -1,6 +1,7 @@
 /**
- * PVCs whose volumes were on disks that Orrery has replaced. No folder shows that loss: LVM and ZFS have none, and the
- * kubelet or Talos creates others again. So the PVC gets an annotation before its node gets the new disks.
+ * Determines which data a node loses when Orrery replaces its disks. A missing folder can't show that loss later: LVM
+ * and ZFS volumes have no folder, and the kubelet or Talos recreates the folders of other volumes. So each affected PVC
+ * gets an annotation before its node gets the new disks.
  */
 import { deviceEntries } from "../../../proxmox/vms/host-devices.ts";
 import type { VmValues } from "../../../proxmox/vms/vm-volumes.ts";
@@ -9,7 +10,7 @@ import { listAt } from "../../../talos/config/patches/stack-patches.ts";
 import { isWritable } from "../install-disk.ts";
 import type { SeenDisk } from "./disk-contents.ts";
 
-/** The system disk of a node is always among the replaced disks. */
+/** The data that survives when a node's disks are replaced. The system disk never does. */
 export interface Erasure {
   /** Whether its other disks have survived. For a device of the host, that is unknown. */
   keepsDisks: boolean | "unknown";

@@ -1,4 +1,4 @@
-/** Finds the classes with which a volume can be copied. Pure functions. */
+/** Selects the StorageClass and the VolumeSnapshotClass with which a backup copies a volume. Pure functions. */
 
 import type { KubernetesObject } from "../../../model/facts.ts";
 import type { ClaimObject } from "../../clients/objects.ts";
@@ -30,8 +30,8 @@ export function lacksSnapshots(driver: string): boolean {
 }
 
 /**
- * With `Retain`, each backup would leave a volume or a snapshot behind. Longhorn's other type of snapshots needs its own
- * backup target.
+ * Returns the VolumeSnapshotClasses that a backup can use. With `Retain`, each backup would leave a volume or a
+ * snapshot behind. Longhorn's other type of snapshots needs its own backup target.
  */
 export function usableSnapshotClasses(storage: StorageClass | undefined, all: readonly SnapshotClass[]): string[] {
   if (!storage || storage.reclaimPolicy === "Retain" || lacksSnapshots(storage.provisioner)) return [];

@@ -90,13 +90,19 @@ export async function readCeph(kubectl: Kubectl, volumes: UsedVolume[], nodes: S
   return { holdings, unlocated };
 }
 
-/** The clock of the user's computer can be wrong. A kubelet reports at least every five minutes. */
+/**
+ * Returns the time of the latest node heartbeat, because the user's clock can be wrong. A kubelet reports at least
+ * every five minutes.
+ */
 function clusterTime(nodes: StorageNode[]): number {
   const times = nodes.flatMap(({ heartbeat }) => (heartbeat ? Date.parse(heartbeat) : []));
   return times.length > 0 ? Math.max(...times) : Date.now();
 }
 
-/** A daemon without a node has its data in a volume, which is checked like any other. */
+/**
+ * Returns the nodes of Ceph's monitors or OSDs. A daemon without a node selector keeps its data in a PVC, which is
+ * checked like any other volume.
+ */
 function copiesOf(daemons: WorkloadObject[], app: string, nodes: StorageNode[]): DaemonCopy[] {
   return daemons.flatMap(({ metadata: { labels = {} }, spec, status }) => {
     if (labels.app !== app || labels.mon_canary) return [];
@@ -155,7 +161,10 @@ function poolsOf(report: Report, owners: PoolOwner[], osds: DaemonCopy[], volume
   return others.length > 0 ? [...holdings, holdingOf({}, others, "")] : holdings;
 }
 
-/** Nodes count as the failure domains even for a pool with larger ones, because Rook ignores a later change of that field. */
+/**
+ * Returns the harm to a pool if it loses these OSDs. Each node counts as a failure domain even if the pool names a
+ * larger one, because Rook ignores a later change of `failureDomain`.
+ */
 function poolHarm({ cluster, isOld }: Report, pool: PoolSpec, osds: Copy[], lost: Copy[]): Harm | undefined {
   const { failureDomain, replicated, erasureCoded } = pool;
   const count = (copies: Copy[]): number =>

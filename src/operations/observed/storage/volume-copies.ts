@@ -34,7 +34,7 @@ const builtInSources: readonly string[] = ["local", "hostPath", "nfs", "iscsi", 
 
 export interface NodeVolumes extends VolumeCopies {
   nodes: StorageNode[];
-  /** Without those that have their data on a node. */
+  /** Volumes with a node affinity, except those whose data is on a node. */
   restricted: RestrictedVolume[];
 }
 
@@ -165,8 +165,8 @@ function usedVolumes(volumes: VolumeObject[], claims: ClaimObject[]): SpecifiedV
 }
 
 /**
- * To bind a retained volume again, users make it `Available`. So is an empty disk that waits for its first claim, but that
- * one has no driver, and is not named after a claim.
+ * Returns whether a PV without a PVC can still have data. To bind a retained PV again, users make it `Available`. An
+ * empty disk that waits for its first PVC has that phase too, but has no CSI driver and no name like `pvc-<UID>`.
  */
 function isKept({ metadata, spec, status }: VolumeObject): boolean {
   if (spec.persistentVolumeReclaimPolicy !== "Retain" || metadata.deletionTimestamp) return false;

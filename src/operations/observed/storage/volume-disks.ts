@@ -55,7 +55,11 @@ export function podVolumeProblem(volumes: readonly WantedVolume[], disks: readon
   return undefined;
 }
 
-/** Talos finds a volume on a whole disk by its selector instead of its name. Source: volumes/locate.go. */
+/**
+ * Reports a new selector that would move a whole-disk volume away from its data. Talos finds such a volume by its
+ * selector instead of its name.
+ * Source: volumes/locate.go.
+ */
 export function otherDiskProblem(
   before: ReadonlyMap<string, WantedVolume>,
   volumes: readonly WantedVolume[],
@@ -78,7 +82,11 @@ export function otherDiskProblem(
   return undefined;
 }
 
-/** Counts each disk that matches or may match, because their order can change at a boot. @param command returns a line for `talosctl` */
+/**
+ * Reports a disk with data that a new volume can overwrite. Every disk that may match the selector counts, because
+ * their order can change at a boot.
+ * @param command returns a line for `talosctl`
+ */
 export function overwriteProblem(
   volumes: Iterable<WantedVolume>,
   disks: readonly SeenDisk[],

@@ -30,7 +30,7 @@ export function lockedFolders(configuration: string): string[] {
   );
 }
 
-/** Only has the volumes that are mounted. @throws Error if the node does not answer */
+/** Returns which disk each mounted user volume is on. @throws Error if the node does not answer */
 export async function readMounts(node: NodeAddress, talosctl: Client): Promise<Mounts> {
   const volumes = await readMountedStatuses(node, talosctl);
   const system = volumes.find(({ metadata }) => metadata.id === "STATE")?.spec.parentLocation;
@@ -151,7 +151,7 @@ function folderOf({ metadata: { id }, spec }: VolumeStatus): string | undefined 
   return target ? posix.resolve("/var", target) : undefined;
 }
 
-/** User volumes and existing volumes have a prefix. */
+/** Returns the name in the ID of a user volume (`u-`) or an existing volume (`e-`); undefined for other IDs. */
 function nameOf(id: string): string | undefined {
   return /^[ue]-(.+)/.exec(id)?.[1];
 }

@@ -108,7 +108,10 @@ function outsideOf(nodes: StorageNode[], all: ServiceObject[]): (host: string) =
       : !machines.has(shortName(host)) && !names.has(host) && !/\.(svc|pod)(\.|$)/.test(host);
 }
 
-/** Volumes of Ceph only have the ID of their cluster. Those with an invalid configuration keep an unknown place. */
+/**
+ * Reads the monitors of each Ceph cluster from the ceph-csi configuration, because a PV only has the cluster's ID. If
+ * the configuration is invalid, the location of these volumes stays unknown.
+ */
 async function readCephClusters(kubectl: Kubectl): Promise<CephClusters> {
   const place = ["configmaps", "--all-namespaces", "--field-selector=metadata.name=ceph-csi-config"];
   const found = await listObjects<DataObject>(kubectl, ...place);

@@ -1,4 +1,4 @@
-/** The places of data, as each storage reports them. */
+/** Types that describe on which nodes a storage system, such as Longhorn or Ceph, keeps the copies of its data. */
 import type { CephCluster } from "../../clients/custom-objects.ts";
 
 export interface Copy {
@@ -27,7 +27,7 @@ export interface Holding {
   spread?: Spread;
 }
 
-/** Without a key, it tolerates all taints. */
+/** A toleration of a pod. Without a key, it matches all taints. */
 export interface Toleration {
   key?: string;
 }
@@ -47,7 +47,7 @@ export interface Spread {
   byZone?: boolean;
   /** Nodes of Kubernetes that can get a copy, if they have none. @default all */
   nodes?: string[];
-  /** Of its pods. */
+  /** Tolerations of the storage's pods. */
   tolerations: Toleration[];
   /** Setting that lowers the number of copies. @default lowering it is not enough */
   lowering?: string;
