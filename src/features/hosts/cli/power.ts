@@ -4,8 +4,9 @@ import { isBadInput } from "../../../cli/command-line/arguments.ts";
 import type { Terminal } from "../../../cli/progress/terminal.ts";
 import { aboutStack } from "../../../config/hint-context.ts";
 import { messageOf } from "../../../model/message.ts";
+import { observe } from "../../../model/observation.ts";
 import { describePowerLoss } from "../../../operations/gate/stop-node.ts";
-import { shutdownSeconds } from "../../../proxmox/vms/vm-control.ts";
+import { shutdownSeconds, type VmControl } from "../../../proxmox/vms/vm-control.ts";
 import type { NodeFailure } from "../operations/hosted-cluster.ts";
 import { type HostedCluster, inventoryFor, nodesOf } from "../operations/hosted-cluster.ts";
 import { otherGuests } from "../operations/maintenance.ts";
@@ -37,39 +38,51 @@ interface PowerOutcome {
 
 /** @throws UsageError before anything is changed */
 export function shutDown(request: ShutdownRequest, terminal: Terminal): Promise<PowerOutcome> {
-  const { timeoutSeconds = shutdownSeconds, force = false, confirm } = request;
-  const { log } = terminal;
-  const stateSeconds = Math.min(timeoutSeconds, backendSeconds);
-  const isAll = !request.clusters?.length;
-  const work = withClusters(
-    { ...request, withoutState: true, stateSeconds },
-    terminal,
-    async (clusters, vms, first) => {
-      const names = clusters.map(({ cluster }) => cluster.name);
-      const asks = confirm && names.length > 0;
-      if (asks && !(await confirm(names))) throw new Error("the shutdown was not confirmed");
-      if (first.problem) log(`continuing with Talos alone: ${first.problem}`);
-      const reread = async () => first.inventory && inventoryFor(clusters, vms).catch(() => first.inventory);
-      const inventory = asks ? await reread() : first.inventory;
-      const { off, lostPower, failures } = await shutDownClusters(clusters, inventory, { timeoutSeconds, force });
-      if (lostPower.length > 0) log(describePowerLoss(lostPower, timeoutSeconds));
-      const now = await reread();
-      const handled = [...off, ...failures.map(({ node }) => node)];
-      // Cluster API or another run can have created a VM in the meantime.
-      const late = now ? accountedVms(clusters, now).filter(({ node }) => !handled.includes(node.name)) : [];
-      const strays = now && isAll ? await runningStrays(clusters, now, vms) : [];
-      const others = now && isAll ? otherGuests(clusters, now) : [];
-      if (others.length > 0) log(`other guests keep running: ${describeGuests(others)}`);
-      const failed = [
-        ...failures,
-        ...unknownNodes(clusters, first),
-        ...late.map(({ node }) => ({ node: node.name, error: "was created meanwhile; run the command again" })),
-        ...strays.map((stray) => strayFailure(stray, "stop it yourself")),
-      ];
-      return { done: off, failed, ...(lostPower.length > 0 ? { lostPower } : {}) };
-    },
+  const stateSeconds = Math.min(request.timeoutSeconds ?? shutdownSeconds, backendSeconds);
+  return outcomeOf(
+    withClusters({ ...request, withoutState: true, stateSeconds }, terminal, (clusters, vms, first) =>
+      shutDownFound(clusters, vms, first, request, terminal.log),
+    ),
   );
-  return outcomeOf(work);
+}
+
+/** Stops the clusters that the command has found, and then searches Proxmox VE for VMs that still run. */
+export async function shutDownFound(
+  clusters: readonly HostedCluster[],
+  vms: VmControl,
+  first: FirstAnswer,
+  request: Omit<ShutdownRequest, "lab" | "folder">,
+  log: Terminal["log"],
+): Promise<Pick<PowerOutcome, "done" | "failed" | "lostPower">> {
+  const { timeoutSeconds = shutdownSeconds, force = false, confirm } = request;
+  const isAll = !request.clusters?.length;
+  const names = clusters.map(({ cluster }) => cluster.name);
+  const asks = confirm && names.length > 0;
+  if (asks && !(await confirm(names))) throw new Error("the shutdown was not confirmed");
+  if (first.problem) log(`continuing with Talos alone: ${first.problem}`);
+  const reread = async () => {
+    if (!first.inventory) return undefined;
+    const seen = await observe(() => inventoryFor(clusters, vms));
+    if (!seen.isKnown) log(`warning: cannot check whether VMs were created or changed meanwhile: ${seen.reason}`);
+    return seen.isKnown ? seen.value : first.inventory;
+  };
+  const inventory = asks ? await reread() : first.inventory;
+  const { off, lostPower, failures } = await shutDownClusters(clusters, inventory, { timeoutSeconds, force });
+  if (lostPower.length > 0) log(describePowerLoss(lostPower, timeoutSeconds));
+  const now = await reread();
+  const handled = [...off, ...failures.map(({ node }) => node)];
+  // Cluster API or another run can have created a VM in the meantime.
+  const late = now ? accountedVms(clusters, now).filter(({ node }) => !handled.includes(node.name)) : [];
+  const strays = now && isAll ? await runningStrays(clusters, now, vms) : [];
+  const others = now && isAll ? otherGuests(clusters, now) : [];
+  if (others.length > 0) log(`other guests keep running: ${describeGuests(others)}`);
+  const failed = [
+    ...failures,
+    ...unknownNodes(clusters, first),
+    ...late.map(({ node }) => ({ node: node.name, error: "was created meanwhile; run the command again" })),
+    ...strays.map((stray) => strayFailure(stray, "stop it yourself")),
+  ];
+  return { done: off, failed, ...(lostPower.length > 0 ? { lostPower } : {}) };
 }
 
 /** @throws UsageError before anything is changed */
@@ -87,8 +100,9 @@ export function powerOn(request: PowerRequest, terminal: Terminal): Promise<Powe
         ),
       );
       const isAsked = !request.clusters?.length && (first.inventory ?? first.problem) !== undefined;
-      const now = isAsked ? await inventoryFor(clusters, vms).catch(() => undefined) : undefined;
-      const strays = now ? await findStrayVms(clusters, now, vms) : [];
+      const now = isAsked ? await observe(() => inventoryFor(clusters, vms)) : undefined;
+      if (now && !now.isKnown) terminal.log(`warning: cannot check whether other VMs of Orrery are off: ${now.reason}`);
+      const strays = now?.isKnown ? await findStrayVms(clusters, now.value, vms) : [];
       const failed = [
         ...results.flatMap(({ failures }) => failures),
         ...unknownNodes(clusters, first),

@@ -4,13 +4,13 @@
  */
 
 import { messageOf } from "../../../model/message.ts";
-import { observe } from "../../../model/observation.ts";
+import { bestEffort, errorBehind, observe } from "../../../model/observation.ts";
 import { ClusterTools, type RunningCluster } from "../../../operations/clients/cluster-tools.ts";
 import { stopVm, stopWithTalos } from "../../../operations/gate/stop-node.ts";
 import { LockedError } from "../../../operations/guards/cluster-lock.ts";
 import { downstreamCluster, managementOf } from "../../../operations/managed/running-cluster.ts";
 import type { ConfiguredGuest } from "../../../proxmox/vms/guest-configs.ts";
-import type { Stop } from "../../../proxmox/vms/vm-control.ts";
+import { isManaged, type Stop } from "../../../proxmox/vms/vm-control.ts";
 import { gapIn, isHostOffline, type ListedGuest } from "../../../proxmox/vms/vm-inventory.ts";
 import type { IdentifiedVms } from "../../../proxmox/vms/vm-ownership.ts";
 import { pendingUuidProblem } from "../../../proxmox/vms/vm-uuid.ts";
@@ -24,7 +24,7 @@ import {
   vmOfNode,
 } from "./hosted-cluster.ts";
 import { machinesManagedBy } from "./managed-machines.ts";
-import { explainRefusal, roleHint } from "./vm-privileges.ts";
+import { explainRefusal, hasStartPrivilege, roleHint } from "./vm-privileges.ts";
 
 export interface ShutdownOptions {
   /** Time for each group of nodes, after which VMs lose their power. */
@@ -63,8 +63,8 @@ export async function shutDownClusters(
 ): Promise<ShutdownResult> {
   const all = clusters.map((cluster) => new Shutdown(cluster, inventory, timeoutSeconds));
   try {
-    const locks = await Promise.allSettled(all.map((each) => each.acquire(force)));
-    for (const lock of locks) if (lock.status === "rejected") throw lock.reason;
+    const locks = await Promise.all(all.map((each) => observe(() => each.acquire(force))));
+    for (const lock of locks) if (!lock.isKnown) throw errorBehind(lock);
     await Promise.all(all.map((each) => each.checkUuids(force)));
     await Promise.all(all.map((each) => each.checkPrivileges(force)));
     await Promise.all(all.map((each) => each.prepare()));
@@ -166,7 +166,11 @@ class Shutdown extends HostOperation {
     const { vms, log } = this.options;
     const checks = this.targets.map(async (target) => {
       const { node, vm, tools } = target;
-      if (!vm || tools === this.tools || vm.status === "stopped" || (await vms.mayStart(vm))) return;
+      if (!vm || tools === this.tools || vm.status === "stopped") return;
+      const mayStart = await observe(() => hasStartPrivilege(vms, vm));
+      if (!mayStart.isKnown)
+        return log(`warning: cannot check whether \`power-on\` can start ${node.name}: ${mayStart.reason}`);
+      if (mayStart.value) return;
       if (force) log(`warning: \`power-on\` cannot start ${node.name}; ${roleHint}`);
       else target.result = { error: `keeps running, because \`power-on\` could not start it; ${roleHint}` };
     });
@@ -185,7 +189,8 @@ class Shutdown extends HostOperation {
           .markShutdown(vm, true)
           .catch((error) => log(`cannot mark the VM of ${node.name}: ${explainRefusal(error)}`)),
     );
-    await Promise.allSettled([...marks, ...this.runningDownstream.map((each) => each.talosconfig())]);
+    // `stopVm` reports missing credentials, and then uses Proxmox VE.
+    await Promise.all([...marks, ...this.runningDownstream.map((each) => bestEffort(each.talosconfig()))]);
   }
 
   async stop(step: number): Promise<void> {
@@ -203,12 +208,21 @@ class Shutdown extends HostOperation {
     log(`shutting down ${node.name}`);
     if (vm) {
       return stopVm(node, vm, options).catch(async (error: unknown): Promise<Stop> => {
-        if (await stopWithTalos(node, options).catch(() => false)) return "clean";
-        throw error;
+        const isStopped = await observe(() => stopWithTalos(node, options));
+        if (!isStopped.isKnown || !isStopped.value) throw error;
+        if (isManaged(vm)) log(`warning: high availability can start ${node.name} again: ${messageOf(error)}`);
+        return "clean";
       });
     }
-    if (node.address !== "" && (await stopWithTalos(node, options))) return "clean";
     const { problem, host = "" } = (this.inventory && vmOfNode(this.inventory, node)) ?? {};
+    if (node.address !== "" && (await stopWithTalos(node, options))) {
+      if (this.inventory && node.vmId !== undefined)
+        log(
+          `warning: Talos has stopped ${node.name}, but its VM cannot be identified${problem ? ` (${problem})` : ""}; ` +
+            "the VM is not marked as shut down, a pending change of its UUID takes effect, and high availability can start it again",
+        );
+      return "clean";
+    }
     const isUnseen =
       !this.inventory || gapIn(this.inventory, node.host) || (problem && !isHostOffline(this.inventory, host));
     if (node.vmId !== undefined && isUnseen) throw new Error("neither Proxmox VE nor the node answers");

@@ -25,7 +25,7 @@ export function eachWithHostsRig(receive: (rig: HostsRig) => void): void {
 }
 
 /** A running cluster whose machines are VMs on a shared storage. */
-async function openHostsRig() {
+export async function openHostsRig() {
   const rig = await openRig("v1.13.9", Object.keys(places).map(Number));
   const hosts = ["pve01", "pve02", "pve03"];
   const dataCenter = new DataCenter(rig.lab.world);
