@@ -122,6 +122,9 @@ export async function withClusters<T>(
     const clusters = found.map(({ hosted }) => hosted);
     first.inventory = listed && (await inventoryFor(clusters, vms, listed));
     const strays = first.inventory ? await findStrayVms(clusters, first.inventory, vms) : [];
+    for (const { vm, problem } of strays) {
+      if (problem) log(`warning: cannot check whether VM ${vm.vmId} is a node that no state lists: ${problem}`);
+    }
     for (const { id, hosted, sources } of found) {
       const candidates = hosted.clusterState ? await withoutCopies(strays, hosted, vms) : strays;
       const adopted = adoptedNodes(candidates, hosted.tag, id, (vm) => claimFor(sources, files, vm));

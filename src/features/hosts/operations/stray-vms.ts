@@ -1,5 +1,6 @@
 /** VMs of Orrery that no state lists: after a killed `up`, without a readable state, or of a stack that is unknown here. */
 
+import { observe } from "../../../model/observation.ts";
 import { hasPlannedIdentity } from "../../../proxmox/vms/planned-identity.ts";
 import { clusterInDescription } from "../../../proxmox/vms/vm-arguments.ts";
 import type { VmConfig, VmControl } from "../../../proxmox/vms/vm-control.ts";
@@ -24,6 +25,8 @@ export interface StrayVm {
   address?: string;
   /** @default unknown */
   config?: VmConfig;
+  /** Why its configuration cannot be read. @default it was read, or is not needed */
+  problem?: string;
 }
 
 /** Returns the nodes of the clusters that have a VM, and their downstream machines. */
@@ -48,8 +51,9 @@ export async function findStrayVms(
   const found = candidates.map(async (vm): Promise<StrayVm[]> => {
     if (managedMachines().some((each) => each.recognizes(vm))) return [{ vm }];
     if (!vm.tags.includes("talos") || !roleOf(vm)) return [];
-    const config = await vms.config(vm).catch(() => undefined);
-    if (!config) return [{ vm }];
+    const seen = await observe(() => vms.config(vm));
+    if (!seen.isKnown) return [{ vm, problem: seen.reason }];
+    const config = seen.value;
     const cluster = clusterInDescription(String(config.description));
     if (cluster === undefined) return [];
     if (clusters.some((each) => isCopyOfNode(each, config))) return [];
@@ -67,7 +71,7 @@ export async function runningStrays(
   host?: string,
 ): Promise<StrayVm[]> {
   const strays = (await findStrayVms(clusters, inventory, vms)).filter(({ vm }) => vm.host === (host ?? vm.host));
-  const runs = await Promise.all(strays.map(({ vm }) => vms.isRunning(vm).catch(() => vm.status !== "stopped")));
+  const runs = await Promise.all(strays.map(({ vm }) => mayRun(vm, vms)));
   return strays.filter((_, index) => runs[index]);
 }
 
@@ -78,7 +82,7 @@ export async function runningStrays(
 export async function withoutCopies(strays: readonly StrayVm[], hosted: HostedCluster, vms: VmControl) {
   const isNode = strays.map(async ({ vm }) => {
     if (nodesOf(hosted).some(({ name, vmId }) => name === vm.name && vmId !== undefined)) return false;
-    return vm.isShutDown || vm.maintainedHost !== undefined || vms.isRunning(vm).catch(() => true);
+    return vm.isShutDown || vm.maintainedHost !== undefined || mayRun(vm, vms);
   });
   const answers = await Promise.all(isNode);
   return strays.filter((_, index) => answers[index]);
@@ -110,6 +114,12 @@ export function adoptedNodes(
 export function describeStray({ vm, cluster }: StrayVm): string {
   const origin = cluster ? `a node of cluster ${cluster}` : "a machine of Orrery";
   return `VM ${vm.vmId} on ${vm.host} is ${origin}, but no stack that can be read here has it`;
+}
+
+/** Falls back to the status in the list of guests, which is up to ten seconds old. */
+async function mayRun(vm: ListedGuest, vms: VmControl): Promise<boolean> {
+  const isRunning = await observe(() => vms.isRunning(vm));
+  return isRunning.isKnown ? isRunning.value : vm.status !== "stopped";
 }
 
 function roleOf({ tags }: ListedGuest): HostedNode["role"] | undefined {
