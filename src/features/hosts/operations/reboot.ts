@@ -1,3 +1,4 @@
+import { observe } from "../../../model/observation.ts";
 import { controlPlanesOf, type GateNode } from "../../../operations/clients/cluster-nodes.ts";
 import { Operation, type OperationOptions } from "../../../operations/clients/cluster-tools.ts";
 import { Gate } from "../../../operations/gate/gate.ts";
@@ -45,12 +46,14 @@ export class Reboot extends Operation<RebootOptions> {
    * @throws Error if another run is changing a node, or if a reboot would start another system
    */
   order(names: readonly string[]): Promise<string[]> {
-    const { cluster, endpoint } = this.options;
+    const { cluster, endpoint, log } = this.options;
     return this.tools.use(async ({ talosctl, kubectl }) => {
       const controlPlanes = controlPlanesOf(cluster.nodes);
-      // The gate decides what an unavailable Kubernetes API means.
-      const reading = kubectl().then((api) => api.nodes());
-      const [seen, holder] = await Promise.all([reading.catch(() => []), vipHolder(controlPlanes, endpoint, talosctl)]);
+      const reading = observe(async () => (await kubectl()).nodes());
+      const [listed, holder] = await Promise.all([reading, vipHolder(controlPlanes, endpoint, talosctl)]);
+      // A reboot can be the repair of the Kubernetes API, so the gate decides whether it is allowed.
+      if (!listed.isKnown) log(`warning: cannot check for another run or an interrupted upgrade: ${listed.reason}`);
+      const seen = listed.isKnown ? listed.value : [];
       const busy = seen.find(({ name, cordonedByRun }) => cordonedByRun && !names.includes(name));
       if (busy) {
         throw new Error(

@@ -112,6 +112,13 @@ describe("reboots of nodes with replicas", () => {
       assert.equal(healthCheck.safeParse({ resource: type }).success, false, type);
   });
 
+  it("warns before a requested reboot if it cannot check for another run or an interrupted upgrade", async () => {
+    const reboot = new Reboot({ ...rig.options, endpoint: "https://[fd00:102::10]:6443", retry: "reboot" });
+    rig.lab.world.faults.add({ provider: "kubectl", operation: "get", kind: "error" });
+    assert.deepEqual(await reboot.order(["node21"]), ["node21"]);
+    assert.match(rig.logged.join("\n"), /^warning: cannot check for another run or an interrupted upgrade: .*injected/);
+  });
+
   it("orders requested reboots, and refuses them beside another run or an interrupted upgrade", async () => {
     const reboot = new Reboot({ ...rig.options, endpoint: "https://[fd00:102::10]:6443", retry: "reboot" });
     assert.deepEqual(await reboot.order(["node21", "node11", "node13"]), ["node13", "node11", "node21"]);
