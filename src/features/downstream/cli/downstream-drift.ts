@@ -2,6 +2,7 @@
 import { orrery } from "../../../config/command-name.ts";
 import type { DownstreamConfig } from "../../../config/index.ts";
 import type { KubeconfigPath } from "../../../model/kubeconfig.ts";
+import { observe } from "../../../model/observation.ts";
 import { readDownstreamMachines } from "../../../operations/managed/machine-states.ts";
 import { describeMachines } from "../../../operations/managed/machines.ts";
 import { describeWait, readWaits } from "../operations/control-plane-waits.ts";
@@ -18,14 +19,20 @@ export async function downstreamPauses(
 ): Promise<string[]> {
   const { kubectl } = quickManagement("", kubeconfig);
   const [clusters, waits] = await Promise.all([
-    readClusters(kubectl).catch(() => []),
-    readWaits(kubectl, listed).catch(() => []),
+    observe(() => readClusters(kubectl)),
+    observe(() => readWaits(kubectl, listed)),
   ]);
-  const paused = [...clusters].flatMap(([name, object]) => {
-    const cause = pauseOf(object);
-    return cause ? describePause(stack, name, cause) : [];
-  });
-  return [...paused, ...waits.map((wait) => describeWait(stack, wait))];
+  if (!clusters.isKnown && !waits.isKnown) return [];
+  const paused = clusters.isKnown
+    ? [...clusters.value].flatMap(([name, object]) => {
+        const cause = pauseOf(object);
+        return cause ? describePause(stack, name, cause) : [];
+      })
+    : [`cannot check whether a downstream cluster is paused: ${clusters.reason}`];
+  const waiting = waits.isKnown
+    ? waits.value.map((wait) => describeWait(stack, wait))
+    : [`cannot check whether a downstream cluster waits for \`up\`: ${waits.reason}`];
+  return [...paused, ...waiting];
 }
 
 /** @param kubeconfig path of the management cluster's file */

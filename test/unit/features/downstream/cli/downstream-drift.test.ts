@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { downstreamDrift } from "../../../../../src/features/downstream/cli/downstream-drift.ts";
+import { downstreamDrift, downstreamPauses } from "../../../../../src/features/downstream/cli/downstream-drift.ts";
+import { resourceTypes } from "../../../../../src/operations/clients/custom-objects.ts";
 import { fakeKubectl } from "../../../../support/kubectl.ts";
 import { exampleCluster } from "../resources/example.ts";
 
@@ -37,6 +38,18 @@ describe("drift of downstream clusters", () => {
     const scaling = [machine("new", "False", "Provisioning"), machine("old", "False", "Deleting")];
     assert.equal(await driftOf([machine("plane"), ...scaling]), "");
     assert.equal(await driftOf([], { ...media, createdBy: "tenant" }), "");
+  });
+
+  it("names a check that fails while the management cluster answers", async () => {
+    for (const [type, expected] of [
+      [resourceTypes.cluster, /^cannot check whether a downstream cluster is paused: .*forbidden$/],
+      [resourceTypes.controlPlane, /^cannot check whether a downstream cluster waits for `up`: .*forbidden$/],
+    ] as const) {
+      kubectl.respond = (args) => (args.includes(type) ? new Error("forbidden") : JSON.stringify({ items: [] }));
+      assert.match((await downstreamPauses("kubeconfig", "sol")).join(), expected);
+    }
+    kubectl.respond = () => new Error("connection refused");
+    assert.deepEqual(await downstreamPauses("kubeconfig", "sol"), []);
   });
 
   it("is unknown if Cluster API does not answer", async () => {
